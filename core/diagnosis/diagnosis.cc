@@ -16,7 +16,7 @@ struct CauseRow {
   Finding (*find)(const ClusterSigns&);
 };
 // The rows are in the order of Cause.
-constexpr std::array<CauseRow, 13> kCauses = {{{"silent-node", FindSilentNodes},
+constexpr std::array<CauseRow, 14> kCauses = {{{"silent-node", FindSilentNodes},
                                                {"full-disk", FindFullDisks},
                                                {"cut-link", FindCutLinks},
                                                {"slow-disk", FindSlowDisks},
@@ -24,6 +24,7 @@ constexpr std::array<CauseRow, 13> kCauses = {{{"silent-node", FindSilentNodes},
                                                {"skewed-clock", FindSkewedClocks},
                                                {"hot-shard", FindHotShard},
                                                {"low-memory", FindLowMemory},
+                                               {"unavailable", FindUnavailableData},
                                                {"busy-processor", FindBusyProcessors},
                                                {"surge", FindSurges},
                                                {"elections", FindElections},
@@ -50,7 +51,7 @@ std::vector<Finding> Diagnose(const ClusterSigns& signs) {
     // A wrong clock slows nothing down, so it explains no symptom.
     const auto cause = std::ranges::find_if(
         findings, [](const Finding& one) { return one.cause != Cause::kSkewedClock; });
-    if (finding.cause < Cause::kBusyProcessor || cause == findings.end()) {
+    if (finding.cause < Cause::kUnavailable || cause == findings.end()) {
       findings.push_back(std::move(finding));
     } else {
       std::ranges::move(finding.evidence, std::back_inserter(cause->evidence));

@@ -17,7 +17,7 @@
 
 namespace quadraft::diagnosis {
 
-// A cause can explain the later ones, so findings are listed in this order. The last five are
+// A cause can explain the later ones, so findings are listed in this order. The last six are
 // symptoms, which are named by themselves only when no cause is known.
 enum class Cause : uint8_t {
   kSilentNode,
@@ -28,6 +28,7 @@ enum class Cause : uint8_t {
   kSkewedClock,
   kHotShard,
   kLowMemory,
+  kUnavailable,
   kBusyProcessor,
   kSurge,
   kElections,
@@ -56,6 +57,9 @@ struct ClusterSigns {
   // The members that have not answered the node that asks.
   std::set<NodeId> silent;
   bool can_split = false;
+  // These two are what the node that asks knows of the cluster.
+  bool has_leader = true;
+  uint64_t lost_shards = 0;
   // A shard with more requests a second is hot even if that is usual. Zero turns this off.
   double hot_load = 0;
 };

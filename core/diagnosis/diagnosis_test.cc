@@ -95,6 +95,15 @@ TEST(DiagnosisTest, ANodeThatOthersReachIsBehindACutLink) {
   EXPECT_EQ(CausesOf(signs), Causes{"silent-node"});
 }
 
+TEST(DiagnosisTest, AClusterWithoutALeaderIsNeverHealthy) {
+  ClusterSigns signs = Healthy();
+  signs.has_leader = false;
+  EXPECT_EQ(CausesOf(signs), Causes{"unavailable"});
+  signs.silent = {NodeId{4}};
+  EXPECT_EQ(CausesOf(signs), Causes{"silent-node"});
+  EXPECT_EQ(Diagnose(signs).at(0).evidence.size(), 2);
+}
+
 TEST(DiagnosisTest, TheClockThatDiffersFromTheOthersIsWrong) {
   ClusterSigns signs = Healthy();
   for (auto& [node, own] : signs.nodes) {

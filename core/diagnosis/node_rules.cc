@@ -87,8 +87,6 @@ std::string ObserveRunawayQuery(NodeId /*node*/, const NodeSigns& own) {
   std::string text = StrCat("has worked on query ", query.id());
   if (!query.user().empty()) StrAppend(&text, " of the user ", query.user());
   StrAppend(&text, " for ", TimeText(seconds));
-  if (query.memory_bytes() > 0)
-    StrAppend(&text, ", with ", BytesText(static_cast<double>(query.memory_bytes())), " of memory");
   if (own.query_time().has_usual())
     StrAppend(&text, "; its queries usually take ", TimeText(own.query_time().usual()));
   return text;
@@ -142,7 +140,12 @@ Finding FindLowMemory(const ClusterSigns& signs) {
   Finding finding = EachNode(signs, [](NodeId, const NodeSigns& own) -> std::string {
     const auto limit = static_cast<double>(own.memory_limit_bytes());
     if (limit == 0 || own.memory_bytes().recent() < kMemoryShareMax * limit) return {};
-    return StrCat("uses ", BytesText(own.memory_bytes().recent()), " of ", BytesText(limit));
+    std::string text =
+        StrCat("uses ", BytesText(own.memory_bytes().recent()), " of ", BytesText(limit));
+    // The exact size of a query is only for users who may read all graphs.
+    if (static_cast<double>(own.query().memory_bytes()) > limit / 10)
+      StrAppend(&text, ", and query ", own.query().id(), " has over a tenth of that");
+    return text;
   });
   finding.what = StrCat("Memory is nearly used up on ", NodesText(finding.nodes), ".");
   finding.advice =

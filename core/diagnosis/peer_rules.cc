@@ -84,6 +84,21 @@ Finding FindSilentNodes(const ClusterSigns& signs) {
   return finding;
 }
 
+Finding FindUnavailableData(const ClusterSigns& signs) {
+  Finding finding;
+  if (!signs.has_leader)
+    finding.evidence.emplace_back("No leader is known, so updates and most queries fail.");
+  if (signs.lost_shards > 0) {
+    finding.evidence.push_back(
+        StrCat(signs.lost_shards, signs.lost_shards == 1 ? " shard has" : " shards have",
+               " no majority of live replicas, so that data is unavailable."));
+  }
+  finding.what = "The cluster does not serve all its data.";
+  finding.advice = "Start the nodes that are missing. A new cluster waits for its founders.";
+  finding.command = "quadraft status";
+  return finding;
+}
+
 Finding FindCutLinks(const ClusterSigns& signs) {
   const std::set<NodeId> live = LiveNodes(signs);
   std::map<std::pair<NodeId, NodeId>, std::string> links;

@@ -13,6 +13,7 @@ Finding FindSilentNodes(const ClusterSigns& signs);
 Finding FindCutLinks(const ClusterSigns& signs);
 Finding FindSkewedClocks(const ClusterSigns& signs);
 Finding FindHotShard(const ClusterSigns& signs);
+Finding FindUnavailableData(const ClusterSigns& signs);
 
 // These judge each node by itself (node_rules.cc).
 Finding FindFullDisks(const ClusterSigns& signs);

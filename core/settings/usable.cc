@@ -1,5 +1,7 @@
 #include "core/settings/usable.h"
 
+#include <algorithm>
+
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
 
@@ -34,6 +36,8 @@ Status CheckPreferredRegions(const SettingValue& regions) {
   if (regions.size() > kRegionsMax)
     return InvalidArgument("preferred-regions: name at most ", kRegionsMax, " regions");
   for (const std::string& region : regions) {
+    if (region.empty() || std::ranges::count(regions, region) > 1)
+      return InvalidArgument("preferred-regions: name each region once, and none that is empty");
     if (region.find(',') == std::string::npos) continue;
     return InvalidArgument("preferred-regions: \"", region,
                            "\" has a comma; give each region as a value of its own");

@@ -1,5 +1,6 @@
 #include "node/cluster/draining.h"
 
+#include <map>
 #include <utility>
 
 #include "node/base/json.h"
@@ -11,6 +12,16 @@ namespace {
 constexpr Duration kPollInterval = milliseconds(200);  // It may be elected again.
 constexpr Duration kHandoverTimeout = seconds(2);      // Of one group.
 
+// If all nodes that can lead are drained, they hand a group back and forth. After so many handovers
+// of one group in quick succession, the node therefore keeps it for a while.
+constexpr int kQuickHandoversMax = 3;
+constexpr Duration kQuickWithin = seconds(2), kKeepFor = seconds(30);
+
+struct HandoverRun {
+  int count = 0;
+  MonotonicTime last;
+};
+
 }  // namespace
 
 void Draining::Begin() {
@@ -19,10 +30,16 @@ void Draining::Begin() {
 }
 
 Task<void> Draining::HandOverAll() {
+  std::map<GroupId, HandoverRun> runs;
   while (on_) {
     for (const GroupId group : replicas_.groups()) {
       if (!replicas_.is_leader(group) || !replicas_.Successor(group, {})) continue;
+      HandoverRun& run = runs[group];
+      const Duration since = env_.clock().Now() - run.last;
+      if (run.count >= kQuickHandoversMax && since < kKeepFor) continue;
       co_await HandOver(env_, replicas_, group, env_.clock().Now() + kHandoverTimeout);
+      if (replicas_.HasGroup(group) && replicas_.is_leader(group)) continue;
+      run = {since < kQuickWithin ? run.count + 1 : 1, env_.clock().Now()};
     }
     co_await Sleep(env_.executor(), kPollInterval);
   }

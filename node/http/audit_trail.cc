@@ -117,6 +117,10 @@ std::string_view TextOf(const http::Request& request, const http::FormFields& fi
   } else if (http::Find(request.headers, "content-type").starts_with(kFormType)) {
     found = QueryIn(http::ParseForm(request.body).value_or(http::FormFields()));
   }
+  // The body alone would make a dry run look like the change itself.
+  if (!in_url &&
+      std::ranges::count(fields, std::pair<std::string, std::string>("dry-run", "true")) > 0)
+    found = StrCat("dry-run=true\n", found ? *found : request.body);
   if (!found) return in_url ? request.query : request.body;
   *storage = *std::move(found);
   return *storage;

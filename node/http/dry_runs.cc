@@ -21,11 +21,17 @@ void AddEffectsOfReplicas(const SettingValue& value, uint64_t now, const Shards&
 
 void WarnOfUnknownRegions(const SettingValue& regions, const Shards& shards, DryRun* run) {
   const auto& nodes = shards.directory().nodes;
+  // The directory has no regions in a classic cluster, and before the upgrade is finalized.
+  const bool has_regions = std::ranges::any_of(
+      nodes, [](const auto& entry) { return !entry.second.locality.region.empty(); });
+  if (!has_regions && !regions.empty())
+    run->warnings.emplace_back(
+        "The cluster has recorded no node's region, so it cannot check these names.");
   for (const std::string& region : regions) {
     const auto lies_there = [&](const auto& entry) {
       return entry.second.locality.region == region;
     };
-    if (!nodes.empty() && std::ranges::none_of(nodes, lies_there))
+    if (has_regions && std::ranges::none_of(nodes, lies_there))
       run->warnings.push_back(StrCat("No node lies in the region ", region, "."));
   }
 }

@@ -99,10 +99,12 @@ OperationsBody ListQueriesOfAll(Operations& operations, http::Request request) {
 OperationsBody AskNodeInPath(Operations& operations, std::string path, OperationsCall call) {
   QR_CO_ASSIGN_OR_RETURN(const uint64_t node, NumberInPath(path, "nodes", "node"));
   // The check of a drain surveys the other nodes in turn.
-  const Duration timeout =
-      (call.kind() == OperationsCall::CHECK_DRAIN ? 3 : 1) * MemberCalls::kTimeout;
+  const bool checks = call.kind() == OperationsCall::CHECK_DRAIN;
+  const Duration timeout = (checks ? 3 : 1) * MemberCalls::kTimeout;
   MemberCalls::Reply reply =
       co_await operations.calls().Ask(NodeId(node), std::move(call), timeout);
+  if (checks && absl::IsDeadlineExceeded(reply.status()))
+    co_return FailedPrecondition(Message(reply.status()), ", so it cannot be drained");
   if (absl::IsUnimplemented(reply.status()))
     co_return FailedPrecondition(Message(reply.status()), ": ask that node directly");
   QR_CO_RETURN_IF_ERROR(reply.status());

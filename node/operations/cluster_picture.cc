@@ -26,7 +26,7 @@ void AddMemberChanges(const ClusterPicture& before, const ClusterPicture& after,
   for (const auto& [node, role] : after.members) {
     const auto was = before.members.find(node);
     if (was == before.members.end()) {
-      out->push_back({"member", StrCat("Node ", node, " has joined the cluster.")});
+      out->push_back({"member", StrCat("Node ", node, " has been added to the cluster.")});
     } else if (was->second != role) {
       out->push_back({"member", StrCat("Node ", node, " is now ", role, " of the system group.")});
     }
@@ -34,6 +34,11 @@ void AddMemberChanges(const ClusterPicture& before, const ClusterPicture& after,
   for (const auto& [node, role] : before.members) {
     if (!after.members.contains(node))
       out->push_back({"member", StrCat("Node ", node, " has left the cluster.")});
+  }
+  for (const auto& [node, address] : after.addresses) {
+    const auto was = before.addresses.find(node);
+    if (was != before.addresses.end() && !was->second.empty() && was->second != address)
+      out->push_back({"member", StrCat("Node ", node, " has a new address.")});
   }
   for (const auto& [node, row] : after.directory.nodes) {
     const auto was = before.directory.nodes.find(node);
@@ -121,8 +126,10 @@ ClusterPicture PictureOf(const OperationsContext& context) {
                          .formats = context.replicas.formats(),
                          .restoring = table.Find(kRestoringRecord) != nullptr};
   const raft::Configuration& members = context.system().configuration();
-  for (const NodeId node : members.Members())
+  for (const NodeId node : members.Members()) {
     picture.members[node] = members.IsVoter(node) ? "a voter" : "a learner";
+    picture.addresses[node] = members.ContactOf(node).address;
+  }
   for (auto it = table.records().lower_bound(kSettingRecords);
        it != table.records().end() && it->first.starts_with(kSettingRecords); ++it) {
     picture.settings[it->first.substr(kSettingRecords.size())] = it->second;

@@ -19,6 +19,7 @@ struct ClusterPicture {
   NodeId leader;
   // Each member's role in words, such as "a voter".
   std::map<NodeId, std::string_view> members;
+  std::map<NodeId, std::string> addresses;
   placement::Directory directory;
   // The encoded values of the settings that hold for the whole cluster.
   std::map<std::string, std::string> settings;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/diagnosis/diagnosis.h"
+#include "core/env/executor.h"
 #include "node/base/json.h"
 
 namespace quadraft::node {
@@ -42,11 +43,17 @@ Task<StatusOr<std::string>> Doctor::Json() {
 }
 
 Task<StatusOr<std::string>> Doctor::Examine() {
+  // An ordinary election is over within this time.
+  constexpr Duration kElectionTime = seconds(1);
+  const bool had_leader = context_.replicas.leader(kSystemGroup).has_value();
+  if (!had_leader) co_await Sleep(context_.env.executor(), kElectionTime);
   MemberCalls::Request request = MemberCalls::RequestOf(MemberCalls::Request::SIGNS);
   QR_CO_ASSIGN_OR_RETURN(const MemberCalls::Replies replies,
                          co_await calls_.AskAll(std::move(request), kTimeout));
   diagnosis::ClusterSigns signs{
       .can_split = !context_.shards.directory().shards.empty(),
+      .has_leader = had_leader || context_.replicas.leader(kSystemGroup).has_value(),
+      .lost_shards = context_.placement.summary().shards_without_majority,
       .hot_load = static_cast<double>(context_.settings.Number("shard-load"))};
   int64_t calls = 0, learned_s = std::numeric_limits<int64_t>::max();
   for (const auto& [node, reply] : replies) {

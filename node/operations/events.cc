@@ -52,6 +52,7 @@ Events::Events(const OperationsContext& context, MemberCalls& calls, LocalHistor
 
 void Events::Look() {
   LookAtSelf();
+  if (context_.system().IsVoter()) LookForOutage();
   const replica::GroupStatus status = context_.replicas.status(kSystemGroup);
   LookAtMembers(status);
   // A node that replays its log would see old changes again.
@@ -73,6 +74,25 @@ void Events::LookAtSelf() {
     history_.AddEvent("disk", StrCat("The disk of node ", self,
                                      on ? " is too full to take more data." : " has room again."));
   }
+}
+
+// Without a leader nothing is committed, so an outage shows in no picture of the cluster.
+void Events::LookForOutage() {
+  if (context_.replicas.leader(kSystemGroup)) leader_seen_ = context_.Now();
+  if (const bool lacks = context_.Now() - leader_seen_ > kSilentAfter;
+      std::exchange(lacks_leader_, lacks) != lacks) {
+    history_.AddEvent(
+        "leader",
+        StrCat("Node ", context_.id,
+               lacks ? " knows no leader: the cluster has no quorum, or the node is cut off."
+                     : " knows a leader again."));
+  }
+  const PlacementSummary& summary = context_.placement.summary();
+  const uint64_t lost = summary.shards_without_majority;
+  if (summary.shards == 0 || std::exchange(lost_shards_, lost) == lost) return;
+  history_.AddEvent("shard",
+                    lost == 0 ? "Every shard has a majority of live replicas again."
+                              : StrCat("Shards without a majority of live replicas: ", lost, "."));
 }
 
 void Events::LookAtMembers(const replica::GroupStatus& status) {

@@ -34,6 +34,7 @@ class Events {
 
  private:
   void LookAtSelf();
+  void LookForOutage();
   void LookAtMembers(const replica::GroupStatus& status);
   Task<void> CheckReturn(NodeId node);
   MemberCalls::Reply OwnEvents(const MemberCalls::Request& request) const;
@@ -45,6 +46,9 @@ class Events {
   std::optional<ClusterPicture> picture_;
   std::set<NodeId> silent_;
   bool draining_ = false, read_only_ = false;
+  MonotonicTime leader_seen_ = context_.Now();
+  bool lacks_leader_ = false;
+  uint64_t lost_shards_ = 0;
 };
 
 }  // namespace quadraft::node

@@ -19,6 +19,8 @@ namespace {
 // for so many days.
 constexpr double kIdleShare = 0.25;
 constexpr double kIdleDays = 30;
+// Nothing is called idle by the samples of a shorter time.
+constexpr int64_t kIdleSpanSecondsMin = 600;
 // Below this share of the processors, their time goes to heartbeats and says little about requests.
 constexpr double kTellingShareMin = 0.05;
 constexpr int kByteDigits = 15;
@@ -47,7 +49,7 @@ std::string ResourceJson(const proto::ResourceUse& use, double limit, bool in_by
   JsonObject out;
   out.AddRaw("used", amount(use.used()));
   out.AddRaw("limit", amount(limit));
-  out.AddRaw("peak", amount(use.peak()));
+  out.AddRaw("peak", amount(std::max(use.peak(), use.used())));
   if (use.has_trend()) {
     out.AddRaw("per_day", amount(use.trend().per_second() * capacity::kDaySeconds));
     out.AddRaw("per_day_error", amount(use.trend().per_second_error() * capacity::kDaySeconds));
@@ -112,7 +114,7 @@ void AddSpareNodes(const proto::NodeForecast& totals, const ForecastCluster& clu
                               .disks = nodes,
                               .busy_nodes = ExpectedPeak(totals.cluster_processor())},
                              cluster.policy);
-  if (needed >= nodes) return;
+  if (needed >= nodes || totals.span_s() < kIdleSpanSecondsMin) return;
   idle->push_back(
       IdleJson("nodes", {},
                StrCat(needed, " of the ", nodes,
@@ -131,7 +133,7 @@ void AddIdleResources(const MemberCalls::Replies& replies, std::vector<std::stri
     double most = 0;
     int64_t span_s = INT64_MAX;
     for (const auto& [node, reply] : replies) {
-      if (!reply.ok()) continue;
+      if (!reply.ok() || reply->forecast().span_s() < kIdleSpanSecondsMin) continue;
       const proto::ResourceUse& use = (reply->forecast().*resource)();
       if (use.limit() <= 0 || ExpectedPeak(use) >= kIdleShare * use.limit()) continue;
       nodes.push_back(node);

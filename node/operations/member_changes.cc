@@ -147,7 +147,8 @@ Task<bool> MemberChanges::IsComplete(MemberChange change) const {
   if (context_.same_members != nullptr && !context_.same_members->AllAreSame()) co_return false;
   for (const MemberChange::Node& row : change.nodes()) {
     const NodeId node(row.node());
-    if (row.before() != MemberChange::NONE || node == context_.id) continue;
+    const bool has_moved = !row.address_before().empty() && row.after() != MemberChange::NONE;
+    if ((row.before() != MemberChange::NONE && !has_moved) || node == context_.id) continue;
     auto call = [this, node](Callback<StatusOr<std::string>>::Done done) {
       context_.rpc.Call(node, RpcMethod::kHealth, {}, MemberCalls::kTimeout, std::move(done));
     };
@@ -189,6 +190,7 @@ void MemberChanges::AddTasks(proto::NodeReport* report) const {
       const NodeId node(row.node());
       StrAppend(&what, what.empty() ? "" : " and ", StepText(node, row.before(), row.after()));
       const auto peer = std::ranges::find(status.peers, node, &replica::PeerStatus::node);
+      if (row.before() == row.after()) waits = StrCat("; node ", node, " has yet to answer there");
       if (row.before() != MemberChange::NONE || peer == status.peers.end()) continue;
       const bool silent = peer->match == LogIndex{} && peer->silent_for > kHeardWithin;
       waits = StrCat("; node ", node, silent ? " does not answer" : " is catching up");

@@ -69,6 +69,27 @@ TEST(OperationsTest, AnotherNodeIsDrainedAfterADryRun) {
   EXPECT_EQ(cluster.Ask(kOther, "GET", "/readyz").status, 200);
 }
 
+TEST(OperationsTest, DrainingEveryNodeIsWarnedOfAndEndsTheHandovers) {
+  OperationsCluster cluster({.nodes = 3, .shards = 1, .replicas = 0});
+  for (const char* path : {"/nodes/1/drain", "/nodes/2/drain"})
+    cluster.Page(kAsked, path, "", "POST");
+  EXPECT_EQ(cluster.Page(kAsked, "/nodes/3/drain", "dry-run=true", "POST")["warnings"].at(0),
+            "Some node must lead, and nodes 1 and 2 are drained already.");
+  cluster.Page(kAsked, "/nodes/3/drain", "", "POST");
+  cluster.Run(seconds(20));
+  EXPECT_LT(cluster.Metric(kAsked, "quadraft_raft_term"), 30);
+}
+
+TEST(OperationsTest, AnOutageIsAnEventAndAFindingOfTheSurvivor) {
+  OperationsCluster cluster({.nodes = 3});
+  for (const NodeId id : {NodeId{2}, NodeId{3}}) cluster.process(id).Crash();
+  cluster.Run(seconds(15));
+  EXPECT_EQ(CountEvents(cluster, "Node 1 knows no leader"), 1);
+  EXPECT_NE(cluster.Page(kAsked, "/doctor").dump().find("No leader is known"), std::string::npos);
+  cluster.Restart(NodeId{2});
+  EXPECT_EQ(CountEvents(cluster, "Node 1 knows a leader again."), 1);
+}
+
 TEST(OperationsTest, DryRunsChangeNothingAndFailLikeTheRealRequests) {
   OperationsCluster cluster({});
   const placement::Directory before = cluster.directory();
@@ -184,6 +205,7 @@ TEST(OperationsTest, AForecastUsesTheSamplesFromBeforeARestart) {
   const double truth_s = 60 * room / kBytesPerMinute;
   EXPECT_NEAR(use.value("runs_out_s", 0.0), truth_s, truth_s / 20) << page;
   EXPECT_EQ(page["sizes"].at(1)["nodes"], 2);
+  EXPECT_EQ(page["idle"].at(0)["resource"], "processor");
 }
 
 TEST(OperationsTest, ADamagedHistoryDoesNotStopTheNode) {

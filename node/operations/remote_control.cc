@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/diagnosis/texts.h"
 #include "node/base/dry_run.h"
 #include "node/base/json.h"
 
@@ -87,6 +88,14 @@ MemberCalls::Reply RemoteControl::Drain(const MemberCalls::Request& request) con
 
 Task<MemberCalls::Reply> RemoteControl::CheckDrain() const {
   const Status can_stop = co_await context_.stop_check.Check(context_.id);
+  MemberCalls::Request request = MemberCalls::RequestOf(MemberCalls::Request::DRAIN_STATE);
+  QR_CO_ASSIGN_OR_RETURN(const MemberCalls::Replies states,
+                         co_await calls_.AskAll(std::move(request)));
+  std::vector<NodeId> drained;
+  for (const auto& [node, state] : states) {
+    if (node != context_.id && state.ok() && state->text().starts_with(R"({"draining": true)"))
+      drained.push_back(node);
+  }
   const Draining::Leaderships leads = context_.draining.CountLeaderships();
   DryRun run;
   run.effects.push_back(
@@ -97,6 +106,10 @@ Task<MemberCalls::Reply> RemoteControl::CheckDrain() const {
   if (leads.without_successor > 0) {
     run.warnings.push_back(
         StrCat("No other node can lead ", leads.without_successor, " of these groups now."));
+  }
+  if (!drained.empty()) {
+    run.warnings.push_back(StrCat("Some node must lead, and ", diagnosis::NodesText(drained),
+                                  drained.size() == 1 ? " is" : " are", " drained already."));
   }
   if (!can_stop.ok())
     run.warnings.push_back(StrCat("Do not stop the node now: ", Message(can_stop), "."));

@@ -19,7 +19,7 @@ is_not_ready() { curl -s "$(url "$1")/readyz" | grep -q "$2"; }
 metric_moves() { curl -s "$(url 2)/metrics" | grep -qE "^$1 [0-9.]*[1-9]"; }
 
 echo 'checks: []' >"$folder/checks.yml"
-found_cluster 3 --health-checks "$folder/checks.yml"
+found_cluster 3 --health-checks "$folder/checks.yml" --audit changes
 export QUADRAFT_ENDPOINT=$(url 1)
 seq 3000 | sed 's/.*/<urn:s&> <urn:p> "&" ./' | "$quadraft" load --quiet --syntax nt -
 expect 0 'Nothing is unusual' doctor
@@ -44,6 +44,7 @@ is_not_ready 3 drain || fail "node 3 is still ready"
 expect 0 'in service' node undrain 3
 expect 0 'All nodes use 45 as query-timeout' config set query-timeout 45 --dry-run
 expect 0 '^query-timeout +60' config show
+eventually says 0 'dry-run=true.n45' audit export --data "$folder/data1"
 if [ -n "$elastic" ]; then
   expect 0 'a new shard gets the buckets' shard split 1 --dry-run
   expect 1 'elastic cluster changes its members by moves' member cancel 1
@@ -55,6 +56,12 @@ else
   expect 0 'by node' member cancel "$change"
   ! says 0 '^9 ' member list || fail "node 9 is still a member"
   expect 1 'no change .* is under way' member cancel "$change"
+  # A wrong address cuts a follower off, until that is undone.
+  follower=$("$quadraft" member list -e "$all" | awk '$2 == "voter" && $1 != 1 { print $1; exit }')
+  "$quadraft" member update "$follower" "$(peer 9)" -e "$all" >/dev/null
+  sleep 3 # The leader would have dropped a complete change by now.
+  expect 0 "changes the address of node $follower" tasks
+  expect 0 "$(peer "$follower")" member cancel "$(awk '$2 == "members" { print $1 }' "$folder/said.log")"
 fi
 
 # A reload brings a check that fails until the data is there.
@@ -72,5 +79,7 @@ start_node 2
 nodes_ready 2
 expect 0 'Node 2 is stopping' events
 expect 0 'The health check flag of node 1 passes again' events
+expect 0 '^Earlier events: .* --before [0-9]+$' events --limit 1
+expect 0 '^20' events --before "$(awk 'END { print $NF }' "$folder/said.log")"
 expect 2 'expected a time' events --before yesterday
 echo "operations: ok"

@@ -67,6 +67,8 @@ void PrintBalanceSummary(const json& balance) {
             << "It has " << Quantity(NumberAt(balance, "nodes"), "node") << ", and needs "
             << NumberAt(balance, "nodes_wanted") << " for "
             << Quantity(NumberAt(balance, "replicas"), "replica") << " of each shard.\n";
+  if (NumberAt(balance, "nodes_wanted") > NumberAt(balance, "nodes"))
+    std::cout << "That number also follows the load; `quadraft forecast` shows both.\n";
   for (const auto& [key, what] :
        {std::pair("dead_nodes", "Dead nodes"),
         std::pair("under_replicated_shards", "Shards with too few live replicas"),

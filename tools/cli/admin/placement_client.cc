@@ -146,14 +146,12 @@ const json& ArrayAt(const json& object, const char* key) {
   return found != object.end() && found->is_array() ? *found : none;
 }
 
-bool ReportUnknownNodes(const json& page) {
-  const json& unknown = ArrayAt(page, "unknown");
-  for (const json& row : unknown) {
+void ReportUnknownNodes(const json& page) {
+  for (const json& row : ArrayAt(page, "unknown")) {
     std::cerr << "quadraft: node " << (row.is_object() ? TextAt(row, "node") : row.dump())
               << " has not answered" << (row.contains("error") ? ": " + TextAt(row, "error") : "")
               << "\n";
   }
-  return !unknown.empty();
 }
 
 std::string SizeText(uint64_t bytes) {

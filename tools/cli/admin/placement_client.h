@@ -65,8 +65,8 @@ const nlohmann::json& ArrayAt(const nlohmann::json& object, const char* key);
 
 // The pages about all members return at most this many rows at once.
 inline constexpr uint64_t kClusterRowsMax = 1000;
-// Prints to standard error which members are missing from such a page. Returns true if any are.
-bool ReportUnknownNodes(const nlohmann::json& page);
+// Prints to standard error which members are missing from such a page.
+void ReportUnknownNodes(const nlohmann::json& page);
 
 // Returns a size such as "1.5 MB".
 std::string SizeText(uint64_t bytes);

@@ -72,7 +72,8 @@ Task<int> ListOfAllMembers(Env& env, std::vector<std::string> endpoints, const Q
   if (!page.ok()) co_return ComplainOfRead(page.status());
   PrintQueries(ArrayAt(*page, "queries"), "node", options);
   if (const uint64_t omitted = NumberAt(*page, "omitted"); omitted > 0) std::cerr << omitted << " shorter queries are not listed.\n";
-  co_return ReportUnknownNodes(*page) ? 1 : 0;
+  ReportUnknownNodes(*page);
+  co_return 0;
 }
 
 Task<int> List(Env& env, std::vector<std::string> endpoints, const QueriesOptions& options) {

@@ -10,20 +10,32 @@
 namespace quadraft::cli {
 namespace {
 
-// Returns the first endpoint that answers, provided that its program knows dry runs.
-Task<StatusOr<std::string>> FindNodeWithDryRuns(Env& env, const ClientCommon& common) {
+// Returns the body of one node's answer, or Unavailable if another node should be asked.
+Task<StatusOr<std::string>> AskForDryRun(Env& env, std::string endpoint, http::Request request,
+                                         Duration timeout) {
+  ClusterClient client(env, std::vector<std::string>(1, std::move(endpoint)));
+  http::Request describe = RequestTo("GET", "/openapi.json");
+  QR_CO_ASSIGN_OR_RETURN(const http::Response api,
+                         co_await client.Send(std::move(describe), timeout));
+  if (api.status != 404) QR_CO_RETURN_IF_ERROR(ErrorOf(api));
+  if (api.body.find("schemas/DryRun") == std::string::npos)
+    co_return Unavailable("the node's program is too old for this dry run, so nothing was asked");
+  StrAppend(&request.query, request.query.empty() ? "" : "&", "dry-run=true");
+  QR_CO_ASSIGN_OR_RETURN(http::Response response,
+                         co_await client.Send(std::move(request), timeout));
+  QR_CO_RETURN_IF_ERROR(ErrorOf(response));
+  co_return std::move(response.body);
+}
+
+Task<StatusOr<std::string>> AskAnyForDryRun(Env& env, const ClientCommon& common,
+                                            http::Request request) {
   QR_CO_ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ParseEndpoints(common.endpoint));
   EndpointFailures failures;
   for (const std::string& endpoint : endpoints) {
-    ClusterClient client(env, std::vector<std::string>(1, endpoint));
-    http::Request request = RequestTo("GET", "/openapi.json");
-    const auto api = co_await client.Send(std::move(request), seconds(common.timeout_s));
-    const Status failure = api.ok() ? ErrorOf(*api) : api.status();
-    if (failure.ok() && api->body.find("schemas/DryRun") != std::string::npos) co_return endpoint;
-    const bool is_old = failure.ok() || (api.ok() && api->status == 404);
-    failures.Add(endpoint, is_old ? FailedPrecondition("the node's program is too old for this dry "
-                                                       "run, so nothing was asked")
-                                  : failure);
+    StatusOr<std::string> body =
+        co_await AskForDryRun(env, endpoint, request, seconds(common.timeout_s));
+    if (!absl::IsUnavailable(body.status())) co_return body;
+    failures.Add(endpoint, body.status());
   }
   co_return failures.Summary();
 }
@@ -39,14 +51,9 @@ void PrintSentences(const nlohmann::json& run, const char* key, std::string_view
 
 Task<int> ShowDryRun(Env& env, const ClientCommon& common, http::Request request,
                      std::string output) {
-  const StatusOr<std::string> endpoint = co_await FindNodeWithDryRuns(env, common);
-  if (!endpoint.ok()) co_return ComplainOfRead(endpoint.status());
-  ClusterClient client(env, std::vector<std::string>(1, *endpoint));
-  StrAppend(&request.query, request.query.empty() ? "" : "&", "dry-run=true");
-  const auto response = co_await client.Send(std::move(request), seconds(common.timeout_s));
-  const Status failure = response.ok() ? ErrorOf(*response) : response.status();
-  if (!failure.ok()) co_return ComplainOfRead(failure);
-  const auto run = nlohmann::json::parse(response->body, nullptr, /*allow_exceptions=*/false);
+  const StatusOr<std::string> body = co_await AskAnyForDryRun(env, common, std::move(request));
+  if (!body.ok()) co_return ComplainOfRead(body.status());
+  const auto run = nlohmann::json::parse(*body, nullptr, /*allow_exceptions=*/false);
   if (!run.contains("dry_run")) co_return Complain(DataLoss("the answer is not a dry run"));
   if (output == "json") {
     std::cout << run.dump(2) << "\n";

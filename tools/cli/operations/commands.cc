@@ -3,8 +3,10 @@
 #include <CLI/CLI.hpp>
 #include <iostream>
 #include <memory>
+#include <optional>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "tools/cli/admin/placement_client.h"
 #include "tools/cli/backup/catalog.h"
 #include "tools/cli/common/world.h"
@@ -54,14 +56,21 @@ void AddNumberFlag(CLI::App* app, PageCommand* command, const std::string& name,
       ->check(CLI::Range(uint64_t{1}, kClusterRowsMax));
 }
 
+// Returns the Unix milliseconds of a time, which may be written as such.
+std::optional<int64_t> MomentOf(const std::string& text) {
+  int64_t unix_ms = 0;
+  return absl::SimpleAtoi(text, &unix_ms) && unix_ms > 0 ? unix_ms : ParseTimeText(text);
+}
+
 void AddBeforeFlag(CLI::App* app, PageCommand* command) {
   const auto take = [command](const std::string& time) {
-    command->AddParameter("before", StrCat(ParseTimeText(time).value_or(0)));
+    command->AddParameter("before", StrCat(MomentOf(time).value_or(0)));
   };
   const auto check = [](const std::string& time) {
-    return ParseTimeText(time) ? "" : "expected a time such as 2027-01-05T10:00:00Z";
+    return MomentOf(time) ? "" : "expected a time such as 2027-01-05T10:00:00Z";
   };
-  app->add_option_function<std::string>("--before", take, "Only the events before this time")
+  app->add_option_function<std::string>(
+         "--before", take, "Only the events before this time, or these Unix milliseconds")
       ->check(check);
 }
 

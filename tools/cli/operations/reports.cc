@@ -36,7 +36,9 @@ std::string AmountText(const nlohmann::json& resource, const char* key, bool in_
 
 std::string RunsOutText(const nlohmann::json& resource) {
   if (!resource.contains("per_day")) return "too few samples";
-  if (!resource.contains("runs_out_s")) return "not in sight";
+  const double growth = RealAt(resource, "per_day");
+  if (!resource.contains("runs_out_s"))
+    return growth > 0 && growth <= RealAt(resource, "per_day_error") ? "uncertain" : "not in sight";
   if (NumberAt(resource, "runs_out_s") == 0) return "now";
   return StrCat("in ", SpanText(resource, "runs_out_s"), " (", SpanText(resource, "earliest_s"),
                 " to ", SpanText(resource, "latest_s"), ")");
@@ -99,9 +101,12 @@ void PrintDiagnosis(const nlohmann::json& page) {
               << "\n\n";
   }
   if (number == 0) std::cout << "Nothing is unusual. ";
+  constexpr double kBaselineSecondsMin = 150;
   std::cout << "The doctor has examined " << Quantity(NumberAt(page, "nodes"), "node")
-            << ", whose baselines rest on at least " << SpanText(page, "learned_s")
-            << " of samples.\n";
+            << (RealAt(page, "learned_s") < kBaselineSecondsMin
+                    ? ". Some node has only just started, and has no baselines yet.\n"
+                    : StrCat(", whose baselines rest on at least ", SpanText(page, "learned_s"),
+                             " of samples.\n"));
 }
 
 void PrintCapacityForecast(const nlohmann::json& page) {
@@ -125,11 +130,8 @@ void PrintEvents(const nlohmann::json& page) {
                     TextAt(event, "kind"), TextAt(event, "text")});
   }
   PrintTable(std::cout, rows);
-  if (!page.contains("next_before")) return;
-  // The flag has whole seconds, so the next page may repeat a few events and omits none.
-  constexpr int64_t kRoundUpMs = 999;
-  std::cout << "Earlier events: quadraft events --before "
-            << TimeText(static_cast<int64_t>(NumberAt(page, "next_before")) + kRoundUpMs) << "\n";
+  if (page.contains("next_before"))
+    std::cout << "Earlier events: quadraft events --before " << TextAt(page, "next_before") << "\n";
 }
 
 void PrintTasks(const nlohmann::json& page) {

@@ -162,7 +162,8 @@ Task<void> Running::RelieveMemory() {
   while (true) {
     const uint64_t used = ProcessMemory();
     if (used > memory_limit_ / 10 * 7) env_->loop().OffloadUrgent(ReleaseFreeMemory);
-    co_await Sleep(env_->executor(), used > memory_limit_ / 2 ? kPressedPause : kCalmPause);
+    const Duration pause = used > memory_limit_ / 2 ? kPressedPause : kCalmPause;
+    co_await Sleep(env_->executor(), pause);
   }
 }
 

@@ -200,7 +200,7 @@ test("a node is added to the elastic cluster, and the events tell what was done"
   await act({ title: "Add a node", values: { Address: address }, previews: "It gets its share", says: "Node 5 was added." });
   await page.getByRole("link", { name: "Events" }).click();
   await rowOf("Events", "The setting query-timeout is now 45.").or(rowOf("Events", "The setting load-allow has changed.")).first().waitFor();
-  await rowOf("Events", "Node 5 has joined the cluster.").waitFor({ timeout: 25_000 });
+  await rowOf("Events", "Node 5 has been added to the cluster.").waitFor({ timeout: 25_000 });
   await accessible(page);
 });
 

@@ -13,6 +13,7 @@ interface Resource {
   limit: number;
   peak: number;
   per_day?: number;
+  per_day_error?: number;
   runs_out_s?: number;
   earliest_s?: number;
   latest_s?: number;
@@ -46,9 +47,9 @@ const resources = [["Disk", "disk"], ["Memory", "memory"], ["Processors", "proce
 const nodeColumns = [{ title: "Node" }, ...resources.map(([title]) => ({ title }))];
 const sizeColumns = [{ title: "Nodes" }, { title: "Disks" }, { title: "Processors" }, { title: "Requests a second, at most", number: true }];
 
-function outlookOf({ per_day: perDay, runs_out_s: expected, earliest_s: earliest = 0, latest_s: latest = 0 }: Resource): string {
+function outlookOf({ per_day: perDay, per_day_error: error = 0, runs_out_s: expected, earliest_s: earliest = 0, latest_s: latest = 0 }: Resource): string {
   if (perDay === undefined) return "too few samples for a trend";
-  if (expected === undefined) return "no end in sight";
+  if (expected === undefined) return perDay > 0 && perDay <= error ? "the growth is uncertain" : "no end in sight";
   return expected === 0 ? "used up" : `runs out in ${age(expected)} (${age(earliest)} to ${age(latest)})`;
 }
 
