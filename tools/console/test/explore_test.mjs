@@ -64,7 +64,7 @@ test("the neighbours of a resource expand on a click, and their labels do not ov
   assert.deepEqual(await overlapsIn(picture), []);
   await shot(page, "explore-neighbours");
   const before = await list.getByRole("listitem").count();
-  await list.getByRole("button", { name: "Expand http://explore.test/ada", exact: true }).press("Enter");
+  await list.getByRole("button", { name: /^more.*explore.test.ada$/ }).press("Enter");
   await list.getByRole("listitem").nth(before + 10).waitFor();
   assert.deepEqual(await overlapsIn(picture), []);
   await accessible(page);

@@ -8,7 +8,8 @@ const labelMax = 28;
 export function shortLabel(text: string): string {
   const letters = [...visible(text.replace(/\s+/g, " "))];
   if (letters.length <= labelMax) return letters.join("");
-  if (!/[/#]/.test(text)) return `${letters.slice(0, labelMax - 1).join("")}…`;
+  const isIri = /^[a-z][a-z\d+.-]*:\S+$/i.test(text);
+  if (!isIri && !/[/#]/.test(text)) return `${letters.slice(0, labelMax - 1).join("")}…`;
   const end = letters.slice(1 - labelMax).join("");
   return `…${/[/#][^/#]+\/?$/.exec(end)?.[0] ?? end}`;
 }

@@ -82,8 +82,8 @@ function Picture({ iri }: { iri: string }) {
           {[...cellsOf(around).keys()].map((key) => around.resources.get(key)!).map((one) => (
             <li key={one.iri}>
               <small class="soft">{linkText(one)}</small> <Name iri={one.iri} />{" "}
-              <button class="quiet fold" aria-disabled={full || !one.more} aria-label={`Expand ${shorten(one.iri)}`} onClick={() => expand(one.iri)}>
-                {!one.more ? "complete" : one.read > 0 ? "more" : "expand"}
+              <button class="quiet fold" aria-disabled={full || !one.more} onClick={() => expand(one.iri)}>
+                {!one.more ? "complete" : one.read > 0 ? "more" : "expand"}<span class="hidden">: {shorten(one.iri)}</span>
               </button>
             </li>
           ))}
