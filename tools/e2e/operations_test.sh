@@ -16,7 +16,7 @@ says() { # EXIT_CODE PATTERN ARGUMENT...
 expect() { says "$@" || fail "quadraft ${*:3} should exit with $1 and say: $2"; }
 is_ready() { curl -fs -o /dev/null "$(url "$1")/readyz"; }
 is_not_ready() { curl -s "$(url "$1")/readyz" | grep -q "$2"; }
-metric_moves() { curl -s "$(url 2)/metrics" | grep -qE "^$1 [0-9.]*[1-9]"; }
+metric_moves() { curl -s "$(url 2)/metrics" | grep -E "^$1 [0-9.]*[1-9]" >/dev/null; }
 
 echo 'checks: []' >"$folder/checks.yml"
 found_cluster 3 --health-checks "$folder/checks.yml" --audit changes

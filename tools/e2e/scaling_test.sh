@@ -42,7 +42,7 @@ digest=$(pick 'page[0]["digest"]' status)
 
 # Wrong use, and a cluster that is not elastic yet.
 says 2 'number is missing' node decommission
-says 2 'takes no number' node drain 2
+says 2 'takes no number' node list 2
 says 2 'SHARD --from NODE --to NODE' shard move 1 --from 2
 says 2 'expected copies, decommission' balance pause everything
 says 2 'one move' balance cancel

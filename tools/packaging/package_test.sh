@@ -116,14 +116,13 @@ builder=(buildah --root "$folder/storage" --runroot "$folder/run" --storage-driv
 container=$("${builder[@]}" from --quiet "oci-archive:$(ls "$folder"/packages/*.oci.tar)")
 mapfile -t command < <("${builder[@]}" inspect "$container" |
   python3 -c 'import json, sys; config = json.load(sys.stdin)["OCIv1"]["config"]; print(*config["Entrypoint"], *config["Cmd"], sep="\n")')
-install -d -o 10001 -g 10001 "$folder/volume"
 in_container() { # COMMAND...: runs it beside a node of the image.
   # shellcheck disable=SC2016
-  unshare --net sh -c 'ip link set lo up && exec "$@"' - "${builder[@]}" run --isolation chroot --volume "$folder/volume:/data" "$container" -- sh -ec \
+  unshare --net sh -c 'ip link set lo up && exec "$@"' - "${builder[@]}" run --isolation chroot "$container" -- sh -ec \
     "${command[*]}"' & for _ in $(seq 100); do curl -fs http://127.0.0.1:8001/readyz >/dev/null && break; sleep 0.1; done; "$@"; kill $!; wait $!' - "$@"
 }
 in_container quadraft update 'INSERT DATA { <http://e/a> <http://e/b> 7 }' >"$folder/image.log" 2>&1 || fail "the image's node takes no update"
 [ "$(in_container quadraft query -o csv 'SELECT ?o { ?s ?p ?o }' 2>>"$folder/image.log" | tail -n 1 | tr -d '\r')" = 7 ] || fail "the image's node has lost its data"
-[ "$(stat -c %u "$folder/volume/state")" = 10001 ] || fail "the image's node does not run as its user"
+[ "$(stat -c %u "$folder"/storage/*/*/userdata/buildah-volumes/*/state)" = 10001 ] || fail "the volume has no data of the image's user"
 "${builder[@]}" rm "$container" >/dev/null
 echo "package: ok, $(ls "$folder/packages" | tr '\n' ' ')"

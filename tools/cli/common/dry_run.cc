@@ -13,7 +13,7 @@ namespace {
 // Returns the body of one node's answer, or Unavailable if another node should be asked.
 Task<StatusOr<std::string>> AskForDryRun(Env& env, std::string endpoint, http::Request request,
                                          Duration timeout) {
-  ClusterClient client(env, std::vector<std::string>(1, std::move(endpoint)));
+  ClusterClient client(env, std::vector<std::string>(1, endpoint));
   http::Request describe = RequestTo("GET", "/openapi.json");
   QR_CO_ASSIGN_OR_RETURN(const http::Response api,
                          co_await client.Send(std::move(describe), timeout));

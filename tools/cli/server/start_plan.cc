@@ -240,10 +240,9 @@ void SetResources(const StartOptions& options, StartPlan* plan) {
   node.queries_memory_bytes_max =
       options.queries_memory_mb > 0 ? options.queries_memory_mb << 20 : shares.queries;
   if (shares.cache < options.cache_mb << 20) {
-    plan->warnings.push_back(
-        StrCat("--cache-mb ", options.cache_mb,
-               " is more than the available memory allows: the cache gets ",
-               shares.cache >> 20, " MB"));
+    plan->warnings.push_back(StrCat("--cache-mb ", options.cache_mb,
+                                    " is more than the available memory allows: the cache gets ",
+                                    shares.cache >> 20, " MB"));
   }
   node.http.bodies_bytes_max = shares.request_bodies;
   node.spill_bytes_max = options.spill_mb << 20;
