@@ -61,7 +61,7 @@ else
   "$quadraft" member update "$follower" "$(peer 9)" -e "$all" >/dev/null
   sleep 3 # The leader would have dropped a complete change by now.
   expect 0 "changes the address of node $follower" tasks
-  expect 0 "$(peer "$follower")" member cancel "$(awk '$2 == "members" { print $1 }' "$folder/said.log")"
+  expect 0 "$(peer "$follower")" member cancel "$(awk '/changes the address/ { print $1 }' "$folder/said.log")"
 fi
 
 # A reload brings a check that fails until the data is there.

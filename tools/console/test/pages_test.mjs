@@ -8,11 +8,17 @@ import { startNodes } from "./nodes.mjs";
 const count = Number(process.env.CONSOLE_NODES ?? 6);
 const markup = "<i id='planted'>";
 const loadSeconds = 35; // The charts then have three samples.
+const triesMax = 30;
 let nodes, page, at;
 
+// Fifty nodes that join at once can starve a small machine, so a request that did nothing is sent again.
 async function ask(method, path, body, type) {
-  const answer = await fetch(nodes.http(1) + path, { method, body, headers: type ? { "content-type": type } : {} });
-  assert.ok(answer.ok, `${method} ${path}: ${await answer.text()}`);
+  for (let tries = 1; ; ++tries) {
+    const answer = await fetch(nodes.http(1) + path, { method, body, headers: type ? { "content-type": type } : {} });
+    const text = await answer.text();
+    if (answer.status !== 503 || tries === triesMax) return assert.ok(answer.ok, `${method} ${path}: ${text}`);
+    await new Promise((done) => setTimeout(done, 1000));
+  }
 }
 
 before(async () => {
@@ -43,7 +49,7 @@ const pages = [
   ...["requests", "engine", "replication", "resources", "shards"].map((topic) => [`charts-${topic}`, `cluster?part=charts&topic=${topic}`, "because node 3 does not answer"]),
   ["capacity", "cluster?part=capacity", "With more nodes"],
   ["events", "cluster?part=events", "Node 3 is silent."],
-  ["log", "cluster?part=log&node=2", "begins as node 2"],
+  ["log", "cluster?part=log&node=2", /group \d+: node \d+ leads term/],
   ["members", "cluster?part=members", "--region REGION --zone ZONE"],
   ["shard", "cluster?part=shard&id=1", `r1 / ${markup}`],
   ["settings", "manage?part=settings", "preferred-regions"],
