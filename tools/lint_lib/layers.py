@@ -58,11 +58,11 @@ for room, below in NODE_ROOMS.items():
 CLI_ROOMS = {
     "common": [],
     "keys": ["common"],
+    "backup": ["common", "keys"],
     "discovery": ["common", "backup"],
     "server": ["common", "keys", "discovery"],
     "data": ["common"],
     "applications": ["common"],
-    "backup": ["common", "keys"],
     "gen": ["common"],
     "partition": ["common"],
     "admin": ["common", "backup", "keys"],

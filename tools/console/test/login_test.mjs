@@ -50,7 +50,7 @@ test("a wrong password is said to be wrong, and the right one leads to the page 
 test("what somebody may not do is said with the right that is missing", async () => {
   const page = await open("#/cluster?part=queries", { at });
   await logIn(page, "rita");
-  await page.getByText(/Not shown: running queries\..*operate/).waitFor();
+  await page.getByText(/Not shown: running queries of all nodes\..*operate/).waitFor();
   await page.getByRole("link", { name: "Members" }).click();
   await page.getByText("`operate`").or(page.getByText(/right operate/)).waitFor();
   await shot(page, "login-reader-members");
