@@ -84,25 +84,25 @@ bool Layout::Holds(size_t node, size_t shard) const {
   return std::find(voters.begin(), voters.end(), node) != voters.end();
 }
 
-Layout::Crowding Layout::CrowdingAt(size_t node, size_t shard, size_t without) const {
-  Crowding crowding{.lacks_preferred = has_preferred_ && !nodes_[node].state.preferred};
+Layout::Exposure Layout::ExposureAt(size_t node, size_t shard, size_t without) const {
+  Exposure exposure{.lacks_preferred = has_preferred_ && !nodes_[node].state.preferred};
   for (const size_t other : shards_[shard].voters) {
     if (other == without || other == node) continue;
-    if (has_regions_ && nodes_[other].region == nodes_[node].region) ++crowding.region;
-    if (nodes_[other].state.preferred) crowding.lacks_preferred = false;
-    if (nodes_[other].zone == nodes_[node].zone) ++crowding.zone;
-    if (nodes_[other].rack == nodes_[node].rack) ++crowding.rack;
+    if (has_regions_ && nodes_[other].region == nodes_[node].region) ++exposure.region;
+    if (nodes_[other].state.preferred) exposure.lacks_preferred = false;
+    if (nodes_[other].zone == nodes_[node].zone) ++exposure.zone;
+    if (nodes_[other].rack == nodes_[node].rack) ++exposure.rack;
   }
-  return crowding;
+  return exposure;
 }
 
-Layout::Crowding Layout::CrowdingBeside(size_t node, size_t shard, size_t without) const {
-  Crowding crowding = CrowdingAt(node, shard, without);
-  if (node == without || !Holds(node, shard)) return crowding;
-  if (has_regions_) ++crowding.region;
-  ++crowding.zone;
-  ++crowding.rack;
-  return crowding;
+Layout::Exposure Layout::ExposureBeside(size_t node, size_t shard, size_t without) const {
+  Exposure exposure = ExposureAt(node, shard, without);
+  if (node == without || !Holds(node, shard)) return exposure;
+  if (has_regions_) ++exposure.region;
+  ++exposure.zone;
+  ++exposure.rack;
+  return exposure;
 }
 
 bool Layout::HasRoom(size_t node, size_t shard) const {
@@ -137,11 +137,11 @@ bool Layout::IsHopeless(const Move& move) const {
 size_t Layout::BestTarget(size_t shard, size_t from) const {
   const double size = shards_[shard].size;
   size_t best = kNone;
-  std::tuple<Crowding, bool, double> best_rank;
+  std::tuple<Exposure, bool, double> best_rank;
   for (size_t node = 0; node < nodes_.size(); ++node) {
     const Node& target = nodes_[node];
     if (!target.accepts() || Holds(node, shard) || !HasRoom(node, shard)) continue;
-    std::tuple rank(CrowdingAt(node, shard, from), IsBusy(node),
+    std::tuple rank(ExposureAt(node, shard, from), IsBusy(node),
                     (target.size + size) / target.weight);
     if (best != kNone && rank >= best_rank) continue;
     // New partners weigh a little more than one shard, which is too little to cause a move.

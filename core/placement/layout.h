@@ -57,7 +57,7 @@ class Layout {
     bool waiting = false;
   };
   // How well a node suits a copy of a shard, given the other copies. Less is better.
-  struct Crowding {
+  struct Exposure {
     // How many other copies share the node's region. This is zero in a cluster with one region.
     size_t region = 0;
     // The cluster has a preferred region, and neither the node nor another copy lies in it.
@@ -65,8 +65,10 @@ class Layout {
     // How many other copies share the node's zone, and how many its rack.
     size_t zone = 0, rack = 0;
 
-    friend auto operator<=>(const Crowding&, const Crowding&) = default;
+    friend auto operator<=>(const Exposure&, const Exposure&) = default;
   };
+  // How many other copies of a shard share a node's zone, and how many its rack. Less is better.
+  using Crowding = std::pair<size_t, size_t>;
 
   // The arguments must outlive the layout.
   Layout(const Directory& directory, const Observations& observations, const Policy& policy);
@@ -78,9 +80,14 @@ class Layout {
 
   bool Holds(size_t node, size_t shard) const;
   // Judges `node` as a place for `shard`, whose copy on `without` does not count.
-  Crowding CrowdingAt(size_t node, size_t shard, size_t without) const;
+  Exposure ExposureAt(size_t node, size_t shard, size_t without) const;
+  // Returns the part of ExposureAt that does not concern regions.
+  Crowding CrowdingAt(size_t node, size_t shard, size_t without) const {
+    const Exposure exposure = ExposureAt(node, shard, without);
+    return {exposure.zone, exposure.rack};
+  }
   // Judges another node in the rack of `node` in the same way.
-  Crowding CrowdingBeside(size_t node, size_t shard, size_t without) const;
+  Exposure ExposureBeside(size_t node, size_t shard, size_t without) const;
   // Returns true if the disk is not nearly full even after it has taken the shard.
   bool HasRoom(size_t node, size_t shard) const;
   // Returns true if the disk stays full even after the departures that have begun.

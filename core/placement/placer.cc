@@ -177,7 +177,7 @@ class Planner {
     if (it.voters.size() <= policy_.replicas) return;
     const auto rank = [&](size_t node) {
       const Layout::Node& voter = nodes_[node];
-      return std::tuple(voter.state.liveness, voter.leaving, layout_.CrowdingAt(node, shard, kNone),
+      return std::tuple(voter.state.liveness, voter.leaving, layout_.ExposureAt(node, shard, kNone),
                         layout_.IsFull(node), voter.fill());
     };
     const size_t worst = *std::max_element(it.voters.begin(), it.voters.end(),
@@ -198,19 +198,19 @@ class Planner {
     if (!IsHealthy(shard)) return;
     std::vector<size_t> voters = shards_[shard].voters;
     const auto rank = [&](size_t node) {
-      return std::pair(layout_.CrowdingAt(node, shard, kNone), nodes_[node].fill());
+      return std::pair(layout_.ExposureAt(node, shard, kNone), nodes_[node].fill());
     };
     std::stable_sort(voters.begin(), voters.end(),
                      [&](size_t a, size_t b) { return rank(a) > rank(b); });
     for (const size_t from : voters) {
-      const Layout::Crowding now = layout_.CrowdingAt(from, shard, kNone);
-      if (now == Layout::Crowding()) return;
+      const Layout::Exposure now = layout_.ExposureAt(from, shard, kNone);
+      if (now == Layout::Exposure()) return;
       const bool improvable = std::any_of(racks_.begin(), racks_.end(), [&](size_t node) {
-        return layout_.CrowdingBeside(node, shard, from) < now;
+        return layout_.ExposureBeside(node, shard, from) < now;
       });
       if (!improvable) continue;
       const size_t to = layout_.BestTarget(shard, from);
-      if (to == kNone || layout_.CrowdingAt(to, shard, from) >= now) continue;
+      if (to == kNone || layout_.ExposureAt(to, shard, from) >= now) continue;
       Try(shard, from, to, Reason::kZone);
       return;
     }
@@ -219,7 +219,7 @@ class Planner {
   // Returns true if `to` can take the copy on `from` without bringing copies closer together.
   bool Fits(size_t shard, size_t from, size_t to) const {
     return IsHealthy(shard) && !layout_.Holds(to, shard) && layout_.HasRoom(to, shard) &&
-           layout_.CrowdingAt(to, shard, from) <= layout_.CrowdingAt(from, shard, kNone);
+           layout_.ExposureAt(to, shard, from) <= layout_.ExposureAt(from, shard, kNone);
   }
 
   void RelieveDisk(size_t node) {
@@ -450,8 +450,8 @@ bool SpreadsWorse(const Directory& directory, const Observations& observations,
   const auto position = static_cast<size_t>(
       std::ranges::find(directory.shards, shard, &ShardRow::id) - directory.shards.begin());
   const size_t source = layout.PositionOf(from);
-  return layout.CrowdingAt(layout.PositionOf(to), position, source) >
-         layout.CrowdingAt(source, position, kNone);
+  return layout.ExposureAt(layout.PositionOf(to), position, source) >
+         layout.ExposureAt(source, position, kNone);
 }
 
 void PlaceInitially(const Policy& policy, Directory* directory) {
