@@ -1,9 +1,9 @@
 // Finds the other nodes of a cluster when nobody has written down where they are. The setting
 // `discover` names the sources (docs/discovery.md), which are in tools/cli/discovery.
 //
-// Whoever is found is told which node this is and where it is reached, and answers. A node that
-// comes back at another address is so found again. Who may belong to the cluster is not decided
-// here.
+// This node sends its number and address to each node that it finds, and that node answers with its
+// own. The cluster thus finds a node that returns at another address. Discovery does not decide
+// which nodes are members.
 #ifndef QUADRAFT_TOOLS_CLI_SERVER_DISCOVERY_H_
 #define QUADRAFT_TOOLS_CLI_SERVER_DISCOVERY_H_
 
