@@ -21,6 +21,10 @@
 #include "sparql/algebra/algebra.h"
 #include "store/read/read_view.h"
 
+namespace quadraft::search {
+struct IndexCatalog;  // core/search/definition.h
+}  // namespace quadraft::search
+
 namespace quadraft::sparql {
 
 class MemoryPool;
@@ -101,6 +105,8 @@ struct QueryLimits {
   // Each plan whose operators were measured reports here when it ends. These are the plans that are
   // explained, and those that the planner expects to touch many rows. It may be null.
   std::shared_ptr<const OperatorObserver> observe_operators;
+  // These definitions say what searches mean. If it is null, there is no index.
+  std::shared_ptr<const search::IndexCatalog> indexes;
 };
 
 // One query under way. Used from one place at a time (loop or an Offload worker).

@@ -650,15 +650,20 @@ constexpr Planted kPlanted[] = {
      kTransactions, "W:W:w=a Z:W:w=b S:S:r=ab"},
 #include "core/base/backup_key_mutants.inc"
 #include "core/base/changes_mutants.inc"
+#include "core/base/companion_mutants.inc"
 #include "core/base/compliance_mutants.inc"
 #include "core/base/cut_mutants.inc"
 #include "core/base/feed_mutants.inc"
+#include "core/base/geo_mutants.inc"
 #include "core/base/history_mutants.inc"
 #include "core/base/interactive_mutants.inc"
 #include "core/base/internal_mutants.inc"
 #include "core/base/privacy_mutants.inc"
 #include "core/base/saga_mutants.inc"
 #include "core/base/sealing_mutants.inc"
+#include "core/base/search_mutants.inc"
+#include "core/base/text_mutants.inc"
+#include "core/base/vector_mutants.inc"
 };
 
 }  // namespace

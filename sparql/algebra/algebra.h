@@ -25,6 +25,7 @@ using VarOrTerm = std::variant<Var, rdf::Term>;
 
 struct Pattern;
 class SolutionTable;  // sparql/exec/solution_table.h
+struct SearchPattern;  // search_pattern.h
 
 enum class ExpressionKind : uint8_t {
   kTerm,       // `term`
@@ -92,6 +93,7 @@ enum class PatternKind : uint8_t {
   kDistinct, kReduced,  // children[0]
   kSlice,      // children[0], `offset`, `limit`
   kService,    // children[0] at `graph`, `silent`
+  kSearch,     // children[0], each of whose solutions is joined with the matches of `search`
 };
 
 enum class JoinMethod : uint8_t { kAny, kHash, kMerge, kIndex };
@@ -124,6 +126,7 @@ struct Pattern {
   JoinHint hint;  // kBasic. It holds for all that this pattern is joined with.
   // kValues. If this is set, it has the rows, and `value_rows` is empty. No parser sets it.
   std::shared_ptr<const SolutionTable> table;
+  std::shared_ptr<const SearchPattern> search;  // kSearch
 };
 
 struct Dataset {  // FROM and FROM NAMED, or the protocol's parameters; unset: the store's own.

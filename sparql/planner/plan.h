@@ -56,6 +56,7 @@ enum class PlanKind : uint8_t {
   kGraphLoop,  // `pattern` once for each named graph, which `graph_variable` is bound to; child[0], if any: only for those graphs
   kSort,       // child[0], in the order of the ids of order[0]
   kParallel,   // child[0], evaluated in `morsels` parts by several threads (parallel_plans.h)
+  kSearch,     // child[0], and for each of its rows the matches of `search`
 };
 
 // The graph that patterns match: the default graph, one named graph, each named graph in turn, or the merge of all named graphs.
@@ -96,6 +97,7 @@ struct TripleTermSlots {
 };
 
 struct Plan;
+struct PlannedSearch;  // planned_search.h
 using PlanPtr = std::shared_ptr<const Plan>;
 
 struct PlannedFilter {
@@ -179,6 +181,7 @@ struct Plan {
   // These plans have the same solutions in other orders (ordered_plans.h).
   std::vector<PlanPtr> alternatives;
   RowSignature signature;
+  std::shared_ptr<const PlannedSearch> search;  // kSearch
 
   bool Has(Var var) const;
   bool IsCertain(Var var) const;

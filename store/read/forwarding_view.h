@@ -59,6 +59,11 @@ class ForwardingView : public ReadView {
   }
   bool is_thread_safe() const override { return base_->is_thread_safe(); }
   std::vector<const ReadView*> Parts() const override { return base_->Parts(); }
+  Status CompanionsOf(const CompanionRequest& request,
+                      std::vector<std::shared_ptr<const search::Companion>>* out) const override {
+    return base_->CompanionsOf(request, out);
+  }
+  Status SearchShards(ShardSearch* search) const override { return base_->SearchShards(search); }
 
  protected:
   const std::shared_ptr<const ReadView>& base() const { return base_; }
@@ -81,6 +86,11 @@ class RowScanView : public ForwardingView {
   std::vector<TermId> SampleKeys(const ScanSpec&, size_t) const override { return {}; }
   bool is_thread_safe() const override { return false; }
   std::vector<const ReadView*> Parts() const override { return {}; }
+  Status CompanionsOf(const CompanionRequest& request,
+                      std::vector<std::shared_ptr<const search::Companion>>* out) const override {
+    return ReadView::CompanionsOf(request, out);
+  }
+  Status SearchShards(ShardSearch* search) const override { return ReadView::SearchShards(search); }
 };
 
 }  // namespace quadraft::store

@@ -26,6 +26,10 @@
 #include "core/base/status.h"
 #include "core/rdf/term.h"
 
+namespace quadraft::search {
+class Companion;  // core/search/companion.h
+}  // namespace quadraft::search
+
 namespace quadraft::store {
 
 // The orders in which quads are kept; a letter is a position (subject, predicate, object, graph).
@@ -135,6 +139,8 @@ class EncodedTerms {
 using LiteralSummarizer = uint64_t (*)(std::string_view encoded);
 
 class CharacteristicSets;  // characteristic_sets.h
+struct CompanionRequest;   // companion_request.h
+struct ShardSearch;        // shard_search.h
 
 class ReadView {
  public:
@@ -198,6 +204,16 @@ class ReadView {
   // If the view consists of several that share no subject, this returns them. They live as long as
   // this view, and have its ids.
   virtual std::vector<const ReadView*> Parts() const { return {}; }
+
+  // Appends companions that together propose at least the literals of this view's quads with the
+  // requested predicates. They are valid as long as the view is. This default scans those quads.
+  virtual Status CompanionsOf(const CompanionRequest& request,
+                              std::vector<std::shared_ptr<const search::Companion>>* out) const;
+  // A gathered view has its shards answer a search, and fetches no quads for it. Any other view
+  // returns Unimplemented.
+  virtual Status SearchShards(ShardSearch* search) const {
+    return Unimplemented("this view has no shards to search");
+  }
 };
 inline constexpr uint64_t kExactCountRows = 1000;
 

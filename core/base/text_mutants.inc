@@ -1,0 +1,2 @@
+// The planted bugs of text search, in order of name.
+// These are rows of the table in mutant_table.cc, which describes the columns.
