@@ -54,7 +54,7 @@ Expression CloneNode(const Expression& node) {
 Pattern CloneNode(const Pattern& node) {
   const auto& [kind, children, triples, condition, variable, graph, silent, service_text, variables,
                value_variables, value_rows, group_keys, aggregates, order, offset, limit, hint,
-               table] = node;
+               table, search] = node;
   return {kind,
           CloneAll(children),
           CloneAll(triples),
@@ -72,7 +72,8 @@ Pattern CloneNode(const Pattern& node) {
           offset,
           limit,
           hint,
-          table};
+          table,
+          search};
 }
 
 }  // namespace
