@@ -5,6 +5,7 @@
 #include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "store/companions/view_companions.h"
 #include "store/index/column_scan.h"
 #include "store/runs/run_cursor.h"
 
@@ -193,6 +194,10 @@ std::unique_ptr<QuadScan> IndexView::ScanColumns(const ScanSpec& spec, const Col
 
 std::vector<TermId> IndexView::SampleKeys(const ScanSpec& spec, size_t count) const {
   return SampleFences(*place_.runs, spec, count);
+}
+
+Status IndexView::CompanionsOf(const CompanionRequest& request, search::Companions* out) const {
+  return AppendCompanions({*this, *place_.runs, *snapshot_, *dictionary_, *blocks_, place_.companions.get()}, request, out);
 }
 
 StatusOr<uint64_t> IndexView::EstimateRows(const ScanSpec& spec) const {

@@ -15,12 +15,16 @@
 
 namespace quadraft::store {
 
+struct CompanionCatalog;
+
 class IndexView : public ReadView {
  public:
   struct Place {
     std::shared_ptr<const RunSet> runs;
     Timestamp timestamp;
     uint64_t quad_count = 0;  // Of the newest state; what estimates are measured by.
+    // The companions that the snapshot has. It is null if the store knows no index.
+    std::shared_ptr<const CompanionCatalog> companions = nullptr;
   };
   // `snapshot`: taken when `place.runs` was. `blocks`, `sets`: of the state, for all of its views.
   IndexView(std::shared_ptr<const KvSnapshot> snapshot, std::shared_ptr<const Dictionary> dictionary,
@@ -51,6 +55,8 @@ class IndexView : public ReadView {
   std::unique_ptr<QuadScan> ScanColumns(const ScanSpec& spec, const ColumnNeed& need) const override;
   std::vector<TermId> SampleKeys(const ScanSpec& spec, size_t count) const override;
   bool is_thread_safe() const override { return true; }
+  Status CompanionsOf(const CompanionRequest& request,
+                      std::vector<std::shared_ptr<const search::Companion>>* out) const override;
 
  private:
   const std::shared_ptr<const KvSnapshot> snapshot_;

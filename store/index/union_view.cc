@@ -181,6 +181,13 @@ std::vector<TermId> UnionView::SampleKeys(const ScanSpec& spec, size_t count) co
   return keys;
 }
 
+// Two parts may share a run. The second then finds that run's companion in *out, and leaves it out.
+Status UnionView::CompanionsOf(const CompanionRequest& request,
+                               std::vector<std::shared_ptr<const search::Companion>>* out) const {
+  for (const Part& part : parts_) QR_RETURN_IF_ERROR(part.view->CompanionsOf(request, out));
+  return OkStatus();
+}
+
 StatusOr<uint64_t> UnionView::EstimateRows(const ScanSpec& spec) const {
   if (const ReadView* const owner = OwnerOf(spec)) return owner->EstimateRows(spec);
   uint64_t rows = 0;

@@ -61,6 +61,8 @@ class UnionView : public ReadView {
   std::vector<TermId> SampleKeys(const ScanSpec& spec, size_t count) const override;
   bool is_thread_safe() const override;
   std::vector<const ReadView*> Parts() const override;
+  Status CompanionsOf(const CompanionRequest& request,
+                      std::vector<std::shared_ptr<const search::Companion>>* out) const override;
 
  private:
   // The part that has the quads of the subject that the prefix names. Null if it names none, or

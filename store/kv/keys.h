@@ -6,11 +6,13 @@
 //   'P'                                              -> a plan as JSON        core/shard/partitioner.h
 //   'a' space (4) transaction                        -> what became of it     core/txn/transaction_table.h
 //   'b' space (4) run (4) permutation (1) block (4)  -> a block of rows       store/runs/block.h
+//   'c' space (4) run (4) serial (8) number (4)      -> a value of a companion store/companions
 //   'd' fingerprint (16)                             -> ids (8 each)          of before runs of fingerprints
 //   'e' block (8)                                    -> a block of terms      dictionary: id to term
 //   'f' space (4) run (4) [piece (4)]                -> filter                of a run's quads
 //   'g' group (8)                                    -> state of the group    store/state
 //   'i' space (4) run (4) permutation (1)            -> fences                first ids of each block
+//   'j' space (4) run (4) serial (8)                 -> the head of a companion store/companions
 //   'k' space (4)                                    -> next run (4)          store/runs/shared_runs.h
 //   'k' space (4) 'h'                                -> horizon (8)           of a space without runs
 //   'm'                                              -> next space (4)
@@ -51,12 +53,14 @@ inline constexpr char kPackedTermsKind = 'E';
 inline constexpr char kPartitionerKind = 'P';
 inline constexpr char kTransactionKind = 'a';
 inline constexpr char kBlockKind = 'b';
+inline constexpr char kCompanionValueKind = 'c';
 inline constexpr char kFingerprintKind = 'd';
 inline constexpr char kTermBlockKind = 'e';
 inline constexpr char kFilterKind = 'f';
 inline constexpr char kGroupKind = 'g';
 inline constexpr char kHistoryKind = 'h';
 inline constexpr char kFencesKind = 'i';
+inline constexpr char kCompanionHeadKind = 'j';
 inline constexpr char kNextRunKind = 'k';
 inline constexpr char kNextSpaceKind = 'm';
 inline constexpr char kNextTermKind = 'n';

@@ -57,6 +57,11 @@ class RestrictedView : public ReadView {
     return all_.SummarizeAll(ids, summarize, out);
   }
   StatusOr<uint32_t> BucketOfSubject(TermId id) const override { return all_.BucketOfSubject(id); }
+  // Companions also propose hidden literals, which the caller drops by joining them with this view.
+  Status CompanionsOf(const CompanionRequest& request,
+                      std::vector<std::shared_ptr<const search::Companion>>* out) const override {
+    return all_.CompanionsOf(request, out);
+  }
   // A scan across graphs may go on in the order that begins with the graph.
   bool HasOrder(Permutation order) const override {
     return all_.HasOrder(order) &&

@@ -43,10 +43,14 @@ inline constexpr RunShape kDenseQuadShape{
 inline constexpr uint64_t kWholeFilterRowsMax = 16u << 10;
 inline constexpr size_t kFencesPerPiece = 8u << 10;  // In one value of the store, for packed runs.
 
+struct RecentCompanion;  // store/companions/view_companions.cc
+
 struct RecentRun {
   std::array<std::vector<Row>, kOrderCount> rows;  // The same rows in each order that it holds.
   uint64_t graph = 0;  // If it is not zero, all rows have this graph (orders.h).
   uint64_t newest = UINT64_MAX;  // No row has a higher timestamp.
+  // Searches cache the run's companions here, under a lock of their own.
+  mutable std::shared_ptr<const RecentCompanion> companions;
   bool Holds(Permutation order) const { return graph == 0 || IsGraphFirst(order); }
   size_t size() const { return rows[static_cast<size_t>(graph == 0 ? Permutation::kSpog : Permutation::kGspo)].size(); }
 };

@@ -7,6 +7,7 @@
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "core/env/disk_room.h"
+#include "store/runs/run_watcher.h"
 #include "store/runs/shared_runs.h"
 
 namespace quadraft::store {
@@ -161,6 +162,7 @@ Status RunStore::AddAll(std::span<RunWriter* const> writers, KvBatch* more) {
   }
   horizon_ = horizon;
   hooks_.on_change();
+  RunWatcher::NoteChange(kv_);
   PickMerges();
   AwaitIdleness();
   uint64_t rows = 0;
@@ -202,6 +204,7 @@ Status RunStore::Adopt(RunStore* staged, KvBatch* more) {
   staged->stored_.clear();
   staged->SweepAll();  // Merges that were under way.
   hooks_.on_change();
+  RunWatcher::NoteChange(kv_);
   PickMerges();
   AwaitIdleness();
   return failed_;
@@ -471,6 +474,7 @@ Status RunStore::FinishMerge() {
   QR_RETURN_IF_ERROR(Retire(task->inputs, &batch));
   QR_RETURN_IF_ERROR(kv_.Write(&batch, false));
   SIM_SOMETIMES(true, "runs-merged");
+  if (const auto watcher = RunWatcher::Of(kv_)) watcher->RunsMerged(task->inputs, run.get());
   const bool all = QR_MUTANT("merge-replaces-all-runs");
   std::erase_if(stored_, [&](const auto& stored) {
     return all || std::find(task->inputs.begin(), task->inputs.end(), stored) != task->inputs.end();

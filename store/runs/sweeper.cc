@@ -5,6 +5,7 @@
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "store/kv/background_work.h"
+#include "store/runs/run_watcher.h"
 #include "store/runs/shared_runs.h"
 
 namespace quadraft::store {
@@ -182,6 +183,7 @@ void Sweeper::RunSlice() {
     NoteFailure(swept);
   } else if (!finished.empty()) {
     failures_ = 0;
+    RunWatcher::NoteChange(kv_);
   }
   if (jobs_.empty()) on_swept_();
   Schedule();

@@ -12,6 +12,7 @@
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "core/env/disk_room.h"
+#include "store/runs/run_watcher.h"
 #include "store/state/graph_state.h"
 #include "store/state/quad_writer.h"
 #include "store/state/snapshot_chunk.h"
@@ -375,6 +376,7 @@ Status GraphState::SwitchSpace(const GraphMeta& meta, std::unique_ptr<QuadIndex>
   fold_.reset();  // What it wrote is swept with its space.
   early_ = nullptr;  // As is what it worked upon: it begins anew.
   index_ = std::move(index);
+  RunWatcher::NoteChange(kv_);
   return Installed(meta, std::move(tables), in_log);
 }
 

@@ -9,6 +9,7 @@
 #include "core/base/sim_points.h"
 #include "core/env/disk_room.h"
 #include "core/txn/stamp.h"
+#include "store/companions/companion_keeper.h"
 #include "store/index/index_view.h"
 #include "store/runs/shared_runs.h"
 #include "store/state/format2.h"
@@ -416,7 +417,7 @@ std::shared_ptr<const ReadView> GraphState::ViewOf(Timestamp timestamp) const {
 
 std::shared_ptr<const ReadView> GraphState::ViewOfRuns(std::shared_ptr<const RunSet> runs, Timestamp timestamp, uint64_t quads) const {
   return std::make_shared<IndexView>(kv_.Snapshot(), terms_->dictionary(), budget_.blocks(), budget_.sets(),
-                                     IndexView::Place{std::move(runs), timestamp, quads});
+                                     IndexView::Place{std::move(runs), timestamp, quads, budget_.companions().catalog()});
 }
 
 }  // namespace quadraft::store

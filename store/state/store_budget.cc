@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "store/companions/companion_keeper.h"
 #include "store/state/term_collector.h"
 
 namespace quadraft::store {
@@ -84,11 +85,14 @@ Status StoreBudget::Join(GraphState* state) {
   budget_->DivideSetCaches();
   QR_ASSIGN_OR_RETURN(collector_, TermCollector::Of(parts_.kv, parts_.terms));
   collector_->Join(state);
-  return OkStatus();
+  companions_ = CompanionKeeper::Of(parts_.kv);
+  return companions_->Join(state, {.runs = [this] { return parts_.index->user_runs(); },
+                                   .dictionary = [this] { return parts_.terms->dictionary(); }});
 }
 
 void StoreBudget::Leave(GraphState* state) {
   if (collector_ != nullptr) collector_->Leave(state);
+  if (companions_ != nullptr) companions_->Leave(state);
   if (budget_ == nullptr) return;
   std::erase(budget_->states, this);
   budget_->DivideSetCaches();

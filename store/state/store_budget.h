@@ -21,6 +21,7 @@
 
 namespace quadraft::store {
 
+class CompanionKeeper;
 class GraphState;
 class TermCollector;
 
@@ -57,6 +58,7 @@ class StoreBudget {
   // Starts a fold in some state if all of them together have too many recent rows.
   void FoldIfExceeded();
 
+  CompanionKeeper& companions() const { return *companions_; }
   TermCollector& collector() const { return *collector_; }
   // Tells the collector of the rows that merges have dropped, and of `more` in a space given up.
   void NoteDroppedRows(uint64_t more = 0);
@@ -75,6 +77,7 @@ class StoreBudget {
 
   const Parts parts_;
   std::shared_ptr<TermCollector> collector_;
+  std::shared_ptr<CompanionKeeper> companions_;
   std::shared_ptr<Budget> budget_;
   std::shared_ptr<BlockCache> blocks_;
   std::shared_ptr<SetCache> sets_ = std::make_shared<SetCache>();

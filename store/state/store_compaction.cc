@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "store/companions/companion_keeper.h"
 #include "store/state/graph_state.h"
 #include "store/state/term_collector.h"
 
@@ -35,7 +36,10 @@ StoreCompaction::StoreCompaction(KvStore& kv, bool erase)
     : StoreCompaction(kv, erase, Timestamp(UINT64_MAX)) {}
 
 StoreCompaction::StoreCompaction(KvStore& kv, bool erase, Timestamp erased_through)
-    : erase_(erase), erased_through_(erased_through), collector_(CollectorOf(kv)) {}
+    : erase_(erase),
+      erased_through_(erased_through),
+      collector_(CollectorOf(kv)),
+      companions_(CompanionKeeper::Of(kv)) {}
 
 StatusOr<CompactionProgress> StoreCompaction::Advance() {
   if (collector_->terms().dictionary()->layout() != Layout::kDense)
@@ -53,6 +57,7 @@ StatusOr<CompactionProgress> StoreCompaction::Advance() {
 StatusOr<CompactionProgress> StoreCompaction::AdvanceStage() {
   if (stage_ == Stage::kTerms) return ForgetTerms();
   if (stage_ == Stage::kOldRuns) return AwaitOldRuns();
+  if (stage_ == Stage::kCompanions) return PurgeCompanions();
   if (stage_ == Stage::kIndex) {
     if (!merge_) collector_->terms().ReviewIndex(0);
     return MergeAll(collector_->terms().index(), "merges the index of the terms");
@@ -153,6 +158,13 @@ CompactionProgress StoreCompaction::AwaitOldRuns() {
   }
   return {.finished = NextState() == nullptr && !collector_->terms().sweeps(),
           .step = "deletes the old runs"};
+}
+
+// The companions of the old runs stay until they have been merged into those of the new runs.
+StatusOr<CompactionProgress> StoreCompaction::PurgeCompanions() {
+  if (!companion_mark_) companion_mark_ = companions_->Mark();
+  QR_ASSIGN_OR_RETURN(const bool purged, companions_->Purge(*companion_mark_));
+  return CompactionProgress{.finished = purged, .step = "rewrites the search indexes"};
 }
 
 }  // namespace quadraft::store

@@ -1,6 +1,6 @@
 // Compacts a dense store now: it merges all runs of each state, forgets the unused terms, merges
-// the dictionary's index, and waits until the keys of all replaced runs are deleted. Writes and
-// queries go on meanwhile. LevelDB's files still hold the old values afterwards.
+// the dictionary's index, and waits until the keys of all replaced runs and their companions are
+// deleted. Writes and queries go on meanwhile. LevelDB's files still hold the old values afterwards.
 //
 //   StoreCompaction compaction(kv, /*erase=*/true);
 //   QR_ASSIGN_OR_RETURN(CompactionProgress progress, compaction.Advance());  // Until finished.
@@ -23,6 +23,7 @@
 
 namespace quadraft::store {
 
+class CompanionKeeper;
 class GraphState;
 class RunStore;
 class TermCollector;
@@ -54,7 +55,7 @@ class StoreCompaction {
   uint64_t terms_forgotten() const { return terms_forgotten_; }
 
  private:
-  enum class Stage : uint8_t { kStates, kTerms, kIndex, kOldRuns, kFinished };
+  enum class Stage : uint8_t { kStates, kTerms, kIndex, kOldRuns, kCompanions, kFinished };
   // A merge of all runs of a space, with the space's counters at its start.
   struct Merge {
     SpaceId space = 0;
@@ -69,10 +70,13 @@ class StoreCompaction {
   StatusOr<CompactionProgress> MergeAll(RunStore& runs, std::string step);
   StatusOr<CompactionProgress> ForgetTerms();
   CompactionProgress AwaitOldRuns();
+  StatusOr<CompactionProgress> PurgeCompanions();
 
   const bool erase_;
   const Timestamp erased_through_;
   const std::shared_ptr<TermCollector> collector_;
+  const std::shared_ptr<CompanionKeeper> companions_;
+  std::optional<uint64_t> companion_mark_;
   Stage stage_ = Stage::kStates;
   // The groups that the stage is done with.
   std::set<GroupId> done_;

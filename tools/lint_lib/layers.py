@@ -81,8 +81,9 @@ STORE_ROOMS = {
     "kv": ["log"],
     "runs": ["read", "kv"],
     "dictionary": ["read", "kv", "runs"],
-    "index": ["read", "kv", "runs", "dictionary"],
-    "state": ["read", "kv", "runs", "dictionary", "index"],
+    "companions": ["read", "kv", "runs", "dictionary"],
+    "index": ["read", "kv", "runs", "dictionary", "companions"],
+    "state": ["read", "kv", "runs", "dictionary", "companions", "index"],
     "backup": ["read", "state"],
     "conversion": ["read", "kv", "runs", "dictionary", "state"],
 }
