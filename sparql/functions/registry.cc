@@ -30,6 +30,7 @@ constexpr std::array kFamilies = {
     functions::NumericFunctions,
     functions::DateFunctions,
     functions::HashFunctions,
+    functions::TextFunctions,
     functions::CastFunctions,
     functions::XpathStringFunctions,
     functions::XpathNumberFunctions,

@@ -14,6 +14,8 @@ namespace {
 
 std::string Abbreviated(std::string_view name) {
   constexpr std::pair<std::string_view, std::string_view> kPrefixes[] = {
+      {"arq:", "http://jena.apache.org/ARQ/function#"},
+      {"afn:", "http://jena.hpl.hp.com/ARQ/function#"},
       {"xsd:", "http://www.w3.org/2001/XMLSchema#"},
       {"fn:", "http://www.w3.org/2005/xpath-functions#"},
       {"math:", "http://www.w3.org/2005/xpath-functions/math#"},

@@ -76,6 +76,7 @@ void CheckFile(std::string_view name) {
 TEST(XpathTest, Casts) { CheckFile("casts.txt"); }
 TEST(XpathTest, NumbersAndBooleans) { CheckFile("numbers.txt"); }
 TEST(XpathTest, Strings) { CheckFile("strings.txt"); }
+TEST(XpathTest, Text) { CheckFile("text.txt"); }
 TEST(XpathTest, DatesAndDurations) { CheckFile("dates.txt"); }
 
 TEST(XpathTest, RefusesCallsThatCannotSucceed) {

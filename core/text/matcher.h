@@ -1,0 +1,62 @@
+// A matcher is one term of a query: a word, a wildcard pattern or a fuzzy word. It tests the
+// analyzed words of literals, and knows where their keys lie.
+#ifndef QUADRAFT_CORE_TEXT_MATCHER_H_
+#define QUADRAFT_CORE_TEXT_MATCHER_H_
+
+#include <compare>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/search/companion.h"
+#include "core/text/postings.h"
+#include "core/text/stemmer.h"
+
+namespace quadraft::text {
+
+// In a pattern, these bytes stand for `*` and `?`. UTF-8 has neither.
+inline constexpr char kAnyCharacters = '\xff';
+inline constexpr char kOneCharacter = '\xfe';
+inline constexpr uint8_t kEditsMax = 2;
+
+struct QueryTerm {
+  enum class Kind : uint8_t { kWord, kWildcard, kFuzzy };
+  Kind kind = Kind::kWord;
+  // The text is folded, but not stemmed.
+  std::string text;
+  uint8_t edits = 0;
+
+  friend auto operator<=>(const QueryTerm&, const QueryTerm&) = default;
+};
+
+class Matcher {
+ public:
+  // With `stems`, a word is stemmed once for each language.
+  Matcher(QueryTerm term, bool stems);
+
+  bool is_word() const { return term_.kind == QueryTerm::Kind::kWord; }
+  // Tests a word of a literal, to which `stemmer` has been applied.
+  bool Matches(std::string_view word, StemmerId stemmer) const;
+  // Returns true if the key's word matches, or if the key is cut and the whole word might.
+  bool Wants(const WordKey& key, StemmerId stemmer) const;
+  // Returns ranges that hold all wanted keys.
+  std::vector<search::KeyRange> Ranges() const;
+
+ private:
+  std::string_view WordFor(StemmerId stemmer) const {
+    return stems_.empty() ? term_.text : stems_[stemmer];
+  }
+  std::string_view prefix() const { return std::string_view(term_.text).substr(0, prefix_bytes_); }
+  bool IsWithinEdits(std::string_view word) const;
+
+  QueryTerm term_;
+  std::vector<std::string> stems_;
+  // Each word that matches a pattern or a fuzzy word begins with so many bytes of its text.
+  size_t prefix_bytes_ = 0;
+  std::u32string fuzzy_characters_;
+};
+
+}  // namespace quadraft::text
+
+#endif  // QUADRAFT_CORE_TEXT_MATCHER_H_
