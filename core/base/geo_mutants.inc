@@ -1,2 +1,17 @@
 // The planted bugs of spatial search, in order of name.
 // These are rows of the table in mutant_table.cc, which describes the columns.
+{"ancestor-cell-missed",
+ "a spatial search skips the ancestors of its cells, and misses the large geometries under them",
+ "register", "", "//core/geo:geo_search_test"},
+{"axes-not-swapped",
+ "a spatial index takes the first axis of EPSG:4326 for the longitude",
+ "register", "", "//core/geo:geo_search_test"},
+{"box-rounded-inwards",
+ "a spatial index rounds a box inwards, so a geometry that touches a border seems to lie beside it",
+ "register", "", "//core/geo:geo_search_test"},
+{"circle-ends-at-meridian",
+ "a search within a distance reads no cells on the other side of the 180th meridian",
+ "register", "", "//core/geo:geo_search_test"},
+{"disjoint-uses-index",
+ "a test for disjointness uses the spatial index, which proposes only geometries nearby",
+ "register", "", "//core/geo:geo_search_test"},

@@ -1,0 +1,97 @@
+#include "core/geo/candidates.h"
+
+#include <utility>
+
+#include "core/geo/cells.h"
+#include "core/geo/literal.h"
+
+namespace quadraft::geo {
+namespace {
+
+// A set of ids is kept as a bitmap if that takes at most so many bits for each.
+constexpr uint64_t kBitsPerIdMax = 128;
+
+}  // namespace
+
+Status VisitCandidates(search::Corpus& corpus, const search::Indexer& indexer,
+                       const Selection& selection, SideTest side_of, CandidateSink add,
+                       absl::FunctionRef<size_t()> held) {
+  std::vector<search::KeyRange> ranges;
+  for (const Box& window : selection.windows) AppendRangesOver(window, &ranges);
+  if (!selection.key.empty()) ranges.push_back(search::KeyRange::Only(selection.key));
+  const auto needed = [&](std::string_view key, std::string_view payload) {
+    return (key.starts_with(kRootKey) ? !selection.windows.empty() : key == selection.key) &&
+           side_of(BoxOfPayload(payload.data())) != Side::kOutside;
+  };
+  QR_ASSIGN_OR_RETURN(const search::Companions companions, corpus.CompanionsOf(indexer, needed));
+  // A geometry that matches has a matching point, and is also under the cell of that point.
+  const auto wanted = [&](std::string_view key) {
+    return !key.starts_with(kRootKey) || side_of(Cell::OfKey(key).Bounds()) != Side::kOutside;
+  };
+  const auto visit = [&](const search::PostingList& list) -> Status {
+    Box inside = list.key.starts_with(kRootKey) ? Cell::OfKey(list.key).Bounds() : Box();
+    if (!inside.empty() && side_of(inside) != Side::kInside) inside = Box();
+    for (size_t i = 0; i < list.ids.size(); ++i) {
+      const Box box = BoxOfPayload(list.payload(i));
+      const Side side = inside.Covers(box) ? Side::kInside : side_of(box);
+      if (side != Side::kOutside) add(list.ids[i], box, side);
+    }
+    QR_RETURN_IF_ERROR(corpus.CountWork(list.ids.size() * list.payload_bytes));
+    return corpus.Hold(held());
+  };
+  for (const auto& companion : companions) {
+    for (const search::KeyRange& range : ranges) {
+      QR_RETURN_IF_ERROR(companion->VisitSome(range, wanted, visit));
+    }
+  }
+  return OkStatus();
+}
+
+void SortDistinct(std::vector<TermId>* literals) {
+  std::ranges::sort(*literals);
+  literals->erase(std::ranges::unique(*literals).begin(), literals->end());
+}
+
+Status ReadFigures(
+    search::Corpus& corpus, std::vector<TermId> literals,
+    absl::FunctionRef<Status(TermId literal, uint32_t quads, Figure* figure)> visit) {
+  if (literals.empty()) return OkStatus();
+  SortDistinct(&literals);
+  std::vector<uint32_t> quads;
+  QR_RETURN_IF_ERROR(corpus.CountQuads(literals, &quads));
+  size_t kept = 0;
+  for (size_t i = 0; i < literals.size(); ++i) {
+    if (quads[i] == 0) continue;
+    quads[kept] = quads[i];
+    literals[kept++] = literals[i];
+  }
+  literals.resize(kept);
+  return corpus.ReadLiterals(literals, [&](size_t i, const rdf::TermView& literal) -> Status {
+    QR_RETURN_IF_ERROR(corpus.CountWork(literal.value.size()));
+    StatusOr<Geometry> geometry = ParseTerm(literal);
+    if (absl::IsInvalidArgument(geometry.status())) return visit(literals[i], quads[i], nullptr);
+    QR_RETURN_IF_ERROR(geometry.status());
+    Figure figure(*std::move(geometry));
+    return visit(literals[i], quads[i], &figure);
+  });
+}
+
+StatusOr<std::vector<TermId>> LiteralsBesides(search::Corpus& corpus,
+                                              std::vector<TermId> literals) {
+  QR_ASSIGN_OR_RETURN(std::vector<TermId> others, corpus.AllLiterals());
+  if (literals.empty()) return others;
+  const auto ends = std::ranges::minmax(literals);
+  const uint64_t first = ends.min.value(), span = ends.max.value() - first;
+  if (span / kBitsPerIdMax > literals.size()) {
+    std::ranges::sort(literals);
+    std::erase_if(others, [&](TermId id) { return std::ranges::binary_search(literals, id); });
+    return others;
+  }
+  std::vector<bool> listed(span + 1);
+  for (const TermId id : literals) listed[id.value() - first] = true;
+  std::erase_if(
+      others, [&](TermId id) { return id.value() - first <= span && listed[id.value() - first]; });
+  return others;
+}
+
+}  // namespace quadraft::geo

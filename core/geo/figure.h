@@ -1,0 +1,66 @@
+// A geometry together with the structures that tests and measures derive from it. Each is made on
+// first use, so a caller that keeps the figure of a constant pays for them once. No result depends
+// on which of them exist already. One thread uses a figure at a time.
+//
+//   Figure area(std::move(polygon));
+//   for (...) { Figure place(std::move(point)); QR_ASSIGN_OR_RETURN(bool in, Holds(within, place, area)); }
+#ifndef QUADRAFT_CORE_GEO_FIGURE_H_
+#define QUADRAFT_CORE_GEO_FIGURE_H_
+
+#include <memory>
+
+#include "core/geo/geometry.h"
+#include "core/geo/outline.h"
+#include "core/geo/region.h"
+
+struct GEOSGeom_t;
+struct GEOSPrepGeom_t;
+
+namespace quadraft::geo {
+
+class Geos;
+
+class Figure {
+ public:
+  // A figure with all its structures holds about so much memory for each vertex.
+  static constexpr size_t kBytesPerVertex = 400;
+
+  explicit Figure(Geometry geometry);
+  Figure(const Figure&) = delete;
+  Figure& operator=(const Figure&) = delete;
+  ~Figure();
+
+  const Geometry& geometry() const { return geometry_; }
+  const Shape& shape() const { return geometry_.shape; }
+  const ReferenceSystem& system() const { return geometry_.notation.system; }
+  const Box& box() const { return box_; }
+  size_t vertices() const { return vertices_; }
+  bool empty() const { return vertices_ == 0; }
+
+  // These four describe the repaired geometry (Geos::ValidFromShape). The results live as long as
+  // the figure. They return InvalidArgument if GEOS fails.
+  StatusOr<const Shape*> ValidShape();
+  StatusOr<const GEOSGeom_t*> Valid();
+  StatusOr<const GEOSPrepGeom_t*> Prepared();
+  StatusOr<const Region*> AsRegion();
+  // The figure must not be empty.
+  StatusOr<const Outline*> OutlineOn(Surface surface);
+  const Geos& geos();
+
+ private:
+  struct Derived;
+  Derived& Derive();
+
+  const Geometry geometry_;
+  const Box box_;
+  const size_t vertices_;
+  std::unique_ptr<Derived> derived_;
+};
+
+// Returns InvalidArgument if the two have different systems and neither is empty, and
+// ResourceExhausted if they have more than `vertices_max` vertices together.
+Status CheckPair(const Figure& a, const Figure& b, size_t vertices_max, std::string_view what);
+
+}  // namespace quadraft::geo
+
+#endif  // QUADRAFT_CORE_GEO_FIGURE_H_

@@ -1,0 +1,147 @@
+// The postings of a spatial index. A literal alone gets coarse cells. Regroup then chooses the
+// depth by the density of the companion's geometries, so that its lists have some dozens of
+// postings in a city and in an ocean alike. A search needs no knowledge of the depths.
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "core/geo/cells.h"
+#include "core/geo/geo_search.h"
+#include "core/geo/literal.h"
+#include "core/search/posting_table.h"
+
+namespace quadraft::geo {
+namespace {
+
+// Change this whenever a literal gets other postings, also through a change of a parser.
+constexpr std::string_view kPostingsVersion = "geo 1";
+// A cell at this depth is 39 km wide at the equator.
+constexpr int kFirstDepthMax = 5;
+// A cell with more postings hands them down to its children.
+constexpr size_t kCellPostingsMax = 256;
+
+struct BoxPosting {
+  TermId id;
+  Payload payload;
+};
+
+class CellDivider {
+ public:
+  CellDivider(search::PostingTable* table, absl::FunctionRef<Status()> interrupted)
+      : table_(table), interrupted_(interrupted) {}
+
+  // Appends the postings, whose ids ascend, under the keys of the cell and of its descendants.
+  Status Divide(const Cell& cell, std::vector<BoxPosting> postings) {
+    if (postings.size() <= kCellPostingsMax || cell.depth == kCellDepthMax) {
+      Append(cell, postings);
+      return OkStatus();
+    }
+    QR_RETURN_IF_ERROR(interrupted_());
+    std::vector<BoxPosting> staying;
+    std::array<std::vector<BoxPosting>, kCellChildren> children;
+    for (const BoxPosting& posting : std::exchange(postings, {})) {
+      const CellSpan span = CellSpan::Of(BoxOfPayload(posting.payload.data())).Compact();
+      if (span.depth <= cell.depth) {
+        staying.push_back(posting);
+        continue;
+      }
+      const CellSpan part = cell.ChildrenIn(span);
+      for (uint32_t row = part.min_row; row <= part.max_row; ++row) {
+        for (uint32_t column = part.min_column; column <= part.max_column; ++column) {
+          children[ChildNumber(column, row)].push_back(posting);
+        }
+      }
+    }
+    Append(cell, staying);
+    for (size_t number = 0; number < kCellChildren; ++number) {
+      QR_RETURN_IF_ERROR(Divide(cell.Child(number), std::move(children[number])));
+    }
+    return OkStatus();
+  }
+
+ private:
+  void Append(const Cell& cell, const std::vector<BoxPosting>& postings) {
+    if (postings.empty()) return;
+    ids_.clear();
+    payloads_.clear();
+    for (const BoxPosting& posting : postings) {
+      ids_.push_back(posting.id);
+      payloads_.append(posting.payload.data(), posting.payload.size());
+    }
+    table_->Append({cell.Key(), ids_, payloads_.data(), sizeof(Payload)});
+  }
+
+  search::PostingTable* const table_;
+  absl::FunctionRef<Status()> interrupted_;
+  std::vector<TermId> ids_;
+  std::string payloads_;
+};
+
+class GeoIndexer final : public search::Indexer {
+ public:
+  explicit GeoIndexer(search::IndexDefinition definition)
+      : Indexer(std::move(definition), sizeof(Payload), kPostingsVersion) {}
+
+  void AddPostings(const rdf::TermView& literal, search::PostingSink add) const override {
+    const std::optional<Format> format = FormatOfDatatype(literal.datatype);
+    if (!format) return;
+    const auto post = [&](std::string_view key, const Payload& payload) {
+      add(key, std::string_view(payload.data(), payload.size()));
+    };
+    const StatusOr<Geometry> geometry = ParseLiteral(literal.value, *format);
+    // Every search meets such a literal and fails, as a scan does, instead of leaving it out.
+    if (absl::IsResourceExhausted(geometry.status())) {
+      post(kBeyondKey,
+           PayloadOf({-kCoordinateMax, -kCoordinateMax, kCoordinateMax, kCoordinateMax}));
+    }
+    if (!geometry.ok()) return;
+    Box box = BoxOf(geometry->shape);
+    const Axes axes = geometry->notation.system.axes;
+    if (axes == Axes::kLatitudeLongitude && QR_MUTANT("axes-not-swapped")) {
+      box = {box.min_y, box.min_x, box.max_y, box.max_x};
+    }
+    if (box.empty()) return post(kEmptyKey, Payload{});
+    const Payload payload = PayloadOf(box);
+    if (axes == Axes::kOther) return post(kOtherSystemKey, payload);
+    if (!kWorld.Covers(box)) return post(kBeyondKey, payload);
+    const CellSpan span = CellSpan::Of(BoxOfPayload(payload.data())).At(kFirstDepthMax).Compact();
+    for (uint32_t row = span.min_row; row <= span.max_row; ++row) {
+      for (uint32_t column = span.min_column; column <= span.max_column; ++column) {
+        post(Cell{span.depth, column, row}.Key(), payload);
+      }
+    }
+  }
+
+  bool regroups() const override { return true; }
+
+  StatusOr<std::unique_ptr<search::PostingTable>> Regroup(
+      const search::PostingTable& postings,
+      absl::FunctionRef<Status()> interrupted) const override {
+    std::vector<BoxPosting> boxes;
+    boxes.reserve(postings.postings());
+    // The keys of cells come before all others.
+    size_t number = 0;
+    for (; number < postings.key_count(); ++number) {
+      const search::PostingList list = postings.ListAt(number);
+      if (!list.key.starts_with(kRootKey)) break;
+      for (size_t i = 0; i < list.ids.size(); ++i) {
+        boxes.push_back({list.ids[i]});
+        std::copy_n(list.payload(i), sizeof(Payload), boxes.back().payload.data());
+      }
+    }
+    QR_RETURN_IF_ERROR(interrupted());
+    std::ranges::sort(boxes, {}, &BoxPosting::id);
+    boxes.erase(std::ranges::unique(boxes, {}, &BoxPosting::id).begin(), boxes.end());
+    auto table = std::make_unique<search::PostingTable>(sizeof(Payload));
+    QR_RETURN_IF_ERROR(CellDivider(table.get(), interrupted).Divide(Cell(), std::move(boxes)));
+    for (; number < postings.key_count(); ++number) table->Append(postings.ListAt(number));
+    return table;
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<search::Indexer> NewGeoIndexer(search::IndexDefinition definition) {
+  return std::make_unique<GeoIndexer>(std::move(definition));
+}
+
+}  // namespace quadraft::geo
