@@ -9,8 +9,8 @@
 namespace quadraft::vectors {
 namespace {
 
-constexpr size_t kSamplesPerCentroid = 32;
-constexpr size_t kTrainingRounds = 5;
+constexpr size_t kSamplesPerCentroid = 64;
+constexpr size_t kTrainingRounds = 4;
 // Assigning so many vectors takes about a millisecond at most.
 constexpr size_t kVectorsBetweenInterruptions = 16;
 

@@ -7,6 +7,8 @@
 #include <cstdint>
 #include <limits>
 
+#include "core/vector/plain_number.h"
+
 namespace quadraft::vectors {
 namespace {
 
@@ -63,6 +65,12 @@ class VectorParser {
   // Returns null, or else what is wrong at the current position.
   const char* TakeNumber(float* number) {
     SkipSpace();
+    const size_t length = ReadPlainNumber(text_.substr(at_), number);
+    at_ += length;
+    return length > 0 ? nullptr : TakeAnyNumber(number);
+  }
+
+  const char* TakeAnyNumber(float* number) {
     // from_chars takes no plus sign, and it takes "inf" and "nan", which are no components.
     const size_t sign = Peek() == '-' || Peek() == '+' ? 1 : 0;
     if (!IsDigit(Peek(sign)) && (Peek(sign) != '.' || !IsDigit(Peek(sign + 1))))

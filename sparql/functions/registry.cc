@@ -32,6 +32,7 @@ constexpr std::array kFamilies = {
     functions::HashFunctions,
     functions::TextFunctions,
     functions::CastFunctions,
+    functions::VectorFunctions,
     functions::XpathStringFunctions,
     functions::XpathNumberFunctions,
     functions::XpathDateFunctions,

@@ -21,6 +21,7 @@ namespace {
 
 constexpr std::string_view kPrologue =
     "PREFIX xsd: <http://www.w3.org/2001/XMLSchema#> "
+    "PREFIX qr: <urn:quadraft:> "
     "PREFIX fn: <http://www.w3.org/2005/xpath-functions#> "
     "PREFIX math: <http://www.w3.org/2005/xpath-functions/math#> ";
 
@@ -78,6 +79,22 @@ TEST(XpathTest, NumbersAndBooleans) { CheckFile("numbers.txt"); }
 TEST(XpathTest, Strings) { CheckFile("strings.txt"); }
 TEST(XpathTest, Text) { CheckFile("text.txt"); }
 TEST(XpathTest, DatesAndDurations) { CheckFile("dates.txt"); }
+TEST(XpathTest, Vectors) { CheckFile("vectors.txt"); }
+
+TEST(XpathTest, KeptVectorsAreNeverMistakenForEachOther) {
+  ExecContext context(MemoryView::Of({}), {});
+  EvaluationEnvironment env(&context);
+  const auto vector_of = [](int x) {
+    return ValueFromTerm(rdf::Term::Literal(StrCat("[", x, ", 1]"), "urn:quadraft:vector"));
+  };
+  const Value constant = vector_of(2);
+  for (int i = 0; i < 500; ++i) {
+    const Value row = vector_of(i % 100);
+    const std::vector<const Value*> args = {&row, &constant};
+    const Value dot = FindFunction("urn:quadraft:dot")->evaluate(env, FunctionArguments(args));
+    ASSERT_EQ(dot.floating(), 2 * (i % 100) + 1);
+  }
+}
 
 TEST(XpathTest, RefusesCallsThatCannotSucceed) {
   EXPECT_TRUE(absl::IsInvalidArgument(ValueOfText("math:pow(2)").status()));
