@@ -43,9 +43,41 @@ def find_programs() -> pathlib.Path | None:
     return None
 
 
+def find_extended_programs(extension: str) -> pathlib.Path | None:
+    """Returns the folder of conda-forge's programs, if tools/test_services gave them the extension."""
+    if binaries := os.environ.get("QUADRAFT_SERVERS"):
+        prefix = pathlib.Path(binaries).parent.parent / "conda/postgis"
+        if (prefix / f"share/extension/{extension}.control").exists():
+            return prefix / "bin"
+    return None
+
+
+def link_or_copy(source: str, target: str) -> None:
+    try:
+        os.link(source, target)
+    except OSError:
+        shutil.copy2(source, target)
+
+
+def relocate_conda(prefix: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
+    """Copies an environment of conda to `folder`, whose path must not be longer than `prefix`."""
+    for part in ("lib", "share"):
+        shutil.copytree(prefix / part, folder / part, symlinks=True, copy_function=link_or_copy)
+    # The programs contain the path of their installation. Slashes pad the new one to its length.
+    old = os.fsencode(prefix)
+    (folder / "bin").mkdir()
+    for name in ("initdb", "postgres", "psql"):
+        program = (prefix / "bin" / name).read_bytes()
+        (folder / "bin" / name).write_bytes(program.replace(old, os.fsencode(folder).ljust(len(old), b"/")))
+        (folder / "bin" / name).chmod(0o755)
+    return folder / "bin"
+
+
 def readable_programs(programs: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
-    """Copies Debian's packages to `folder` if they were unpacked where others cannot reach them."""
+    """Copies the packages to `folder` if they were unpacked where others cannot reach them."""
     is_public = all(parent.stat().st_mode & stat.S_IXOTH for parent in programs.parents)
+    if not is_public and (programs.parent / "conda-meta").is_dir():
+        return relocate_conda(programs.parent, folder)
     if is_public or not programs.match("lib/postgresql/*/bin"):
         return programs
     prefix = programs.parents[3]
