@@ -143,6 +143,8 @@ void Node::ConfigureStates() {
     state.AllowLastingHistory(lasting);
   });
   replicas_->throttle().SetRate(live_settings_->Number("move-mb") << 20);
+  // A stopping node keeps the priority zero that ShutDown gives it.
+  if (lifecycle_.leaving) return;
   replicas_->SetPriority(placement::PriorityInRegion(options_.replica.raft.priority,
                                                      options_.placement.locality.region,
                                                      live_settings_->Value("preferred-regions")));

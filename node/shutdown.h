@@ -27,8 +27,9 @@ struct ShutdownParts {
 };
 
 // Serves for `delay` more, drains the services, hands over every leadership, finishes the requests
-// of clients and of other nodes, and calls `done`. That is soon after `delay` and `grace` at the
-// latest, or up to ten seconds later if a service has unfinished work.
+// of clients and of other nodes, and calls `done` once no other node should take this one for a
+// leader. That is soon after `delay` and `grace` at the latest, or up to ten seconds later if a
+// service has unfinished work.
 Task<void> ShutDown(ShutdownParts parts, Duration delay, Duration grace,
                     absl::AnyInvocable<void()> done);
 

@@ -17,6 +17,7 @@ namespace quadraft::node {
 namespace {
 
 // A former leader knows best what became of an update, so the sender waits a little for its answer.
+// LeaderCalls extends that wait for as long as the former leader follows its successor.
 // A long request may itself have cost the leadership, and that node is then still alive.
 constexpr size_t kLongBytes = 256u << 10;
 constexpr Duration kFormerLeaderTimeoutLong = seconds(2);
