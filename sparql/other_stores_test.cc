@@ -99,11 +99,11 @@ TEST(OtherStoresTest, PatternWithAVariableIsNoHint) {
 
 TEST(OtherStoresTest, ComputedPredicatesAreRefused) {
   const SharedView view = ViewWith(":a :name 'A' ; :see text:query ; geo:sfWithin :b");
-  ExpectUnsupported("ASK { ?s text:query 'A' }", view, "text#query");
-  ExpectUnsupported("ASK { (?s ?score) text:query (:name 'A') }", view, "text#query");
+  ExpectUnsupported("ASK { ?s list:length 1 }", view, "list#length");
+  ExpectUnsupported("ASK { ?s list:index (0 'A') }", view, "list#index");
   ExpectUnsupported("ASK { ?s :list/list:member ?m }", view, "list#member");
-  ExpectUnsupported("ASK { ?s :none ?n FILTER NOT EXISTS { ?n <bif:contains> 'A' } }", view,
-                    "bif:contains");
+  ExpectUnsupported("ASK { ?s :none ?n FILTER NOT EXISTS { ?n list:member 'A' } }", view,
+                    "list#member");
   ExpectUnsupported("ASK { GRAPH ?g { ?s :p+ ?o . ?o list:member ?m } }", view, "list#member");
   ExpectUnsupported("ASK { ?s geo:sfWithin 'POINT(0 0)'^^geo:wktLiteral }", view, "sfWithin");
   for (const char* iri : {"http://www.ontotext.com/owlim/RDFRank#hasRDFRank",
@@ -116,10 +116,10 @@ TEST(OtherStoresTest, ComputedPredicatesAreRefused) {
 }
 
 TEST(OtherStoresTest, ComputedPredicatesMatchWhenVisibleDataUsesThem) {
-  const SharedView view = ViewWith(":a list:member 1 . GRAPH :secret { :b text:query 'A' }");
+  const SharedView view = ViewWith(":a list:member 1 . GRAPH :secret { :b list:length 1 }");
   EXPECT_EQ(AnswerAs("SELECT ?s { ?s list:member 1 }", view), "?s\n<e:a>\n");
-  EXPECT_EQ(AnswerAs("SELECT ?s { ?s text:query 'A' }", view), "?s\n");
-  ExpectUnsupported("SELECT ?s { ?s text:query 'A' }", WithoutSecretGraph(view), "text#query");
+  EXPECT_EQ(AnswerAs("SELECT ?s { ?s list:length 1 }", view), "?s\n");
+  ExpectUnsupported("SELECT ?s { ?s list:length 1 }", WithoutSecretGraph(view), "list#length");
 }
 
 TEST(OtherStoresTest, UnknownFunctionsAreRefusedWithoutAnyRow) {

@@ -8,6 +8,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "sparql/gather/layered_shards.h"
 #include "sparql/update/overlay_view.h"
+#include "store/read/companion_request.h"
 #include "store/read/gathered_ids.h"
 #include "store/read/mixed_lookup.h"
 
@@ -89,6 +90,11 @@ class AssumingView : public store::ReadView {
     QR_ASSIGN_OR_RETURN(const rdf::Term term, Lookup(id));
     return store::BucketOf(rdf::TermFingerprint(term));
   }
+  // No run has a row with an assumed predicate, so such ids find nothing.
+  Status CompanionsOf(const store::CompanionRequest& request,
+                      search::Companions* out) const override {
+    return base_->CompanionsOf(request, out);
+  }
 
  private:
   static bool NamesAssumedTerm(const store::ScanSpec& spec) {
@@ -117,6 +123,15 @@ class OwnWritesView : public store::RowScanView {
     QR_RETURN_IF_ERROR(Index());
     QR_ASSIGN_OR_RETURN(const uint64_t rows, overlay_.EstimateRows(spec));
     return std::max<uint64_t>(rows, 1);
+  }
+  Status CompanionsOf(const store::CompanionRequest& request,
+                      search::Companions* out) const override {
+    QR_RETURN_IF_ERROR(Index());
+    return overlay_.CompanionsOf(request, out);
+  }
+  Status SearchShards(store::ShardSearch* search) const override {
+    QR_RETURN_IF_ERROR(Index());
+    return overlay_.SearchShards(search);
   }
 
  private:

@@ -17,7 +17,7 @@
 #include "node/base/metrics.h"
 #include "node/shard/scrub.h"
 #include "node/shard/shards.h"
-#include "sparql/distributed/fragment_cache.h"
+#include "sparql/gather/fragment_cache.h"
 #include "store/kv/kv_store.h"
 #include "store/log/write_ahead_log.h"
 

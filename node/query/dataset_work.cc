@@ -7,7 +7,8 @@ sparql::GatherOptions GatherOptionsOf(Env& env, Metrics* metrics, const DatasetV
   sparql::GatherOptions options{.executor = &env.executor(),
                                 .shards = dataset.shards,
                                 .limits = std::move(limits),
-                                .pushes = dataset.allows_fragments};
+                                .pushes = dataset.allows_fragments,
+                                .searches_at_shards = dataset.allows_searches};
   if (dataset.rights != nullptr && !dataset.rights->graphs.Everywhere(auth::kRead)) {
     options.grants = dataset.rights->graphs.grants();
   }

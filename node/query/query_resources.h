@@ -12,7 +12,7 @@
 #include "node/auth/access.h"
 #include "node/base/metrics.h"
 #include "node/cluster/live_settings.h"
-#include "sparql/distributed/fragment_cache.h"
+#include "sparql/gather/fragment_cache.h"
 #include "sparql/engine.h"
 
 namespace quadraft::sparql {

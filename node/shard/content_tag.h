@@ -69,6 +69,8 @@ struct DatasetView {
   Timestamp at;
   // This is null for most reads.
   std::shared_ptr<const ReadMoment> moment = nullptr;
+  // If this is false, such a replica cannot search either. A transaction leaves it true.
+  bool allows_searches = true;
   static DatasetView Of(const store::GraphState& state) {
     return {state.LatestView(), state.content_digest(), state.quad_count()};
   }

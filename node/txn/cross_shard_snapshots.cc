@@ -214,7 +214,7 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::WithRemote(
   const Timestamp newest = at == Timestamp{} ? sum.written : at;
   DatasetView content = Described(sum, newest);
   content.moment = options.moment;
-  content.allows_fragments = !RemoteShards::HasOlderReplica(*reading);
+  content.allows_fragments = content.allows_searches = !RemoteShards::HasOlderReplica(*reading);
   content.shards = remote_.SourceOf(reading, std::move(local), sum.written);
   co_return ReadSnapshot{.at = newest, .dataset = std::move(content)};
 }

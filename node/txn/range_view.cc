@@ -78,6 +78,10 @@ class ClippedView : public store::RowScanView {
   std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override {
     return std::make_unique<ClippedScan>(base(), spec, buckets_, partitioner_);
   }
+  Status CompanionsOf(const store::CompanionRequest& request,
+                      std::vector<std::shared_ptr<const search::Companion>>* out) const override {
+    return base()->CompanionsOf(request, out);
+  }
 
  private:
   const BucketRange buckets_;

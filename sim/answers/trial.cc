@@ -174,6 +174,14 @@ StatusOr<http::Response> Trial::Post(const Request& request, std::string type, s
        .body = request.text});
 }
 
+StatusOr<std::string> Trial::Answer(const Request& request) {
+  return BodyOf(Post(request, "application/sparql-query", "application/sparql-results+json"));
+}
+
+std::vector<rdf::Quad> Trial::QuadsVisibleTo(size_t user) const {
+  return VisibleTo(user, data_).Quads();
+}
+
 StatusOr<SimulatedNodes::Gathered> Trial::Gathered(NodeId node) {
   return cluster_.GatheredBy(node, LoginOf(0));
 }

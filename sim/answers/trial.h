@@ -55,6 +55,9 @@ class Trial {
   StatusOr<size_t> Query(const Request& request);
   // Returns whether the dataset has changed. It checks the status, the counts and the new dataset.
   StatusOr<bool> Update(const Request& request);
+  // These two are for a caller with its own judge. The answer of a SELECT is in JSON.
+  StatusOr<std::string> Answer(const Request& request);
+  std::vector<rdf::Quad> QuadsVisibleTo(size_t user) const;
 
   // Sends any request as that user, to the node without shards.
   StatusOr<http::Response> Call(http::Request request, size_t user = 0);

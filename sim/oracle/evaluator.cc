@@ -121,6 +121,7 @@ Solutions Evaluator::Eval(const Pattern& pattern, const Context& context) {
       return rows;
     }
     case PatternKind::kService:
+    case PatternKind::kSearch:
       break;
   }
   Beyond("SERVICE");

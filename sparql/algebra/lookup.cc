@@ -1,6 +1,7 @@
 #include "sparql/algebra/lookup.h"
 
 #include "sparql/algebra/graph_sets.h"
+#include "sparql/algebra/search_vocabulary.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -12,7 +13,8 @@ bool Twice(const VarOrTerm& a, const VarOrTerm& b) { return !IsTerm(a) && a == b
 
 bool IsOneRange(const TriplePattern& triple) {
   return triple.path == nullptr && triple.terms.empty() && (IsTerm(triple.subject) || IsTerm(triple.object)) &&
-         !Twice(triple.subject, triple.predicate) && !Twice(triple.predicate, triple.object);
+         !Twice(triple.subject, triple.predicate) && !Twice(triple.predicate, triple.object) &&
+         SearchFormOf(triple) == SearchForm::kNone;
 }
 
 }  // namespace

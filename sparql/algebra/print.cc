@@ -92,6 +92,8 @@ std::string_view PatternName(PatternKind kind) {
       return "slice";
     case PatternKind::kService:
       return "service";
+    case PatternKind::kSearch:
+      return "search";
   }
   return "unknown";
 }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sparql/algebra/search_pattern.h"
+
 namespace quadraft::sparql {
 namespace {
 
@@ -48,6 +50,9 @@ void CollectInScope(const Pattern& pattern, std::set<Var>* scope) {
     case PatternKind::kService:
       Add(pattern.graph, scope);
       break;
+    case PatternKind::kSearch:
+      for (const Var variable : pattern.search->BoundVariables()) scope->insert(variable);
+      break;
     default:
       break;
   }
@@ -69,6 +74,11 @@ void VisitVariables(Pattern* pattern, const Visit& visit) {
   if (pattern->kind == PatternKind::kExtend) visit(&pattern->variable);
   if (pattern->kind == PatternKind::kGraph || pattern->kind == PatternKind::kService) {
     VisitPosition(&pattern->graph, visit);
+  }
+  if (pattern->search != nullptr) {
+    auto copy = std::make_shared<SearchPattern>(*pattern->search);
+    SearchPattern::VisitPositions(*copy, [&visit](VarOrTerm* one) { VisitPosition(one, visit); });
+    pattern->search = std::move(copy);
   }
   for (Var& variable : pattern->variables) visit(&variable);
   for (Var& variable : pattern->value_variables) visit(&variable);

@@ -5,6 +5,7 @@
 
 #include "core/base/sim_points.h"
 #include "sparql/algebra/clone.h"
+#include "sparql/algebra/search_vocabulary.h"
 #include "sparql/algebra/walk.h"
 #include "sparql/distributed/explained_query.h"
 #include "sparql/distributed/pushdown.h"
@@ -16,6 +17,7 @@
 #include "sparql/gather/layered_shards.h"
 #include "sparql/gather/page_store.h"
 #include "sparql/own_limit.h"
+#include "sparql/search/rewrite.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -357,8 +359,24 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
     co_return co_await (*planned_)->Fill();
   }
 
+  // Searches must be patterns of their own before the query is cut. Under an entailment regime it
+  // is not cut, and the estimates would lack the entailed quads.
+  Status RewriteSearchesOnce() {
+    if (std::exchange(rewritten_, true) || query_.pattern == nullptr ||
+        query_.entailment != Entailment::kSimple || !gatherer_->options().pushes ||
+        !MaySearch(*query_.pattern))
+      return OkStatus();
+    const GatherRun run = gatherer_->BeginRun();
+    return RewriteSearches(*run.view, run.limits, SearchSite::kShards, &query_.pattern,
+                           &query_.variables);
+  }
+
   void MakePlan() {
     const GatherOptions& options = gatherer_->options();
+    if (const Status rewritten = RewriteSearchesOnce(); !rewritten.ok()) {
+      planned_ = rewritten;
+      return;
+    }
     if (options.plan_memory != nullptr && query_.pattern != nullptr)
       form_.memory = &memory_.emplace(options.plan_memory, query_);
     RemoteMethod method = RemoteMethod::kRounds;
@@ -377,7 +395,8 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
     MakePlan();
   }
 
-  const Query query_;
+  Query query_;
+  bool rewritten_ = false;
   const StreamablePatterns patterns_;
   std::shared_ptr<Gatherer> gatherer_;
   AnswerForm form_;

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "sparql/distributed/exchange.h"
 #include "sparql/distributed/stage_order.h"
+#include "sparql/gather/exchange.h"
 
 namespace quadraft::sparql {
 

@@ -144,7 +144,10 @@ Task<Status> Pushdown::RunStages() {
     } else {
       const std::shared_ptr<StageRun> path(shared_from_this(), current_);
       const std::optional<size_t> listed = ChooseKeys(*path, 1, /*eager=*/false).listed;
-      QR_CO_RETURN_IF_ERROR(co_await PreparePathStage(path, listed, residual_.dataset, *gatherer_));
+      if (!path->stage->searches) {
+        QR_CO_RETURN_IF_ERROR(
+            co_await PreparePathStage(path, listed, residual_.dataset, *gatherer_));
+      }
       Gatherer::Work work = [self = shared_from_this()](const GatherRun& run) {
         return self->EvaluatePath(run);
       };
@@ -346,7 +349,8 @@ Status Pushdown::Begin(StageRun* run) {
 }
 
 void Pushdown::NewTable(StageRun* run) {
-  const char* const name = run->stage->kind == Stage::Kind::kPath ? "gathered path" : "fragment";
+  const char* name = run->stage->kind == Stage::Kind::kPath ? "gathered path" : "fragment";
+  if (run->stage->searches) name = "gathered search";
   run->table =
       std::make_shared<StageTable>(budget_, run->columns().size(), name, summary_ + keys_text_);
   run->stage->slot->table = run->table;

@@ -14,12 +14,12 @@
 #include <vector>
 
 #include "core/base/task.h"
-#include "sparql/distributed/exchange.h"
 #include "sparql/distributed/remote_time.h"
 #include "sparql/distributed/stage_estimates.h"
 #include "sparql/distributed/stage_learner.h"
 #include "sparql/distributed/stage_order.h"
 #include "sparql/distributed/star_check.h"
+#include "sparql/gather/exchange.h"
 #include "sparql/gather/gatherer.h"
 
 namespace quadraft::sparql {

@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_split.h"
 #include "gtest/gtest.h"
-#include "sparql/distributed/exchange.h"
 #include "sparql/exec/memory_pool.h"
+#include "sparql/gather/exchange.h"
 #include "sparql/own_limit.h"
 #include "sparql/parser/parser.h"
 #include "sparql/testing/memory_shards.h"

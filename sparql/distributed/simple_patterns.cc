@@ -6,6 +6,7 @@
 
 #include "sparql/algebra/foreign_vocabulary.h"
 #include "sparql/algebra/graph_sets.h"
+#include "sparql/algebra/search_vocabulary.h"
 #include "sparql/distributed/solution_writer.h"
 #include "sparql/gather/id_patterns.h"
 
@@ -86,7 +87,8 @@ class PatternCollector {
     if (basic.kind != PatternKind::kBasic || basic.triples.size() != 1) return false;
     const TriplePattern& triple = basic.triples[0];
     if (triple.path != nullptr || !triple.terms.empty()) return false;
-    if (!ComputedPredicatesOf(triple).empty()) return false;
+    if (!ComputedPredicatesOf(triple).empty() || SearchFormOf(triple) != SearchForm::kNone)
+      return false;
     const std::array<const VarOrTerm*, 3> slots = {&triple.subject, &triple.predicate,
                                                    &triple.object};
     for (size_t i = 0; i < slots.size(); ++i) {

@@ -5,8 +5,8 @@
 #include <set>
 #include <vector>
 
-#include "sparql/distributed/exchange.h"
 #include "sparql/distributed/stage_order.h"
+#include "sparql/gather/exchange.h"
 #include "sparql/gather/gathered_data.h"
 
 namespace quadraft::sparql {

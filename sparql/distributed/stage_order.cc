@@ -51,6 +51,8 @@ double RowsPerPathKey(const StageRun& run, Var variable) {
 
 double RowsOfLeaf(const StageRun& run, const KeySources& keys) {
   const Stage& stage = *run.stage;
+  // A search takes no keys and mostly has few rows, so it goes first.
+  if (stage.searches) return 1;
   if (stage.subjects) return kRowsPerSubject * static_cast<double>(stage.subjects->size());
   if (run.estimate) {
     double share = 1;

@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
-#include "sparql/distributed/exchange.h"
 #include "sparql/exec/explain.h"
 #include "sparql/exec/solution_table.h"
 #include "sparql/fragment/row_page.h"
+#include "sparql/gather/exchange.h"
 #include "sparql/gather/gathered_terms.h"
 
 namespace quadraft::sparql {

@@ -12,9 +12,9 @@
 #include <string>
 #include <vector>
 
-#include "sparql/distributed/exchange.h"
 #include "sparql/distributed/stage_order.h"
 #include "sparql/fragment/star_branches.h"
+#include "sparql/gather/exchange.h"
 
 namespace quadraft::sparql {
 

@@ -19,6 +19,7 @@
 #include "sparql/exec/plan_watch.h"
 #include "sparql/exec/range_skip.h"
 #include "sparql/exec/scan.h"
+#include "sparql/exec/search.h"
 #include "sparql/exec/simple_operators.h"
 #include "sparql/exec/sorted_operators.h"
 #include "sparql/exec/top_ranks.h"
@@ -53,6 +54,7 @@ bool ReliesOnOrder(const Plan& plan, size_t child, bool ordered) {
     case PlanKind::kIndexJoin:
     case PlanKind::kPath:
     case PlanKind::kTripleTerm:
+    case PlanKind::kSearch:
     case PlanKind::kUnion:
     case PlanKind::kRestrict:
     case PlanKind::kExtend:
@@ -270,6 +272,7 @@ StatusOr<OperatorPtr> QueryRun::BuildWithChildren(const Plan& plan, std::vector<
     case PlanKind::kLeapfrogJoin: return OperatorPtr(new LeapfrogJoinOperator(context_, plan, std::move(children)));
     case PlanKind::kPath: return OperatorPtr(new PathOperator(context_, plan, child(0)));
     case PlanKind::kTripleTerm: return OperatorPtr(new TripleTermOperator(context_, plan, child(0)));
+    case PlanKind::kSearch: return NewSearchOperator(context_, plan, child(0));
     case PlanKind::kUnion: return OperatorPtr(new UnionOperator(context_, plan.vars, std::move(children)));
     case PlanKind::kMinus: return OperatorPtr(new MinusOperator(context_, plan, child(0), child(1)));
     case PlanKind::kFilter: return BuildFilter(plan, child(0));

@@ -12,6 +12,7 @@ using TimesByClass = std::array<std::optional<Duration>, kOperatorClasses>;
 OperatorClass ClassOfOperator(PlanKind kind) {
   switch (kind) {
     case PlanKind::kScan:
+    case PlanKind::kSearch:
       return OperatorClass::kScan;
     case PlanKind::kIndexJoin:
     case PlanKind::kMergeJoin:

@@ -24,6 +24,7 @@ bool IsWatched(const Plan& plan, bool in_morsels) {
     case PlanKind::kBindJoin:
     case PlanKind::kLeapfrogJoin:
     case PlanKind::kPath:
+    case PlanKind::kSearch:
     case PlanKind::kMinus:
     case PlanKind::kFilter:
     case PlanKind::kParallel:

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "sparql/algebra/clone.h"
+#include "sparql/algebra/search_vocabulary.h"
 #include "sparql/exec/builder.h"
 #include "sparql/exec/operator_times.h"
 #include "sparql/exec/query_learner.h"
@@ -10,6 +12,7 @@
 #include "sparql/planner/ordered_plans.h"
 #include "sparql/planner/plan_nodes.h"
 #include "sparql/planner/plan_time.h"
+#include "sparql/search/rewrite.h"
 
 namespace quadraft::sparql {
 
@@ -43,7 +46,7 @@ double ExpectedScanRows(const Plan& plan, double rows_max) {
 }
 
 double ScannedRows(const Plan& plan, const store::ReadView& view) {
-  if (plan.kind == PlanKind::kPath || plan.kind == PlanKind::kGraphLoop) return kUnknownRows;
+  if (plan.kind == PlanKind::kPath || plan.kind == PlanKind::kGraphLoop || plan.kind == PlanKind::kSearch) return kUnknownRows;
   double rows = 0;
   if (plan.kind == PlanKind::kScan) {
     const auto estimate = view.EstimateRows(SpecFor(plan.quad, plan.permutation));
@@ -72,7 +75,12 @@ class PatternSolutions : public Solutions {
     if (measured_ && !limits.estimate_only && limits.observe_operators != nullptr) ReportOperatorTimes(*plan_, measures_, *limits.observe_operators);
   }
 
-  Status Open(const Pattern& pattern, const Dataset& dataset, bool for_any) {
+  Status Open(const Pattern& written, const Dataset& dataset, bool for_any) {
+    if (MaySearch(written)) {
+      rewritten_ = ClonePattern(written);
+      QR_RETURN_IF_ERROR(RewriteSearches(context_.view(), context_.limits(), SearchSite::kHere, &rewritten_, &variables_));
+    }
+    const Pattern& pattern = rewritten_ != nullptr ? *rewritten_ : written;
     QR_RETURN_IF_ERROR(CheckSupported(pattern, context_.view()));
     QR_ASSIGN_OR_RETURN(dataset_, ResolvedDataset::Resolve(dataset, &context_));
     pattern_ = &pattern;
@@ -214,7 +222,8 @@ class PatternSolutions : public Solutions {
     return false;
   }
 
-  const std::vector<std::string> variables_;
+  std::vector<std::string> variables_;
+  std::unique_ptr<Pattern> rewritten_;  // It is null unless the pattern may search.
   const std::vector<Var> columns_;
   // The members below count their memory here until they are destroyed.
   PlanMeasures measures_;

@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "sparql/algebra/foreign_vocabulary.h"
+#include "sparql/algebra/search_vocabulary.h"
 #include "sparql/functions/registry.h"
 #include "store/read/term_id.h"
 
@@ -29,6 +30,16 @@ Status CheckSupportedPredicates(const TriplePattern& triple, const store::ReadVi
   for (const ComputedPredicate& predicate : ComputedPredicatesOf(triple)) {
     QR_ASSIGN_OR_RETURN(const bool used, IsUsedInData(predicate, view));
     if (used) continue;
+    if (const SearchForm form = SearchFormOf(triple); form == SearchForm::kRelation) {
+      return Unimplemented("the predicate <", predicate.iri->value,
+                           "> with a literal matches only stored quads, and no quad has it. ",
+                           "Compute GeoSPARQL's relations with `quadraft index create places --geo "
+                           "--relations`, or use a FILTER.");
+    } else if (form != SearchForm::kNone) {
+      return InvalidArgument("the argument of <", predicate.iri->value,
+                             "> is unbound; give it a value with VALUES, BIND or a pattern ",
+                             "before the search");
+    }
     return Unimplemented("the predicate <", predicate.iri->value, ">",
                          predicate.with_literal ? " with a literal" : "", " is not supported: it ",
                          "belongs to ", predicate.feature, ", and no quad has it, so the pattern ",

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sparql/algebra/foreign_vocabulary.h"
+#include "sparql/algebra/search_pattern.h"
 #include "sparql/algebra/walk.h"
 #include "sparql/functions/registry.h"
 
@@ -35,6 +36,15 @@ Center CenterOfTriples(const Partitioner& partitioner, const std::vector<TripleP
     return CenterOfTriple(partitioner, triple) == first;
   };
   return std::all_of(triples.begin() + 1, triples.end(), is_same) ? first : std::nullopt;
+}
+
+// A search belongs to its subject's star unless its limit or its scores depend on other shards.
+Center CenterOfSearch(const Partitioner& partitioner, const Pattern& pattern) {
+  const std::optional<VarOrTerm>& subject = pattern.search->outputs[kFoundSubject];
+  if (!pattern.search->separable || !subject || partitioner.has_families() ||
+      !IsConstant(*pattern.children[0]))
+    return std::nullopt;
+  return StarCenter{*subject};
 }
 
 // Returns true if each solution is one quad, whatever its predicate is.
@@ -126,6 +136,7 @@ bool AddListedSubjects(const Partitioner& partitioner, const Pattern& pattern,
 
 Center CenterOf(const Partitioner& partitioner, const Pattern& pattern) {
   if (pattern.children.empty()) return CenterOfTriples(partitioner, pattern.triples);
+  if (pattern.kind == PatternKind::kSearch) return CenterOfSearch(partitioner, pattern);
   if (pattern.kind == PatternKind::kJoin && IsConstant(*pattern.children[0]))
     return CenterOf(partitioner, *pattern.children[1]);
   Center center = CenterOf(partitioner, *pattern.children[0]);
@@ -191,7 +202,8 @@ std::optional<std::vector<rdf::Term>> ListedSubjects(const Partitioner& partitio
 
 bool ReadsQuads(const Pattern& pattern) {
   return AnyPattern(pattern, [](const Pattern& part) {
-    return !part.triples.empty() || part.kind == PatternKind::kGraph;
+    return !part.triples.empty() || part.kind == PatternKind::kGraph ||
+           part.kind == PatternKind::kSearch;
   });
 }
 

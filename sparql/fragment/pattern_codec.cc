@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "core/text/text_search.h"
+#include "sparql/algebra/search_pattern.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -36,6 +38,8 @@ class PatternEncoder {
         return Put(pattern.variables);
       case PatternKind::kSlice:
         return PutAll(pattern.offset, pattern.limit);
+      case PatternKind::kSearch:
+        return Put(*pattern.search);
       default:
         return;
     }
@@ -79,6 +83,20 @@ class PatternEncoder {
   void Put(const Path& path) {
     PutAll(static_cast<uint64_t>(path.kind), path.iri, path.args, path.negated);
   }
+
+  void Put(const SearchPattern& search) {
+    Put(static_cast<uint64_t>(search.kind));
+    for (const std::optional<VarOrTerm>& output : search.outputs) Put(output);
+    PutAll(search.arguments, search.predicates, search.syntax, search.function,
+           search.indexed_first, search.inclusive, search.rows, search.separable,
+           search.indexes.indexes, search.part);
+  }
+  void Put(const search::IndexDefinition& index) { Put(search::EncodeDefinition(index)); }
+  void Put(const ShardPart& part) {
+    PutAll(part.counts, part.graphs.listed, part.graphs.named_only, part.graphs.merged,
+           part.graphs.each, part.ignored);
+  }
+  void Put(const rdf::Quad& quad) { PutAll(quad.subject, quad.predicate, quad.object, quad.graph); }
 
   void Put(const Expression& expression) {
     PutAll(static_cast<uint64_t>(expression.kind), expression.args);
@@ -158,7 +176,8 @@ class PatternDecoder {
       : in_(*in), variable_count_(variable_count) {}
 
   void Get(Pattern* pattern) {
-    pattern->kind = in_.Choice(PatternKind::kSlice);
+    pattern->kind = in_.Choice(PatternKind::kSearch);
+    in_.Require(pattern->kind != PatternKind::kService);
     Get(&pattern->children);
     GetIfPresent(&pattern->condition);
     in_.Require(HasItsOperands(*pattern));
@@ -183,6 +202,8 @@ class PatternDecoder {
         return Get(&pattern->variables);
       case PatternKind::kSlice:
         return GetAll(&pattern->offset, &pattern->limit);
+      case PatternKind::kSearch:
+        return Get(&pattern->search);
       default:
         return;
     }
@@ -244,6 +265,29 @@ class PatternDecoder {
     in_.Require(path->args.empty()
                     ? path->kind == PathKind::kLink || path->kind == PathKind::kNegatedSet
                     : path->kind == PathKind::kAlternative);
+  }
+
+  void Get(std::shared_ptr<const SearchPattern>* result) {
+    const auto search = std::make_shared<SearchPattern>();
+    *result = search;
+    search->kind = in_.Choice(SearchKind::kRank);
+    for (std::optional<VarOrTerm>& output : search->outputs) Get(&output);
+    GetAll(&search->arguments, &search->predicates);
+    search->syntax = static_cast<uint8_t>(in_.Choice(text::TextSyntax::kAllWords));
+    GetAll(&search->function, &search->indexed_first, &search->inclusive, &search->rows,
+           &search->separable, &search->indexes.indexes, &search->part);
+  }
+  void Get(search::IndexDefinition* index) {
+    StatusOr<search::IndexDefinition> decoded = search::DecodeDefinition(in_.Bytes());
+    in_.Require(decoded.ok());
+    if (decoded.ok()) *index = *std::move(decoded);
+  }
+  void Get(ShardPart* part) {
+    GetAll(&part->counts, &part->graphs.listed, &part->graphs.named_only, &part->graphs.merged,
+           &part->graphs.each, &part->ignored);
+  }
+  void Get(rdf::Quad* quad) {
+    GetAll(&quad->subject, &quad->predicate, &quad->object, &quad->graph);
   }
 
   void Get(Expression* expression) {

@@ -40,11 +40,17 @@ bool IsLonePath(const Partitioner& partitioner, const Pattern& pattern) {
          !CenterOf(partitioner, pattern);
 }
 
+bool IsLoneSearch(const Pattern& pattern) {
+  const Pattern& inner = pattern.kind == PatternKind::kGraph ? *pattern.children[0] : pattern;
+  return inner.kind == PatternKind::kSearch;
+}
+
 // Returns true if the stage of `pattern` will supply keys for all that it shares with `partner`.
 // A partner without them could send far more than the lookups of gathering would fetch.
 bool SuppliesKeys(const Partitioner& partitioner, const Pattern& pattern, const VarSet& partner) {
   const VarSet shared = Intersection(InScope(pattern), partner);
-  if (shared.empty() || IsDistributive(partitioner, pattern) || IsLonePath(partitioner, pattern))
+  if (shared.empty() || IsDistributive(partitioner, pattern) || IsLonePath(partitioner, pattern) ||
+      IsLoneSearch(pattern))
     return true;
   const auto supplies = [&](const auto& child) {
     return SuppliesKeys(partitioner, *child, shared);
@@ -149,6 +155,7 @@ class StageCutter {
     if (IsDistributive(partitioner_, *pattern))
       return demand.stops_early ? Stage() : CutFragment(pattern, demand);
     if (IsLonePath(partitioner_, *pattern)) return demand.stops_early ? Stage() : CutPath(pattern);
+    if (IsLoneSearch(*pattern)) return demand.stops_early ? Stage() : CutSearch(pattern);
     switch (pattern->kind) {
       case PatternKind::kBasic:
       case PatternKind::kGraph:
@@ -225,6 +232,14 @@ class StageCutter {
   static Stage CutPath(Pattern* pattern) {
     Stage stage = NewStage(StageKind::kPath, *pattern);
     MoveIntoStage(pattern, InScope(*pattern), &stage);
+    return stage;
+  }
+
+  // The asking node merges the matches of the shards, and takes no keys for them.
+  static Stage CutSearch(Pattern* pattern) {
+    Stage stage = CutPath(pattern);
+    stage.takes.clear();
+    stage.searches = true;
     return stage;
   }
 
@@ -405,7 +420,8 @@ Stage CutStar(const Partitioner& partitioner, Pattern* star, VarSet columns,
 
 void JoinWithKeys(Var variable, std::vector<rdf::Term> keys, OwnedPattern* pattern) {
   const auto passes_keys = [](PatternKind kind) {
-    return kind != PatternKind::kJoin && kind != PatternKind::kUnion && kind != PatternKind::kGraph;
+    return kind != PatternKind::kJoin && kind != PatternKind::kUnion &&
+           kind != PatternKind::kGraph && kind != PatternKind::kSearch;
   };
   // The planner has most choices if the keys stand beside the triples.
   while (!(*pattern)->children.empty() && passes_keys((*pattern)->kind))

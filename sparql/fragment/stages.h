@@ -71,6 +71,8 @@ struct Stage {
   // If this is set, the stage is a union of one child, which has all tables of this part of the
   // residual query. The asking node then turns that part into a table with the columns `supplies`.
   Pattern* subquery = nullptr;
+  // The stage has the kind kPath, but its pattern is a search.
+  bool searches = false;
 };
 
 // If the result has the kind kNone, the query is unchanged. The stages point into its pattern.

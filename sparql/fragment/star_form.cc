@@ -40,6 +40,8 @@ bool GraphMovesDown(const Pattern& pattern, bool named) {
              std::ranges::all_of(pattern.triples, [named](const TriplePattern& triple) {
                return named || triple.path == nullptr || !HasRepetition(*triple.path);
              });
+    case PatternKind::kSearch:
+      return true;
     case PatternKind::kJoin:
       if (IsConstant(*pattern.children[0])) return moves(pattern.children[1]);
       [[fallthrough]];
@@ -157,6 +159,7 @@ class StarFormer {
   OwnedPattern Rewrite(OwnedPattern pattern) {
     if (IsConstant(*pattern) || pattern->kind == PatternKind::kService) return pattern;
     if (pattern->kind == PatternKind::kGraph) return RewriteGraph(std::move(pattern));
+    if (pattern->kind == PatternKind::kSearch) return InMovingGraph(std::move(pattern));
     for (OwnedPattern& child : pattern->children) child = Rewrite(std::move(child));
     std::vector<OwnedPattern> operands;
     switch (pattern->kind) {
@@ -224,11 +227,16 @@ class StarFormer {
       }
       return;
     }
-    OwnedPattern& operand = operands->emplace_back(NewPattern(PatternKind::kBasic));
+    OwnedPattern operand = NewPattern(PatternKind::kBasic);
     operand->triples.push_back(std::move(triple));
-    if (!graph_) return;
-    operand = NewPattern(PatternKind::kGraph, std::move(operand));
-    operand->graph = *graph_;
+    operands->push_back(InMovingGraph(std::move(operand)));
+  }
+
+  OwnedPattern InMovingGraph(OwnedPattern pattern) const {
+    if (!graph_) return pattern;
+    pattern = NewPattern(PatternKind::kGraph, std::move(pattern));
+    pattern->graph = *graph_;
+    return pattern;
   }
 
   const Partitioner& partitioner_;

@@ -37,6 +37,8 @@ std::string_view OperatorName(PatternKind kind) {
       return "distinct";
     case PatternKind::kSlice:
       return "limit ";
+    case PatternKind::kSearch:
+      return "search";
     default:
       return {};
   }

@@ -61,7 +61,7 @@ bool Coverage::Has(const IdQuad& pattern) const {
 
 void Coverage::BeginRun() {
   misses_.clear();
-  rows_of_run_ = rows_since_miss_ = 0;
+  rows_of_run_ = rows_since_miss_ = missed_searches_ = 0;
   is_level_ = lacks_estimates_ = false;
   round_charge_.Set(0).IgnoreError();
 }
@@ -84,7 +84,7 @@ void Coverage::Note(ShardOperation operation, const IdQuad& pattern, uint64_t ro
 }
 
 bool Coverage::missed() const {
-  return !misses_.empty() && !(rounds_ > 0 && QR_MUTANT("run-with-miss-counts"));
+  return misses() > 0 && !(rounds_ > 0 && QR_MUTANT("run-with-miss-counts"));
 }
 
 Status Coverage::CountRows(size_t rows) {
@@ -187,6 +187,7 @@ StatusOr<std::vector<Miss>> Coverage::TakeMisses(
     }
   }
   misses_.clear();
+  missed_searches_ = 0;
   ++rounds_;
   const size_t most =
       std::clamp(memory_bytes_max_ / kMissesShare / kBytesPerEntry, kFirstMissesMax, kMissesMax);

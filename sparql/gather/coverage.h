@@ -60,7 +60,9 @@ class Coverage {
   // These concern the current run. `rows` is how many rows its caller wants first, or kAllRows.
   void BeginRun();
   void Note(ShardOperation operation, const IdQuad& pattern, uint64_t rows);
-  size_t misses() const { return misses_.size(); }
+  // The rows of a search are missed (gathered_searches.h).
+  void NoteSearch() { ++missed_searches_; }
+  size_t misses() const { return misses_.size() + missed_searches_; }
   bool missed() const;
   // Counts rows that a scan has read. Returns Aborted once the run should end and fetch its misses.
   Status CountRows(size_t rows);
@@ -127,6 +129,7 @@ class Coverage {
   // The rows that the current run wants of each miss.
   absl::btree_map<std::pair<ShardOperation, IdQuad>, uint64_t> misses_;
   uint64_t rows_of_run_ = 0, rows_since_miss_ = 0;
+  size_t missed_searches_ = 0;
   bool is_level_ = false;
   bool lacks_estimates_ = false;
 };

@@ -48,7 +48,8 @@ GatheredData::GatheredData(const GatherOptions& options)
       pages(&budget, budget.limits().memory_bytes_max / 2),
       terms(dictionary.get(), &budget, &pages),
       quads(&budget, &pages),
-      coverage(&budget, remote.size()) {}
+      coverage(&budget, remote.size()),
+      searches_at_shards(options.searches_at_shards) {}
 
 StatusOr<QuadSelection> GatheredData::SelectionOf(const IdQuad& pattern) const {
   QuadSelection selection;

@@ -14,6 +14,7 @@
 #include "sparql/exec/context.h"
 #include "sparql/gather/coverage.h"
 #include "sparql/gather/gathered_quads.h"
+#include "sparql/gather/gathered_searches.h"
 #include "sparql/gather/gathered_terms.h"
 #include "sparql/gather/look_ahead.h"
 #include "sparql/gather/page_store.h"
@@ -62,6 +63,8 @@ struct GatheredData {
   LookAhead look_ahead;
   // These count the quads of all rounds, and the rounds and quads of searches (frontier.h).
   uint64_t fetched_quads = 0, frontier_rounds = 0, frontier_quads = 0;
+  const bool searches_at_shards;
+  GatheredSearches searches{&budget};
 };
 
 // Returns at most `count` evenly spaced shards. `first` is any number, which selects the first one.

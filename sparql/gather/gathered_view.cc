@@ -9,6 +9,7 @@
 #include "sparql/gather/id_patterns.h"
 #include "store/read/gathered_ids.h"
 #include "store/read/merged_scan.h"
+#include "store/read/shard_search.h"
 #include "store/read/visible_scan.h"
 
 namespace quadraft::sparql {
@@ -108,7 +109,7 @@ class WatchedScan : public store::QuadScan {
   size_t misses_before_ = 0;
 };
 
-class GatheredView : public FetchingView {
+class GatheredView : public FetchingView, public SearchableShards {
  public:
   // `visible` is null if no graph is hidden.
   GatheredView(std::shared_ptr<GatheredData> data, std::shared_ptr<store::VisibleGraphs> visible)
@@ -184,6 +185,19 @@ class GatheredView : public FetchingView {
   StatusOr<std::shared_ptr<const store::CharacteristicSets>> SetsOf(TermId graph) const override {
     if (!data_->has_local_sample() || store::IsGatheredId(graph)) return ReadView::SetsOf(graph);
     return data_->local.begin()->second->SetsOf(graph);
+  }
+
+  Status SearchShards(store::ShardSearch* search) const override {
+    if (!data_->searches_at_shards) return ReadView::SearchShards(search);
+    search->gathered = this;
+    return OkStatus();
+  }
+
+  StatusOr<std::vector<const Rows*>> RowsOfSearch(
+      const SearchPattern& part, std::span<const std::vector<rdf::Term>> arguments) const override {
+    StatusOr<std::vector<const Rows*>> rows = data_->searches.Find(part, arguments);
+    if (data_->searches.missed()) data_->coverage.NoteSearch();
+    return rows;
   }
 
  private:

@@ -30,6 +30,7 @@ void Gatherer::DescribeFrontier(ReportedOperator* parent) const {
 
 GatherRun Gatherer::BeginRun() {
   data_->coverage.BeginRun();
+  data_->searches.TakeMisses();
   GatherRun run{.view = NewGatheredView(data_, options().grants),
                 .limits = options().limits,
                 .missed = [data = data_] { return data->coverage.missed(); }};
@@ -62,6 +63,7 @@ Task<StatusOr<bool>> Gatherer::EndRun() {
   const std::vector<ClosureStep>& steps = data_->look_ahead.closure_steps();
   if (steps.size() > (frontier_ == nullptr ? 0 : frontier_->step_count()))
     frontier_ = std::make_shared<Frontier>(data_, steps);
+  QR_CO_RETURN_IF_ERROR(co_await FetchSearches(*this));
   QR_CO_RETURN_IF_ERROR(co_await FetchInRounds(*this, frontier_));
   co_return false;
 }

@@ -72,6 +72,8 @@ struct GatherOptions {
   bool gathers_first_rows = true;
   // The stages of a query learn here, if this is set. The memory in `limits` should then be null.
   std::shared_ptr<PlanMemory> plan_memory;
+  // If this is false, some replica is too old to search, and a search gathers its predicates.
+  bool searches_at_shards = true;
 };
 
 // A question to a shard, or its page.

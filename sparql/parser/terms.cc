@@ -21,6 +21,8 @@ StatusOr<std::string> Parser::ResolveIriToken(const Token& token) {
   std::string iri;
   if (token.kind == TokenKind::kPrefixed) {
     const auto prefix = prefixes_.find(token.text);
+    // Virtuoso declares this prefix as itself, and its users write it without a PREFIX line.
+    if (prefix == prefixes_.end() && token.text == "bif") return "bif:" + token.local;
     if (prefix == prefixes_.end()) {
       const std::string_view known = rdf::KnownNamespace(token.text);
       return ErrorAt(token.begin,

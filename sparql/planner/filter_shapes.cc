@@ -146,6 +146,7 @@ bool IsSelectable(const Pattern& pattern, const VarSet& outer) {
       break;
     }
     case PatternKind::kProject:  // It is evaluated on its own, and nothing is put into it.
+    case PatternKind::kSearch:   // Outer values only select among its arguments and its matches.
     case PatternKind::kValues:
       return true;
     case PatternKind::kFilter:

@@ -153,6 +153,7 @@ std::vector<GraphAnchor> AllAnchors(const Pattern& pattern, const KnownVariables
     case PatternKind::kGraph:
     case PatternKind::kValues:
     case PatternKind::kService:
+    case PatternKind::kSearch:
       break;
   }
   return {};

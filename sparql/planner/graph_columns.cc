@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sparql/algebra/search_pattern.h"
 #include "sparql/algebra/walk.h"
 
 namespace quadraft::sparql {
@@ -15,6 +16,10 @@ bool IsOrHasClosure(const Path& path) {
 
 bool HasClosure(const TriplePattern& triple) {
   return triple.path != nullptr && IsOrHasClosure(*triple.path);
+}
+
+bool ReadsActiveGraph(const Pattern& part) {
+  return !part.triples.empty() || part.kind == PatternKind::kSearch;
 }
 
 bool HasGraphColumn(const PlanScope& scope) {
@@ -56,6 +61,11 @@ bool IsGraphwise(const Pattern& pattern, Var graph) {
     case PatternKind::kExtend:
       if (pattern.variable == graph) return false;
       break;
+    case PatternKind::kSearch:
+      // The operator applies its limit to each graph.
+      if (pattern.search->kind == SearchKind::kRank) return false;
+      if (!AnyPattern(*children[0], ReadsActiveGraph)) return true;
+      break;
     case PatternKind::kJoin:
     case PatternKind::kUnion:
     case PatternKind::kFilter:
@@ -88,6 +98,8 @@ bool BindsGraph(const Pattern& pattern) {
     case PatternKind::kFilter:
     case PatternKind::kExtend:
       return binds(pattern.children[0]);
+    case PatternKind::kSearch:
+      return pattern.search->kind != SearchKind::kRank;
     default:
       return false;
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sparql/algebra/print.h"
+#include "sparql/planner/planned_search.h"
 
 namespace quadraft::sparql {
 
@@ -62,6 +63,7 @@ bool ChildStopsEarly(const Plan& plan, size_t child, bool early) {
     case PlanKind::kHashJoin:
     case PlanKind::kMinus: return child == 0 && early;
     case PlanKind::kSlice: return early || plan.limit.has_value();
+    case PlanKind::kSearch: return false;
     default: return early;
   }
 }
@@ -94,6 +96,8 @@ std::string_view PlanKindName(const Plan& plan) {
     case PlanKind::kGraphLoop: return "graph loop";
     case PlanKind::kSort: return "sort";
     case PlanKind::kParallel: return "parallel";
+    case PlanKind::kSearch:
+      return std::array{"text search", "vector search", "spatial search", "best rows"}[static_cast<size_t>(plan.search->pattern->kind)];
   }
   return "?";
 }
@@ -106,6 +110,9 @@ std::string PlanDetails(const Plan& plan, const std::vector<std::string>& variab
   if (plan.kind == PlanKind::kScan) StrAppend(&out, " ", PermutationName(plan.permutation));
   if (plan.kind == PlanKind::kScan || plan.kind == PlanKind::kIndexJoin || plan.kind == PlanKind::kPath) {
     AppendQuad(plan.quad, variables, term_name, &out);
+  }
+  if (plan.search != nullptr) {
+    out += SearchDetails(*plan.search, [&](const QuadSlot& slot) { return slot.var ? VarName(*slot.var, variables) : term_name(slot.id); });
   }
   if (!plan.order.empty()) {
     out += " ordered by ";

@@ -286,6 +286,7 @@ StatusOr<PlanPtr> Planner::PlanByKind(const Pattern& pattern, const PlanScope& s
     case PatternKind::kDistinct:
     case PatternKind::kReduced: return PlanDistinct(pattern, scope);
     case PatternKind::kSlice: return PlanSlice(pattern, scope);
+    case PatternKind::kSearch: return PlanSearch(pattern, scope, filters);
     case PatternKind::kService: return Unimplemented("SERVICE (federated query)");
   }
   return Internal("unknown pattern kind");

@@ -129,6 +129,7 @@ class Planner {
   StatusOr<PlanPtr> PlanList(Var var, const std::vector<const rdf::Term*>& constants);
   StatusOr<PlanPtr> PlanNamedGraph(const Pattern& child, TermId graph, const PlanScope& scope, Filters* filters);
   StatusOr<PlanPtr> PlanValues(const Pattern& pattern, const PlanScope& scope);
+  StatusOr<PlanPtr> PlanSearch(const Pattern& pattern, const PlanScope& scope, Filters* filters);
   StatusOr<PlanPtr> PlanGroup(const Pattern& pattern, const PlanScope& scope);
   StatusOr<PlanPtr> PlanProject(const Pattern& pattern, const PlanScope& scope, std::optional<uint64_t> limit);
   StatusOr<PlanPtr> PlanOrderBy(const Pattern& pattern, const PlanScope& scope, std::optional<uint64_t> limit);

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "sparql/algebra/graph_sets.h"
+#include "sparql/algebra/search_pattern.h"
 #include "sparql/exec/solution_table.h"
 #include "sparql/planner/graph_columns.h"
 #include "sparql/planner/named_graphs.h"
@@ -299,8 +300,9 @@ StatusOr<PlanPtr> Planner::PlanNamedGraph(const Pattern& child, TermId graph, co
 }
 
 StatusOr<PlanPtr> Planner::PlanGraph(const Pattern& pattern, const PlanScope& scope, Filters* filters) {
-  // Only sparql/dialect puts these two into GRAPH. Both always exist, even when they are empty.
   const rdf::Term* const name = std::get_if<rdf::Term>(&pattern.graph);
+  if (name != nullptr && name->value == kQueryDefaultGraphName) return PlanWith(*pattern.children[0], {{}, scope.substitution}, {});
+  // Only sparql/dialect puts these two into GRAPH. Both always exist, even when they are empty.
   if (name != nullptr && (name->is_default_graph() || IsMergedNamedGraphs(*name))) {
     PlanScope inner = scope;
     inner.graph = ActiveGraph{name->is_default_graph() ? ActiveGraph::Kind::kNamed : ActiveGraph::Kind::kMerged, store::kDefaultGraphId, {}};

@@ -6,6 +6,7 @@
 
 #include "sparql/planner/graph_columns.h"
 #include "sparql/planner/plan_nodes.h"
+#include "sparql/planner/planned_search.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -44,6 +45,7 @@ VarSet InputsOf(const Plan& plan) {
   for (const EqualSides& sides : plan.equal)
     AddVars(Union(VariablesOf(*sides.left), VariablesOf(*sides.right)), &vars);
   if (plan.bindings != nullptr) AddVars(plan.bindings->vars, &vars);
+  if (plan.search != nullptr) AddVars(plan.search->MentionedVariables(), &vars);
   switch (plan.kind) {
     case PlanKind::kMergeJoin:
     case PlanKind::kHashJoin:

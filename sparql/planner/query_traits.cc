@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/base/hash.h"
+#include "sparql/algebra/search_pattern.h"
 #include "sparql/planner/row_signature.h"
 #include "sparql/planner/variables.h"
 
@@ -93,6 +94,10 @@ class TraitsReader {
       }
     }
     if (pattern.kind == PatternKind::kGraph) Add(pattern.graph);
+    if (pattern.search != nullptr) {
+      for (const rdf::Term& predicate : pattern.search->predicates) Shape(predicate.value);
+      SearchPattern::VisitPositions(*pattern.search, [this](const VarOrTerm* one) { Add(*one); });
+    }
     if (pattern.kind == PatternKind::kOrderBy) has_order_ = true;
     if (pattern.kind == PatternKind::kReduced) varies_ = true;
     if (pattern.kind == PatternKind::kSlice) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "sparql/algebra/search_pattern.h"
 #include "sparql/exec/solution_table.h"
 #include "sparql/functions/registry.h"
 
@@ -101,6 +102,7 @@ VarSet InScope(const Pattern& pattern) {
       AddVar(pattern.graph, &out);
       return MakeSet(std::move(out));
     }
+    case PatternKind::kSearch: return Union(InScope(*pattern.children[0]), MakeSet(pattern.search->BoundVariables()));
     case PatternKind::kValues: return MakeSet(pattern.value_variables);
     case PatternKind::kGroup: return GroupVars(pattern);
     case PatternKind::kProject: return MakeSet(pattern.variables);
@@ -125,6 +127,7 @@ VarSet Certain(const Pattern& pattern) {
       return MakeSet(std::move(out));
     }
     case PatternKind::kService: return {};
+    case PatternKind::kSearch: return Union(Certain(*pattern.children[0]), MakeSet(pattern.search->BoundVariables()));
     case PatternKind::kValues: return CertainValues(pattern);
     case PatternKind::kGroup: return Intersection(Certain(*pattern.children[0]), MakeSet(pattern.group_keys));
     case PatternKind::kProject: return Intersection(Certain(*pattern.children[0]), MakeSet(pattern.variables));
@@ -147,6 +150,7 @@ VarSet Mentioned(const Pattern& pattern) {
   if (pattern.condition != nullptr) AddMentioned(*pattern.condition, &out);
   if (pattern.kind == PatternKind::kExtend) out.push_back(pattern.variable);
   if (pattern.kind == PatternKind::kGraph || pattern.kind == PatternKind::kService) AddVar(pattern.graph, &out);
+  if (pattern.search != nullptr) SearchPattern::VisitPositions(*pattern.search, [&out](const VarOrTerm* one) { AddVar(*one, &out); });
   out.insert(out.end(), pattern.variables.begin(), pattern.variables.end());
   out.insert(out.end(), pattern.value_variables.begin(), pattern.value_variables.end());
   out.insert(out.end(), pattern.group_keys.begin(), pattern.group_keys.end());

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "store/read/companion_request.h"
 #include "store/read/mixed_lookup.h"
+#include "store/read/shard_search.h"
 #include "store/read/term_id.h"
 
 namespace quadraft::sparql {
@@ -63,6 +65,19 @@ struct RowRange {
 RowRange WithPrefix(const Rows& rows, const std::vector<TermId>& prefix) {
   return {rows.lower_bound(Padded(prefix, store::kNoTerm)),
           rows.upper_bound(Padded(prefix, TermId(UINT64_MAX)))};
+}
+
+// Returns the quads with one of the predicates, or all if there are none. `rows` are in POSG.
+std::vector<Key> QuadsWith(const Rows& rows, std::span<const TermId> predicates) {
+  std::vector<Key> quads;
+  for (size_t i = 0; i < std::max<size_t>(1, predicates.size()); ++i) {
+    RowRange range = predicates.empty() ? WithPrefix(rows, {}) : WithPrefix(rows, {predicates[i]});
+    for (; range.next != range.end; ++range.next) {
+      const auto& [predicate, object, subject, graph] = *range.next;
+      quads.push_back({subject, predicate, object, graph});
+    }
+  }
+  return quads;
 }
 
 // The base's rows without the removed ones, merged with the added ones; a row in both comes once.
@@ -250,6 +265,23 @@ std::unique_ptr<store::QuadScan> OverlayView::Scan(const store::ScanSpec& spec) 
     return Scan({spec.permutation, spec.prefix, spec.first_rows});
   }
   return std::make_unique<MergedScan>(terms_->base()->Scan(spec), added_[p], removed_[p], spec);
+}
+
+Status OverlayView::CompanionsOf(const store::CompanionRequest& request,
+                                 search::Companions* out) const {
+  QR_RETURN_IF_ERROR(base()->CompanionsOf(request, out));
+  std::vector<TermId> literals;
+  for (const Key& quad : QuadsWith(added_[static_cast<size_t>(store::Permutation::kPosg)], request.predicates))
+    literals.push_back(quad[static_cast<size_t>(store::Position::kObject)]);
+  return store::IndexLiterals(*this, std::move(literals), request, out);
+}
+
+Status OverlayView::SearchShards(store::ShardSearch* search) const {
+  for (const bool added : {true, false}) {
+    const Rows& rows = (added ? added_ : removed_)[static_cast<size_t>(store::Permutation::kPosg)];
+    for (const Key& quad : QuadsWith(rows, search->predicates)) search->changes.emplace(quad, added);
+  }
+  return base()->SearchShards(search);
 }
 
 // A large range is counted again only after changes of a quarter of its size, so that counting

@@ -77,6 +77,9 @@ class OverlayView : public store::RowScanView {
     return terms_->LookupAll(ids, out);
   }
   StatusOr<uint32_t> BucketOfSubject(TermId id) const override { return terms_->BucketOfSubject(id); }
+  Status CompanionsOf(const store::CompanionRequest& request,
+                      std::vector<std::shared_ptr<const search::Companion>>* out) const override;
+  Status SearchShards(store::ShardSearch* search) const override;
   // The changes are kept only in the orders that every view has.
   bool HasOrder(store::Permutation order) const override { return static_cast<int>(order) < store::kPermutationCount; }
 

@@ -8,6 +8,7 @@
 #include "core/txn/read_patterns.h"
 #include "sparql/algebra/foreign_vocabulary.h"
 #include "sparql/algebra/graph_sets.h"
+#include "sparql/algebra/search_vocabulary.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -52,7 +53,10 @@ class WhereReader {
   void Read(const Pattern& pattern, const Graphs& active) {
     if (pattern.kind == PatternKind::kService) return;  // Reads elsewhere.
     if (pattern.kind == PatternKind::kGraph) return ReadGraph(pattern);
-    for (const TriplePattern& triple : pattern.triples) ReadTriple(triple, active);
+    for (const TriplePattern& triple : pattern.triples) {
+      ReadTriple(triple, active);
+      if (SearchFormOf(triple) != SearchForm::kNone) ReadSearch(pattern, triple, active);
+    }
     for (const auto& child : pattern.children) {
       if (QR_MUTANT("optional-part-not-latched") && pattern.kind == PatternKind::kLeftJoin &&
           child != pattern.children.front()) {
@@ -99,6 +103,16 @@ class WhereReader {
     }
     for (const auto& graph : active) {
       out_->Add({TermOf(triple.subject), TermOf(triple.predicate), TermOf(triple.object), graph});
+    }
+  }
+
+  void ReadSearch(const Pattern& basic, const TriplePattern& search, const Graphs& active) {
+    // The scores of a text search depend on its predicates in all graphs of the dataset.
+    const Graphs graphs = IsTextSearch(SearchFormOf(search)) ? Graphs{std::nullopt} : active;
+    const auto predicates = PredicatesReadBy(basic.triples, search);
+    if (!predicates) return AddAnyOf(graphs);
+    for (const rdf::Term& predicate : *predicates) {
+      for (const auto& graph : graphs) out_->Add({std::nullopt, predicate, std::nullopt, graph});
     }
   }
 

@@ -4,6 +4,8 @@
 
 #include "core/base/mutant.h"
 #include "sparql/update/read_patterns.h"
+#include "store/read/companion_request.h"
+#include "store/read/shard_search.h"
 #include "store/read/term_id.h"
 
 namespace quadraft::sparql {
@@ -36,6 +38,23 @@ std::unique_ptr<store::QuadScan> ScanRecorder::Scan(const store::ScanSpec& spec)
         spec.prefix[column];
   if (scans_->is_complete() && !seen_.contains(ids)) Record(ids);
   return base()->Scan(spec);
+}
+
+Status ScanRecorder::CompanionsOf(const store::CompanionRequest& request,
+                                  search::Companions* out) const {
+  RecordSearch(request.predicates);
+  return base()->CompanionsOf(request, out);
+}
+
+Status ScanRecorder::SearchShards(store::ShardSearch* search) const {
+  RecordSearch(search->predicates);
+  return base()->SearchShards(search);
+}
+
+void ScanRecorder::RecordSearch(std::span<const TermId> predicates) const {
+  if (QR_MUTANT("search-locks-only-hits")) return;
+  if (predicates.empty()) Record({});
+  for (const TermId predicate : predicates) Record({store::kNoTerm, predicate});
 }
 
 void ScanRecorder::Record(const std::array<TermId, 4>& ids) const {

@@ -49,9 +49,14 @@ class ScanRecorder : public store::RowScanView {
   }
 
   std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override;
+  // A search counts as a scan of its whole predicates, or a new match would be a phantom.
+  Status CompanionsOf(const store::CompanionRequest& request,
+                      std::vector<std::shared_ptr<const search::Companion>>* out) const override;
+  Status SearchShards(store::ShardSearch* search) const override;
 
  private:
   void Record(const std::array<TermId, 4>& ids) const;
+  void RecordSearch(std::span<const TermId> predicates) const;
 
   const std::shared_ptr<RecordedScans> scans_;
   // The ids of subject, predicate, object and graph of the recorded scans, with kNoTerm for any.

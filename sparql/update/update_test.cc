@@ -219,11 +219,11 @@ TEST(UpdateTest, VocabularyOfOtherStores) {
   EXPECT_EQ(After(":a :p :b .", StrCat("DELETE WHERE { ?s :p ?o . ", kHint, " }")), "");
   EXPECT_EQ(After(":a :p :b .", StrCat("DELETE { ?s :p ?o } WHERE { ?s :p ?o . ", kHint, " }")), "");
   const auto refused = Evaluate(
-      "DELETE { ?s :p ?o } WHERE { ?s :p ?o FILTER NOT EXISTS { ?o <bif:contains> 'x' } }", ViewOf(":a :p :b ."));
+      "DELETE { ?s :p ?o } WHERE { ?s :p ?o FILTER NOT EXISTS { ?o <tag:stardog:api:search:x> 'x' } }", ViewOf(":a :p :b ."));
   EXPECT_TRUE(absl::IsUnimplemented(refused.status())) << ToString(refused.status());
   // The decision reads all graphs and shards, although the pattern names a subject.
-  EXPECT_TRUE(Reads("INSERT DATA { :s <bif:contains> 1 } ; DELETE WHERE { :s <bif:contains> ?o }")
-                  .contains("* bif:contains * *"));
+  EXPECT_TRUE(Reads("INSERT DATA { :s <tag:stardog:api:search:x> 1 } ; DELETE WHERE { :s <tag:stardog:api:search:x> ?o }")
+                  .contains("* tag:stardog:api:search:x * *"));
 }
 
 TEST(UpdateTest, WithAndUsing) {

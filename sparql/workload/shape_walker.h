@@ -187,6 +187,9 @@ class ShapeWalker {
         return PutBraced(*pattern.children[0]);
       case PatternKind::kService:
         return PutService(pattern);
+      case PatternKind::kSearch:
+        // A parsed query still spells its searches as triples.
+        return PutPattern(*pattern.children[0]);
       case PatternKind::kValues:
         out_.Put(" VALUES (");
         PutVariables(pattern.value_variables);

@@ -27,6 +27,9 @@ struct CompanionRequest {
   // A scan calls this at intervals with the memory that its postings take so far, and fails with
   // its error.
   absl::FunctionRef<Status(size_t bytes)> progress;
+  // A view that hides graphs sets this flag, because its companions also reflect hidden quads. The
+  // pointer may be null.
+  bool* hides_graphs = nullptr;
 };
 
 constexpr bool IsLiteralId(TermId id) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "store/read/companion_request.h"
 #include "store/read/full_batches.h"
 #include "store/read/quad_sample.h"
 #include "store/read/sampled_sets.h"
@@ -60,6 +61,7 @@ class RestrictedView : public ReadView {
   // Companions also propose hidden literals, which the caller drops by joining them with this view.
   Status CompanionsOf(const CompanionRequest& request,
                       std::vector<std::shared_ptr<const search::Companion>>* out) const override {
+    if (request.hides_graphs != nullptr) *request.hides_graphs = true;
     return all_.CompanionsOf(request, out);
   }
   // A scan across graphs may go on in the order that begins with the graph.

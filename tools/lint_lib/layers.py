@@ -100,13 +100,14 @@ SPARQL_ROOMS = {
     "workload": ["algebra", "parser"],
     "functions": ["algebra"],
     "planner": ["algebra", "functions"],
-    "exec": ["algebra", "results", "functions", "planner"],
+    "search": ["algebra", "functions", "planner"],
+    "exec": ["algebra", "results", "functions", "planner", "search"],
     "update": ["algebra", "exec"],
     "entailment": ["algebra", "functions", "exec", "update"],
     "federation": ["algebra", "results", "protocol", "planner", "exec", "update"],
     "fragment": ["algebra", "functions", "planner", "exec"],
-    "gather": ["algebra", "results", "exec", "fragment"],
-    "distributed": ["algebra", "results", "exec", "fragment", "gather"],
+    "gather": ["algebra", "results", "search", "exec", "fragment"],
+    "distributed": ["algebra", "results", "search", "exec", "fragment", "gather"],
 }
 for room, below in SPARQL_ROOMS.items():
     LAYERS[f"sparql/{room}"] = ["core", "store/read"] + [f"sparql/{one}" for one in [room, *below]]
@@ -118,6 +119,7 @@ UPWARD_USES = {
     "sparql/parser": ["sparql/entailment/regimes.h", "//sparql/entailment:regimes"],
     "sparql/functions": [*ENGINE_INTERFACE, *EXEC_CONTEXT, "sparql/exec/batch.h", "sparql/exec/id_cache.h"],
     "sparql/planner": [*EXEC_CONTEXT, "sparql/exec/solution_table.h"],
+    "sparql/search": [*ENGINE_INTERFACE, *EXEC_CONTEXT, "sparql/fragment/algebra_builders.h", "//sparql/fragment:algebra_builders"],
 }
 for room in ("results", "protocol", "exec", "update", "entailment", "federation", "fragment", "gather", "distributed"):
     UPWARD_USES[f"sparql/{room}"] = ENGINE_INTERFACE

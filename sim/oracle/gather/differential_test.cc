@@ -17,7 +17,7 @@
 #include "sim/oracle/oracle.h"
 #include "sim/oracle/star_generator.h"
 #include "sparql/algebra/clone.h"
-#include "sparql/distributed/fragment_cache.h"
+#include "sparql/gather/fragment_cache.h"
 #include "sparql/parser/parser.h"
 #include "sparql/planner/plan_memory.h"
 #include "sparql/results/json_reader.h"

@@ -1,4 +1,4 @@
-#include "sparql/distributed/fragment_cache.h"
+#include "sparql/gather/fragment_cache.h"
 
 #include <iterator>
 

@@ -3,8 +3,8 @@
 // An entry names the version of the shard that it came from, and is used only once the shard has
 // confirmed that version for the query's timestamp. So a hit saves the shard's work and the bytes,
 // but not the round trip, and is never stale. Any thread may use the cache.
-#ifndef QUADRAFT_SPARQL_DISTRIBUTED_FRAGMENT_CACHE_H_
-#define QUADRAFT_SPARQL_DISTRIBUTED_FRAGMENT_CACHE_H_
+#ifndef QUADRAFT_SPARQL_GATHER_FRAGMENT_CACHE_H_
+#define QUADRAFT_SPARQL_GATHER_FRAGMENT_CACHE_H_
 
 #include <cstdint>
 #include <list>
@@ -64,4 +64,4 @@ class FragmentCache {
 
 }  // namespace quadraft::sparql
 
-#endif  // QUADRAFT_SPARQL_DISTRIBUTED_FRAGMENT_CACHE_H_
+#endif  // QUADRAFT_SPARQL_GATHER_FRAGMENT_CACHE_H_

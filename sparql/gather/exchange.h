@@ -8,8 +8,8 @@
 //
 // A unit's pages are spooled, and count only once the last has come. So a unit can begin anew on
 // another replica without doubling a row. The class waits for nothing, and runs on workers.
-#ifndef QUADRAFT_SPARQL_DISTRIBUTED_EXCHANGE_H_
-#define QUADRAFT_SPARQL_DISTRIBUTED_EXCHANGE_H_
+#ifndef QUADRAFT_SPARQL_GATHER_EXCHANGE_H_
+#define QUADRAFT_SPARQL_GATHER_EXCHANGE_H_
 
 #include <cstdint>
 #include <deque>
@@ -21,10 +21,10 @@
 #include <utility>
 #include <vector>
 
-#include "sparql/distributed/fragment_cache.h"
 #include "sparql/exec/explain.h"
 #include "sparql/fragment/protocol.h"
 #include "sparql/fragment/stages.h"
+#include "sparql/gather/fragment_cache.h"
 #include "sparql/gather/page_store.h"
 #include "sparql/gather/shard_link.h"
 
@@ -111,4 +111,4 @@ class Exchange {
 
 }  // namespace quadraft::sparql
 
-#endif  // QUADRAFT_SPARQL_DISTRIBUTED_EXCHANGE_H_
+#endif  // QUADRAFT_SPARQL_GATHER_EXCHANGE_H_

@@ -1,4 +1,4 @@
-#include "sparql/distributed/exchange.h"
+#include "sparql/gather/exchange.h"
 
 #include <algorithm>
 #include <utility>

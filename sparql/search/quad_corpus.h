@@ -1,0 +1,84 @@
+// The quads that a search may see. This is where the view decides on what companions propose.
+//
+//   const auto corpus = NewViewCorpus(context, predicates, graphs, ignored);
+//   QR_RETURN_IF_ERROR(corpus->Join(literals, [](size_t i, const SearchedQuad& quad) { ... }));
+#ifndef QUADRAFT_SPARQL_SEARCH_QUAD_CORPUS_H_
+#define QUADRAFT_SPARQL_SEARCH_QUAD_CORPUS_H_
+
+#include <array>
+#include <memory>
+#include <optional>
+#include <set>
+#include <span>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "core/search/search.h"
+#include "sparql/algebra/search_pattern.h"
+#include "sparql/exec/context.h"
+
+namespace quadraft::sparql {
+
+// The ids stand in the order of store::Position.
+using SearchedQuad = std::array<TermId, 4>;
+inline constexpr size_t kQuadSubject = 0, kQuadPredicate = 1, kQuadLiteral = 2, kQuadGraph = 3;
+
+bool Admits(const SearchedGraphs<TermId>& graphs, TermId graph);
+
+class QuadCorpus : public search::Corpus {
+ public:
+  // It gets the number of a literal in the caller's list, and one of its quads.
+  using QuadVisitor = absl::FunctionRef<void(size_t index, const SearchedQuad& quad)>;
+
+  // Visits the quads of `literals`, which ascend strictly, in any order. Of a triple in merged
+  // graphs it visits one quad.
+  virtual Status Join(std::span<const TermId> literals, QuadVisitor visit) = 0;
+  // Returns true if the companions that were asked for so far also reflect hidden graphs.
+  bool hides_graphs() const { return hides_graphs_; }
+  // Returns the memory that searches have held, once they have ended.
+  void EndSearches() { held_.Set(0).IgnoreError(); }
+
+  StatusOr<search::Companions> CompanionsOf(const search::Indexer& indexer,
+                                            search::PostingTest needed) override;
+  Status CountQuads(std::span<const TermId> literals, std::vector<uint32_t>* counts) override;
+  Status ReadLiterals(std::span<const TermId> literals, LiteralVisitor visit) override;
+  Status CountWork(size_t work) override { return context_->CountWork(work); }
+  Status Hold(size_t bytes) override { return held_.Set(bytes); }
+
+ protected:
+  // Nullopt stands for all predicates.
+  QuadCorpus(ExecContext* context, std::optional<std::vector<TermId>> predicates)
+      : context_(context), predicates_(std::move(predicates)), held_(context), scanned_(context) {}
+
+  // If this returns literals, they are indexed for each search instead of asking the view.
+  virtual std::optional<std::vector<TermId>> UnstoredLiterals() { return std::nullopt; }
+
+  ExecContext* const context_;
+  const std::optional<std::vector<TermId>> predicates_;
+
+ private:
+  // Sets *complete if the companions serve any search.
+  StatusOr<search::Companions> Collect(const search::Indexer& indexer, search::PostingTest needed,
+                                       bool* complete);
+
+  MemoryCharge held_, scanned_;
+  // All searches of one corpus have the same indexer.
+  std::optional<search::Companions> complete_;
+  int scans_ = 0;
+  bool hides_graphs_ = false;
+};
+
+// The quads of the context's view, without `ignored`. The last two arguments outlive the result.
+std::unique_ptr<QuadCorpus> NewViewCorpus(ExecContext* context,
+                                          std::optional<std::vector<TermId>> predicates,
+                                          const SearchedGraphs<TermId>* graphs,
+                                          const std::set<SearchedQuad>* ignored);
+
+// The listed quads. With `stored_with`, the view has their literals with those predicates, so that
+// its companions serve.
+std::unique_ptr<QuadCorpus> NewListCorpus(ExecContext* context, std::vector<SearchedQuad> quads,
+                                          std::optional<std::vector<TermId>> stored_with = {});
+
+}  // namespace quadraft::sparql
+
+#endif  // QUADRAFT_SPARQL_SEARCH_QUAD_CORPUS_H_

@@ -1,0 +1,101 @@
+// The walk behind rewrite.h. Its methods lie in rewrite.cc, rewrite_searches.cc (text and vectors),
+// rewrite_places.cc (relations and Jena's spatial searches) and rewrite_filters.cc (filters and
+// sorts that an index can serve).
+#ifndef QUADRAFT_SPARQL_SEARCH_REWRITER_H_
+#define QUADRAFT_SPARQL_SEARCH_REWRITER_H_
+
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "sparql/algebra/search_pattern.h"
+#include "sparql/algebra/search_vocabulary.h"
+#include "sparql/search/operands.h"
+#include "sparql/search/rewrite.h"
+
+namespace quadraft::sparql {
+
+class SearchRewriter {
+ public:
+  SearchRewriter(const store::ReadView& view, const QueryLimits& limits, SearchSite site,
+                 std::vector<std::string>* variables)
+      : view_(view), limits_(limits), site_(site), variables_(variables) {}
+
+  Status Rewrite(OwnedPattern* slot);
+
+ private:
+  // A pattern that is joined with the one at hand, and so may give values to its arguments.
+  struct Neighbour {
+    const Pattern* pattern;
+    GraphOfPattern graph;
+    bool precedes;
+  };
+  // The triples of a basic graph pattern, of which the searches use up some.
+  struct Group {
+    std::vector<TriplePattern> triples;
+    std::vector<bool> used;
+  };
+  struct SpatialCondition;
+
+  Status RewriteChildren(Pattern* pattern);
+  Status RewriteExists(Expression* expression);
+  Status RewriteGroup(OwnedPattern* slot);
+  // Returns null if the triple stays an ordinary one.
+  StatusOr<OwnedPattern> RewriteTriple(Group* group, size_t number);
+  // Returns a pattern with the distinct values that the neighbours give to `wanted`, or null if
+  // they do not bind them all.
+  StatusOr<OwnedPattern> SupplierOf(const VarSet& wanted);
+  StatusOr<OwnedPattern> SupplierAmong(const VarSet& wanted, bool constant, bool following);
+  // The same for the variables among `arguments`, but it returns the empty pattern if there are
+  // none, and an error that names `search` instead of null.
+  StatusOr<OwnedPattern> ArgumentSupplier(std::span<const VarOrTerm> arguments,
+                                          std::string_view search);
+  // Returns the members of the list at a position and uses up its triples, or the position itself.
+  std::vector<VarOrTerm> TakeList(Group* group, const VarOrTerm& position) const;
+  Var NewHiddenVariable() { return AddHiddenVariable(variables_); }
+  // Gives the search its indexes, and checks its arguments if they are constants.
+  StatusOr<OwnedPattern> NewSearch(SearchPattern search, OwnedPattern child) const;
+
+  StatusOr<OwnedPattern> RewriteListSearch(Group* group, size_t number, SearchForm form);
+  StatusOr<OwnedPattern> RewriteLiteralSearch(Group* group, size_t number, SearchForm form);
+  Status TakeBlazegraphOptions(Group* group, const VarOrTerm& literal, SearchPattern* search) const;
+
+  StatusOr<OwnedPattern> RewriteRelation(const Group& group, size_t number);
+  // Returns the alternatives for one side of a relation, each of which binds `geometry`.
+  StatusOr<std::vector<OwnedPattern>> GeometriesOf(const Group& group, const VarOrTerm& side,
+                                                   Var geometry);
+  StatusOr<OwnedPattern> RewriteJenaSearch(Group* group, size_t number, SearchForm form);
+  OwnedPattern PlacesOf(const VarOrTerm& feature, Var geometry, const Pattern& supplier,
+                        const Expression& condition);
+
+  Status UseSpatialIndexes(OwnedPattern* slot);
+  // Returns true if the search makes the conjunct unnecessary.
+  StatusOr<bool> UseSpatialIndex(const Expression& conjunct, OwnedPattern* slot);
+  StatusOr<bool> SearchInJoin(const Expression& conjunct, const VarSet& loose,
+                              const GraphOfPattern& graph, OwnedPattern* slot);
+  // Returns nullopt if the condition cannot be a search in this join, or gains nothing from that.
+  StatusOr<std::optional<double>> GainOf(SpatialCondition* condition, const Operands& operands,
+                                         const VarSet& loose, const GraphOfPattern& graph) const;
+  StatusOr<double> ExpectedRowsOf(const Operands& operands, const std::vector<bool>& chosen) const;
+  Status UseRanks(Pattern* slice);
+  bool HasIndex(search::IndexKind kind, std::span<const rdf::Term> predicates) const;
+
+  const store::ReadView& view_;
+  const QueryLimits& limits_;
+  const SearchSite site_;
+  std::vector<std::string>* const variables_;
+
+  // These describe the place of the pattern at hand.
+  GraphOfPattern graph_;
+  std::vector<Neighbour> neighbours_;
+  bool in_exists_ = false;
+  // A LIMIT above it takes the first rows as they come.
+  bool order_matters_ = false;
+  // This counts the nodes and the values that suppliers have copied.
+  size_t copied_ = 0;
+};
+
+}  // namespace quadraft::sparql
+
+#endif  // QUADRAFT_SPARQL_SEARCH_REWRITER_H_

@@ -1,0 +1,335 @@
+// The spellings of searches, their errors, their plans, and what shards send for them.
+// sim/oracle/search checks answers and scores on generated searches.
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "core/search/definition.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "sparql/algebra/lookup.h"
+#include "sparql/dialect/dialect.h"
+#include "sparql/parser/parser.h"
+#include "sparql/testing/memory_shards.h"
+#include "sparql/testing/memory_view.h"
+
+namespace quadraft::sparql {
+namespace {
+
+using testing::HasSubstr;
+using testing::Not;
+
+constexpr std::string_view kSearchPrefixes = R"(
+    PREFIX : <urn:> PREFIX text: <http://jena.apache.org/text#> PREFIX qr: <urn:quadraft:>
+    PREFIX bds: <http://www.bigdata.com/rdf/search#> PREFIX spatial: <http://jena.apache.org/spatial#>
+    PREFIX geo: <http://www.opengis.net/ont/geosparql#> PREFIX wgs: <http://www.w3.org/2003/01/geo/wgs84_pos#>
+    PREFIX geof: <http://www.opengis.net/def/function/geosparql/>
+    PREFIX uom: <http://www.opengis.net/def/uom/OGC/1.0/> )";
+
+constexpr std::string_view kAnimals = R"(
+    :fox :label "red fox"@en, "Rotfuchs"@de ; :note "a quick fox that likes a dog" .
+    :dog :label "lazy dog"@en-GB ; :asks "fox" .
+    :bass :label "Sea bass"@en ; :code "B1" .
+    GRAPH :zoo { :lion :label "old lion"@en . :fox :label "red fox"@en })";
+
+constexpr std::string_view kPlaces = R"x(
+    :zurich a :City ; geo:hasGeometry [ geo:asWKT "POINT(8.54 47.37)"^^geo:wktLiteral ] .
+    :bern a :City ; geo:hasDefaultGeometry [ geo:asWKT "POINT(7.45 46.95)"^^geo:wktLiteral ] ;
+        geo:hasGeometry [ geo:asWKT "POINT(60 60)"^^geo:wktLiteral ] .
+    :basel wgs:lat 47.56 ; wgs:long 7.59 .
+    :fiji geo:hasGeometry [ geo:asWKT "POINT(-179.5 -17)"^^geo:wktLiteral ] .
+    :land a :Country ;
+        geo:hasGeometry [ geo:asWKT "POLYGON((6 45,11 45,11 48,6 48,6 45))"^^geo:wktLiteral ] .
+    :vaduz geo:sfWithin :land .)x";
+
+class SearchTest : public testing::Test {
+ protected:
+  void Load(std::string_view data) {
+    quads_ = ParseUpdate(StrCat(kSearchPrefixes, "INSERT DATA { ", data, " }"), {})
+                 .value()
+                 .operations[0]
+                 .quads;
+  }
+  void Index(std::vector<search::IndexDefinition> indexes) {
+    limits_.indexes =
+        std::make_shared<search::IndexCatalog>(search::IndexCatalog{std::move(indexes)});
+  }
+
+  Query Parse(std::string_view text) const {
+    Query query = ParseQuery(StrCat(kSearchPrefixes, text), {}).value();
+    EXPECT_EQ(ApplyDialect(dialect_, &query), OkStatus());
+    return query;
+  }
+
+  static StatusOr<std::string> Drain(StatusOr<std::unique_ptr<RunningQuery>> run) {
+    QR_RETURN_IF_ERROR(run.status());
+    std::string answer;
+    while (!(*run)->done()) {
+      QR_ASSIGN_OR_RETURN(const std::string piece, (*run)->NextPiece(1u << 16));
+      answer += piece;
+    }
+    return answer;
+  }
+
+  // Returns the sorted rows without "urn:" and with a space between them, or the error.
+  static std::string RowsOf(const StatusOr<std::string>& csv) {
+    if (!csv.ok()) return ToString(csv.status());
+    std::vector<std::string> rows = absl::StrSplit(*csv, "\r\n", absl::SkipEmpty());
+    rows.erase(rows.begin());
+    for (std::string& row : rows) {
+      for (size_t at = 0; (at = row.find("urn:")) != std::string::npos;) row.erase(at, 4);
+    }
+    std::ranges::sort(rows);
+    return absl::StrJoin(rows, " ");
+  }
+
+  // Asks one view and remote shards, with and without the fast paths, and expects one answer.
+  std::string Ask(std::string_view text) {
+    const auto view = MemoryView::Dense(quads_);
+    std::string rows = RowsOf(Drain(StartQuery(Parse(text), view, ResultFormat::kCsv, limits_)));
+    QueryLimits eager = limits_;
+    eager.fast_paths.eager = true;
+    EXPECT_EQ(RowsOf(Drain(StartQuery(Parse(text), view, ResultFormat::kCsv, eager))), rows)
+        << text;
+    for (const QueryLimits& limits : {eager, limits_}) {
+      shards_ = std::make_shared<MemoryShards>(quads_, ShardLayout{.local = 0});
+      EXPECT_EQ(RowsOf(shards_->Answer(Parse(text), shards_->Options(limits), ResultFormat::kCsv)),
+                rows)
+          << text;
+    }
+    return rows;
+  }
+
+  std::string Explain(std::string_view text) {
+    const auto plan =
+        Drain(StartExplain(Parse(text), MemoryView::Dense(quads_), ExplainForm::kText, limits_));
+    return plan.value_or(ToString(plan.status()));
+  }
+
+  // Item i has a label with its number and with "even" or "odd", a point and a vector.
+  void LoadItems(int count) {
+    std::string data;
+    for (int i = 0; i < count; ++i) {
+      StrAppend(&data, ":i", i, " :label 'item n", i, i % 2 == 0 ? " even" : " odd", "' ; :price ",
+                i, " ; geo:asWKT 'POINT(", i % 40, " ", i / 40, ")'^^geo:wktLiteral ; :vector '[",
+                i, ",1]'^^qr:vector .\n");
+    }
+    Load(data + ":area :outline 'POLYGON((-1 -1,1.5 -1,1.5 1.5,-1 1.5,-1 -1))'^^geo:wktLiteral .");
+  }
+
+  std::vector<rdf::Quad> quads_;
+  QueryLimits limits_;
+  Dialect dialect_;
+  std::shared_ptr<MemoryShards> shards_;
+};
+
+TEST_F(SearchTest, EitherSideOfTextQueryMayBeOneTermOrAList) {
+  Load(kAnimals);
+  EXPECT_EQ(Ask("SELECT ?s { ?s text:query 'dog' }"), "dog fox");
+  EXPECT_EQ(Ask("SELECT ?s { (?s) text:query (:label 'dog') }"), "dog");
+  EXPECT_EQ(Ask("SELECT ?s ?o ?g ?p { (?s [] ?o ?g ?p) text:query (:label :note 'red+lazy') }"),
+            "dog,lazy dog,x-arq:DefaultGraph,label fox,red fox,x-arq:DefaultGraph,label");
+  EXPECT_EQ(Ask("SELECT (DATATYPE(?n) AS ?t) { (:dog ?n) text:query 'dog' }"),
+            "http://www.w3.org/2001/XMLSchema#float");
+  EXPECT_EQ(Ask("SELECT ?g ?s { GRAPH ?g { ?s text:query 'fox lion' } }"), "zoo,fox zoo,lion");
+  EXPECT_FALSE(IsLookup(Parse("SELECT ?s { ?s text:query 'dog' }")));
+}
+
+TEST_F(SearchTest, SearchWithoutPropertyTakesThoseOfTheOldestIndex) {
+  Load(kAnimals);
+  Index({{.name = "notes", .predicates = {"urn:note"}},
+         {.name = "labels", .predicates = {"urn:label"}}});
+  EXPECT_EQ(Ask("SELECT ?s { ?s text:query 'dog' }"), "fox");
+  EXPECT_THAT(Explain("SELECT ?s { ?s text:query (:label 'dog') }"), HasSubstr("index labels"));
+}
+
+TEST_F(SearchTest, OptionsChooseLanguagesAndHighlight) {
+  Load(kAnimals);
+  EXPECT_EQ(Ask("SELECT ?s { ?s text:query (:label 'fox dog' 'lang:en') }"), "fox");
+  EXPECT_EQ(Ask("SELECT ?s { ?s text:query (:label 'fox dog' 'lang:en*' '') }"), "dog fox");
+  EXPECT_EQ(Ask("SELECT ?o { (?s ?n ?o) text:query 'fox'@en }"), "red fox");
+  EXPECT_EQ(Ask("SELECT ?o (LANG(?o) AS ?l) { (?s ?n ?o) text:query (:label 'fox' 'highlight:s:[ | "
+                "e:]') }"),
+            "red [fox],en");
+}
+
+TEST_F(SearchTest, ArgumentsComeFromOutsideOfGraphsAndGroups) {
+  Load(kAnimals);
+  Index({{.name = "labels",
+          .predicates = {"urn:code", "urn:label"},
+          .analyzer = search::Analyzer::kKeyword}});
+  dialect_.vendor = Vendor::kFuseki;
+  EXPECT_EQ(Ask(R"(SELECT ?s ?match { VALUES (?p ?lang) { (:label 'lang:en*') (:code '') }
+      GRAPH <urn:x-arq:UnionGraph> { (?s ?n ?match) text:query (?p '*d\\ lion' 100000 ?lang) } })"),
+            "lion,old lion");
+  EXPECT_EQ(Ask("SELECT ?s { :dog :asks ?w BIND(CONCAT('*', ?w) AS ?q) "
+                "GRAPH :zoo { { ?s text:query (:label ?q) } } }"),
+            "fox");
+  EXPECT_EQ(Ask("SELECT ?a ?s { ?a :label [] OPTIONAL { ?a :asks ?w . ?s text:query (:note ?w) } "
+                "FILTER(?a != :fox) }"),
+            "bass, dog,fox");
+  EXPECT_EQ(Ask("SELECT ?a { ?a :asks ?w FILTER EXISTS { ?s text:query (:note ?w) } }"), "dog");
+  EXPECT_EQ(Ask("SELECT ?s { ?s text:query (:label ?w) } VALUES ?w { 'sea*' }"), "bass");
+  dialect_.bindings["w"] = rdf::Term::Literal("lazy*");
+  EXPECT_EQ(Ask("SELECT ?s { ?s text:query (:label ?w) }"), "dog");
+}
+
+TEST_F(SearchTest, LimitKeepsTheBestRowsBeforeTheJoin) {
+  Load(kAnimals);
+  EXPECT_EQ(Ask("SELECT ?s { ?s text:query (:label :note 'dog' 1) }"), "dog");
+  EXPECT_EQ(Ask("SELECT ?s { ?s :note [] . ?s text:query (:label :note 'dog' 1) }"), "");
+  EXPECT_EQ(Ask("SELECT ?s { ?s text:query (:label :note 'dog') } LIMIT 1"), "dog");
+}
+
+TEST_F(SearchTest, VirtuosoAndBlazegraphSpellTheSameSearch) {
+  Load(kAnimals);
+  EXPECT_EQ(Ask(R"(SELECT ?s { ?s :note ?o . ?o bif:contains "'quick fox' AND dog" })"), "fox");
+  EXPECT_EQ(Ask("SELECT ?s ?p { ?s ?p ?o . ?o bif:contains 'dog' }"), "dog,label fox,note");
+  EXPECT_EQ(Ask("SELECT ?s { ?o bds:search 'lazy fox' . ?s :label ?o }"), "dog fox");
+  EXPECT_EQ(Ask("SELECT ?o (?r > 0 AS ?scored) { ?o bds:search 'dog fox' ; bds:matchAllTerms "
+                "'true' ; bds:relevance ?r }"),
+            "a quick fox that likes a dog,true");
+  EXPECT_THAT(Ask("SELECT * { ?o bds:search 'fox' ; bds:rank ?r }"), HasSubstr("UNIMPLEMENTED"));
+}
+
+TEST_F(SearchTest, MalformedSearchesSayWhatIsWrong) {
+  Load(kAnimals);
+  for (const auto& [where, error] : std::vector<std::pair<std::string, std::string>>{
+           {"?s text:query ?w", "INVALID_ARGUMENT: the argument of"},
+           {"?s text:query (:label ?w)",
+            "INVALID_ARGUMENT: the argument ?w of text:query is unbound"},
+           {"VALUES ?w { UNDEF } ?s text:query (:label ?w)",
+            "INVALID_ARGUMENT: argument 2 of text:query"},
+           {"?s text:query (:label)", "INVALID_ARGUMENT: text:query needs a query string"},
+           {"?s text:query ('a' 'language:en')", "does not know the argument \"language:en\""},
+           {"(?a ?b ?c ?d ?e ?f) text:query 'a'", "has 6 members"},
+           {"?s text:query '(fox'", "INVALID_ARGUMENT: text:query: "},
+           {"?s text:query 'label:fox'", "UNIMPLEMENTED: text:query: "},
+           {"?s qr:nearest (:vector 5)", "qr:nearest needs a vector"},
+           {"?s qr:nearest (:vector '[1,' 5)", "INVALID_ARGUMENT: qr:nearest: "},
+           {"?s qr:nearest (:vector '[1]' 5 'probes:0')", "does not know the argument"},
+           {"?s spatial:nearby (95 8 1)",
+            "spatial:nearby: the latitude must be a number from -90 to 90"},
+           {"?s spatial:nearby (45 8 1 :furlong)", "INVALID_ARGUMENT: spatial:nearby: "},
+           {"?s spatial:withinBox (1 2 3)", "it takes the list (SOUTH WEST NORTH EAST [LIMIT])"},
+           {"?s geo:sfWithin 'POINT(1 1)'^^geo:wktLiteral", "--relations"}})
+    EXPECT_THAT(Ask(StrCat("SELECT * { ", where, " }")), HasSubstr(error));
+}
+
+TEST_F(SearchTest, StoredSearchPredicateIsStillData) {
+  Load(":saved text:query 'fox'");
+  EXPECT_EQ(Ask("SELECT * { ?s text:query ?o }"), "saved,fox");
+}
+
+TEST_F(SearchTest, LaterOperationOfAnUpdateFindsWhatAnEarlierOneWrote) {
+  Load(kAnimals);
+  const Update update =
+      ParseUpdate(
+          StrCat(kSearchPrefixes,
+                 "INSERT DATA { :cub :label 'young fox' } ; DELETE WHERE { :fox :label ?o } ; "
+                 "INSERT { ?s :found true } WHERE { ?s text:query (:label 'fox') }"),
+          {})
+          .value();
+  const auto view = MemoryView::Of(quads_);
+  quads_ = view->With(EvaluateUpdate(update, view, "b", limits_).value().writes)->Quads();
+  EXPECT_EQ(Ask("SELECT ?s { ?s :found true }"), "cub");
+}
+
+TEST_F(SearchTest, RelationsAreComputedOnlyIfAnIndexSaysSo) {
+  Load(kPlaces);
+  EXPECT_EQ(Ask("SELECT ?a { ?a geo:sfWithin :land }"), "vaduz");
+  Index({{.name = "places", .kind = search::IndexKind::kGeo, .relations = true}});
+  EXPECT_EQ(Ask("SELECT ?a { ?a geo:sfWithin :land FILTER isIRI(?a) }"), "bern land vaduz zurich");
+  EXPECT_EQ(Ask("SELECT ?a ?b { ?a a :City . ?b a :Country . ?b geo:sfContains ?a }"),
+            "bern,land zurich,land");
+  EXPECT_EQ(Ask("SELECT ?a { ?a geo:sfDisjoint :land FILTER isIRI(?a) }"), "fiji");
+  EXPECT_EQ(Ask("SELECT ?a { ?a geo:sfEquals 'POINT(60 60)'^^geo:wktLiteral FILTER isIRI(?a) }"),
+            "");
+  EXPECT_EQ(
+      Ask("SELECT ?a { VALUES ?b { 'POINT(8.54 47.37)'^^geo:wktLiteral } ?a geo:sfIntersects ?b "
+          "FILTER isIRI(?a) }"),
+      "land zurich");
+  EXPECT_EQ(Ask("SELECT (COUNT(*) AS ?n) { :zurich geo:sfWithin :land }"), "1");
+  EXPECT_THAT(Ask("SELECT * { ?a geo:sfWithin 'POINT(1'^^geo:wktLiteral }"),
+              HasSubstr("INVALID_ARGUMENT"));
+}
+
+TEST_F(SearchTest, JenaSearchesFindFeatures) {
+  Load(kPlaces);
+  for (int indexed = 0; indexed < 2; ++indexed) {
+    EXPECT_EQ(Ask("SELECT ?f { ?f spatial:nearby (47.37 8.54 80) }"), "basel land zurich");
+    EXPECT_EQ(Ask("SELECT ?f { ?f spatial:withinCircle (47.5 7.6 100000 uom:metre 2) }"),
+              "basel land");
+    EXPECT_EQ(Ask("SELECT ?f { ?f spatial:withinBox (46 7 48 8) }"), "basel bern");
+    EXPECT_EQ(Ask("SELECT ?f { ?f spatial:intersectBox (46 7 47 8) }"), "bern land");
+    EXPECT_EQ(Ask("SELECT ?f { ?f spatial:withinBox (-20 179 -10 -179) }"), "fiji");
+    EXPECT_EQ(Ask("SELECT ?f { :basel wgs:lat ?y ; wgs:long ?x . ?f spatial:nearby (?y ?x 70) . ?f "
+                  "a :City }"),
+              "bern");
+    Index({{.name = "places", .kind = search::IndexKind::kGeo}});
+  }
+}
+
+TEST_F(SearchTest, FiltersJoinsAndSortsUseTheirIndexes) {
+  LoadItems(1000);
+  const std::vector<std::tuple<std::string, std::string, std::string>> queries = {
+      {"SELECT ?s { ?s geo:asWKT ?w FILTER geof:sfEquals(?w, 'POINT(2 1)'^^geo:wktLiteral) }",
+       "i42", "spatial search"},
+      {"SELECT ?s { ?s geo:asWKT ?w BIND(geof:distance('POINT(0 0)'^^geo:wktLiteral, ?w, "
+       "uom:kilometre) AS ?d) "
+       "FILTER(?d < 120) }",
+       "i0 i1 i40", "spatial search"},
+      {"SELECT ?s { :area :outline ?a . ?s geo:asWKT ?w FILTER geof:sfWithin(?w, ?a) }",
+       "i0 i1 i40 i41", "spatial search"},
+      {"SELECT ?s { ?s geo:asWKT ?w } ORDER BY geof:metricDistance(?w, 'POINT(39.1 "
+       "-1)'^^geo:wktLiteral) LIMIT 2",
+       "i38 i39", "best rows"},
+      {"SELECT ?s { ?s :vector ?v ; :price ?p FILTER(?p > 500) } ORDER BY qr:euclidean(?v, "
+       "'[0,1]'^^qr:vector) LIMIT 1",
+       "i501", "best rows"},
+      {"SELECT ?s { :i7 :vector ?w . ?s :vector ?v } ORDER BY qr:euclidean(?w, ?v) LIMIT 3",
+       "i6 i7 i8", "best rows"}};
+  for (const auto& [text, rows, step] : queries) {
+    limits_.indexes = nullptr;
+    EXPECT_EQ(Ask(text), rows);
+    Index({{.name = "places", .kind = search::IndexKind::kGeo},
+           {.name = "vectors",
+            .kind = search::IndexKind::kVector,
+            .predicates = {"urn:vector"},
+            .dimensions = 2}});
+    EXPECT_EQ(Ask(text), rows);
+    EXPECT_THAT(Explain(text), HasSubstr(step));
+  }
+  for (const char* const text :
+       {"SELECT ?s { ?s geo:asWKT ?w FILTER geof:sfDisjoint(?w, 'POINT(2 1)'^^geo:wktLiteral) }",
+        "SELECT ?s { ?s :price 7 ; geo:asWKT ?w FILTER geof:sfEquals(?w, 'POINT(2 "
+        "1)'^^geo:wktLiteral) }"})
+    EXPECT_THAT(Explain(text), Not(HasSubstr("search")));
+  EXPECT_EQ(
+      Ask("SELECT ?s { ?s geo:asWKT ?w FILTER geof:sfEquals(?w, 'POINT(2'^^geo:wktLiteral) }"), "");
+}
+
+TEST_F(SearchTest, ShardsSendMatchesAndNoPredicates) {
+  constexpr uint64_t kShards = 4;
+  LoadItems(1000);
+  Index({{.name = "places", .kind = search::IndexKind::kGeo}});
+  EXPECT_EQ(Ask("SELECT ?s { ?s text:query (:label 'even n4 n6' 2) }"), "i4 i6");
+  EXPECT_LE(shards_->counts().rows, kShards * (1 + 2));
+  EXPECT_EQ(shards_->counts().quads, 0u);
+  EXPECT_EQ(Ask("SELECT ?p { ?s text:query (:label 'even n4 n6' 2) . ?s :price ?p }"), "4 6");
+  EXPECT_LE(shards_->counts().rows, kShards * (1 + 2) + 2);
+  // Without a limit and scores, the search runs in its subject's star.
+  EXPECT_EQ(Ask("SELECT (SUM(?p) AS ?sum) { ?s text:query (:label 'even n1') ; :price ?p }"),
+            "249501");
+  EXPECT_EQ(shards_->counts().rows, kShards);
+  EXPECT_EQ(Ask("SELECT ?p { :area :outline ?a . ?s geo:asWKT ?w ; :price ?p FILTER "
+                "geof:sfWithin(?w, ?a) }"),
+            "0 1 40 41");
+  EXPECT_LE(shards_->counts().rows + shards_->counts().quads, 10u);
+}
+
+}  // namespace
+}  // namespace quadraft::sparql
