@@ -69,8 +69,9 @@ class HitCollector {
       if (candidate.certain) hits_.push_back({candidate.id, score});
       return true;
     });
-    QR_RETURN_IF_ERROR(corpus_.Hold(waiting_.capacity() * sizeof(Candidate) +
-                                    (hits_.size() + uncertain.size()) * kHitBytes));
+    const size_t held_bytes =
+        waiting_.capacity() * sizeof(Candidate) + (hits_.size() + uncertain.size()) * kHitBytes;
+    QR_RETURN_IF_ERROR(corpus_.Hold(held_bytes));
     if (uncertain.empty()) return OkStatus();
     LiteralMatch match(query_);
     const auto check = [&](TermId id, uint32_t quads, const rdf::TermView& text) {
@@ -81,7 +82,7 @@ class HitCollector {
       }
       return OkStatus();
     };
-    return ReadVisibleTexts(uncertain, query_.matchers.size(), corpus_, check);
+    return ReadVisibleTexts(uncertain, query_.matchers.size(), held_bytes, corpus_, check);
   }
 
   // Returns true if at least `limit` quads have hits that reach `floor`.

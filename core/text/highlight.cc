@@ -173,6 +173,10 @@ std::string Highlight(const Query& query, const HighlightOptions& options,
   const Words& words = match.words();
   Marks marks(words.size());
   MarkWords(query.root, match, &marks);
+  size_t marked = 0;
+  for (std::optional<double>& mark : marks) {
+    if (mark && ++marked > kMarkedWordsMax) mark.reset();
+  }
   const std::vector<Fragment> fragments =
       BestFragments(CutFragments(literal.value, words, marks, options.fragment_size), options);
   if (fragments.empty()) return std::string(literal.value);

@@ -15,8 +15,10 @@
 
 namespace quadraft::text {
 
-// The marks are repeated for each match, so this bounds how much a literal can grow.
+// The marks are repeated for each match, so these two bound how much a literal can grow. Later
+// matches stay unmarked.
 inline constexpr size_t kHighlightMarkBytesMax = 256;
+inline constexpr size_t kMarkedWordsMax = 65536;
 
 struct HighlightOptions {
   // Parses Jena's options, which `|` separates. The comments below name them.

@@ -20,7 +20,7 @@ constexpr std::array<std::string_view, kStemmerIds> kLanguages = {
     "",   "ar", "ca", "da", "de", "el", "en", "es", "eu", "fi", "fr", "ga", "hi", "hu", "hy",
     "id", "it", "lt", "ne", "nl", "no", "pt", "ro", "ru", "sr", "sv", "ta", "tr", "yi"};
 
-// If the library is replaced and kRelease is forgotten, the stems of these words most likely differ.
+// If the library is replaced and kRelease is forgotten, the stems of these words should differ.
 constexpr std::array kProbes = {"generously",  "universities", "häusern",   "schueler",
                                 "lichamelijk", "continuações", "nationaux", "kitaplarımız",
                                 "taloissa",    "важнейшие",    "الكتابات",  "ανθρώπων"};

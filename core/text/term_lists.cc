@@ -12,6 +12,8 @@ namespace {
 
 // The corpus hears of work and memory after so many bytes of keys and postings.
 constexpr size_t kReportedBytes = size_t{64} << 10;
+// The words and positions of ordinary prose take about so many times the bytes of its text.
+constexpr size_t kAnalysisGrowth = 8;
 
 void SortDistinct(std::vector<TermId>* ids) {
   if (!std::ranges::is_sorted(*ids)) std::ranges::sort(*ids);
@@ -87,11 +89,12 @@ class TermListReader {
 
  private:
   // Sorting a list takes as much memory again.
+  size_t HeldBytes() const {
+    return held_bytes_ + 2 * list_.bytes() + inexact_.capacity() * sizeof(TermId);
+  }
   void Report() {
     if (status_.ok()) status_ = corpus_.CountWork(std::exchange(work_, 0));
-    if (status_.ok())
-      status_ =
-          corpus_.Hold(held_bytes_ + 2 * list_.bytes() + inexact_.capacity() * sizeof(TermId));
+    if (status_.ok()) status_ = corpus_.Hold(HeldBytes());
   }
   void Count(size_t work) {
     work_ += work;
@@ -147,7 +150,7 @@ class TermListReader {
     if (inexact_.empty()) return OkStatus();
     SortDistinct(&inexact_);
     LiteralMatch match(query_);
-    return ReadVisibleTexts(inexact_, 1, corpus_, [&](TermId id, uint32_t, const auto& text) {
+    const auto check = [&](TermId id, uint32_t, const rdf::TermView& text) {
       match.Load(text);
       const std::optional<double> share = match.ShareOf(number_, mean_length_);
       if (share && query_.language.Accepts(text.LanguageTag())) {
@@ -157,7 +160,8 @@ class TermListReader {
         list_.other_ids.push_back(id);
       }
       return OkStatus();
-    });
+    };
+    return ReadVisibleTexts(inexact_, 1, HeldBytes(), corpus_, check);
   }
 
   const Query& query_;
@@ -198,8 +202,8 @@ StatusOr<std::vector<TermList>> ReadTermLists(const Query& query, std::span<cons
   return lists;
 }
 
-Status ReadVisibleTexts(std::span<const TermId> ids, size_t passes, search::Corpus& corpus,
-                        TextVisitor visit) {
+Status ReadVisibleTexts(std::span<const TermId> ids, size_t passes, size_t held_bytes,
+                        search::Corpus& corpus, TextVisitor visit) {
   if (ids.empty()) return OkStatus();
   std::vector<uint32_t> quads;
   QR_RETURN_IF_ERROR(corpus.CountQuads(ids, &quads));
@@ -210,6 +214,8 @@ Status ReadVisibleTexts(std::span<const TermId> ids, size_t passes, search::Corp
   std::erase(quads, 0);
   return corpus.ReadLiterals(visible, [&](size_t i, const rdf::TermView& text) {
     QR_RETURN_IF_ERROR(corpus.CountWork(passes * text.value.size()));
+    if (text.value.size() >= kReportedBytes)
+      QR_RETURN_IF_ERROR(corpus.Hold(held_bytes + kAnalysisGrowth * text.value.size()));
     return visit(visible[i], quads[i], text);
   });
 }

@@ -35,9 +35,9 @@ StatusOr<std::vector<TermList>> ReadTermLists(const Query& query, std::span<cons
 using TextVisitor = absl::FunctionRef<Status(TermId id, uint32_t quads, const rdf::TermView& text)>;
 
 // Visits those of the ascending `ids` that have a quad in the corpus. It counts the work of going
-// over each text `passes` times.
-Status ReadVisibleTexts(std::span<const TermId> ids, size_t passes, search::Corpus& corpus,
-                        TextVisitor visit);
+// over each text `passes` times, and the memory for analyzing it on top of `held_bytes`.
+Status ReadVisibleTexts(std::span<const TermId> ids, size_t passes, size_t held_bytes,
+                        search::Corpus& corpus, TextVisitor visit);
 
 }  // namespace quadraft::text
 

@@ -1,6 +1,6 @@
 // The lines of the input are a query, a language, the options of highlighting, and literals. Each
-// syntax must refuse the query cleanly or answer it. An answer must not depend on the index, a limit
-// must keep its best rows, and highlighting must keep the texts valid.
+// syntax must refuse the query cleanly or answer it. An answer must not depend on the index, a
+// limit must keep its best rows, and highlighting must keep the texts valid.
 #include <algorithm>
 #include <cstdint>
 #include <string>

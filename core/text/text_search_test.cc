@@ -205,6 +205,13 @@ TEST_F(TextSearchTest, HighlightsAsJenaDoes) {
   EXPECT_EQ(marked("fox hen", "z:15|m:2|jf:n"), "The Red ↦fox↤∣ saw a red ↦hen↤");
 }
 
+TEST_F(TextSearchTest, HighlightingIsBounded) {
+  Add({Repeated("a,", 70000)});
+  const std::string marked = Found({.query = "a", .highlight = "s:<|e:>|z:2147483647"});
+  EXPECT_TRUE(marked == Repeated("<a>,", 65536) + Repeated("a,", 70000 - 65536));
+  ExpectRefused({.query = "a", .highlight = "s:" + Repeated("<", 257)}, kMalformed, "256 bytes");
+}
+
 // A corpus that has neither time nor memory beyond the given amounts.
 class LimitedCorpus final : public search::Corpus {
  public:
@@ -246,6 +253,15 @@ TEST_F(TextSearchTest, AScanOfKeysFeelsCancellationAndTheMemoryLimit) {
   EXPECT_LT(hasty.work(), 100000);
   EXPECT_TRUE(absl::IsResourceExhausted(
       (*NewTextSearch(*indexer, {.query = "w*"}))->Find(small, {}, 1).status()));
+}
+
+TEST_F(TextSearchTest, ALongTextCountsAgainstTheMemoryLimit) {
+  Add({"fox " + Repeated("a ", 50000)});
+  const auto indexer = NewTextIndexer({});
+  LimitedCorpus small(corpus_, SIZE_MAX, 100000);
+  EXPECT_TRUE((*NewTextSearch(*indexer, {.query = "fox"}))->Find(small, {}, 1).ok());
+  EXPECT_TRUE(absl::IsResourceExhausted(
+      (*NewTextSearch(*indexer, {.query = "\"fox fox\""}))->Find(small, {}, 1).status()));
 }
 
 }  // namespace

@@ -162,7 +162,7 @@ size_t EndOfEmoji(std::string_view text, size_t end) {
   return end;
 }
 
-// Returns the ends of the words in the run of dictionary characters at `begin`, in descending order.
+// Returns the ends of the words in the run of dictionary characters at `begin`, the last first.
 std::vector<size_t> DictionaryEnds(std::string_view text, size_t begin) {
   size_t end = begin;
   for (Unit unit = UnitAt(text, end); unit.kind == Class::kDictionary; unit = UnitAt(text, end))

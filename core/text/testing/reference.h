@@ -94,8 +94,8 @@ class World {
     if (keyword() && node.kind == Node::kPhrase) node.kind = Node::kWord;
     if (keyword() && random_.OneIn(2)) node.text += " " + DrawWord();
     const size_t at = random_.OneIn(2) ? node.text.size() - 1 : random_.Below(node.text.size());
-    if (node.kind == Node::kWildcard)
-      node.text.replace(at, 1 + random_.Below(3), random_.OneIn(3) ? "?" : "*");
+    const size_t hidden = 1 + random_.Below(3);
+    if (node.kind == Node::kWildcard) node.text.replace(at, hidden, random_.OneIn(3) ? "?" : "*");
     if (node.kind == Node::kFuzzy && at > 0) std::swap(node.text[at], node.text[at - 1]);
     if (node.kind < Node::kPhrase) return node;
     for (uint64_t i = 1 + random_.Below(3); i > 0; --i) {
