@@ -1,5 +1,5 @@
-// Any bytes are tried as a vector. An accepted one must have the numbers that from_chars reads, must
-// survive printing, and must have its scores with its own reversal within the bounds of its code.
+// Any bytes are tried as a vector. An accepted one must have the numbers that from_chars reads, and
+// must survive printing. Its scores with its own reversal must lie within the bounds of its code.
 #include "core/vector/code.h"
 #include "core/vector/dot_products.h"
 #include "core/vector/vector_testing.h"

@@ -33,8 +33,8 @@ TEST(VectorTest, ParsesDecimalNumbers) {
 TEST(VectorTest, RoundsEachNumberAsTheStandardLibraryDoes) {
   Random random(3);
   for (int i = 0; i < 100'000; ++i) {
-    const float low = std::ldexp(static_cast<float>(random.Between(-(1 << 24), 1 << 24)),
-                                 static_cast<int>(random.Between(-30, -20)));
+    const auto mantissa = static_cast<float>(random.Between(-(1 << 24), 1 << 24));
+    const float low = std::ldexp(mantissa, static_cast<int>(random.Between(-30, -20)));
     const double value = i % 2 == 0 ? low : (double{low} + std::nextafter(low, 100.0F)) / 2;
     std::array<char, 64> digits{};
     char* const end = std::to_chars(digits.begin(), digits.end(), value, std::chars_format::fixed,

@@ -156,7 +156,7 @@ def measure_pgvector(options: argparse.Namespace, vectors: list[str], queries: l
         build_seconds = meter.used() - before
         say(f"pgvector: scan {1000 * exact.seconds:.3f} ms, HNSW built in {build_seconds:.2f} s")
         approximate = meter.climb("pgvector with ef_search", EF_SEARCH, search_with, exact)
-        return Figures(exact, approximate, build_seconds)
+    return Figures(exact, approximate, build_seconds)
 
 
 def nearest(connection: http.client.HTTPConnection, option: str, vector: str) -> set[int]:
@@ -196,7 +196,8 @@ def measure_quadraft(options: argparse.Namespace, vectors: list[str], queries: l
 
         exact = meter.searches(functools.partial(nearest, connection, ""))
         say(f"QuadRaft: exact {1000 * exact.seconds:.3f} ms, index built in {build_seconds:.2f} s")
-        return Figures(exact, meter.climb("QuadRaft with probes", PROBES, search_with, exact), build_seconds)
+        approximate = meter.climb("QuadRaft with probes", PROBES, search_with, exact)
+    return Figures(exact, approximate, build_seconds)
 
 
 def compare(options: argparse.Namespace) -> None:
