@@ -28,7 +28,16 @@ async function licences(inputs) {
   return Buffer.from(texts.join("\n"));
 }
 
+// A clone keeps the packages of its last setup, which a later commit may have outgrown.
+async function checkPackages() {
+  const manifestIn = async (folder) => JSON.parse(await readFile(join(here, folder, "package.json"), "utf8").catch(() => "{}"));
+  for (const [name, version] of Object.entries((await manifestIn(".")).dependencies)) {
+    if ((await manifestIn(`node_modules/${name}`)).version !== version) throw new Error(`the console needs ${name} ${version}: run tools/console/prepare, and build again`);
+  }
+}
+
 async function bundle(minify) {
+  await checkPackages();
   const result = await esbuild.build({
     absWorkingDir: here,
     entryPoints: { console: "src/main.tsx" },

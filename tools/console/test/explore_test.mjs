@@ -132,6 +132,28 @@ test("search finds by IRI and by words", async () => {
   await page.getByRole("heading", { name: "Charles Babbage" }).waitFor();
 });
 
+test("search uses a text index where there is one", async () => {
+  const index = new URL("/indexes/explored", base);
+  for (const analyzer of ["stems", "keyword"]) {
+    const created = await fetch(index, { method: "PUT", body: JSON.stringify({ kind: "text", analyzer, predicates: ["http://xmlns.com/foaf/0.1/name"] }) });
+    assert.ok(created.ok, await created.text());
+    try {
+      const page = await open("#/explore?search=love+ADA");
+      const found = page.getByRole("region", { name: "Found" });
+      await found.getByRole("link", { name: /Ada Lovelace/ }).waitFor();
+      await found.getByText("The index explored finds").waitFor();
+      // The index does not cover rdfs:label, which is scanned.
+      for (const [words, text] of [["books", "Author of books"], ['AND a:b /c/ [d] "e~ (f^ \\', "No label has them"]]) {
+        await page.getByRole("searchbox", { name: "Search" }).fill(words);
+        await page.keyboard.press("Enter");
+        await found.getByText(text).first().waitFor();
+      }
+    } finally {
+      await fetch(index, { method: "DELETE" });
+    }
+  }
+});
+
 test("a question that takes too long says so and can be asked again", async () => {
   const page = await open("#/query");
   let late = true;

@@ -100,6 +100,16 @@ test("users, groups, tokens and grants are added, changed and removed", async ()
   await press("Cancel");
 });
 
+test("an index is created, built and dropped", async () => {
+  await page.goto(`${at}#/manage?part=indexes`);
+  const values = { Name: "embeddings", Kind: "vector", Predicates: "urn:test:embedding", Dimensions: "3", Metric: "dot" };
+  await act({ title: "Create an index", values, previews: "in the background", says: "The index embeddings was created." });
+  await rowOf("Search indexes", "3 dimensions, dot").getByText("100 %").waitFor();
+  assert.deepEqual((await named("/indexes", "embeddings")).predicates, [values.Predicates]);
+  await act({ title: "Drop the index embeddings", previews: "No quad is deleted.", verb: "Drop", says: "was dropped" });
+  await page.getByText("There is no index").waitFor();
+});
+
 test("settings and prefixes are changed, and the audit log names the user", async () => {
   await page.goto(`${at}#/manage?part=settings`);
   await begin("Change query-timeout");

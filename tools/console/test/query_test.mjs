@@ -459,3 +459,12 @@ test("it fits a phone, in the dark", async () => {
     await accessible(page);
   }
 });
+
+test("the node's geometries are drawn on a map", async () => {
+  const page = await open("#/query");
+  await run(page, 'SELECT ?name ?shape { VALUES (?name ?shape) { ("Paris" "POINT(2.35 48.86)"^^<http://www.opengis.net/ont/geosparql#wktLiteral>) } }');
+  await button(page, "Map").click();
+  await answer(page).getByText("The map shows 1 geometry.").waitFor();
+  await button(page, "Next").click();
+  await answer(page).getByText("Paris").waitFor();
+});

@@ -1,11 +1,12 @@
 // Finds resources: an IRI leads to its page, other text is looked for in labels.
 import { useState } from "preact/hooks";
-import { select, stringLiteral, type QueryOptions, type Term } from "../../api/sparql";
+import type { QueryOptions, Term } from "../../api/sparql";
 import { go } from "../../router";
-import { known } from "../../ui/prefixes";
+import { known, shorten } from "../../ui/prefixes";
 import { Rest, usePages } from "./ask";
 import { groupBy } from "./group";
-import { labelOf, labelValues } from "./labels";
+import { findLabels, sourcesFor, type Label, type Source } from "./label_search";
+import { labelOf } from "./labels";
 import { Name } from "./name";
 import { Value } from "./value";
 
@@ -34,28 +35,34 @@ export function SearchBox({ words }: { words: string }) {
   );
 }
 
-const wordsMax = 10;
-
-async function find(words: string, from: number, limit: number, options: QueryOptions): Promise<{ iri: string; text: Term }[]> {
-  const all = words.toLowerCase().split(/\s+/).slice(0, wordsMax).map((word) => `CONTAINS(?lower, ${stringLiteral(word)})`).join(" && ");
-  const query = `SELECT DISTINCT ?iri ?text { VALUES ?predicate { ${labelValues} } ?iri ?predicate ?text BIND(LCASE(STR(?text)) AS ?lower) FILTER(isIRI(?iri) && ${all}) } OFFSET ${from} LIMIT ${limit}`;
-  const rows = await select(query, { ...options, unionDefaultGraph: true });
-  return rows.flatMap((row) => (row["iri"] && row["text"] ? [{ iri: row["iri"].value, text: row["text"] }] : []));
-}
-
 // The texts that have the words, without the one by which the name calls it already.
 function Others({ iri, texts }: { iri: string; texts: Term[] }) {
   const label = labelOf(iri).value;
   return <span class="texts">{texts.filter((text) => text.value !== label).map((text, at) => <>{at > 0 && ", "}<Value key={at} term={text} /></>)}</span>;
 }
 
+function howSearched({ index, predicates }: Source): string {
+  const names = predicates.map((iri) => shorten(iri)).join(", ");
+  if (!index) return `The other labels (${names}) are read for texts that contain all of the words.`;
+  return `The index ${index.name} finds the labels (${names}) that ${index.analyzer === "keyword" ? "contain all of the words" : "have all of the words, or words that begin so"}, the best first.`;
+}
+
 export function Found({ words }: { words: string }) {
-  const found = usePages((from, limit, options) => find(words, from, limit, options), 50, [words]);
+  const [sources, setSources] = useState<Source[]>([]);
+  const find = async (from: number, limit: number, options: QueryOptions): Promise<Label[]> => {
+    const now = await sourcesFor(words, options.signal);
+    setSources(now);
+    return (await findLabels(now, from + limit, options)).slice(from);
+  };
+  const found = usePages(find, 50, [words]);
+  const indexed = sources.some(({ index }) => index);
   return (
     <section class="found" aria-label="Found">
       <h1>Labels with “{words}”</h1>
       <p class="soft small">
-        Every label, name and title (rdfs:label, skos:prefLabel, foaf:name, schema:name, dcterms:title) is read for texts that contain all of the words.
+        {indexed
+          ? sources.map(howSearched).join(" ")
+          : "Every label, name and title (rdfs:label, skos:prefLabel, foaf:name, schema:name, dcterms:title) is read for texts that contain all of the words."}
       </p>
       <ul class="plain">
         {[...groupBy(found.rows, (one) => one.iri)].map(([iri, texts]) => (
@@ -64,7 +71,7 @@ export function Found({ words }: { words: string }) {
           </li>
         ))}
       </ul>
-      {found.state === "done" && found.rows.length === 0 && <p>No label has them. Words are looked for as they are written, without other forms or spellings.</p>}
+      {found.state === "done" && found.rows.length === 0 && <p>No label has them.{!indexed && " Words are looked for as they are written, without other forms or spellings."}</p>}
       <Rest pages={found} what="labels" />
     </section>
   );

@@ -1,8 +1,10 @@
 // What came of a run.
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import { bytes, count, duration } from "../../../ui/format";
 import { Notice } from "../../../ui/notice";
+import { findLiterals } from "../map/literals";
+import { MapView } from "../map/map";
 import { Switch } from "../plan";
 import { confirm, forget, type Run } from "../run";
 import type { Tab } from "../tabs";
@@ -12,7 +14,7 @@ import { Graph } from "./graph";
 import { Table } from "./table";
 import { AnswerText } from "./text";
 
-type View = "table" | "graph" | "text";
+type View = "table" | "graph" | "text" | "map";
 
 interface Props {
   tab: Tab;
@@ -23,6 +25,8 @@ interface Props {
 
 export function Result({ tab, run, runInAll, show }: Props) {
   const [wanted, setWanted] = useState<View>();
+  const ended = run.phase !== "running" && run.rows !== undefined;
+  const hasGeometries = useMemo(() => ended && findLiterals(run, 1).literals.length > 0, [ended, run.rows]);
   if (run.phase === "confirm") return <Confirm tab={tab} run={run} />;
   if (run.phase === "failed") {
     return (
@@ -37,9 +41,10 @@ export function Result({ tab, run, runInAll, show }: Props) {
   const rows = run.rows;
   if (!rows) return <Waiting>{run.phase === "cancelled" ? "Cancelled before any result arrived." : `Running… ${duration(run.ms)}`}</Waiting>;
   const whole = run.phase === "done";
-  const view = wanted && (wanted !== "graph" || run.triples) ? wanted : run.triples ? "graph" : "table";
   const views: [View, string][] = [["table", "Table"], ["text", run.triples ? "Turtle" : "Text"]];
   if (run.triples) views.unshift(["graph", "Graph"]);
+  if (hasGeometries) views.push(["map", "Map"]);
+  const [view] = views.find(([one]) => one === wanted) ?? views[0]!;
   const limit = limitOf(run.text);
   return (
     <section class="q-result" aria-label="Answer">
@@ -61,6 +66,7 @@ export function Result({ tab, run, runInAll, show }: Props) {
       {run.answer === undefined && run.seen === 0 && whole && <Empty run={run} runInAll={runInAll} />}
       {run.answer === undefined && run.seen > 0 && view === "table" && <Table key={run.text} run={run} />}
       {run.answer === undefined && run.seen > 0 && view === "text" && <AnswerText run={run} />}
+      {view === "map" && <MapView run={run} />}
       {run.answer === undefined && run.seen > 0 && view === "graph" && (run.phase === "running" ? <p class="q-line soft">The picture is drawn when the answer is complete.</p> : <Graph run={run} />)}
     </section>
   );
