@@ -4,8 +4,8 @@
 //   for (...) QR_RETURN_IF_ERROR(all.Add(std::move(geometry)));
 //   QR_ASSIGN_OR_RETURN(const Geometry united, std::move(all).Finish());
 //
-// The vertices of a result, and their last digits, depend on the order of the calls to Add. A caller
-// that needs one result for a set must sort it.
+// The vertices of a result, and their last digits, depend on the order of the calls to Add. A
+// caller that needs one result for a set must sort it.
 #ifndef QUADRAFT_CORE_GEO_AGGREGATION_H_
 #define QUADRAFT_CORE_GEO_AGGREGATION_H_
 

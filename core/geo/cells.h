@@ -1,8 +1,8 @@
 // The keys and payloads of a spatial index.
 //
 // A quadtree divides the world in longitude and latitude. Keys use every second level, so that a
-// search looks up half as many ancestors: a cell has 16 children, and its key is 'c' followed by the
-// number of the child at each depth. The keys of all cells inside a cell begin with its key.
+// search looks up half as many ancestors: a cell has 16 children, and its key is 'c' followed by
+// the number of the child at each depth. The keys of all cells inside a cell begin with its key.
 //
 // A geometry lies under up to four cells that together cover its box. The payload is that box as
 // four floats, rounded outwards.

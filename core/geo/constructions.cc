@@ -37,30 +37,13 @@ StatusOr<Shape> BoundaryOf(const Geos& geos, const Shape& valid) {
   return all;
 }
 
-// Returns the members of a united geometry as one MultiPoint, MultiLineString and MultiPolygon.
-std::array<Shape, 3> ByDimension(const Shape& valid) {
-  std::array<Shape, 3> layers = {
-      {{Type::kMultiPoint}, {Type::kMultiLineString}, {Type::kMultiPolygon}}};
-  if (valid.type != Type::kCollection) layers[static_cast<size_t>(DimensionOf(valid))] = valid;
-  for (size_t i = 0; valid.type == Type::kCollection && i < valid.parts.size(); ++i) {
-    const Shape& part = valid.parts[i];
-    std::vector<Shape>& layer = layers[static_cast<size_t>(DimensionOf(part))].parts;
-    if (part.has_members()) {
-      layer.insert(layer.end(), part.parts.begin(), part.parts.end());
-    } else {
-      layer.push_back(part);
-    }
-  }
-  return layers;
-}
-
 // GEOS's overlays take no mixed collections, so this combines them one dimension at a time. It
 // appends the pieces of the intersection or the difference to `pieces`.
 Status AddPieces(const Geos& geos, const Shape& a, const Shape& b, bool intersection,
                  Shape* pieces) {
-  for (const Shape& layer : ByDimension(a)) {
+  for (const Shape& layer : LayersOf(a)) {
     QR_ASSIGN_OR_RETURN(Geos::Owned rest, geos.FromShape(layer));
-    for (const Shape& other_layer : ByDimension(b)) {
+    for (const Shape& other_layer : LayersOf(b)) {
       if (VertexCount(layer) == 0 || VertexCount(other_layer) == 0) continue;
       QR_ASSIGN_OR_RETURN(const Geos::Owned other, geos.FromShape(other_layer));
       if (intersection) {
@@ -152,7 +135,7 @@ StatusOr<Shape> ConcaveHull(Figure& figure, double ratio) {
                       geos.Take(GEOSConcaveHull_r(geos.handle(), plain.get(), ratio, 0)));
   // GEOS encloses only the vertices, and may cut into an area.
   QR_ASSIGN_OR_RETURN(const Shape* const valid, figure.ValidShape());
-  pieces.parts.push_back(ByDimension(*valid)[2]);
+  pieces.parts.push_back(LayersOf(*valid)[2]);
   bool changed = false;
   QR_ASSIGN_OR_RETURN(const Geos::Owned united, geos.ValidFromShape(pieces, &changed));
   Shape hull = geos.ToShape(united.get());

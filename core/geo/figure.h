@@ -3,7 +3,7 @@
 // on which of them exist already. One thread uses a figure at a time.
 //
 //   Figure area(std::move(polygon));
-//   for (...) { Figure place(std::move(point)); QR_ASSIGN_OR_RETURN(bool in, Holds(within, place, area)); }
+//   for (Figure& place : places) { QR_ASSIGN_OR_RETURN(bool in, Holds(within, place, area)); ... }
 #ifndef QUADRAFT_CORE_GEO_FIGURE_H_
 #define QUADRAFT_CORE_GEO_FIGURE_H_
 
@@ -22,8 +22,8 @@ class Geos;
 
 class Figure {
  public:
-  // A figure with all its structures holds about so much memory for each vertex.
-  static constexpr size_t kBytesPerVertex = 400;
+  // A figure with the structures of a test holds about so much memory for each vertex.
+  static constexpr size_t kBytesPerVertex = 256;
 
   explicit Figure(Geometry geometry);
   Figure(const Figure&) = delete;

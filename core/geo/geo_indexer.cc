@@ -1,6 +1,7 @@
-// The postings of a spatial index. A literal alone gets coarse cells. Regroup then chooses the
-// depth by the density of the companion's geometries, so that its lists have some dozens of
-// postings in a city and in an ocean alike. A search needs no knowledge of the depths.
+// The postings of a spatial index. A literal alone gets coarse cells. Regroup then moves each
+// posting up or down the tree by the density of the companion's geometries, so that its lists have
+// some dozens of postings in a city and in an ocean alike. A literal keeps the number of its
+// postings, on which the store's check relies. A search needs no knowledge of the depths.
 #include <utility>
 
 #include "core/base/mutant.h"
@@ -22,7 +23,43 @@ constexpr size_t kCellPostingsMax = 256;
 struct BoxPosting {
   TermId id;
   Payload payload;
+  // The posting may lie under this cell, or under an ancestor of it from `depth_min` on.
+  Cell deepest;
+  int depth_min = 0;
 };
+
+// Returns the cells of a literal before it is regrouped.
+absl::InlinedVector<Cell, 4> FirstCells(const Payload& payload) {
+  const CellSpan span = CellSpan::Of(BoxOfPayload(payload.data())).At(kFirstDepthMax).Compact();
+  absl::InlinedVector<Cell, 4> cells;
+  for (uint32_t row = span.min_row; row <= span.max_row; ++row) {
+    for (uint32_t column = span.min_column; column <= span.max_column; ++column) {
+      cells.push_back({span.depth, column, row});
+    }
+  }
+  return cells;
+}
+
+// Returns all postings of the literals. Each may sink as long as one cell covers its part of the
+// box. It may rise only if it is its literal's only one, so that no two meet under one key.
+std::vector<BoxPosting> PostingsOfBoxes(const std::vector<std::pair<TermId, Payload>>& boxes) {
+  std::vector<BoxPosting> postings;
+  postings.reserve(boxes.size());
+  for (const auto& [id, payload] : boxes) {
+    const CellSpan span = CellSpan::Of(BoxOfPayload(payload.data()));
+    const auto cells = FirstCells(payload);
+    for (Cell cell : cells) {
+      const int depth_min = cells.size() == 1 ? 0 : cell.depth;
+      while (cell.depth < kCellDepthMax) {
+        const CellSpan part = cell.ChildrenIn(span);
+        if (part.min_column != part.max_column || part.min_row != part.max_row) break;
+        cell = {part.depth, part.min_column, part.min_row};
+      }
+      postings.push_back({id, payload, cell, depth_min});
+    }
+  }
+  return postings;
+}
 
 class CellDivider {
  public:
@@ -31,25 +68,19 @@ class CellDivider {
 
   // Appends the postings, whose ids ascend, under the keys of the cell and of its descendants.
   Status Divide(const Cell& cell, std::vector<BoxPosting> postings) {
-    if (postings.size() <= kCellPostingsMax || cell.depth == kCellDepthMax) {
-      Append(cell, postings);
-      return OkStatus();
-    }
-    QR_RETURN_IF_ERROR(interrupted_());
+    if (postings.empty()) return OkStatus();
+    const bool crowded = postings.size() > kCellPostingsMax;
+    if (crowded) QR_RETURN_IF_ERROR(interrupted_());
     std::vector<BoxPosting> staying;
     std::array<std::vector<BoxPosting>, kCellChildren> children;
     for (const BoxPosting& posting : std::exchange(postings, {})) {
-      const CellSpan span = CellSpan::Of(BoxOfPayload(posting.payload.data())).Compact();
-      if (span.depth <= cell.depth) {
+      const Cell& deepest = posting.deepest;
+      if (cell.depth >= (crowded ? deepest.depth : posting.depth_min)) {
         staying.push_back(posting);
         continue;
       }
-      const CellSpan part = cell.ChildrenIn(span);
-      for (uint32_t row = part.min_row; row <= part.max_row; ++row) {
-        for (uint32_t column = part.min_column; column <= part.max_column; ++column) {
-          children[ChildNumber(column, row)].push_back(posting);
-        }
-      }
+      const int shift = 2 * (deepest.depth - cell.depth - 1);
+      children[ChildNumber(deepest.column >> shift, deepest.row >> shift)].push_back(posting);
     }
     Append(cell, staying);
     for (size_t number = 0; number < kCellChildren; ++number) {
@@ -103,12 +134,7 @@ class GeoIndexer final : public search::Indexer {
     const Payload payload = PayloadOf(box);
     if (axes == Axes::kOther) return post(kOtherSystemKey, payload);
     if (!kWorld.Covers(box)) return post(kBeyondKey, payload);
-    const CellSpan span = CellSpan::Of(BoxOfPayload(payload.data())).At(kFirstDepthMax).Compact();
-    for (uint32_t row = span.min_row; row <= span.max_row; ++row) {
-      for (uint32_t column = span.min_column; column <= span.max_column; ++column) {
-        post(Cell{span.depth, column, row}.Key(), payload);
-      }
-    }
+    for (const Cell& cell : FirstCells(payload)) post(cell.Key(), payload);
   }
 
   bool regroups() const override { return true; }
@@ -116,7 +142,7 @@ class GeoIndexer final : public search::Indexer {
   StatusOr<std::unique_ptr<search::PostingTable>> Regroup(
       const search::PostingTable& postings,
       absl::FunctionRef<Status()> interrupted) const override {
-    std::vector<BoxPosting> boxes;
+    std::vector<std::pair<TermId, Payload>> boxes;
     boxes.reserve(postings.postings());
     // The keys of cells come before all others.
     size_t number = 0;
@@ -124,15 +150,17 @@ class GeoIndexer final : public search::Indexer {
       const search::PostingList list = postings.ListAt(number);
       if (!list.key.starts_with(kRootKey)) break;
       for (size_t i = 0; i < list.ids.size(); ++i) {
-        boxes.push_back({list.ids[i]});
-        std::copy_n(list.payload(i), sizeof(Payload), boxes.back().payload.data());
+        Payload& payload = boxes.emplace_back(list.ids[i], Payload{}).second;
+        std::copy_n(list.payload(i), payload.size(), payload.data());
       }
     }
     QR_RETURN_IF_ERROR(interrupted());
-    std::ranges::sort(boxes, {}, &BoxPosting::id);
-    boxes.erase(std::ranges::unique(boxes, {}, &BoxPosting::id).begin(), boxes.end());
+    const auto id_of = [](const auto& box) { return box.first; };
+    std::ranges::sort(boxes, {}, id_of);
+    boxes.erase(std::ranges::unique(boxes, {}, id_of).begin(), boxes.end());
     auto table = std::make_unique<search::PostingTable>(sizeof(Payload));
-    QR_RETURN_IF_ERROR(CellDivider(table.get(), interrupted).Divide(Cell(), std::move(boxes)));
+    QR_RETURN_IF_ERROR(
+        CellDivider(table.get(), interrupted).Divide(Cell(), PostingsOfBoxes(boxes)));
     for (; number < postings.key_count(); ++number) table->Append(postings.ListAt(number));
     return table;
   }

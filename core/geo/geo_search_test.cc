@@ -214,6 +214,37 @@ TEST(GeoSearchTest, BoxesDecideAlmostAllPointsAndListsHaveDozens) {
   EXPECT_LT(corpus.literals_read() - before, 50);
 }
 
+TEST(GeoSearchTest, RegroupingKeepsEachPostingAndCanBeRepeated) {
+  const auto indexer = NewGeoIndexer({.kind = search::IndexKind::kGeo});
+  const auto lists_of = [](const search::PostingTable& table) {
+    std::map<TermId, std::vector<std::string>> payloads;
+    for (size_t number = 0; number < table.key_count(); ++number) {
+      const search::PostingList list = table.ListAt(number);
+      EXPECT_EQ(std::ranges::adjacent_find(list.ids, std::greater_equal()), list.ids.end());
+      for (size_t i = 0; i < list.ids.size(); ++i) {
+        payloads[list.ids[i]].emplace_back(list.payload(i), list.payload_bytes);
+      }
+    }
+    return payloads;
+  };
+  Random random(1);
+  search::PostingTable::Builder builder(indexer->payload_bytes());
+  for (uint64_t id = 1; id <= 7000; ++id) {
+    const Scene& scene = kScenes[id % std::size(kScenes)];
+    const rdf::Term term =
+        Wkt(*WriteLiteral({.shape = RandomShapes(&random, scene.middle, scene.step).Any()}));
+    indexer->AddPostings(rdf::TermView::Of(term),
+                         [&](auto key, auto payload) { builder.Add(key, TermId(id), payload); });
+  }
+  const auto go_on = [] { return OkStatus(); };
+  const auto first = std::move(builder).Finish();
+  const auto once = indexer->Regroup(*first, go_on).value();
+  const auto twice = indexer->Regroup(*once, go_on).value();
+  EXPECT_TRUE(lists_of(*once) == lists_of(*first));
+  EXPECT_TRUE(lists_of(*twice) == lists_of(*first));
+  EXPECT_EQ(twice->key_count(), once->key_count());
+}
+
 TEST(GeoSearchTest, RefusesMalformedRequests) {
   const auto indexer = NewGeoIndexer({.kind = search::IndexKind::kGeo});
   const auto refusal = [&](const GeoRequest& request) {

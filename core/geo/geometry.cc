@@ -93,6 +93,22 @@ Shape ShapeOfBox(const Box& box) {
   return {.type = Type::kPolygon, .parts = {ring}};
 }
 
+std::array<Shape, 3> LayersOf(const Shape& valid) {
+  std::array<Shape, 3> layers = {
+      {{Type::kMultiPoint}, {Type::kMultiLineString}, {Type::kMultiPolygon}}};
+  if (valid.type != Type::kCollection) layers[static_cast<size_t>(DimensionOf(valid))] = valid;
+  for (size_t i = 0; valid.type == Type::kCollection && i < valid.parts.size(); ++i) {
+    const Shape& part = valid.parts[i];
+    std::vector<Shape>& layer = layers[static_cast<size_t>(DimensionOf(part))].parts;
+    if (part.has_members()) {
+      layer.insert(layer.end(), part.parts.begin(), part.parts.end());
+    } else {
+      layer.push_back(part);
+    }
+  }
+  return layers;
+}
+
 Status CheckVertices(size_t vertices, size_t limit, std::string_view what) {
   if (vertices <= limit) return OkStatus();
   return ResourceExhausted(what, " involves more than ", limit,

@@ -7,6 +7,7 @@
 #define QUADRAFT_CORE_GEO_GEOMETRY_H_
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <limits>
 #include <string>
@@ -126,6 +127,8 @@ std::string_view NameOf(Type type);
 Type MemberTypeOf(Type type);
 // Returns the box as a polygon, or as a line or a point if it has no area.
 Shape ShapeOfBox(const Box& box);
+// Returns the points, the lines and the areas of a shape that has no collection as a member.
+std::array<Shape, 3> LayersOf(const Shape& valid);
 // Returns ResourceExhausted if `vertices` is above `limit`. `what` names the operation.
 Status CheckVertices(size_t vertices, size_t limit, std::string_view what);
 

@@ -45,9 +45,9 @@ class Geos {
 
   // Leaves out heights, measures and empty members.
   StatusOr<Owned> FromShape(const Shape& shape) const;
-  // Returns a valid geometry for the shape. An invalid one is repaired by the even-odd rule, and the
-  // members of a collection are united, because GEOS's tests fail on those that overlap. *changed
-  // is set if either was done.
+  // Returns a valid geometry for the shape. An invalid one is repaired by the even-odd rule, and
+  // the members of a collection are united, because GEOS's tests fail on those that overlap.
+  // *changed is set if either was done.
   StatusOr<Owned> ValidFromShape(const Shape& shape, bool* changed) const;
   Shape ToShape(const GEOSGeometry* geometry) const;
 

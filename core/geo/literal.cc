@@ -75,7 +75,7 @@ std::string_view DatatypeOf(Format format) { return RowOf(format).datatype; }
 
 StatusOr<Geometry> ParseLiteral(std::string_view text, Format format) {
   StatusOr<Geometry> geometry = Scanner(text).AtEnd() ? Geometry() : RowOf(format).read(text);
-  const Status status = geometry.ok() ? CheckShape(&geometry->shape) : geometry.status();
+  Status status = geometry.ok() ? CheckShape(&geometry->shape) : geometry.status();
   if (absl::IsResourceExhausted(status)) return status;
   if (!status.ok()) return Annotate(status, StrCat("malformed ", RowOf(format).name));
   geometry->notation.format = format;

@@ -1,4 +1,4 @@
-// Reads and writes the geometry literals of GeoSPARQL 1.1 (section 10.8): WKT, GeoJSON, GML and KML.
+// Reads and writes the literals of GeoSPARQL 1.1 (section 10.8): WKT, GeoJSON, GML and KML.
 //
 //   QR_ASSIGN_OR_RETURN(Geometry geometry, ParseLiteral("POINT(8.54 47.37)", Format::kWkt));
 //   geometry.notation.format = Format::kGeoJson;

@@ -1,7 +1,7 @@
 // Distances, lengths and areas. A unit of length or area measures on the WGS 84 ellipsoid, and an
 // angle measures in the plane of longitude and latitude.
 //
-// All return InvalidArgument for a unit of the wrong kind and for a geometry that is not Measurable.
+// All return InvalidArgument for a unit of the wrong kind, and the errors of CheckMeasurable.
 #ifndef QUADRAFT_CORE_GEO_MEASURES_H_
 #define QUADRAFT_CORE_GEO_MEASURES_H_
 

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "core/geo/geos.h"
+#include "core/geo/matrix.h"
 
 namespace quadraft::geo {
 namespace {
@@ -28,16 +29,6 @@ bool MatchesAny(std::string_view matrix, std::string_view patterns) {
   return false;
 }
 
-StatusOr<std::string> MatrixOf(Figure& a, Figure& b) {
-  QR_ASSIGN_OR_RETURN(const GEOSGeometry* const first, a.Valid());
-  QR_ASSIGN_OR_RETURN(const GEOSGeometry* const second, b.Valid());
-  char* const text = GEOSRelate_r(a.geos().handle(), first, second);
-  if (text == nullptr) return a.geos().Error();
-  std::string matrix = text;
-  GEOSFree_r(a.geos().handle(), text);
-  return matrix;
-}
-
 // Returns true if the relation is defined for geometries of these dimensions.
 bool AppliesTo(const Relation& relation, int a, int b) {
   if (relation.kind == RelationKind::kAreas) return a == 2 && b == 2;
@@ -59,27 +50,46 @@ StatusOr<bool> HoldsByMatrix(const Relation& relation, Figure& a, Figure& b, boo
   return MatchesAny(matrix, relation.patterns);
 }
 
-// Uses the indexes of `large`, where GEOS has a faster test than the whole matrix.
-StatusOr<std::optional<bool>> HoldsByIndex(const Relation& relation, Figure& large, Figure& small,
-                                           bool small_first) {
-  const bool contains =
-      relation.kind == (small_first ? RelationKind::kWithin : RelationKind::kContains);
-  const bool disjoint = relation.kind == RelationKind::kDisjoint;
-  if (!contains && !disjoint && relation.kind != RelationKind::kIntersects) {
+// Returns the answer if the box of one geometry lies wholly inside or outside the other geometry.
+StatusOr<std::optional<bool>> HoldsByBox(const Relation& relation, Figure& a, Figure& b) {
+  const bool b_covers = b.box().Covers(a.box()), a_covers = a.box().Covers(b.box());
+  Side side = a.box().Intersects(b.box()) ? Side::kUnknown : Side::kOutside;
+  if (a_covers != b_covers) {
+    QR_ASSIGN_OR_RETURN(const Region* const region, (b_covers ? b : a).AsRegion());
+    side = region->SideOf((b_covers ? a : b).box());
+  }
+  if (side == Side::kUnknown) return std::optional<bool>();
+  if (side == Side::kInside) return HoldsInside(relation, /*inner_first=*/b_covers);
+  if (relation.kind != RelationKind::kAreas || !HoldsApart(relation)) {
+    return std::optional<bool>(HoldsApart(relation));
+  }
+  QR_ASSIGN_OR_RETURN(const bool holds, HoldsByMatrix(relation, a, b, /*apart=*/true));
+  return std::optional<bool>(holds);
+}
+
+// Uses a prepared geometry, where GEOS has a faster test than the whole matrix.
+StatusOr<std::optional<bool>> HoldsByIndex(const Relation& relation, Figure& a, Figure& b) {
+  const RelationKind kind = relation.kind;
+  const bool contains = kind == RelationKind::kWithin || kind == RelationKind::kContains;
+  if (!contains && kind != RelationKind::kDisjoint && kind != RelationKind::kIntersects) {
     return std::optional<bool>();
   }
-  QR_ASSIGN_OR_RETURN(const Shape* const large_shape, large.ValidShape());
-  QR_ASSIGN_OR_RETURN(const Shape* const small_shape, small.ValidShape());
+  const bool prepares_a = contains ? kind == RelationKind::kContains : a.vertices() >= b.vertices();
+  Figure& outer = prepares_a ? a : b;
+  Figure& inner = prepares_a ? b : a;
+  if (contains && !outer.box().Covers(inner.box())) return std::optional<bool>(false);
+  QR_ASSIGN_OR_RETURN(const Shape* const outer_shape, outer.ValidShape());
+  QR_ASSIGN_OR_RETURN(const Shape* const inner_shape, inner.ValidShape());
   // GEOS's prepared tests overlook some members of mixed collections.
-  if (large_shape->type == Type::kCollection || small_shape->type == Type::kCollection) {
+  if (outer_shape->type == Type::kCollection || inner_shape->type == Type::kCollection) {
     return std::optional<bool>();
   }
-  QR_ASSIGN_OR_RETURN(const GEOSPreparedGeometry* const prepared, large.Prepared());
-  QR_ASSIGN_OR_RETURN(const GEOSGeometry* const other, small.Valid());
+  QR_ASSIGN_OR_RETURN(const GEOSPreparedGeometry* const prepared, outer.Prepared());
+  QR_ASSIGN_OR_RETURN(const GEOSGeometry* const other, inner.Valid());
   const auto test = contains ? GEOSPreparedContains_r : GEOSPreparedIntersects_r;
   QR_ASSIGN_OR_RETURN(const bool truth,
-                      large.geos().Truth(test(large.geos().handle(), prepared, other)));
-  return std::optional<bool>(truth != disjoint);
+                      outer.geos().Truth(test(outer.geos().handle(), prepared, other)));
+  return std::optional<bool>(truth != (kind == RelationKind::kDisjoint));
 }
 
 }  // namespace
@@ -103,23 +113,9 @@ StatusOr<bool> Holds(const Relation& relation, Figure& a, Figure& b) {
     return relation.kind == RelationKind::kDisjoint ||
            (relation.kind == RelationKind::kEquals && a.empty() && b.empty());
   }
-  const bool small_first = a.vertices() < b.vertices();
-  Figure& small = small_first ? a : b;
-  Figure& large = small_first ? b : a;
-  Side side = a.box().Intersects(b.box()) ? Side::kUnknown : Side::kOutside;
-  if (side == Side::kUnknown && large.box().Covers(small.box())) {
-    QR_ASSIGN_OR_RETURN(const Region* const region, large.AsRegion());
-    side = region->SideOf(small.box());
-  }
-  if (side == Side::kOutside) {
-    if (relation.kind == RelationKind::kDisjoint) return true;
-    if (!HoldsApart(relation)) return false;
-    return HoldsByMatrix(relation, a, b, /*apart=*/true);
-  }
-  std::optional<bool> known;
-  if (side == Side::kInside) known = HoldsInside(relation, small_first);
+  QR_ASSIGN_OR_RETURN(std::optional<bool> known, HoldsByBox(relation, a, b));
   if (known) return *known;
-  QR_ASSIGN_OR_RETURN(known, HoldsByIndex(relation, large, small, small_first));
+  QR_ASSIGN_OR_RETURN(known, HoldsByIndex(relation, a, b));
   if (known) return *known;
   return HoldsByMatrix(relation, a, b, /*apart=*/false);
 }

@@ -7,6 +7,7 @@
 #include "core/base/mutant.h"
 #include "sparql/exec/distinct_rows.h"
 #include "sparql/exec/exact_sum.h"
+#include "sparql/exec/geo_aggregates.h"
 #include "sparql/exec/statistics.h"
 #include "sparql/functions/arithmetic.h"
 #include "sparql/functions/column_program.h"
@@ -419,6 +420,7 @@ StatusOr<std::unique_ptr<Aggregate>> NewAggregate(const Expression& aggregate, E
   if (aggregate.kind != ExpressionKind::kAggregate)
     return Internal("a group's result that is no aggregate");
   if (IsStatistic(aggregate.function)) return NewStatistic(aggregate, context, scope);
+  if (IsGeoAggregate(aggregate.function)) return NewGeoAggregate(aggregate, context, scope);
   const bool count = aggregate.function == "COUNT";
   if (count && aggregate.args.empty()) {
     return std::unique_ptr<Aggregate>(

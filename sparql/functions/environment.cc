@@ -82,6 +82,7 @@ const Value& EvaluationEnvironment::KeepLong(TermId id, Value value) {
 
 void EvaluationEnvironment::DropCaches() {
   cache_.Clear();
+  figure_cache_.reset();
   for (LongValue& kept : long_values_) {
     kept.id = kNoTerm;
     FreeValue(&kept.value);

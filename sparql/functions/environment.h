@@ -49,6 +49,12 @@ struct RepeatedCall {
   MemoryCharge charge;       // Of a long value.
 };
 
+// What a family of functions keeps between its calls. It must be possible to make it again.
+class FunctionCache {
+ public:
+  virtual ~FunctionCache() = default;
+};
+
 class EvaluationEnvironment {
  public:
   explicit EvaluationEnvironment(ExecContext* context);
@@ -88,6 +94,9 @@ class EvaluationEnvironment {
   // The call of this shape, the same for each place that has it; null beyond kRepeatedCallsMax.
   RepeatedCall* CallOf(const std::string& shape);
 
+  // This is null until figure_cache.h puts the parsed geometries there.
+  std::unique_ptr<FunctionCache>& figure_cache() { return figure_cache_; }
+
   // Between two batches: forgets values that can be made again.
   void DropCaches();
 
@@ -110,6 +119,7 @@ class EvaluationEnvironment {
   absl::flat_hash_map<std::string, std::unique_ptr<RepeatedCall>> calls_;  // By shape; never iterated.
   absl::flat_hash_map<std::string, std::string> blank_labels_;
   absl::flat_hash_map<std::string, std::unique_ptr<re2::RE2>> regexes_;
+  std::unique_ptr<FunctionCache> figure_cache_;
 };
 
 }  // namespace quadraft::sparql

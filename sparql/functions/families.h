@@ -31,6 +31,7 @@ std::span<const FunctionRow> HashFunctions();         // hashes.cc
 std::span<const FunctionRow> TextFunctions();         // text_functions.cc
 std::span<const FunctionRow> CastFunctions();         // casts.cc
 std::span<const FunctionRow> VectorFunctions();       // vectors.cc
+std::span<const FunctionRow> GeoFunctions();          // geosparql.cc
 std::span<const FunctionRow> XpathStringFunctions();  // xpath_strings.cc
 std::span<const FunctionRow> XpathNumberFunctions();  // xpath_numbers.cc
 std::span<const FunctionRow> XpathDateFunctions();    // xpath_dates.cc

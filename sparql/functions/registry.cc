@@ -33,6 +33,7 @@ constexpr std::array kFamilies = {
     functions::TextFunctions,
     functions::CastFunctions,
     functions::VectorFunctions,
+    functions::GeoFunctions,
     functions::XpathStringFunctions,
     functions::XpathNumberFunctions,
     functions::XpathDateFunctions,

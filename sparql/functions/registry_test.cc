@@ -19,6 +19,7 @@ std::string Abbreviated(std::string_view name) {
       {"xsd:", "http://www.w3.org/2001/XMLSchema#"},
       {"fn:", "http://www.w3.org/2005/xpath-functions#"},
       {"math:", "http://www.w3.org/2005/xpath-functions/math#"},
+      {"geof:", "http://www.opengis.net/def/function/geosparql/"},
       {"qr:", "urn:quadraft:"},
   };
   for (const auto& [prefix, iri] : kPrefixes) {

@@ -104,6 +104,16 @@ constexpr AggregateSpelling kRdf4jStatistics[] = {
     {"variance_population", "VAR_POP"},
 };
 
+// The algebra names GeoSPARQL's aggregates by their IRIs.
+constexpr std::string_view kGeoAggregates[] = {
+    "http://www.opengis.net/def/function/geosparql/aggBoundingBox",
+    "http://www.opengis.net/def/function/geosparql/aggBoundingCircle",
+    "http://www.opengis.net/def/function/geosparql/aggCentroid",
+    "http://www.opengis.net/def/function/geosparql/aggConcaveHull",
+    "http://www.opengis.net/def/function/geosparql/aggConvexHull",
+    "http://www.opengis.net/def/function/geosparql/aggUnion",
+};
+
 std::string_view FunctionSpelled(std::span<const AggregateSpelling> spellings,
                                  std::string_view written) {
   for (const AggregateSpelling& spelling : spellings) {
@@ -129,6 +139,9 @@ std::string_view AggregateOfKeyword(std::string_view upper_name) {
 }
 
 std::string_view AggregateOfIri(std::string_view iri) {
+  for (const std::string_view known : kGeoAggregates) {
+    if (known == iri) return known;
+  }
   const size_t local = iri.find('#') + 1;  // This is 0 if the IRI has no fragment.
   const std::string_view space = iri.substr(0, local), name = iri.substr(local);
   if (space == kRdf4jAggregates) return FunctionSpelled(kRdf4jStatistics, name);

@@ -17,7 +17,8 @@ struct BuiltIn {
 const BuiltIn* FindBuiltIn(std::string_view upper_name);
 bool IsAggregate(std::string_view upper_name);
 // Returns the algebra's name for the aggregate that a keyword or an IRI names, or an empty view if
-// there is none. Besides SPARQL's own, these are the statistics of Jena, QLever and RDF4J.
+// there is none. Besides SPARQL's own, these are the statistics of Jena, QLever and RDF4J, and
+// GeoSPARQL's aggregates.
 std::string_view AggregateOfKeyword(std::string_view upper_name);
 std::string_view AggregateOfIri(std::string_view iri);
 

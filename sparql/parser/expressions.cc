@@ -244,6 +244,9 @@ StatusOr<ExpressionPtr> Parser::ParseAggregate(size_t at, std::string_view funct
   if (function != "COUNT" || !AcceptPunctuation("*")) {
     QR_ASSIGN_OR_RETURN(aggregate->args.emplace_back(), ParseExpression());
   }
+  if (function.ends_with("/aggConcaveHull") && AcceptPunctuation(",")) {
+    QR_ASSIGN_OR_RETURN(aggregate->args.emplace_back(), ParseExpression());
+  }
   if (function == "GROUP_CONCAT" && AcceptPunctuation(";")) {
     QR_RETURN_IF_ERROR(ExpectWord("SEPARATOR"));
     QR_RETURN_IF_ERROR(ExpectPunctuation("="));

@@ -1,0 +1,79 @@
+#include "sparql/functions/figure_cache.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "core/geo/literal.h"
+#include "sparql/own_limit.h"
+
+namespace quadraft::sparql {
+
+FigureCache& FigureCache::Of(EvaluationEnvironment& env) {
+  std::unique_ptr<FunctionCache>& cache = env.figure_cache();
+  if (cache == nullptr) cache = std::make_unique<FigureCache>(&env);
+  return static_cast<FigureCache&>(*cache);
+}
+
+geo::Figure* FigureCache::Find(const Value& value) {
+  if (value.kind != ValueKind::kOther) return nullptr;
+  const std::optional<geo::Format> format = geo::FormatOfDatatype(value.extra);
+  if (!format) return nullptr;
+  Slot* slot = std::ranges::find_if(slots_, [&](const Slot& kept) {
+    return kept.last_use != 0 && kept.id == value.id &&
+           (value.id != kNoTerm || (kept.format == *format && kept.text == value.text));
+  });
+  if (slot == slots_.end()) {
+    slot = std::ranges::min_element(slots_, {}, &Slot::last_use);
+    if (Status filled = Fill(slot, value, *format); !filled.ok()) {
+      Free(slot);
+      env_->Fail(std::move(filled));
+      return nullptr;
+    }
+  }
+  slot->last_use = ++uses_;
+  return slot->figure ? &*slot->figure : nullptr;
+}
+
+void FigureCache::Free(Slot* slot) {
+  slot->last_use = 0;
+  slot->bytes = 0;
+  std::string().swap(slot->text);
+  slot->figure.reset();
+}
+
+Status FigureCache::Fill(Slot* slot, const Value& value, geo::Format format) {
+  size_t bytes = charge_.bytes() - slot->bytes;
+  Free(slot);
+  StatusOr<geo::Geometry> geometry = geo::ParseLiteral(value.text, format);
+  if (geometry.ok()) {
+    slot->bytes =
+        slot->figure.emplace(*std::move(geometry)).vertices() * geo::Figure::kBytesPerVertex;
+  } else if (!absl::IsInvalidArgument(geometry.status())) {
+    return AsOwnLimit(geometry.status());
+  }
+  slot->id = value.id;
+  slot->format = format;
+  if (value.id == kNoTerm) slot->text = value.text;
+  slot->bytes += slot->text.size();
+  bytes += slot->bytes;
+  for (Slot& other : slots_) {
+    if (bytes <= kKeptBytesMax) break;
+    if (&other == slot || other.last_use == uses_) continue;
+    bytes -= other.bytes;
+    Free(&other);
+  }
+  return charge_.Set(bytes);
+}
+
+Value GeoError(EvaluationEnvironment& env, const Status& status) {
+  return absl::IsInvalidArgument(status) ? Value::Error() : env.Fail(AsOwnLimit(status));
+}
+
+Value ValueOfGeometry(EvaluationEnvironment& env, const geo::Geometry& geometry) {
+  const StatusOr<std::string> text = geo::WriteLiteral(geometry);
+  if (!text.ok()) return GeoError(env, text.status());
+  return ValueFromTerm(rdf::Term::Literal(*text, geo::DatatypeOf(geometry.notation.format)));
+}
+
+}  // namespace quadraft::sparql
