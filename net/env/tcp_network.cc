@@ -1,10 +1,12 @@
 #include "net/env/tcp_network.h"
 
 #include <errno.h>
+#include <linux/filter.h>
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
+#include <array>
 #include <deque>
 #include <system_error>
 #include <utility>
@@ -40,6 +42,21 @@ void TuneConnected(int fd, const StreamTuning& tuning) {
   SetOption(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, 128 << 10);
 }
 
+// Closing a listening socket resets the connections in its queue, whose clients may have sent their
+// requests. This filter drops further SYNs, so that the queue can be emptied first. Such a client
+// sends its SYN again, and is then refused before it has sent anything.
+void DropConnectionAttempts(int fd) {
+  constexpr uint32_t kFlagsOffset = 13;
+  std::array<sock_filter, 5> code = {{BPF_STMT(BPF_LD | BPF_B | BPF_ABS, kFlagsOffset),
+                                      BPF_STMT(BPF_ALU | BPF_AND | BPF_K, TH_SYN | TH_ACK),
+                                      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, TH_SYN, 0, 1),
+                                      BPF_STMT(BPF_RET | BPF_K, 0),
+                                      BPF_STMT(BPF_RET | BPF_K, UINT32_MAX)}};
+  const sock_fprog program = {code.size(), code.data()};
+  // If the kernel refuses the filter, the short moment before the close stays open.
+  setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program));
+}
+
 Fd NewSocket(int family) {
   return Fd(socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
 }
@@ -55,6 +72,7 @@ class Acceptor : public std::enable_shared_from_this<Acceptor> {
     });
   }
   void Stop() {
+    if (watch_ != nullptr) DropConnectionAttempts(socket_.get());
     if (watch_ != nullptr) Accept();  // A client that the system has greeted may have sent its request.
     watch_ = nullptr;
     socket_.Reset();
