@@ -16,6 +16,7 @@ import contextlib
 import dataclasses
 import os
 import pathlib
+import re
 import subprocess
 import sys
 from collections.abc import Callable
@@ -27,6 +28,8 @@ from real_cluster import require, run_checks, say, temporary_folder
 OVERLAP_MIN = 0.95
 FRAGMENT_SIZE = 30
 DIFFERENCES_SHOWN = 20
+# Lucene silently ignores the rest of a term such as "red~fox", which we refuse on purpose.
+IGNORED_BY_LUCENE = re.compile(r'(?<!\\)~\d*[^\s\d.!()^"~]')
 Kind = Callable[[Generator], str]
 HIGHLIGHTED: tuple[Kind, ...] = (Generator.word, Generator.words)
 
@@ -59,6 +62,7 @@ def suites() -> list[Suite]:
 class Tally:
     queries: int = 0
     refused: int = 0
+    stricter: int = 0
     matching: int = 0
     # This sums, over the queries with a match, the share of Lucene's best ten that we have too.
     overlap: float = 0
@@ -66,7 +70,9 @@ class Tally:
 
     def add(self, query: str, ours: list[str], theirs: list[str], highlighted: bool) -> None:
         self.queries += 1
-        if ours[:2] != theirs[:2]:
+        if ours == ["refused"] and ours != theirs and IGNORED_BY_LUCENE.search(query):
+            self.stricter += 1
+        elif ours[:2] != theirs[:2]:
             self.differences.append(f"{query!r}: we have {ours[0]}, and Lucene has {theirs[0]}")
         elif ours == ["refused"]:
             self.refused += 1
@@ -96,16 +102,19 @@ def compare(suite: Suite, options: argparse.Namespace, path: pathlib.Path) -> di
 def check(options: argparse.Namespace) -> None:
     differences: list[str] = []
     ranked: list[Tally] = []
-    say("| texts | analyzer | kind | queries | refused by both | with matches | differences | best ten |")
-    say("| --- " * 8 + "|")
+    say(
+        "| texts | analyzer | kind | queries | refused by both | refused for a word after ~ "
+        "| with matches | differences | best ten |"
+    )
+    say("| --- " * 9 + "|")
     with contextlib.ExitStack() as stack:
         path = temporary_folder(stack) / "texts.txt"
         for suite in suites():
             for kind, tally in compare(suite, options, path).items():
                 say(
                     f"| {suite.name} | {suite.analyzer} | {kind.__name__} | {tally.queries} "
-                    f"| {tally.refused} | {tally.matching} | {len(tally.differences)} "
-                    f"| {tally.overlap / max(1, tally.matching):.1%} |"
+                    f"| {tally.refused} | {tally.stricter} | {tally.matching} "
+                    f"| {len(tally.differences)} | {tally.overlap / max(1, tally.matching):.1%} |"
                 )
                 differences += tally.differences
                 require(tally.matching > 0, f"no query of the kind {kind.__name__} found anything")
