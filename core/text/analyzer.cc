@@ -10,6 +10,18 @@ constexpr size_t kWordsReserved = 32;
 
 }  // namespace
 
+bool IsText(const rdf::TermView& term) {
+  constexpr std::string_view kXsd = "http://www.w3.org/2001/XMLSchema#";
+  constexpr std::string_view kXsdTexts[] = {"anyURI",  "language",         "Name", "NCName",
+                                            "NMTOKEN", "normalizedString", "token"};
+  const std::string_view datatype = term.datatype;
+  if (!term.is_literal() || datatype.empty()) return term.is_literal();
+  if (datatype.starts_with(kXsd))
+    return std::ranges::count(kXsdTexts, datatype.substr(kXsd.size())) > 0;
+  return !datatype.starts_with("http://www.opengis.net/ont/geosparql#") &&
+         datatype != "urn:quadraft:vector";
+}
+
 void TextAnalyzer::Analyze(std::string_view text, std::string_view tag, Words* words) const {
   std::string& bytes = words->bytes_;
   bytes.clear();

@@ -61,8 +61,9 @@ class TextAnalyzer {
   Folding folding_;
 };
 
-// Returns true for an xsd:string or a language-tagged string. No other term is searched.
-inline bool IsText(const rdf::TermView& term) { return term.is_literal() && term.datatype.empty(); }
+// Returns true for the literals that are searched: all but geometries, vectors, and those of XSD's
+// datatypes that are not strings.
+bool IsText(const rdf::TermView& term);
 
 // Returns the length of a text under the analyzer `words`.
 size_t CountWords(std::string_view text);

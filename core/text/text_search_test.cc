@@ -102,12 +102,14 @@ TEST_F(TextSearchTest, KeywordsMayContainTheSeparatorOfKeys) {
   EXPECT_EQ(Lucene(with_zero), with_zero);
 }
 
-TEST_F(TextSearchTest, OnlyStringsAreSearched) {
+TEST_F(TextSearchTest, OnlyStringsAndCodesAreSearched) {
   corpus_.Add(rdf::Term::Literal("12", rdf::kXsdInteger));
   corpus_.Add(rdf::Term::Iri("12"));
   corpus_.Add(rdf::Term::Literal("12 a", rdf::kXsdString));
   corpus_.Add(rdf::Term::Literal("12 b", {}, "ar--rtl"));
-  EXPECT_EQ(Lucene("12"), "12 a;12 b");
+  corpus_.Add(rdf::Term::Literal("12 c", "urn:notation"));
+  corpus_.Add(rdf::Term::Literal("[12]", "urn:quadraft:vector"));
+  EXPECT_EQ(Lucene("12"), "12 a;12 b;12 c");
   EXPECT_EQ(Found({.query = "12", .language = "ar"}), "12 b");
 }
 

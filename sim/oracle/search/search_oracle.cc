@@ -156,8 +156,8 @@ std::string SearchOracle::Vector() {
 
 std::vector<double> SearchOracle::Box() {
   const auto below = [this](uint64_t most) { return static_cast<double>(random_.Below(most)); };
-  const double west = below(kGridSize) - 4.5, south = below(kGridSize) - 4.5;
-  return {west, south, west + 1 + below(5), south + 1 + below(5)};
+  const double west = below(kGridSize - 3) - 4.5, south = below(kGridSize - 3) - 4.5;
+  return {west, south, west + 2 + below(6), south + 2 + below(6)};
 }
 
 QuadList SearchOracle::Quads(size_t count) {
