@@ -95,7 +95,7 @@ class CompanionKeeper {
   CompanionProgress ProgressOf(const Hash128& fingerprint) const;
 
   // Compares the stored companions of an indexer with the literals of their runs, on workers, and
-  // has the wrong ones rebuilt. `done` runs later on the loop, unless the keeper is destroyed first.
+  // has the wrong ones rebuilt. `done` runs later on the loop, unless the keeper is gone by then.
   // NotFound: the keeper has no such indexer, or has lost it meanwhile. ResourceExhausted: too many
   // checks are waiting. Unavailable: the states were closed. Other errors are the store's.
   using VerifyDone = absl::AnyInvocable<void(StatusOr<CompanionReport>)>;
@@ -116,7 +116,8 @@ class CompanionKeeper {
   std::shared_ptr<const CompanionCatalog> catalog();
 
   // An erasure takes a mark once its old runs are swept, and calls Purge until that returns true.
-  // Then no key is left of any earlier companion whose run or index is gone. Errors are the store's.
+  // Then no key is left of any earlier companion whose run or index is gone. Its errors are
+  // those of the store.
   uint64_t Mark() const;
   StatusOr<bool> Purge(uint64_t mark);
 

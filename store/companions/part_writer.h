@@ -1,6 +1,6 @@
 // Encodes the postings of one part, a value at a time.
 //
-//   PartWriter writer(std::move(postings), meta, payload_bytes, limits);
+//   CompanionPartWriter writer(std::move(postings), meta, payload_bytes, limits);
 //   while (!writer.done()) batch.Put(CompanionValueKey(name, number++), writer.NextValue());
 #ifndef QUADRAFT_STORE_COMPANIONS_PART_WRITER_H_
 #define QUADRAFT_STORE_COMPANIONS_PART_WRITER_H_
@@ -8,18 +8,18 @@
 #include <memory>
 #include <string>
 
-#include "absl/container/flat_hash_map.h"
 #include "core/search/posting_table.h"
 #include "store/companions/companion_format.h"
 #include "store/companions/companion_keeper.h"
+#include "store/companions/run_literals.h"
 
 namespace quadraft::store {
 
-class PartWriter {
+class CompanionPartWriter {
  public:
   // `postings` is not empty. `meta` has its literals and its first value, and gets the rest here.
-  PartWriter(std::unique_ptr<search::PostingTable> postings, const PartMeta& meta,
-             size_t payload_bytes, const CompanionLimits& limits);
+  CompanionPartWriter(std::unique_ptr<search::PostingTable> postings, const PartMeta& meta,
+                      size_t payload_bytes, const CompanionLimits& limits);
 
   const PartMeta& meta() const { return meta_; }
   bool done() const { return next_value_ == meta_.BlockValue(meta_.blocks()); }
@@ -37,8 +37,8 @@ class PartWriter {
   const size_t page_keys_;
   PartMeta meta_;
   LiteralTable table_;
-  // It maps the ids of table_ to their ranks, and is never iterated.
-  absl::flat_hash_map<TermId, uint32_t> ranks_;
+  // It maps the ids of table_ to their ranks.
+  NumbersOfIds ranks_;
   uint32_t next_value_;
   // The next block begins at this posting of this key.
   size_t next_key_ = 0, next_posting_ = 0;

@@ -7,11 +7,12 @@
 #ifndef QUADRAFT_STORE_COMPANIONS_RUN_LITERALS_H_
 #define QUADRAFT_STORE_COMPANIONS_RUN_LITERALS_H_
 
-#include <functional>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "core/search/companion.h"
 #include "store/dictionary/dictionary.h"
 #include "store/runs/run_cursor.h"
@@ -54,6 +55,34 @@ class RunLiterals {
   // This heap has the object at hand and the index of each source, with the lowest object on top.
   std::vector<Queued> queue_;
   bool started_ = false;
+};
+
+// A number for each id, which is zero until it is set. The literals of a part mostly have nearby
+// sequence numbers, and for those an array is several times as fast as a hash table.
+class NumbersOfIds {
+ public:
+  NumbersOfIds() = default;
+  // About `count` ids are expected, from `low` on.
+  NumbersOfIds(TermId low, size_t count)
+      : low_(low.value()), near_(TagOf(low) == IdTag::kLiteral ? count * kSlotsPerId : 0) {}
+
+  uint32_t Get(TermId id) const {
+    if (id.value() - low_ < near_.size()) return near_[id.value() - low_];
+    const auto found = far_.find(id);
+    return found == far_.end() ? 0 : found->second;
+  }
+  uint32_t& At(TermId id) {
+    return id.value() - low_ < near_.size() ? near_[id.value() - low_] : far_[id];
+  }
+
+ private:
+  // Subjects and other objects take sequence numbers in between.
+  static constexpr size_t kSlotsPerId = 8;
+
+  uint64_t low_ = 0;
+  std::vector<uint32_t> near_;
+  // It is never iterated.
+  absl::flat_hash_map<TermId, uint32_t> far_;
 };
 
 using LiteralPostingSink =

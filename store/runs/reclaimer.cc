@@ -32,7 +32,8 @@ constexpr uint64_t kScannedBytesPerSecond = 4u << 20;
 constexpr uint64_t kStoredBytesPerKey = 11;
 
 // The keys of these kinds begin with a space and a run. They are in ascending order.
-constexpr std::array<char, 3> kKindsOfRuns = {kBlockKind, kFilterKind, kFencesKind};
+constexpr std::array<char, 4> kKindsOfRuns = {kBlockKind, kCompanionValueKind, kFilterKind,
+                                              kFencesKind};
 constexpr char kKindsEnd = '\xff';
 
 struct DeadData {
@@ -78,6 +79,19 @@ std::string RunStart(char kind, uint64_t run) {
   return key;
 }
 
+// Returns the ranges of the values of all companions that have a head, in ascending order.
+StatusOr<std::vector<KeyRange>> CompanionRangesOf(const KvStore& kv) {
+  std::vector<KeyRange> ranges;
+  const std::string prefix = KindStart(kCompanionHeadKind);
+  const auto it = kv.NewIterator();
+  for (it->Seek(prefix); it->Valid() && it->key().starts_with(prefix); it->Next()) {
+    const std::string begin = KindStart(kCompanionValueKind).append(it->key().substr(1));
+    ranges.push_back({begin, begin + kKindsEnd});
+  }
+  QR_RETURN_IF_ERROR(it->status());
+  return ranges;
+}
+
 // After an error nothing counts as dead. The readers of those keys will report it.
 DeadData FindDeadRuns(const KvStore& kv, uint64_t range_bytes_min) {
   DeadData dead;
@@ -90,8 +104,15 @@ DeadData FindDeadRuns(const KvStore& kv, uint64_t range_bytes_min) {
   };
   for (const char kind : kKindsOfRuns) {
     std::string from = KindStart(kind);
-    for (const uint64_t run : *runs)
-      add(std::exchange(from, RunStart(kind, run + 1)), RunStart(kind, run));
+    if (kind == kCompanionValueKind) {
+      if (kv.ApproximateBytes(from, KindStart(kind + 1)) == 0) continue;
+      const StatusOr<std::vector<KeyRange>> companions = CompanionRangesOf(kv);
+      if (!companions.ok()) continue;
+      for (const KeyRange& live : *companions) add(std::exchange(from, live.end), live.begin);
+    } else {
+      for (const uint64_t run : *runs)
+        add(std::exchange(from, RunStart(kind, run + 1)), RunStart(kind, run));
+    }
     add(std::move(from), KindStart(kind + 1));
   }
   return dead;
@@ -113,7 +134,8 @@ std::string ScanSlice(const KvStore& kv, const std::string& from, uint64_t range
   for (const char kind : kKindsOfRuns) {
     if (KindStart(kind) < from) continue;
     end = KindStart(kind);
-    next = KindStart(kind + 1);
+    // The companions follow the blocks at once.
+    next = KindStart((kind == kBlockKind ? kCompanionValueKind : kind) + 1);
     break;
   }
   uint64_t live = 0;

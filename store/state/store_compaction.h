@@ -1,6 +1,7 @@
 // Compacts a dense store now: it merges all runs of each state, forgets the unused terms, merges
 // the dictionary's index, and waits until the keys of all replaced runs and their companions are
-// deleted. Writes and queries go on meanwhile. LevelDB's files still hold the old values afterwards.
+// deleted. Writes and queries go on meanwhile. LevelDB's files still hold the old values
+// afterwards.
 //
 //   StoreCompaction compaction(kv, /*erase=*/true);
 //   QR_ASSIGN_OR_RETURN(CompactionProgress progress, compaction.Advance());  // Until finished.

@@ -8,6 +8,7 @@
 #include "core/base/bytes.h"
 #include "core/base/compress.h"
 #include "core/rdf/term.h"
+#include "store/companions/companion_format.h"
 #include "store/dictionary/packed_terms.h"
 #include "store/kv/keys.h"
 #include "store/kv/torn_tail.h"
@@ -137,6 +138,10 @@ class FileSearch {
       TermBlock block;
       QR_RETURN_IF_ERROR(DecodePackedTerms(value, &block));
       for (const std::string_view term : block.terms) Look(term, "term");
+    } else if (key.starts_with(kCompanionValueKind)) {
+      // Only the head says which values are pages of keys, and it may be gone.
+      const KeyPage page = KeyPage::Decode(value).value_or(KeyPage());
+      for (size_t i = 0; i < page.size(); ++i) Look(page.key(i), "key");
     } else if (key.starts_with(kBlockKind) && inline_id_) {
       std::vector<Row> rows;
       QR_RETURN_IF_ERROR(DecodePackedBlock(value, &rows));
@@ -153,6 +158,16 @@ class FileSearch {
   std::set<std::string> forms_;
 };
 
+Status SearchFile(Disk& disk, const std::string& path, FileSearch& search,
+                  std::vector<Occurrence>* found) {
+  QR_ASSIGN_OR_RETURN(const auto file, disk.Open(path, OpenMode::kRead));
+  QR_ASSIGN_OR_RETURN(const std::string bytes, file->Read(0, file->size()));
+  const StatusOr<std::set<std::string>> forms = search.Search(path, bytes);
+  if (!forms.ok()) return Annotate(forms.status(), path);
+  for (const std::string& form : *forms) found->push_back({path, form});
+  return OkStatus();
+}
+
 }  // namespace
 
 StatusOr<std::vector<Occurrence>> SearchFiles(Disk& disk, std::string_view text) {
@@ -166,12 +181,18 @@ StatusOr<std::vector<Occurrence>> SearchFiles(Disk& disk, std::string_view text)
       for (const std::string& name : *names) paths.push_back(StrCat(path, "/", name));
       continue;
     }
-    QR_ASSIGN_OR_RETURN(const auto file, disk.Open(path, OpenMode::kRead));
-    QR_ASSIGN_OR_RETURN(const std::string bytes, file->Read(0, file->size()));
-    const StatusOr<std::set<std::string>> forms = search.Search(path, bytes);
-    if (!forms.ok()) return Annotate(forms.status(), path);
-    for (const std::string& form : *forms) found.push_back({path, form});
+    QR_RETURN_IF_ERROR(SearchFile(disk, path, search, &found));
   }
+  return found;
+}
+
+StatusOr<std::vector<Occurrence>> SearchFolder(Disk& disk, std::string_view folder,
+                                               std::string_view text) {
+  FileSearch search(text);
+  std::vector<Occurrence> found;
+  QR_ASSIGN_OR_RETURN(const std::vector<std::string> names, disk.List(folder));
+  for (const std::string& name : names)
+    QR_RETURN_IF_ERROR(SearchFile(disk, StrCat(folder, "/", name), search, &found));
   return found;
 }
 
