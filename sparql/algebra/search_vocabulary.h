@@ -20,7 +20,7 @@ inline constexpr std::string_view kOwnFunctions = "urn:quadraft:";
 inline constexpr std::string_view kLatitude = "http://www.w3.org/2003/01/geo/wgs84_pos#lat";
 inline constexpr std::string_view kLongitude = "http://www.w3.org/2003/01/geo/wgs84_pos#long";
 // These are local names in kGeoNamespace.
-inline constexpr std::string_view kSerializations[] = {"asWKT", "asGML", "asGeoJSON"};
+inline constexpr std::string_view kSerializations[] = {"asWKT", "asGML", "asGeoJSON", "asKML"};
 inline constexpr std::string_view kHasGeometry = "hasGeometry";
 inline constexpr std::string_view kHasDefaultGeometry = "hasDefaultGeometry";
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sparql/own_limit.h"
 #include "store/read/companion_request.h"
 
 namespace quadraft::sparql {
@@ -68,7 +69,7 @@ StatusOr<search::Companions> QuadCorpus::Collect(const search::Indexer& indexer,
   };
   const auto progress = [this](size_t bytes) {
     QR_RETURN_IF_ERROR(context_->CheckInterrupted());
-    return scanned_.Set(std::max(bytes, scanned_.bytes()));
+    return NoteRefusal(scanned_.Set(std::max(bytes, scanned_.bytes())));
   };
   const store::CompanionRequest request{
       .indexer = indexer,
@@ -99,6 +100,14 @@ StatusOr<search::Companions> QuadCorpus::CompanionsOf(const search::Indexer& ind
     companions = Collect(indexer, needed, &complete);
   if (companions.ok() && complete) complete_ = *companions;
   return companions;
+}
+
+StatusOr<std::vector<search::Hit>> QuadCorpus::Run(search::Search& search,
+                                                   std::span<const uint64_t> sums,
+                                                   std::optional<uint64_t> limit) {
+  StatusOr<std::vector<search::Hit>> hits = search.Find(*this, sums, limit);
+  if (hits.ok() || hits.status() == refusal_) return hits;
+  return AsOwnLimit(hits.status());
 }
 
 Status QuadCorpus::CountQuads(std::span<const TermId> literals, std::vector<uint32_t>* counts) {

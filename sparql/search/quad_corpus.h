@@ -35,6 +35,9 @@ class QuadCorpus : public search::Corpus {
   virtual Status Join(std::span<const TermId> literals, QuadVisitor visit) = 0;
   // Returns true if the companions that were asked for so far also reflect hidden graphs.
   bool hides_graphs() const { return hides_graphs_; }
+  // Calls Search::Find, and marks a limit of the search itself as one of the request.
+  StatusOr<std::vector<search::Hit>> Run(search::Search& search, std::span<const uint64_t> sums,
+                                         std::optional<uint64_t> limit);
   // Returns the memory that searches have held, once they have ended.
   void EndSearches() { held_.Set(0).IgnoreError(); }
 
@@ -43,7 +46,7 @@ class QuadCorpus : public search::Corpus {
   Status CountQuads(std::span<const TermId> literals, std::vector<uint32_t>* counts) override;
   Status ReadLiterals(std::span<const TermId> literals, LiteralVisitor visit) override;
   Status CountWork(size_t work) override { return context_->CountWork(work); }
-  Status Hold(size_t bytes) override { return held_.Set(bytes); }
+  Status Hold(size_t bytes) override { return NoteRefusal(held_.Set(bytes)); }
 
  protected:
   // Nullopt stands for all predicates.
@@ -61,6 +64,13 @@ class QuadCorpus : public search::Corpus {
   StatusOr<search::Companions> Collect(const search::Indexer& indexer, search::PostingTest needed,
                                        bool* complete);
 
+  Status NoteRefusal(Status status) {
+    if (!status.ok()) refusal_ = status;
+    return status;
+  }
+
+  // This is the last failure to get memory.
+  Status refusal_;
   MemoryCharge held_, scanned_;
   // All searches of one corpus have the same indexer.
   std::optional<search::Companions> complete_;

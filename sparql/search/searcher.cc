@@ -6,6 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "sparql/own_limit.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -96,7 +97,7 @@ StatusOr<Searcher::Call> Searcher::Prepare(const Probe& probe) {
     const bool is_expression =
         pattern_.kind == SearchKind::kSpatial || pattern_.kind == SearchKind::kRank;
     if (is_expression && absl::IsInvalidArgument(search.status())) return Call();
-    QR_RETURN_IF_ERROR(Annotate(search.status(), NameOfSearch(pattern_)));
+    QR_RETURN_IF_ERROR(AsOwnLimit(Annotate(search.status(), NameOfSearch(pattern_))));
     call.sums.resize(call.sums.size() + (*search)->statistic_count());
     call.groups.push_back({source, *std::move(search)});
   }
@@ -147,7 +148,7 @@ Status Searcher::FindHits(Call* call, uint32_t probe) {
     }
     const std::span<const uint64_t> sums = rest.first(search->statistic_count());
     rest = rest.subspan(sums.size());
-    QR_ASSIGN_OR_RETURN(const std::vector<search::Hit> hits, search->Find(corpus, sums, limit));
+    QR_ASSIGN_OR_RETURN(const std::vector<search::Hit> hits, corpus.Run(*search, sums, limit));
     corpus.EndSearches();
     QR_RETURN_IF_ERROR(charge_.Add(2 * hits.size() * sizeof(SearchMatch)));
     for (const search::Hit& hit : hits)
@@ -247,7 +248,7 @@ StatusOr<std::optional<std::vector<TermId>>> Searcher::BestLiterals(
   if (call.groups.size() != 1) return std::optional<std::vector<TermId>>();
   const auto corpus = NewListCorpus(context_, std::move(rows), call.groups[0].source->predicates);
   QR_ASSIGN_OR_RETURN(const std::vector<search::Hit> hits,
-                      call.groups[0].search->Find(*corpus, {}, call.parsed.limit));
+                      corpus->Run(*call.groups[0].search, {}, call.parsed.limit));
   std::vector<TermId> literals;
   literals.reserve(hits.size());
   for (const search::Hit& hit : hits) literals.push_back(hit.literal);

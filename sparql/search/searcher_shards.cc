@@ -131,7 +131,7 @@ Status Searcher::AddOwnMatches(const store::ShardSearch& reach, Call* call, uint
     rest = rest.subspan(sums.size());
     const auto own = OwnQuads(reach, *source, planned_.active);
     if (own == nullptr) continue;
-    QR_ASSIGN_OR_RETURN(std::vector<search::Hit> hits, search->Find(*own, sums, std::nullopt));
+    QR_ASSIGN_OR_RETURN(std::vector<search::Hit> hits, own->Run(*search, sums, std::nullopt));
     std::ranges::sort(hits, {}, &search::Hit::literal);
     std::vector<TermId> literals;
     literals.reserve(hits.size());
