@@ -98,6 +98,7 @@ class Node {
   class SealedEnv* sealed_env() { return sealed_env_.get(); }  // Null without a master key.
   bool converts() const { return conversion_ != nullptr && conversion_->running(); }
   Storage& storage() { return *storage_; }
+  const QueryResources& resources() const { return resources_; }
   class Changes& changes() { return *changes_; }
   const class SettingsComparison& settings() const { return *comparison_; }
 
@@ -135,7 +136,7 @@ class Node {
   void AddDataHandlers();
   void AddOperatorHandlers();
   void MakeChanges();
-  // Each of these eight makes a service and its handler, in a file of its own such as node_feeds.cc.
+  // Each of these nine makes a service and its handler, in a file of its own such as node_feeds.cc.
   void MakeHistory();
   void MakeInteractive();
   void MakeFeeds();
@@ -144,6 +145,7 @@ class Node {
   void MakePrivacy();
   void MakeCompliance();
   void MakeOperations();
+  void MakeIndexes();
   template <typename T, typename... Arguments>
   T* AddService(Arguments&&... arguments) {
     return static_cast<T*>(services_.emplace_back(std::make_unique<T>(std::forward<Arguments>(arguments)...)).get());

@@ -79,6 +79,7 @@ void Node::MakeRoutes() {
   MakePrivacy();
   MakeCompliance();
   MakeOperations();
+  MakeIndexes();
   if (!storage_->is_witness()) ConfigureStates();
   routes_ = std::make_unique<Routes>(Routes::Parts{
       .env = env_,

@@ -53,6 +53,17 @@ bool IsImport(std::string_view payload) {
   return entry.ok() && entry->kind == store::TableEntry::Kind::kImport;
 }
 
+// A backup that has indexes replaces those of the cluster, because the two sets may overlap.
+void RemoveReplacedIndexes(const txn::RecordTable& own, std::vector<txn::RecordChange>* changes) {
+  const auto is_of_index = [](const auto& change) {
+    return change.name.starts_with(kIndexRecords);
+  };
+  if (std::ranges::none_of(*changes, is_of_index)) return;
+  for (const auto& [name, value] : own.records()) {
+    if (name.starts_with(kIndexRecords)) changes->insert(changes->begin(), {name, std::nullopt});
+  }
+}
+
 }  // namespace
 
 ClusterRestore::ClusterRestore(Parts parts)
@@ -301,6 +312,7 @@ Task<Status> ClusterRestore::Finish(RestoredContent content, std::string records
   std::erase_if(*changes, [this](const txn::RecordChange& change) {
     return !change.value || change.replaces || !IsRestored(change.name);
   });
+  RemoveReplacedIndexes(this->records(), &*changes);
   // The history begins here, so that no reader of the past sees a part of the backup.
   if (parts_.shards.system().formats() >= kFormatsWithApplications)
     changes->push_back({std::string(kRestoredAtRecord), StrCat(loaded.at)});

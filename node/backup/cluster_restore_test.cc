@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/http/content_coding.h"
+#include "core/search/definition.h"
 #include "node/backup/restore_batches.h"
 #include "node/testing/elastic_cluster.h"
 #include "node/txn/oracle.h"
@@ -34,6 +35,7 @@ class ClusterRestoreTest : public testing::Test {
     }
     http::Request setting{.method = "PUT", .path = "/settings/union-default-graph", .body = "true"};
     ASSERT_EQ(old.Call(kFirstNode, std::move(setting))->status, 200);
+    ASSERT_EQ(CreateSpatialIndex(old, "places"), 201);
     blank_ = old.Select(kFirstNode, "SELECT ?s { ?s <urn:p> <urn:blank> }");
     TakeBackup(old, kEmptyNode);
   }
@@ -53,6 +55,11 @@ class ClusterRestoreTest : public testing::Test {
     end_ = store::OutlineOf(chunks_.back())->end.value_or(store::SnapshotEnd());
   }
 
+  static int CreateSpatialIndex(ElasticCluster& cluster, const std::string& name) {
+    http::Request request{
+        .method = "PUT", .path = "/indexes/" + name, .body = R"({"kind": "geo"})"};
+    return cluster.Call(kFirstNode, std::move(request))->status;
+  }
   static txn::SessionId OpenSession(ElasticCluster& cluster) {
     const std::string body = cluster.Ask(kFirstNode, "POST", "/sessions").body;
     const size_t begin = body.find_first_of("0123456789");
@@ -157,6 +164,25 @@ TEST_F(ClusterRestoreTest, TakesBatchesAndSessionsAfterTheShardsHaveSplit) {
   fresh.world().RunFor(seconds(1));
   for (const txn::SessionId& session : sessions_)
     EXPECT_EQ(InSession(fresh, session), "200 repeated");
+}
+
+TEST_F(ClusterRestoreTest, TheIndexesOfTheBackupReplaceThoseOfTheCluster) {
+  ElasticCluster fresh(2, {.nodes = 3, .shards = 1});
+  ASSERT_TRUE(fresh.WaitUntilSettled());
+  ASSERT_EQ(CreateSpatialIndex(fresh, "own"), 201);
+  const std::vector<RestoreBatches::Batch> batches = BatchesFor(fresh);
+  ASSERT_EQ(Step(fresh, "begin"), 200);
+  EXPECT_EQ(CreateSpatialIndex(fresh, "late"), 503);
+  for (const RestoreBatches::Batch& batch : batches)
+    ASSERT_EQ(Step(fresh, "quads", batch.writes), 204);
+  ASSERT_EQ(Step(fresh, "verify"), 204);
+  ASSERT_EQ(Step(fresh, "finish", tables_.records), 204);
+  fresh.world().RunFor(seconds(1));
+  for (const NodeId id : fresh.Running()) {
+    const auto catalog = fresh.node(id)->resources().indexes;
+    ASSERT_TRUE(catalog != nullptr && catalog->indexes.size() == 1) << "node " << id;
+    EXPECT_EQ(catalog->indexes[0].name, "places");
+  }
 }
 
 TEST_F(ClusterRestoreTest, RefusesDataAndAnotherBackupUntilCancelled) {

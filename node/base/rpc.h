@@ -41,12 +41,12 @@ namespace quadraft::node {
 // kReadRange: range_service.h. kHealth: health_survey.h. kQueryShapes: cluster_shapes.h.
 // kLayout: member_layouts.h. kCompaction: compaction.h.
 // kMutateOptimistic, kMutateShardOptimistic: optimistic_commit.h. kReadChanges: range_service.h.
-// kHistory, kInteractive, kFeed, kSaga, kKeys, kPrivacy, kCompliance and kOperations belong to the rooms of those names, whose
+// kHistory, kInteractive, kFeed, kSaga, kKeys, kPrivacy, kCompliance, kOperations and kIndexes belong to the rooms of those names, whose
 // messages say what they ask for.
 // kPromise and kReadIndexes: read_indexes.h. kGrantToFollower: oracle.h. kRelayGrant: oracle_relay.h.
 enum class RpcMethod : uint32_t { kMutate = 1, kMutateInSession = 2, kDescribe = 3, kMutateIf = 4, kAskAfter = 5, kSettings = 6, kGrant = 7, kTransaction = 8, kPromise = 9, kMutateShard = 10, kRecords = 11, kMutateBy = 12, kJudge = 13, kReport = 14, kAlertPoll = 15, kAlertList = 16, kPrepareChunk = 30, kUploadedPrepare = 31, kKeepAlive = 32, kMutateInDialect = 40, kMutateShardInDialect = 41, kMayJoin = 60, kShardCount = 70, kSameMembers = 71, kFindLeader = 80, kReadShard = 81, kSealTimestamps = 82, kPlacementReport = 83, kPlacementCommand = 84, kReplicaStep = 85, kLossInquiry = 89, kImportSessions = 90, kReadRange = 91, kDiskLow = 100, kLayout = 110, kCompaction = 120, kReadIndexes = 130, kGrantToFollower = 131, kRelayGrant = 132, kHealth = 170, kQueryShapes = 190,
     kMutateOptimistic = 200, kMutateShardOptimistic = 201, kReadChanges = 202, kHistory = 210, kInteractive = 220, kFeed = 230, kSaga = 240,
-    kKeys = 250, kPrivacy = 260, kCompliance = 270, kOperations = 280 };
+    kKeys = 250, kPrivacy = 260, kCompliance = 270, kOperations = 280, kIndexes = 290 };
 
 class RpcEndpoint {
  public:

@@ -82,6 +82,8 @@ class Service {
   // These add the service's series to /metrics, and its members to /status.
   virtual void AddGauges(std::vector<Gauge>* out) const {}
   virtual void AddStatus(JsonObject* status) const {}
+  // This adds the members that only a user who may read all graphs sees.
+  virtual void AddStatusOfData(JsonObject* status) const {}
   // This adds the service's long tasks to /tasks.
   virtual void AddTasks(proto::NodeReport* report) const {}
   // This appends lines to the body of /readyz, and returns false if the node is not ready.

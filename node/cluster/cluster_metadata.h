@@ -32,6 +32,9 @@ inline constexpr std::string_view kLastBackupRecord = "backup/last";
 // The names of stored prefixes (prefixes.h) begin with this.
 inline constexpr std::string_view kPrefixRecords = "prefix/";
 
+// The names of the records of search indexes (node/indexes/index_records.h) begin with this.
+inline constexpr std::string_view kIndexRecords = "index/";
+
 // The names of the newest heads of the nodes' audit logs begin with this.
 inline constexpr std::string_view kAuditHeadRecords = "audit/head/";
 

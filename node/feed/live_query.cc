@@ -67,6 +67,7 @@ Task<Status> LiveQuery::Run() {
     const bool beats = round != nullptr && round->beat > beat;
     if (beats) beat = round->beat;
     if (round != nullptr) QR_CO_RETURN_IF_ERROR(co_await Follow(std::move(round)));
+    stale_ |= indexes_ != parts_.resources.indexes;
     if (stale_ && parts_.env.clock().Now() >= next_run_) QR_CO_RETURN_IF_ERROR(co_await Refresh());
     if (!beats) continue;
     // A comment keeps the connection alive while the query rests.
@@ -156,6 +157,7 @@ Task<StatusOr<LiveQuery::Outcome>> LiveQuery::Evaluate() {
   position_.scope = ScopeOf(FeedFilter(), dataset.rights.get());
   const auth::Limits of_user = parts_.access.LimitsOf(by_);
   sparql::QueryLimits limits = parts_.resources.Limits(parts_.env, deadline);
+  indexes_ = limits.indexes;
   Narrow(of_user, clock, &limits);
   // With one thread, the time that a run takes bounds its processor time.
   limits.helpers = nullptr;

@@ -64,6 +64,8 @@ class LiveQuery : public Consumer {
   // answer at this cursor.
   Cursor position_;
   bool stale_ = true;
+  // The catalog of the last run. A search may have another answer under another one.
+  std::shared_ptr<const search::IndexCatalog> indexes_;
   // The timestamp of the last run.
   Timestamp answered_at_;
   MonotonicTime next_run_;

@@ -35,6 +35,7 @@ ApiPart KeysApi();
 ApiPart PrivacyApi();
 ApiPart ComplianceApi();
 ApiPart OperationsApi();
+ApiPart IndexApi();
 
 // Serves PATCH /store, whose row is in path_table.cc.
 void PatchStore(Handlers& handlers, http::Request request, http::ResponseWriter writer);

@@ -26,6 +26,7 @@ namespace quadraft::node {
 class ComplianceHandler;
 class FeedHandler;
 class HistoryHandler;
+class IndexHandler;
 class KeysHandler;
 class OperationsHandler;
 class PrivacyHandler;
@@ -55,7 +56,7 @@ class Handlers {
            AccountsHandler, AdminHandler, MonitoringHandler, ConsoleHandler, RestoreHandler,
            PlacementHandler, CompactionHandler, QueryShapesHandler, HistoryHandler,
            TransactionHandler, FeedHandler, SagaHandler, KeysHandler, PrivacyHandler,
-           ComplianceHandler, OperationsHandler>
+           ComplianceHandler, OperationsHandler, IndexHandler>
       handlers_;
 };
 

@@ -222,7 +222,10 @@ std::string MonitoringHandler::StatusText(const std::optional<DatasetTotals>& to
   body.AddRaw("different_settings", parts_.comparison.Json());  // Of other nodes.
   if (totals) body.AddRaw("sessions", SessionsJson(totals->sessions, totals->outcomes));
   if (parts_.services != nullptr) {
-    for (const auto& service : *parts_.services) service->AddStatus(&body);
+    for (const auto& service : *parts_.services) {
+      service->AddStatus(&body);
+      if (reads_all) service->AddStatusOfData(&body);
+    }
   }
   return body.Text();
 }

@@ -414,6 +414,23 @@ class OpenApiTest : public testing::Test {
     Get("/sagas/order", 404);
   }
 
+  void UseIndexes() {
+    const std::string text = R"({"kind": "text", "predicates": ["urn:p"], "analyzer": "stems"})";
+    Send("PUT", "/indexes/t?dry-run=true", 200, kJsonType, text);
+    for (const int status : {201, 200})
+      Send("PUT", "/indexes/t?timeout=9000", status, kJsonType, text);
+    Send("PUT", "/indexes/u", 409, kJsonType, text);
+    Send("PUT", "/indexes/g", 201, kJsonType, R"({"kind": "geo", "relations": true})");
+    Send("PUT", "/indexes/v", 400, kJsonType, R"({"kind": "vector"})");
+    Send("PUT", "/indexes/v", 201, kJsonType, R"({"kind": "vector", "dimensions": 3})");
+    for (const char* target : {"/indexes", "/indexes?figures=false"}) Get(target);
+    Send("POST", "/indexes/t/verify", 200);
+    Send("DELETE", "/indexes/t?dry-run=true", 200);
+    for (const char* target : {"/indexes/t", "/indexes/g", "/indexes/v"})
+      Send("DELETE", target, 200);
+    Send("DELETE", "/indexes/t", 404);
+  }
+
   void UseErasures() {
     constexpr char kFormType[] = "application/x-www-form-urlencoded";
     Get("/backup/erasures", 204);
@@ -678,6 +695,7 @@ TEST_F(OpenApiTest, EveryOperationAnswersAsDescribed) {
   Get("/backup");
   UseFeeds();
   UseSagas();
+  UseIndexes();
   UseErasures();
   OperateMembers();
   UseKeys();

@@ -295,6 +295,8 @@ Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_
     if (!lookup && !has_service && a.request.learns && transaction == nullptr) a.limits.plan_memory = resources_.PlanMemoryFor(query, content);
   }
   a.limits.now = env_.clock().WallNow();
+  // The read barrier may have brought another catalog.
+  if (a.limits.indexes != resources_.indexes) a.limits.indexes = resources_.indexes;
   const MonotonicTime has_snapshot = env_.clock().Now();
   metrics_.SecondsOf(QueryPhase::kSnapshot).Observe(has_snapshot - began);
 

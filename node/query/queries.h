@@ -101,6 +101,12 @@ class Queries {
     return GatherOptionsOf(env_, &metrics_, dataset, LimitsOver(dataset, deadline));
   }
 
+  // Takes over the members of `resources` that change with the catalog of indexes.
+  void FollowIndexes(const QueryResources& resources) {
+    resources_.indexes = resources.indexes;
+    resources_.plan_memories = resources.plan_memories;
+  }
+
   size_t running() const { return running_.size(); }
   // What is running, oldest first: [{"id": 7, "ms": 1250, "rows": ..., "memory_bytes": ..., "spilled_bytes": ..., "progress": 0.42, "user": "alice", "query": "..."}, ...]
   // Without `with_counts`, rows, bytes and progress are left out, as in SlowQueries::Json.
@@ -167,7 +173,7 @@ class Queries {
   ReadSnapshots& snapshots_;
   Remote& remote_;
   Metrics& metrics_;
-  const QueryResources resources_;
+  QueryResources resources_;
   Random& random_;
   AdmissionQueue turns_;
   SlowQueries slow_;

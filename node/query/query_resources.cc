@@ -22,6 +22,7 @@ sparql::QueryLimits QueryResources::Limits(Env& env, MonotonicTime deadline) con
   if (SIM_MAYBE("early-spill")) limits.spill_from_bytes = 0;
   limits.helpers = helpers;
   limits.observe_operators = observe_operators;
+  limits.indexes = indexes;
   limits.now = env.clock().WallNow();
   return limits;
 }

@@ -42,6 +42,8 @@ struct QueryResources {
   std::shared_ptr<sparql::PlanMemories> plan_memories;
   // This is the result of OperatorObserverOf, or null.
   std::shared_ptr<const sparql::OperatorObserver> observe_operators;
+  // The cluster's search indexes as this node knows them now, or null if there is none.
+  std::shared_ptr<const search::IndexCatalog> indexes;
 
   // For one that begins now.
   sparql::QueryLimits Limits(Env& env, MonotonicTime deadline) const;

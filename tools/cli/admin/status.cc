@@ -95,6 +95,18 @@ void PrintSagaProblems(const json& nodes) {
   if (stuck > 0) std::cerr << "quadraft: " << stuck << (stuck == 1 ? " saga is" : " sagas are") << " stuck. See `quadraft saga list --state stuck`.\n";
 }
 
+// A node tells only a user who may read all graphs.
+void PrintIndexesInProgress(const json& nodes) {
+  for (const json& node : nodes) {
+    for (const json& index : ArrayAt(node, "indexes_building")) {
+      const auto progress = index.find("progress");
+      if (progress == index.end() || !progress->is_number()) continue;
+      std::cerr << "quadraft: node " << Cell(node, "node") << " is building the index " << Cell(index, "name") << ", "
+                << static_cast<int>(std::clamp(progress->get<double>(), 0.0, 1.0) * 100) << " % done. See `quadraft index list`.\n";
+    }
+  }
+}
+
 // Only an admin may read the erasure list. Another user does not ask for it, because the refusal
 // would be audited and count toward an alert.
 Task<void> PrintPrivacyProblems(Env& env, const json& nodes, const std::vector<std::string>& endpoints, const json& health,
@@ -168,6 +180,7 @@ Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusO
     }
     if (health.is_object()) PrintProblems(health);
     PrintSagaProblems(nodes);
+    PrintIndexesInProgress(nodes);
     co_await PrintPrivacyProblems(env, nodes, endpoints, health, timeout);
   }
   if (wants_login) Complain(Status(absl::StatusCode::kUnauthenticated, "log in to see the status"));

@@ -37,6 +37,7 @@ constexpr std::string_view kCommandExamples[] = {
     "fsck /var/lib/quadraft",
     "gen haproxy -e http://10.0.0.1:8001,http://10.0.0.2:8001,http://10.0.0.3:8001",
     "graph expire http://example.org/visits/2027-01 --after 30d",
+    "index create labels --text --predicate rdfs:label",
     "keys rotate --wait",
     "load people.ttl --graph http://example.org/people",
     "login -e https://quadraft.example.org:8001",

@@ -1,0 +1,110 @@
+// The paths of search indexes, and their description.
+#include "node/http/index_handler.h"
+#include "node/http/path_rows.h"
+
+namespace quadraft::node {
+namespace {
+
+// The service checks that the caller of the list may read data or operate the cluster.
+constexpr Path kIndexPaths[] = {
+    {"/indexes",
+     "GET",
+     auth::kSee,
+     auth::kSee,
+     Call<&IndexHandler::IndexesPage>,
+     "Lists the text, spatial and vector indexes for a caller who may query or operate.",
+     kPlain,
+     {openapi::OnGet().With("figures.index").Returns("Indexes 400 403").See("indexes.md")}},
+    {"/indexes/NAME",
+     "PUT, DELETE",
+     auth::kAdmin,
+     auth::kAdmin,
+     Call<&IndexHandler::IndexesPage>,
+     "Creates or drops an index.",
+     kPlain,
+     {openapi::OnPut("Creates an index, which the nodes then build in the background.")
+          .With("dry-run.change timeout.index")
+          .Takes("NewIndex")
+          .Returns("IndexExists IndexCreated 400 422 @commit")
+          .See("indexes.md"),
+      openapi::OnDelete("Drops an index.")
+          .With("dry-run.change")
+          .Returns("IndexDropped 400 404 @commit")
+          .See("indexes.md")}},
+    {"/indexes/NAME/verify",
+     "POST",
+     auth::kOperate,
+     auth::kOperate,
+     Call<&IndexHandler::IndexesPage>,
+     "Makes every node compare its part of an index with its data, and waits for the result.",
+     kPlain,
+     {openapi::OnPost().Returns("IndexVerified 400 404").See("indexes.md")}},
+};
+
+constexpr openapi::Parameter kIndexParameters[] = {
+    {"figures.index", "query", "boolean",
+     "With `false` the answer has only the definitions, and no other node is asked for figures."},
+    {"timeout.index", "query", "integer",
+     "How many milliseconds the measurement of the mean length may take. The default is the "
+     "setting `query-timeout`."},
+};
+
+constexpr openapi::RequestBody kIndexBodies[] = {
+    {"NewIndex", "The body is the definition.", "application/json=NewIndex"},
+};
+
+constexpr openapi::Response kIndexResponses[] = {
+    {"Indexes", 200, "The body lists the indexes, oldest first.", "application/json=Index[]"},
+    {"IndexExists", 200, "The same index exists already, or this was a dry run.",
+     "application/json=Index|DryRun"},
+    {"IndexCreated", 201, "The index has been created.", "application/json=Index"},
+    {"IndexDropped", 200, "The index has been dropped, or this was a dry run.",
+     "application/json=DroppedIndex|DryRun"},
+    {"IndexVerified", 200, "The body says what each node has found.",
+     "application/json=IndexVerification"},
+};
+
+constexpr openapi::Schema kIndexSchemas[] = {
+    {"NewIndex",
+     "The definition of an index, with only the options of its kind. Without predicates it covers "
+     "all. A vector index needs `dimensions`, and a missing `mean_length` is measured.",
+     "name?:string kind:'text'|'geo'|'vector' predicates?:string[] "
+     "analyzer?:'words'|'keyword'|'stems' fold_accents?:boolean mean_length?:number "
+     "relations?:boolean dimensions?:integer metric?:'cosine'|'dot'|'euclidean'"},
+    {"Index",
+     "An index. Only a caller who may read all graphs or operate the cluster sees `progress`, "
+     "which "
+     "runs from 0 to 1, `bytes` and `nodes`. They cover the nodes that are not in `unknown`.",
+     "name:string kind:'text'|'geo'|'vector' predicates:string[] "
+     "analyzer?:'words'|'keyword'|'stems' fold_accents?:boolean mean_length?:number "
+     "relations?:boolean dimensions?:integer metric?:'cosine'|'dot'|'euclidean' progress?:number "
+     "bytes?:integer nodes?:IndexOnNode[] unknown?:UnknownNode[]"},
+    {"IndexOnNode", "One node's part of an index. `problem` says what keeps it from building.",
+     "node:integer progress:number bytes:integer problem?:string"},
+    {"DroppedIndex", "A dropped index, and the nodes that have not confirmed the change.",
+     "name:string unknown:UnknownNode[]"},
+    {"IndexVerification",
+     "The result of a verification. `sound` is true if every node has finished without finding "
+     "damage.",
+     "name:string sound:boolean nodes:IndexVerdict[] unknown:UnknownNode[]"},
+    {"IndexVerdict",
+     "How many stored companions a node has compared, and how many of them it is rebuilding. "
+     "`unchecked_rows` counts the stored rows that had no companion.",
+     "node:integer companions:integer damaged:integer unchecked_rows:integer problems:string[]"},
+    {"IndexInProgress", "An index that a node is building.", "name:string progress:number"},
+};
+
+constexpr openapi::Placeholder kIndexPlaceholders[] = {{"indexes", "The name of the index."}};
+
+}  // namespace
+
+ApiPart IndexApi() {
+  return {.paths = kIndexPaths,
+          .parameters = kIndexParameters,
+          .bodies = kIndexBodies,
+          .responses = kIndexResponses,
+          .schemas = kIndexSchemas,
+          .placeholders = kIndexPlaceholders};
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,32 @@
+// Writes the answers of /indexes (docs/indexes.md).
+#ifndef QUADRAFT_NODE_INDEXES_INDEX_PAGES_H_
+#define QUADRAFT_NODE_INDEXES_INDEX_PAGES_H_
+
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "node/base/dry_run.h"
+#include "node/indexes/index_calls.h"
+#include "node/indexes/index_records.h"
+
+namespace quadraft::node {
+
+// Returns a share from 0 to 1, which is 1 only if no row is left.
+double IndexProgress(const proto::IndexFigures& figures);
+
+// `figures` has the answers to FIGURES, or is null if the page is to have only the definitions.
+std::string IndexListJson(std::span<const StoredIndex> indexes, const IndexReplies* figures);
+// `followed` has the answers to FOLLOW.
+std::string IndexChangeJson(const search::IndexDefinition& definition,
+                            const IndexReplies& followed);
+std::string IndexDropJson(std::string_view name, const IndexReplies& followed);
+std::string IndexVerificationJson(std::string_view name, const IndexReplies& verified);
+
+DryRun DryRunOfIndexCreation(const search::IndexDefinition& definition, bool exists);
+// `dropped` is null if the definition cannot be read.
+DryRun DryRunOfIndexDrop(std::string_view name, const search::IndexDefinition* dropped);
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_INDEXES_INDEX_PAGES_H_

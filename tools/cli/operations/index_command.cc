@@ -1,0 +1,188 @@
+#include "tools/cli/operations/index_command.h"
+
+#include <algorithm>
+#include <iostream>
+#include <nlohmann/json.hpp>
+#include <set>
+#include <utility>
+
+#include "core/rdf/checked_term.h"
+#include "core/rdf/known_prefixes.h"
+#include "net/http/percent.h"
+#include "tools/cli/admin/placement_client.h"
+#include "tools/cli/common/dry_run.h"
+#include "tools/cli/common/world.h"
+#include "tools/cli/operations/index_output.h"
+
+namespace quadraft::cli {
+namespace {
+
+// A creation gets this much more than the timeout of its measurement, for the commit and for
+// nodes that do not answer.
+constexpr Duration kIndexCommitTime = seconds(30);
+constexpr uint64_t kIndexTimeoutSecondsMax = 86'400;
+
+Task<StatusOr<nlohmann::json>> AskAboutIndexes(ClusterClient& client, http::Request request,
+                                               Duration timeout) {
+  QR_CO_ASSIGN_OR_RETURN(const http::Response response,
+                         co_await client.Send(std::move(request), timeout));
+  if (response.status == 404 && response.body.find("nothing is at") != std::string::npos) {
+    co_return FailedPrecondition(
+        "the node runs a program that has no indexes: upgrade the nodes as docs/upgrading.md "
+        "describes");
+  }
+  QR_CO_RETURN_IF_ERROR(ErrorOf(response));
+  nlohmann::json page = nlohmann::json::parse(response.body, nullptr, /*allow_exceptions=*/false);
+  if (!page.is_structured()) co_return DataLoss("the node's answer is not JSON");
+  co_return page;
+}
+
+// Returns an empty string if the prefix is neither stored nor well known.
+Task<StatusOr<std::string>> NamespaceOfPrefix(ClusterClient& client, std::string prefix,
+                                              Duration timeout) {
+  http::Request request =
+      RequestTo("GET", StrCat("/repositories/ds/namespaces/", http::PercentEncode(prefix)));
+  QR_CO_ASSIGN_OR_RETURN(http::Response response,
+                         co_await client.Send(std::move(request), timeout));
+  if (response.status == 404) co_return std::string(rdf::KnownNamespace(prefix));
+  QR_CO_RETURN_IF_ERROR(ErrorOf(response));
+  co_return std::move(response.body);
+}
+
+// A word such as ex:name is a valid IRI too, but an index of it would silently cover nothing.
+Task<StatusOr<std::string>> ExpandPredicate(ClusterClient& client, std::string word,
+                                            Duration timeout) {
+  if (word.starts_with('<') && word.ends_with('>')) co_return word.substr(1, word.size() - 2);
+  const size_t colon = word.find(':');
+  if (colon == std::string::npos || word.compare(colon, 3, "://") == 0 || word.starts_with("urn:"))
+    co_return word;
+  const std::string prefix = word.substr(0, colon);
+  QR_CO_ASSIGN_OR_RETURN(const std::string space,
+                         co_await NamespaceOfPrefix(client, prefix, timeout));
+  if (!space.empty()) co_return space + word.substr(colon + 1);
+  co_return InvalidArgument("--predicate ", word, ": the prefix ", prefix,
+                            ": is neither stored in the cluster nor well known; write the whole "
+                            "IRI between < and >");
+}
+
+Task<StatusOr<http::Request>> IndexCreationRequest(ClusterClient& client,
+                                                   const IndexOptions& options) {
+  const uint64_t timeout_s = std::min(options.common.timeout_s, kIndexTimeoutSecondsMax);
+  nlohmann::json body;
+  body["kind"] = options.text ? "text" : (options.geo ? "geo" : "vector");
+  for (const std::string& word : options.predicates) {
+    QR_CO_ASSIGN_OR_RETURN(const std::string iri,
+                           co_await ExpandPredicate(client, word, seconds(timeout_s)));
+    QR_CO_RETURN_IF_ERROR(Annotate(rdf::CheckedIri(iri).status(), "--predicate"));
+    body["predicates"].push_back(iri);
+  }
+  if (!options.analyzer.empty()) body["analyzer"] = options.analyzer;
+  if (options.fold_accents) body["fold_accents"] = true;
+  if (options.mean_length) body["mean_length"] = *options.mean_length;
+  if (options.relations) body["relations"] = true;
+  if (options.dimensions) body["dimensions"] = *options.dimensions;
+  if (!options.metric.empty()) body["metric"] = options.metric;
+  http::Request request =
+      RequestTo("PUT", "/indexes/" + options.name, StrCat("timeout=", timeout_s * 1000));
+  request.headers.emplace_back("content-type", "application/json");
+  request.body = body.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  co_return request;
+}
+
+struct IndexBuild {
+  // The index as the last look has found it.
+  nlohmann::json index;
+  // The nodes that have been seen done. Under writes, all of them may never be done at once.
+  std::set<uint64_t> built;
+};
+
+Task<StatusOr<PlacementClient::Progress>> LookAtIndex(PlacementClient& client,
+                                                      const std::string& name, IndexBuild* build) {
+  QR_CO_ASSIGN_OR_RETURN(const nlohmann::json list, co_await client.Get("/indexes"));
+  const auto found = std::find_if(list.begin(), list.end(), [&name](const nlohmann::json& index) {
+    return TextAt(index, "name") == name;
+  });
+  if (found == list.end()) co_return FailedPrecondition("the index was dropped meanwhile");
+  build->index = *found;
+  PlacementClient::Progress progress{.done = true, .text = IndexProgressText(*found)};
+  for (const nlohmann::json& node : ArrayAt(*found, "nodes")) {
+    if (IsIndexBuilt(node)) build->built.insert(NumberAt(node, "node"));
+    progress.done = progress.done && build->built.contains(NumberAt(node, "node"));
+  }
+  co_return progress;
+}
+
+Task<int> CreateIndex(Env& env, ClusterClient& client, const IndexOptions& options) {
+  StatusOr<http::Request> request = co_await IndexCreationRequest(client, options);
+  if (absl::IsInvalidArgument(request.status())) co_return Complain(request.status()), 2;
+  if (!request.ok()) co_return ComplainOfRead(request.status());
+  if (options.dry_run)
+    co_return co_await ShowDryRun(env, options.common, *std::move(request), options.output);
+  const Duration timeout = seconds(options.common.timeout_s) + kIndexCommitTime;
+  StatusOr<nlohmann::json> created = co_await AskAboutIndexes(client, *std::move(request), timeout);
+  if (!created.ok()) co_return Complain(created.status());
+  IndexBuild build{.index = *std::move(created)};
+  Status waited;
+  if (!options.wait.no_wait) {
+    PlacementClient watcher(env, client.endpoints(), options.common);
+    PlacementClient::Look look = [&] { return LookAtIndex(watcher, options.name, &build); };
+    waited = co_await watcher.Await(std::move(look), seconds(options.wait.wait_s));
+  }
+  ReportSilentIndexNodes(build.index, "it builds its part when it is back");
+  if (options.output == "json") std::cout << build.index.dump(2) << "\n";
+  if (absl::IsAborted(waited)) {
+    waited = FailedPrecondition("the index exists, but is not built after ", options.wait.wait_s,
+                                " s; the nodes go on, and `quadraft index list` shows how");
+  }
+  if (!waited.ok()) co_return ComplainOfRead(waited);
+  if (options.output == "json") co_return 0;
+  std::cout << "The index " << options.name
+            << (options.wait.no_wait ? " is in use; `quadraft index list` shows how far it is built"
+                                     : " is built")
+            << ".\n";
+  co_return 0;
+}
+
+Task<int> DropIndex(Env& env, ClusterClient& client, const IndexOptions& options) {
+  http::Request request = RequestTo("DELETE", "/indexes/" + options.name);
+  if (options.dry_run)
+    co_return co_await ShowDryRun(env, options.common, std::move(request), options.output);
+  const StatusOr<nlohmann::json> page =
+      co_await AskAboutIndexes(client, std::move(request), seconds(options.common.timeout_s));
+  if (!page.ok()) co_return Complain(page.status());
+  ReportSilentIndexNodes(*page, "it deletes its part when it is back");
+  std::cout << (options.output == "json" ? page->dump(2)
+                                         : StrCat("Dropped the index ", options.name, "."))
+            << "\n";
+  co_return 0;
+}
+
+Task<int> ListOrVerifyIndexes(ClusterClient& client, const IndexOptions& options) {
+  const bool lists = options.verb == "list";
+  http::Request request = RequestTo("GET", "/indexes");
+  if (!lists) request = RequestTo("POST", StrCat("/indexes/", options.name, "/verify"));
+  const Duration timeout = seconds(lists ? options.common.timeout_s : options.wait.wait_s);
+  const StatusOr<nlohmann::json> page =
+      co_await AskAboutIndexes(client, std::move(request), timeout);
+  if (!page.ok()) co_return ComplainOfRead(page.status());
+  if (options.output == "json") {
+    std::cout << page->dump(2) << "\n";
+  } else if (lists) {
+    PrintIndexes(*page);
+  } else {
+    PrintIndexVerification(*page);
+  }
+  co_return lists || TextAt(*page, "sound") == "true" ? 0 : 1;
+}
+
+}  // namespace
+
+Task<int> RunIndexCommand(Env& env, std::vector<std::string> endpoints,
+                          const IndexOptions& options) {
+  ClusterClient client(env, std::move(endpoints));
+  if (options.verb == "create") co_return co_await CreateIndex(env, client, options);
+  if (options.verb == "drop") co_return co_await DropIndex(env, client, options);
+  co_return co_await ListOrVerifyIndexes(client, options);
+}
+
+}  // namespace quadraft::cli
