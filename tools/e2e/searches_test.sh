@@ -32,7 +32,7 @@ moves() {
 }
 
 choose_kind 4 3 1
-found_cluster 6 --master-key "file:$folder/key"
+found_cluster 6 --master-key "file:$folder/key" --encryption on
 start_alone 7 "$folder/data7"
 cluster=$(url 1) alone=$(url 7)
 check write "$folder/data.nq"
