@@ -56,7 +56,8 @@ std::vector<rdf::Term> PredicatesOfPlaces() {
 
 bool MaySearch(const Expression& expression) {
   if (expression.function.starts_with(kGeoFunctions) ||
-      expression.function.starts_with(kOwnFunctions))
+      expression.function.starts_with(kOwnFunctions) ||
+      SearchFormOf(expression.function) == SearchForm::kVirtuosoContains)
     return true;
   if (expression.pattern != nullptr) return sparql::MaySearch(*expression.pattern);
   return std::ranges::any_of(expression.args, [](const auto& arg) { return MaySearch(*arg); });
@@ -65,8 +66,20 @@ bool MaySearch(const Expression& expression) {
 }  // namespace
 
 SearchForm SearchFormOf(const TriplePattern& triple) {
-  if (triple.path != nullptr) return SearchForm::kNone;
-  const std::string_view iri = IriAt(triple.predicate);
+  return triple.path != nullptr ? SearchForm::kNone : SearchFormOf(IriAt(triple.predicate));
+}
+
+SearchForm SearchFormIn(const Path& path) {
+  SearchForm form = path.kind == PathKind::kLink ? SearchFormOf(path.iri.value) : SearchForm::kNone;
+  for (const auto& step : path.args) {
+    const SearchForm inner = SearchFormIn(*step);
+    if (inner != SearchForm::kNone && (form == SearchForm::kNone || form == SearchForm::kRelation))
+      form = inner;
+  }
+  return form;
+}
+
+SearchForm SearchFormOf(std::string_view iri) {
   for (const auto& [name, form] : kForms) {
     if (iri == name) return form;
   }
@@ -109,7 +122,9 @@ const TriplePattern* SearchedTriple(std::span<const TriplePattern> triples,
 
 std::optional<std::vector<rdf::Term>> PredicatesReadBy(std::span<const TriplePattern> triples,
                                                        const TriplePattern& search) {
-  const SearchForm form = SearchFormOf(search);
+  if (search.path != nullptr && SearchFormIn(*search.path) != SearchForm::kRelation)
+    return std::nullopt;
+  const SearchForm form = search.path != nullptr ? SearchForm::kRelation : SearchFormOf(search);
   if (form == SearchForm::kCircle || form == SearchForm::kBox || form == SearchForm::kRelation)
     return PredicatesOfPlaces();
   std::vector<VarOrTerm> named;
@@ -129,7 +144,9 @@ std::optional<std::vector<rdf::Term>> PredicatesReadBy(std::span<const TriplePat
 
 bool MaySearch(const Pattern& pattern) {
   for (const TriplePattern& triple : pattern.triples) {
-    if (SearchFormOf(triple) != SearchForm::kNone) return true;
+    const SearchForm form =
+        triple.path != nullptr ? SearchFormIn(*triple.path) : SearchFormOf(triple);
+    if (form != SearchForm::kNone) return true;
   }
   for (const auto& child : pattern.children) {
     if (MaySearch(*child)) return true;

@@ -38,6 +38,9 @@ enum class SearchForm : uint8_t {
 };
 
 SearchForm SearchFormOf(const TriplePattern& triple);
+SearchForm SearchFormOf(std::string_view iri);
+// Returns the form of a step of the path that searches. Any other form goes before kRelation.
+SearchForm SearchFormIn(const Path& path);
 constexpr bool IsTextSearch(SearchForm form) {
   return form >= SearchForm::kTextQuery && form <= SearchForm::kBlazegraphSearch;
 }
@@ -53,7 +56,8 @@ std::optional<std::vector<VarOrTerm>> ListMembers(std::span<const TriplePattern>
 const TriplePattern* SearchedTriple(std::span<const TriplePattern> triples,
                                     const TriplePattern& search);
 
-// Returns the predicates that a search among `triples` may read, or nullopt if it may read any.
+// Returns the predicates that a search among `triples` may read, or nullopt if it may read any. The
+// search may be a step of a path.
 std::optional<std::vector<rdf::Term>> PredicatesReadBy(std::span<const TriplePattern> triples,
                                                        const TriplePattern& search);
 

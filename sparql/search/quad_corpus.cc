@@ -12,6 +12,8 @@ namespace {
 constexpr size_t kReadLiteralBytesMax = 1u << 20;
 // After so many scans for single searches, one scan keeps all postings for those that follow.
 constexpr int kFilteredScans = 2;
+// A low limit of the query must not reveal how many hidden literals were proposed.
+constexpr size_t kHiddenBudgetBytesMin = 256u << 20;
 
 class ListCorpus final : public QuadCorpus {
  public:
@@ -59,6 +61,21 @@ bool Admits(const SearchedGraphs<TermId>& graphs, TermId graph) {
   return !graphs.named_only || graph != store::kDefaultGraphId;
 }
 
+Status QuadCorpus::Charge(size_t* amount, size_t bytes) {
+  if (hides_graphs_ && !hidden_charge_) {
+    QueryLimits limits = context_->limits();
+    limits.progress = nullptr;
+    limits.memory_bytes_max = std::max(limits.memory_bytes_max, kHiddenBudgetBytesMin);
+    hidden_budget_ = std::make_unique<ExecContext>(nullptr, limits);
+    hidden_charge_.emplace(hidden_budget_.get());
+  }
+  MemoryCharge& charge = hidden_charge_ ? *hidden_charge_ : charge_;
+  const Status status = charge.Set(held_bytes_ + scanned_bytes_ + hit_bytes_ - *amount + bytes);
+  if (!status.ok()) return refusal_ = status;
+  *amount = bytes;
+  return OkStatus();
+}
+
 StatusOr<search::Companions> QuadCorpus::Collect(const search::Indexer& indexer,
                                                  search::PostingTest needed, bool* complete) {
   *complete = true;
@@ -69,7 +86,7 @@ StatusOr<search::Companions> QuadCorpus::Collect(const search::Indexer& indexer,
   };
   const auto progress = [this](size_t bytes) {
     QR_RETURN_IF_ERROR(context_->CheckInterrupted());
-    return NoteRefusal(scanned_.Set(std::max(bytes, scanned_.bytes())));
+    return Charge(&scanned_bytes_, std::max(bytes, scanned_bytes_));
   };
   const store::CompanionRequest request{
       .indexer = indexer,
@@ -77,7 +94,7 @@ StatusOr<search::Companions> QuadCorpus::Collect(const search::Indexer& indexer,
       .needed = keeps,
       .progress = progress,
       .hides_graphs = &hides_graphs_};
-  QR_RETURN_IF_ERROR(scanned_.Set(0));
+  QR_RETURN_IF_ERROR(Charge(&scanned_bytes_, 0));
   search::Companions companions;
   if (std::optional<std::vector<TermId>> literals = UnstoredLiterals()) {
     QR_RETURN_IF_ERROR(

@@ -39,19 +39,21 @@ class QuadCorpus : public search::Corpus {
   StatusOr<std::vector<search::Hit>> Run(search::Search& search, std::span<const uint64_t> sums,
                                          std::optional<uint64_t> limit);
   // Returns the memory that searches have held, once they have ended.
-  void EndSearches() { held_.Set(0).IgnoreError(); }
+  void EndSearches() { Hold(0).IgnoreError(); }
+  // Says how much memory the hits take that have not been joined yet.
+  Status HoldHits(size_t bytes) { return Charge(&hit_bytes_, bytes); }
 
   StatusOr<search::Companions> CompanionsOf(const search::Indexer& indexer,
                                             search::PostingTest needed) override;
   Status CountQuads(std::span<const TermId> literals, std::vector<uint32_t>* counts) override;
   Status ReadLiterals(std::span<const TermId> literals, LiteralVisitor visit) override;
   Status CountWork(size_t work) override { return context_->CountWork(work); }
-  Status Hold(size_t bytes) override { return NoteRefusal(held_.Set(bytes)); }
+  Status Hold(size_t bytes) override { return Charge(&held_bytes_, bytes); }
 
  protected:
   // Nullopt stands for all predicates.
   QuadCorpus(ExecContext* context, std::optional<std::vector<TermId>> predicates)
-      : context_(context), predicates_(std::move(predicates)), held_(context), scanned_(context) {}
+      : context_(context), predicates_(std::move(predicates)), charge_(context) {}
 
   // If this returns literals, they are indexed for each search instead of asking the view.
   virtual std::optional<std::vector<TermId>> UnstoredLiterals() { return std::nullopt; }
@@ -64,14 +66,17 @@ class QuadCorpus : public search::Corpus {
   StatusOr<search::Companions> Collect(const search::Indexer& indexer, search::PostingTest needed,
                                        bool* complete);
 
-  Status NoteRefusal(Status status) {
-    if (!status.ok()) refusal_ = status;
-    return status;
-  }
+  // Sets one of the three amounts below.
+  Status Charge(size_t* amount, size_t bytes);
 
+  size_t held_bytes_ = 0, scanned_bytes_ = 0, hit_bytes_ = 0;
+  MemoryCharge charge_;
+  // Proposed literals include hidden ones, so their memory must show neither in the plan nor in the
+  // progress of a user who may not read all. It then comes from this budget instead.
+  std::unique_ptr<ExecContext> hidden_budget_;
+  std::optional<MemoryCharge> hidden_charge_;
   // This is the last failure to get memory.
   Status refusal_;
-  MemoryCharge held_, scanned_;
   // All searches of one corpus have the same indexer.
   std::optional<search::Companions> complete_;
   int scans_ = 0;

@@ -29,9 +29,49 @@ bool HasUnreadSearch(const Pattern& pattern) {
   return AnyPattern(pattern, [](const Pattern& part) {
     return part.kind == PatternKind::kService ||
            std::ranges::any_of(part.triples, [](const TriplePattern& triple) {
-             return SearchFormOf(triple) != SearchForm::kNone;
+             return (triple.path != nullptr ? SearchFormIn(*triple.path) : SearchFormOf(triple)) !=
+                    SearchForm::kNone;
            });
   });
+}
+
+// Returns the conditions that the rows of a child must pass, given those for the pattern's rows.
+std::vector<const Expression*> FiltersOfChild(const Pattern& pattern, size_t child,
+                                              std::vector<const Expression*> filters) {
+  using enum PatternKind;
+  const PatternKind kind = pattern.kind;
+  if (kind == kJoin || kind == kGraph || kind == kExtend || (kind == kLeftJoin && child == 0))
+    return filters;
+  if (kind != kFilter) return {};
+  std::vector<const Expression*> own = {pattern.condition.get()};
+  const VarSet certain = Certain(pattern);
+  while (!own.empty()) {
+    const Expression* const condition = own.back();
+    own.pop_back();
+    if (condition->kind == ExpressionKind::kAnd) {
+      for (const OwnedExpression& operand : condition->args) own.push_back(operand.get());
+    } else if (!HasExists(*condition) && IsDeterministic(*condition) &&
+               IsSubset(VariablesOf(*condition), certain)) {
+      filters.push_back(condition);
+    }
+  }
+  return filters;
+}
+
+// FILTER(bif:contains(?text, "words")) asks whether the triple with these arguments matches.
+void SpellCallsAsExists(Expression* expression) {
+  if (expression == nullptr) return;
+  for (const OwnedExpression& argument : expression->args) SpellCallsAsExists(argument.get());
+  if (SearchFormOf(expression->function) != SearchForm::kVirtuosoContains) return;
+  std::vector<VarOrTerm> positions;
+  for (const OwnedExpression& argument : expression->args) {
+    if (argument->kind == ExpressionKind::kVariable) positions.emplace_back(argument->variable);
+    if (argument->kind == ExpressionKind::kTerm) positions.emplace_back(argument->term);
+  }
+  if (expression->args.size() != 2 || positions.size() != 2) return;
+  OwnedPattern triple =
+      PatternOfTriple({positions[0], rdf::Term::Iri(expression->function), positions[1]});
+  *expression = Expression{.kind = ExpressionKind::kExists, .pattern = std::move(triple)};
 }
 
 // Returns the ordinary triples from `begin` up to `end`, but not the cells of lists.
@@ -52,7 +92,10 @@ Status SearchRewriter::Rewrite(OwnedPattern* slot) {
   Pattern* const pattern = slot->get();
   if (pattern->kind == PatternKind::kService || pattern->kind == PatternKind::kSearch)
     return OkStatus();
-  if (pattern->kind == PatternKind::kBasic) return RewriteGroup(slot);
+  if (pattern->kind == PatternKind::kBasic) {
+    QR_ASSIGN_OR_RETURN(const bool expanded, ExpandPaths(slot));
+    return expanded ? Rewrite(slot) : RewriteGroup(slot);
+  }
   const GraphOfPattern outer_graph = graph_;
   const std::vector<Neighbour> outer_neighbours = neighbours_;
   const bool outer_order = order_matters_;
@@ -74,7 +117,10 @@ Status SearchRewriter::Rewrite(OwnedPattern* slot) {
 
 Status SearchRewriter::RewriteChildren(Pattern* pattern) {
   const size_t outer = neighbours_.size();
+  const std::vector<const Expression*> outer_filters = filters_;
+  SpellCallsAsExists(pattern->condition.get());
   for (size_t i = 0; i < pattern->children.size(); ++i) {
+    filters_ = FiltersOfChild(*pattern, i, outer_filters);
     if (pattern->kind == PatternKind::kJoin && i == 0)
       neighbours_.push_back({pattern->children[1].get(), graph_, false});
     if (pattern->kind != PatternKind::kUnion && i == 1)
@@ -82,6 +128,7 @@ Status SearchRewriter::RewriteChildren(Pattern* pattern) {
     QR_RETURN_IF_ERROR(Rewrite(&pattern->children[i]));
     neighbours_.resize(outer);
   }
+  filters_.clear();
   if (pattern->kind != PatternKind::kUnion) {
     for (const OwnedPattern& child : pattern->children)
       neighbours_.push_back({child.get(), graph_, true});
@@ -91,6 +138,7 @@ Status SearchRewriter::RewriteChildren(Pattern* pattern) {
     QR_RETURN_IF_ERROR(RewriteExists(aggregate.get()));
   for (const OrderKey& key : pattern->order)
     QR_RETURN_IF_ERROR(RewriteExists(key.expression.get()));
+  filters_ = outer_filters;
   return OkStatus();
 }
 
@@ -194,6 +242,12 @@ StatusOr<OwnedPattern> SearchRewriter::SupplierAmong(const VarSet& wanted, bool 
     return Unimplemented(
         "the arguments of a search cannot depend on RAND, UUID or BNODE; compute "
         "them in the client");
+  }
+  const VarSet certain = Certain(*supplier);
+  for (const Expression* const filter : filters_) {
+    const VarSet read = VariablesOf(*filter);
+    if (!read.empty() && IsSubset(read, certain))
+      supplier = NewFilter(std::move(supplier), CloneExpression(*filter));
   }
   return DistinctValues(std::move(supplier), wanted);
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "sparql/algebra/clone.h"
+#include "sparql/exec/solution_table.h"
 #include "sparql/search/rewriter.h"
 #include "sparql/search/search_call.h"
 
@@ -89,6 +90,47 @@ std::vector<rdf::Term> PredicatesBinding(Var variable, const Pattern& pattern) {
   return PredicatesBinding(variable, *pattern.children[1]);
 }
 
+StatusOr<double> ExpectedRows(const store::ReadView& view, const TriplePattern& triple) {
+  if (std::holds_alternative<rdf::Term>(triple.subject)) return kRowsOfAnchoredPath;
+  const auto predicates = PredicatesOf(triple);
+  if (!predicates || predicates->empty()) return kRowsOfComplexPattern;
+  double rows = 0;
+  for (const rdf::Term& predicate : *predicates) {
+    store::ScanSpec spec{store::Permutation::kPosg};
+    for (const rdf::Term* const term : {&predicate, std::get_if<rdf::Term>(&triple.object)}) {
+      if (term == nullptr) continue;
+      // No quad has the default graph's id in these positions.
+      QR_ASSIGN_OR_RETURN(const std::optional<TermId> id, view.Find(*term));
+      spec.prefix.push_back(id.value_or(store::kDefaultGraphId));
+    }
+    QR_ASSIGN_OR_RETURN(const uint64_t more, view.EstimateRows(spec));
+    rows += static_cast<double>(more);
+  }
+  return rows;
+}
+
+// A join is taken to have as many rows as its smallest part.
+StatusOr<double> ExpectedRows(const store::ReadView& view, const Pattern& pattern) {
+  if (pattern.kind == PatternKind::kSearch) return kTestedRowsMax;
+  if (pattern.table != nullptr) return pattern.table->ExpectedRows();
+  if (pattern.kind == PatternKind::kValues) return static_cast<double>(pattern.value_rows.size());
+  if (pattern.children.empty() && pattern.triples.empty()) return 1.0;
+  const bool is_union = pattern.kind == PatternKind::kUnion;
+  double rows = is_union        ? 0
+                : pattern.limit ? static_cast<double>(*pattern.limit)
+                                : kRowsOfComplexPattern;
+  for (const TriplePattern& triple : pattern.triples) {
+    QR_ASSIGN_OR_RETURN(const double one, ExpectedRows(view, triple));
+    rows = std::min(rows, one);
+  }
+  for (const OwnedPattern& child : pattern.children) {
+    QR_ASSIGN_OR_RETURN(const double one, ExpectedRows(view, *child));
+    rows = is_union ? rows + one : std::min(rows, one);
+    if (!is_union && pattern.kind != PatternKind::kJoin) break;
+  }
+  return rows;
+}
+
 // Returns what stands for an expression as the argument of a search above *child.
 VarOrTerm ArgumentOf(const Expression& expression, std::vector<std::string>* variables,
                      OwnedPattern* child) {
@@ -137,30 +179,8 @@ StatusOr<double> SearchRewriter::ExpectedRowsOf(const Operands& operands,
                                                 const std::vector<bool>& chosen) const {
   double least = std::ranges::count(chosen, true) == 0 ? 1 : kRowsOfComplexPattern;
   for (size_t i = 0; i < operands.size(); ++i) {
-    const Pattern& pattern = *operands[i].pattern;
-    const TriplePattern* const triple = operands[i].triple();
     if (!chosen[i]) continue;
-    if (triple == nullptr) {
-      if (pattern.kind == PatternKind::kSearch) least = std::min(least, kTestedRowsMax);
-      if (!ReadsStore(pattern) && pattern.table == nullptr)
-        least = std::min(least, std::max(1.0, static_cast<double>(pattern.value_rows.size())));
-      continue;
-    }
-    if (std::holds_alternative<rdf::Term>(triple->subject))
-      least = std::min(least, kRowsOfAnchoredPath);
-    const auto predicates = PredicatesOf(*triple);
-    if (!predicates || predicates->empty() || least <= kRowsOfAnchoredPath) continue;
-    double rows = 0;
-    for (const rdf::Term& predicate : *predicates) {
-      store::ScanSpec spec{store::Permutation::kPosg};
-      for (const rdf::Term* const term : {&predicate, std::get_if<rdf::Term>(&triple->object)}) {
-        if (term == nullptr) continue;
-        QR_ASSIGN_OR_RETURN(const std::optional<TermId> id, view_.Find(*term));
-        spec.prefix.push_back(id.value_or(store::kDefaultGraphId));
-      }
-      QR_ASSIGN_OR_RETURN(const uint64_t more, view_.EstimateRows(spec));
-      rows += static_cast<double>(more);
-    }
+    QR_ASSIGN_OR_RETURN(const double rows, ExpectedRows(view_, *operands[i].pattern));
     least = std::min(least, rows);
   }
   return least;
@@ -202,8 +222,9 @@ StatusOr<std::optional<double>> SearchRewriter::GainOf(SpatialCondition* conditi
   // Without an index, the search indexes the predicates in memory, which only many probes repay.
   const bool indexed = HasIndex(search::IndexKind::kGeo, condition->search.predicates);
   if (!joins && probes <= 1 && (site_ == SearchSite::kShards || !indexed)) return none;
-  if (!limits_.fast_paths.eager && (probes * targets <= kTestedRowsMax || targets < probes / 2 ||
-                                    (!indexed && std::min(probes, targets) <= kRowsOfAnchoredPath)))
+  if (!limits_.fast_paths.eager &&
+      (probes * targets <= kTestedRowsMax || targets <= kRowsOfAnchoredPath ||
+       (!indexed && std::min(probes, targets) <= kRowsOfAnchoredPath)))
     return none;
   return std::optional(targets / std::max(1.0, probes));
 }

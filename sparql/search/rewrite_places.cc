@@ -131,7 +131,8 @@ OwnedPattern FirstFeatures(OwnedPattern places, Var feature, OwnedExpression dis
   sorted->children.push_back(std::move(group));
   OwnedPattern first = NewPattern(PatternKind::kSlice, NewProjection(std::move(sorted), {feature}));
   first->limit = limit;
-  return first;
+  // This projection keeps the values of an EXISTS from applying before the limit.
+  return NewProjection(std::move(first), {feature});
 }
 
 // Joins two patterns below their filters, so that a search may take the place of a triple.
@@ -195,9 +196,7 @@ StatusOr<std::vector<OwnedPattern>> SearchRewriter::GeometriesOf(const Group& gr
 }
 
 StatusOr<OwnedPattern> SearchRewriter::RewriteRelation(const Group& group, size_t number) {
-  if (limits_.indexes == nullptr ||
-      std::ranges::none_of(limits_.indexes->indexes, &search::IndexDefinition::relations))
-    return OwnedPattern();
+  if (!ComputesRelations()) return OwnedPattern();
   const TriplePattern& triple = group.triples[number];
   const auto& relation = std::get<rdf::Term>(triple.predicate);
   // The stored triples are asked for in a way that a second rewriting leaves alone.

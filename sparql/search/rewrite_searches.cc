@@ -2,10 +2,52 @@
 #include <algorithm>
 #include <utility>
 
+#include "sparql/algebra/clone.h"
+#include "sparql/algebra/walk.h"
 #include "sparql/search/rewriter.h"
 #include "sparql/search/search_call.h"
 
 namespace quadraft::sparql {
+namespace {
+
+// Appends the predicates with which a path can end. Returns false if it can end with any.
+bool AddLastLinks(const Path& path, std::vector<rdf::Term>* predicates) {
+  if (path.kind == PathKind::kLink) predicates->push_back(path.iri);
+  if (path.kind == PathKind::kNegatedSet) return false;
+  if (path.kind == PathKind::kInverse) return true;
+  // The last step of a sequence may be one that can be left out.
+  const bool only_last =
+      path.kind == PathKind::kSequence && path.args.back()->kind == PathKind::kLink;
+  return std::ranges::all_of(
+      std::span(path.args).last(only_last ? 1 : path.args.size()),
+      [predicates](const auto& step) { return AddLastLinks(*step, predicates); });
+}
+
+// Says which triples and searches have a literal as their object.
+struct LiteralSources {
+  void Add(const Pattern& part, const VarOrTerm& literal) {
+    for (const TriplePattern& triple : part.triples) {
+      if (triple.object != literal || SearchFormOf(triple) != SearchForm::kNone) continue;
+      found = true;
+      if (triple.path != nullptr) {
+        any_predicate = !AddLastLinks(*triple.path, &predicates) || any_predicate;
+      } else if (const auto* const iri = std::get_if<rdf::Term>(&triple.predicate)) {
+        predicates.push_back(*iri);
+      } else {
+        any_predicate = true;
+      }
+    }
+    if (part.search == nullptr || part.search->outputs[kFoundLiteral] != literal) return;
+    found = true;
+    any_predicate = any_predicate || part.search->predicates.empty();
+    std::ranges::copy(part.search->predicates, std::back_inserter(predicates));
+  }
+
+  bool found = false, any_predicate = false;
+  std::vector<rdf::Term> predicates;
+};
+
+}  // namespace
 
 StatusOr<OwnedPattern> SearchRewriter::RewriteListSearch(Group* group, size_t number,
                                                          SearchForm form) {
@@ -51,6 +93,34 @@ Status SearchRewriter::TakeBlazegraphOptions(Group* group, const VarOrTerm& lite
   return OkStatus();
 }
 
+// The triples that bind the literal may lie in any graph, and the join with them then decides.
+StatusOr<OwnedPattern> SearchRewriter::MatchingLiterals(SearchPattern search,
+                                                        OwnedPattern supplier) {
+  LiteralSources sources;
+  for (const Neighbour& neighbour : neighbours_) {
+    AnyPattern(*neighbour.pattern, [&](const Pattern& part) {
+      sources.Add(part, search.outputs[kFoundLiteral].value_or(Var()));
+      return false;
+    });
+  }
+  const VarSet columns = Union(MakeSet(search.BoundVariables()), InScope(*supplier));
+  if (!sources.any_predicate) search.predicates = std::move(sources.predicates);
+  if (!sources.found) {
+    QR_ASSIGN_OR_RETURN(OwnedPattern literals, NewSearch(std::move(search), std::move(supplier)));
+    return DistinctValues(std::move(literals), columns);
+  }
+  OwnedPattern everywhere = NewPattern(PatternKind::kUnion);
+  for (const GraphOfPattern& graph : {GraphOfPattern(), GraphOfPattern(NewHiddenVariable())}) {
+    Operands arguments, found;
+    arguments.push_back({ClonePattern(*supplier), graph_});
+    QR_ASSIGN_OR_RETURN(OwnedPattern literals,
+                        NewSearch(search, JoinOperands(std::move(arguments), graph)));
+    found.push_back({std::move(literals), graph});
+    everywhere->children.push_back(JoinOperands(std::move(found), graph_));
+  }
+  return DistinctValues(std::move(everywhere), columns);
+}
+
 // The search takes the place of the triple that has the literal as its object.
 StatusOr<OwnedPattern> SearchRewriter::RewriteLiteralSearch(Group* group, size_t number,
                                                             SearchForm form) {
@@ -63,11 +133,7 @@ StatusOr<OwnedPattern> SearchRewriter::RewriteLiteralSearch(Group* group, size_t
   QR_ASSIGN_OR_RETURN(OwnedPattern supplier,
                       ArgumentSupplier(search.arguments, NameOfSearch(search)));
   const TriplePattern* const searched = SearchedTriple(group->triples, triple);
-  if (searched == nullptr) {
-    const VarSet columns = Union(MakeSet(search.BoundVariables()), InScope(*supplier));
-    QR_ASSIGN_OR_RETURN(OwnedPattern literals, NewSearch(std::move(search), std::move(supplier)));
-    return DistinctValues(std::move(literals), columns);
-  }
+  if (searched == nullptr) return MatchingLiterals(std::move(search), std::move(supplier));
   search.outputs[kFoundSubject] = searched->subject;
   if (const auto* const predicate = std::get_if<rdf::Term>(&searched->predicate)) {
     search.predicates = {*predicate};

@@ -1,6 +1,6 @@
-// The walk behind rewrite.h. Its methods lie in rewrite.cc, rewrite_searches.cc (text and vectors),
-// rewrite_places.cc (relations and Jena's spatial searches) and rewrite_filters.cc (filters and
-// sorts that an index can serve).
+// The walk behind rewrite.h. Its methods lie in rewrite.cc, rewrite_paths.cc, rewrite_searches.cc
+// (text and vectors), rewrite_places.cc (relations and Jena's spatial searches) and
+// rewrite_filters.cc (filters and sorts that an index can serve).
 #ifndef QUADRAFT_SPARQL_SEARCH_REWRITER_H_
 #define QUADRAFT_SPARQL_SEARCH_REWRITER_H_
 
@@ -41,6 +41,11 @@ class SearchRewriter {
   Status RewriteChildren(Pattern* pattern);
   Status RewriteExists(Expression* expression);
   Status RewriteGroup(OwnedPattern* slot);
+  // Spells the paths with a searching step as triples and unions. Returns false if there is none.
+  StatusOr<bool> ExpandPaths(OwnedPattern* slot);
+  Status ExpandPath(TriplePattern triple, OwnedPattern* basic, OwnedPattern* unions);
+  bool Searches(const Path& path) const;
+  bool ComputesRelations() const;
   // Returns null if the triple stays an ordinary one.
   StatusOr<OwnedPattern> RewriteTriple(Group* group, size_t number);
   // Returns a pattern with the distinct values that the neighbours give to `wanted`, or null if
@@ -59,6 +64,8 @@ class SearchRewriter {
 
   StatusOr<OwnedPattern> RewriteListSearch(Group* group, size_t number, SearchForm form);
   StatusOr<OwnedPattern> RewriteLiteralSearch(Group* group, size_t number, SearchForm form);
+  // Returns the distinct literals that match, for a search whose triple is not in its own group.
+  StatusOr<OwnedPattern> MatchingLiterals(SearchPattern search, OwnedPattern supplier);
   Status TakeBlazegraphOptions(Group* group, const VarOrTerm& literal, SearchPattern* search) const;
 
   StatusOr<OwnedPattern> RewriteRelation(const Group& group, size_t number);
@@ -89,6 +96,8 @@ class SearchRewriter {
   // These describe the place of the pattern at hand.
   GraphOfPattern graph_;
   std::vector<Neighbour> neighbours_;
+  // Every solution of the query passes these conditions, on variables that it is sure to bind.
+  std::vector<const Expression*> filters_;
   bool in_exists_ = false;
   // A LIMIT above it takes the first rows as they come.
   bool order_matters_ = false;

@@ -15,6 +15,7 @@
 #include "sparql/parser/parser.h"
 #include "sparql/testing/memory_shards.h"
 #include "sparql/testing/memory_view.h"
+#include "store/read/restricted_view.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -195,6 +196,49 @@ TEST_F(SearchTest, VirtuosoAndBlazegraphSpellTheSameSearch) {
   EXPECT_THAT(Ask("SELECT * { ?o bds:search 'fox' ; bds:rank ?r }"), HasSubstr("UNIMPLEMENTED"));
 }
 
+TEST_F(SearchTest, ContainsTestsTheLiteralWhereverItIsBound) {
+  Load(kAnimals);
+  Index({{.name = "others", .predicates = {"urn:code"}}});
+  for (const char* const where :
+       {"?s :note ?t OPTIONAL { ?s :code ?c } ?t bif:contains 'fox'",
+        "?s :note|:code ?t . ?t bif:contains 'fox'", "?s :note/bif:contains 'fox'",
+        "{ ?s :note ?t } UNION { ?s :code ?t } ?t bif:contains 'fox'",
+        "?s :note ?t FILTER EXISTS { ?t bif:contains 'fox' }",
+        "?s :note ?t FILTER(bif:contains(?t, 'fox'))",
+        "?t bds:search 'fox' { ?s :note ?t FILTER(true) }",
+        "?s :note ?t . ?t bif:contains 'fox' ; bif:contains 'dog'",
+        ":dog :asks ?w { SELECT ?s ?t { ?s :note ?t } } ?t bif:contains ?w",
+        "GRAPH ?g { ?s :label ?t } FILTER(!bif:contains(?t, 'lion'))"})
+    EXPECT_EQ(Ask(StrCat("SELECT ?s { ", where, " }")), "fox") << where;
+  EXPECT_EQ(Ask("SELECT ?s { GRAPH ?g { ?s :label ?t } ?t bif:contains 'lion' }"), "lion");
+}
+
+TEST_F(SearchTest, FiltersOfTheGroupKeepBadArgumentsFromTheSearch) {
+  Load(":a :vector '[1,0]'^^qr:vector . :bad :vector '[1,'^^qr:vector");
+  const std::string where = "?x :vector ?w . ?s qr:nearest (:vector ?w 1)";
+  EXPECT_EQ(Ask(StrCat("SELECT ?s { ", where, " FILTER(qr:dot(?w, ?w) > 0) }")), "a");
+  EXPECT_THAT(Ask(StrCat("SELECT ?s { ", where, " }")),
+              HasSubstr("qr:nearest with the value \"[1,\""));
+}
+
+TEST_F(SearchTest, PlanDoesNotShowHowManyHiddenLiteralsMatch) {
+  // The view proposes every literal, as the companions of a store do.
+  const auto plan_with = [this](std::string_view hidden_word) {
+    std::string data = ":a :label 'red fox' . GRAPH :secret {";
+    for (int i = 0; i < 300; ++i)
+      StrAppend(&data, " :s", i, " :label '", hidden_word, " ", i, "' .");
+    Load(data + " }");
+    const auto view = store::Restrict(
+        MemoryView::Dense(quads_), auth::GraphRights({*auth::Grant::Parse("allow read default")}));
+    QueryProgress progress;
+    const auto plan =
+        Drain(StartExplain(Parse("SELECT * { (?s ?n) text:query (:label 'fox red') }"), view,
+                           ExplainForm::kText, {.progress = &progress}));
+    return StrCat(plan.value(), progress.memory_bytes_peak.load());
+  };
+  EXPECT_EQ(plan_with("fox"), plan_with("dog"));
+}
+
 TEST_F(SearchTest, MalformedSearchesSayWhatIsWrong) {
   Load(kAnimals);
   for (const auto& [where, error] : std::vector<std::pair<std::string, std::string>>{
@@ -252,6 +296,11 @@ TEST_F(SearchTest, RelationsAreComputedOnlyIfAnIndexSaysSo) {
       Ask("SELECT ?a { VALUES ?b { 'POINT(8.54 47.37)'^^geo:wktLiteral } ?a geo:sfIntersects ?b "
           "FILTER isIRI(?a) }"),
       "land zurich");
+  EXPECT_EQ(Ask("SELECT ?b { :zurich geo:hasGeometry/^geo:sfContains ?b FILTER isIRI(?b) }"),
+            "land zurich");
+  EXPECT_EQ(Ask("SELECT ?b { :land geo:sfDisjoint|geo:sfEquals ?b FILTER isIRI(?b) }"),
+            "fiji land");
+  EXPECT_THAT(Ask("SELECT ?b { :land geo:sfTouches+ ?b }"), HasSubstr("UNIMPLEMENTED"));
   EXPECT_EQ(Ask("SELECT (COUNT(*) AS ?n) { :zurich geo:sfWithin :land }"), "1");
   EXPECT_THAT(Ask("SELECT * { ?a geo:sfWithin 'POINT(1'^^geo:wktLiteral }"),
               HasSubstr("INVALID_ARGUMENT"));
@@ -263,6 +312,9 @@ TEST_F(SearchTest, JenaSearchesFindFeatures) {
     EXPECT_EQ(Ask("SELECT ?f { ?f spatial:nearby (47.37 8.54 80) }"), "basel land zurich");
     EXPECT_EQ(Ask("SELECT ?f { ?f spatial:withinCircle (47.5 7.6 100000 uom:metre 2) }"),
               "basel land");
+    EXPECT_EQ(Ask("SELECT ?f { ?f a :City FILTER EXISTS { ?f spatial:nearby (47.4 8.5 500 "
+                  "uom:kilometre 2) } }"),
+              "zurich");
     EXPECT_EQ(Ask("SELECT ?f { ?f spatial:withinBox (46 7 48 8) }"), "basel bern");
     EXPECT_EQ(Ask("SELECT ?f { ?f spatial:intersectBox (46 7 47 8) }"), "bern land");
     EXPECT_EQ(Ask("SELECT ?f { ?f spatial:withinBox (-20 179 -10 -179) }"), "fiji");
@@ -282,6 +334,8 @@ TEST_F(SearchTest, FiltersJoinsAndSortsUseTheirIndexes) {
        "uom:kilometre) AS ?d) "
        "FILTER(?d < 120) }",
        "i0 i1 i40", "spatial search"},
+      {"SELECT ?s { ?x :outline ?a OPTIONAL { ?s geo:asWKT ?w FILTER geof:sfWithin(?w, ?a) } }",
+       "i0 i1 i40 i41", "spatial search"},
       {"SELECT ?s { :area :outline ?a . ?s geo:asWKT ?w FILTER geof:sfWithin(?w, ?a) }",
        "i0 i1 i40 i41", "spatial search"},
       {"SELECT ?s { ?s geo:asWKT ?w } ORDER BY geof:metricDistance(?w, 'POINT(39.1 "

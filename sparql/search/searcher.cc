@@ -6,6 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "core/rdf/syntax.h"
 #include "sparql/own_limit.h"
 
 namespace quadraft::sparql {
@@ -15,6 +16,22 @@ namespace {
 constexpr size_t kHitsJoinedTogether = 128u << 10;
 // Probes may name any predicates, so the oldest sources are dropped beyond this number.
 constexpr size_t kSourcesMax = 64;
+constexpr size_t kShownArgumentBytesMax = 60;
+
+// Names a search for an error. It shows a value that a pattern has supplied, so users can find it.
+std::string CallText(const PlannedSearch& planned, std::span<const rdf::Term> arguments) {
+  std::string text(NameOfSearch(*planned.pattern));
+  const auto value = std::ranges::find_if(arguments, &rdf::Term::is_literal);
+  if (value == arguments.end() ||
+      !planned.arguments[static_cast<size_t>(value - arguments.begin())].var)
+    return text;
+  size_t shown = std::min(value->value.size(), kShownArgumentBytesMax);
+  while (shown < value->value.size() && (value->value[shown] & 0xc0) == 0x80) ++shown;
+  text += " with the value ";
+  rdf::AppendNTerm(&text, rdf::Term::Literal(value->value.substr(0, shown) +
+                                             (shown < value->value.size() ? "..." : "")));
+  return text;
+}
 
 }  // namespace
 
@@ -97,7 +114,7 @@ StatusOr<Searcher::Call> Searcher::Prepare(const Probe& probe) {
     const bool is_expression =
         pattern_.kind == SearchKind::kSpatial || pattern_.kind == SearchKind::kRank;
     if (is_expression && absl::IsInvalidArgument(search.status())) return Call();
-    QR_RETURN_IF_ERROR(AsOwnLimit(Annotate(search.status(), NameOfSearch(pattern_))));
+    if (!search.ok()) return AsOwnLimit(Annotate(search.status(), CallText(planned_, written)));
     call.sums.resize(call.sums.size() + (*search)->statistic_count());
     call.groups.push_back({source, *std::move(search)});
   }
@@ -150,7 +167,8 @@ Status Searcher::FindHits(Call* call, uint32_t probe) {
     rest = rest.subspan(sums.size());
     QR_ASSIGN_OR_RETURN(const std::vector<search::Hit> hits, corpus.Run(*search, sums, limit));
     corpus.EndSearches();
-    QR_RETURN_IF_ERROR(charge_.Add(2 * hits.size() * sizeof(SearchMatch)));
+    QR_RETURN_IF_ERROR(
+        corpus.HoldHits(2 * (source->hits.size() + hits.size()) * sizeof(SearchMatch)));
     for (const search::Hit& hit : hits)
       source->hits.push_back({{kNoTerm, kNoTerm, hit.literal, kNoTerm}, hit.score, probe});
   }
@@ -178,6 +196,7 @@ Status Searcher::JoinHits(Source* source, std::vector<SearchMatch>* matches) {
       matches->push_back({quad, hits[i].score, hits[i].probe});
     }
   }));
+  QR_RETURN_IF_ERROR(source->active->HoldHits(0));
   return charged;
 }
 

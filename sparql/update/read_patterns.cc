@@ -55,7 +55,7 @@ class WhereReader {
     if (pattern.kind == PatternKind::kGraph) return ReadGraph(pattern);
     for (const TriplePattern& triple : pattern.triples) {
       ReadTriple(triple, active);
-      if (SearchFormOf(triple) != SearchForm::kNone) ReadSearch(pattern, triple, active);
+      ReadSearch(pattern, triple, active);
     }
     for (const auto& child : pattern.children) {
       if (QR_MUTANT("optional-part-not-latched") && pattern.kind == PatternKind::kLeftJoin &&
@@ -71,6 +71,7 @@ class WhereReader {
 
  private:
   void Read(const Expression& expression, const Graphs& active) {
+    if (SearchFormOf(expression.function) == SearchForm::kVirtuosoContains) out_->AddAll();
     for (const auto& arg : expression.args) Read(*arg, active);
     if (expression.pattern != nullptr) Read(*expression.pattern, active);
   }
@@ -107,8 +108,10 @@ class WhereReader {
   }
 
   void ReadSearch(const Pattern& basic, const TriplePattern& search, const Graphs& active) {
+    const SearchForm form = search.path != nullptr ? SearchFormIn(*search.path) : SearchFormOf(search);
+    if (form == SearchForm::kNone) return;
     // The scores of a text search depend on its predicates in all graphs of the dataset.
-    const Graphs graphs = IsTextSearch(SearchFormOf(search)) ? Graphs{std::nullopt} : active;
+    const Graphs graphs = IsTextSearch(form) ? Graphs{std::nullopt} : active;
     const auto predicates = PredicatesReadBy(basic.triples, search);
     if (!predicates) return AddAnyOf(graphs);
     for (const rdf::Term& predicate : *predicates) {

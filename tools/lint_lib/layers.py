@@ -120,7 +120,8 @@ UPWARD_USES = {
     "sparql/parser": ["sparql/entailment/regimes.h", "//sparql/entailment:regimes"],
     "sparql/functions": [*ENGINE_INTERFACE, *EXEC_CONTEXT, "sparql/exec/batch.h", "sparql/exec/id_cache.h"],
     "sparql/planner": [*EXEC_CONTEXT, "sparql/exec/solution_table.h"],
-    "sparql/search": [*ENGINE_INTERFACE, *EXEC_CONTEXT, "sparql/fragment/algebra_builders.h", "//sparql/fragment:algebra_builders"],
+    "sparql/search": [*ENGINE_INTERFACE, *EXEC_CONTEXT, "sparql/exec/solution_table.h",
+                      "sparql/fragment/algebra_builders.h", "//sparql/fragment:algebra_builders"],
 }
 for room in ("results", "protocol", "exec", "update", "entailment", "federation", "fragment", "gather", "distributed"):
     UPWARD_USES[f"sparql/{room}"] = ENGINE_INTERFACE
