@@ -34,6 +34,7 @@ class IndexesTest : public testing::Test {
       // A few quads then make stored runs.
       options->state.index.recent_rows_max = 64;
       options->witness = id == witness_;
+      options->formats_before_upgrade = formats_;
       if (older_) options->replica.wire_version = replica::kWireVersionElastic;
     });
     ASSERT_TRUE(cluster_->WaitForLeader());
@@ -117,6 +118,7 @@ class IndexesTest : public testing::Test {
   std::optional<SimCluster> cluster_;
   NodeId asked_ = kFirst, witness_;
   bool older_ = false;
+  uint32_t formats_ = replica::kWireVersion;
 };
 
 TEST_F(IndexesTest, EveryNodeHasTheCatalogWhenAChangeReturns) {
@@ -291,10 +293,13 @@ TEST_F(IndexesTest, AJoiningNodeLearnsBeforeItAnswers) {
 }
 
 TEST_F_IN(kClassicVariants, IndexesTest, AWitnessIsNotAsked) {
-  witness_ = NodeId{3};
-  Start();
+  witness_ = kJoiner;
+  Start(/*joiners=*/1);
+  asked_ = *cluster_->leader();
+  ASSERT_EQ(Ask("POST", "/members", "", "witness=4").status, 200);
+  cluster_->world().RunFor(seconds(5));
   EXPECT_EQ(Must("PUT", "/indexes/areas", kPlaceIndex)["unknown"].size(), 0u);
-  EXPECT_EQ(AwaitBuilt()["nodes"].size(), 2u);
+  EXPECT_EQ(AwaitBuilt()["nodes"].size(), 3u);
   asked_ = witness_;
   EXPECT_EQ(Ask("GET", "/indexes").status, 503);
   EXPECT_EQ(Ask("GET", "/metrics").status, 200);
@@ -302,6 +307,7 @@ TEST_F_IN(kClassicVariants, IndexesTest, AWitnessIsNotAsked) {
 
 TEST_F(IndexesTest, CreationWaitsForTheFinalizedUpgrade) {
   older_ = true;
+  formats_ = replica::kWireVersionElastic;
   Start();
   ASSERT_EQ(cluster_->Update(kFirst, "INSERT DATA { <urn:s> <urn:title> 'a b' }")->status, 200);
   older_ = false;

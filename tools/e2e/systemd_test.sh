@@ -48,6 +48,14 @@ run load "$folder/data.nt"
 run query -o csv "$long_query"
 grep -q '^1000000' "$folder/command.log" || fail "the long query has another answer"
 run update 'DELETE { ?s <urn:p> ?o } INSERT { ?s <urn:q> ?o } WHERE { ?s <urn:p> ?o FILTER(STRENDS(?o, "0")) }'
+# These use ICU, libstemmer, GEOS and GeographicLib.
+run update 'INSERT DATA { <urn:a> <urn:title> "Running foxes in 東京"@en }'
+run index create titles --text --analyzer stems --fold-accents --predicate urn:title
+run query -o csv 'PREFIX geof: <http://www.opengis.net/def/function/geosparql/>
+  SELECT ?s { ?s <http://jena.apache.org/text#query> "fox"
+    BIND("POINT(13 52)"^^<http://www.opengis.net/ont/geosparql#wktLiteral> AS ?point)
+    FILTER(geof:metricArea(geof:convexHull(geof:metricBuffer(?point, 100))) > 30000) }'
+grep -q '^urn:a' "$folder/command.log" || fail "the search has another answer"
 run backup create "$folder/backups"
 run debug zip "$folder/debug.zip"
 kill -HUP "${node_pids[@]}" # As ExecReload does.

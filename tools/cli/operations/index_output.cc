@@ -104,7 +104,8 @@ void PrintIndexVerification(const nlohmann::json& page) {
     std::cerr << "quadraft: the nodes have dropped the damaged parts, and are rebuilding them\n";
   if (TextAt(page, "sound") != "true") return;
   std::cout << "The index " << TextAt(page, "name") << " agrees with the data"
-            << (unchecked > 0 ? ", as far as it is built" : "") << ".\n";
+            << (unchecked > 0 ? ", apart from rows that are still being indexed or merged" : "")
+            << ".\n";
 }
 
 }  // namespace quadraft::cli
