@@ -222,6 +222,7 @@ TEST_F(IndexesTest, OneOfSeveralOverlappingCreationsWins) {
   EXPECT_EQ(Race({{"d", kPlaceIndex}, {"d", kPlaceIndex}, {"e", kPlaceIndex}}).back(), 409);
   EXPECT_EQ(Must("GET", "/indexes").size(), 2u);
   std::vector<std::pair<std::string, std::string>> apart;
+  apart.reserve(9);
   for (int i = 0; i < 9; ++i) {
     apart.emplace_back(StrCat("v", i), StrCat(R"({"kind": "vector", "dimensions": 2, )",
                                               R"("predicates": ["urn:v)", i, "\"]}"));

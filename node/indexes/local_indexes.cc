@@ -97,7 +97,7 @@ StatusOr<std::shared_ptr<LocalIndexes::Job>> LocalIndexes::BeginJob(const std::s
       return ResourceExhausted("it is running ", kJobsMax, " verifications already");
     jobs_.erase(ended);
   }
-  const auto job = jobs_.emplace_back(std::make_shared<Job>(parts_.env));
+  auto job = jobs_.emplace_back(std::make_shared<Job>(parts_.env));
   // The id is random, so that it names no other job after a restart. Zero asks for a new job.
   job->result.set_job(parts_.env.random("indexes/job").Next() | 1);
   job->result.set_running(true);
