@@ -137,8 +137,11 @@ TEST_F(LoginsTest, EveryPathMethodRoleAndWayOfLoggingIn) {
           // Nobody may do it by accident: the handlers refuse what these empty requests ask for.
           const http::Response answer = Call(method, at, login.authorization);
           const bool decides_itself = at.ends_with("/grants");
+          // The list of indexes needs one of two rights, which its row in the table cannot say.
+          const bool lacks_both = at == "/indexes" && !Expected(login.role, auth::kReadData) &&
+                                  !Expected(login.role, auth::kOperate);
           EXPECT_NE(answer.status, 401) << what << " as " << login.role;
-          EXPECT_TRUE(answer.status != 403 || decides_itself)
+          EXPECT_TRUE((answer.status == 403) == lacks_both || decides_itself)
               << what << " as " << login.role << ": " << answer.body;
           continue;
         }
