@@ -45,8 +45,8 @@ class ClusterSearchesTest : public testing::Test {
 
   void Change(Trial& trial) {
     const std::vector<rdf::Quad> all = trial.QuadsVisibleTo(0);
-    std::vector<rdf::Quad> gone;
-    for (size_t i = 0; i < all.size() / 6; ++i) gone.push_back(all[random_.Below(all.size())]);
+    std::vector<rdf::Quad> gone(all.size() / 6);
+    for (rdf::Quad& quad : gone) quad = all[random_.Below(all.size())];
     const auto changed = trial.Update(
         {.text = StrCat(oracle::SearchOracle::DataUpdate("DELETE", gone), " ; ",
                         oracle::SearchOracle::DataUpdate("INSERT", oracle_.Quads(60)))});

@@ -86,11 +86,14 @@ class RowScanView : public ForwardingView {
   std::vector<TermId> SampleKeys(const ScanSpec&, size_t) const override { return {}; }
   bool is_thread_safe() const override { return false; }
   std::vector<const ReadView*> Parts() const override { return {}; }
+  // Searches take the defaults, which use Scan, because the base's indexes would bypass it too.
+  // NOLINTBEGIN(bugprone-parent-virtual-call)
   Status CompanionsOf(const CompanionRequest& request,
                       std::vector<std::shared_ptr<const search::Companion>>* out) const override {
     return ReadView::CompanionsOf(request, out);
   }
   Status SearchShards(ShardSearch* search) const override { return ReadView::SearchShards(search); }
+  // NOLINTEND(bugprone-parent-virtual-call)
 };
 
 }  // namespace quadraft::store
