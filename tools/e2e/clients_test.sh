@@ -13,7 +13,6 @@ trap end_processes EXIT
 found_cluster 3 --audit changes
 url=$(url 1)
 # Prefixes need the newest formats, which a new cluster allows by itself only before it has data.
-is_finalized() { curl -s "$url/upgrade" | grep '"finalized": true' >/dev/null; }
 eventually is_finalized
 prefix='PREFIX : <http://example/>'
 

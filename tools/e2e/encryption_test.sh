@@ -51,7 +51,6 @@ start_all() { # FLAG...
   for node in "${nodes[@]}"; do start_node "$node" --audit all "$@"; done
   nodes_ready
 }
-is_finalized() { curl -fsS "$(url 1)/upgrade" | grep -q '"finalized": true'; }
 
 # A plain cluster becomes encrypted only when every member has a key.
 plan_cluster 3

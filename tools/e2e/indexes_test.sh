@@ -11,7 +11,6 @@ trap end_processes EXIT
 
 found_cluster 3 --audit changes
 url=$(url 1)
-is_finalized() { curl -s "$url/upgrade" | grep '"finalized": true' >/dev/null; }
 eventually is_finalized
 
 expect() { [ "$2" = "$3" ] || fail "$1: expected '$3', got '$2'"; }

@@ -16,7 +16,6 @@ count() {
   run query -o csv "$@" 'SELECT (COUNT(*) AS ?n) { { ?s ?p ?o } UNION { GRAPH ?g { ?s ?p ?o } } }' |
     tr -d '\r' | tail -1
 }
-is_finalized() { curl -s "$endpoint/upgrade" | grep '"finalized": true' >/dev/null; }
 has_saga() { run saga show note 1 2>&1 | grep ': done' >/dev/null; }
 
 found_cluster 3

@@ -34,7 +34,6 @@ insert() { # DATA
     --data-binary "INSERT DATA { $1 }" | python3 -c 'import json, sys; print(json.load(sys.stdin)["log_index"])')
 }
 dump() { curl -fsS -H 'Accept: application/n-quads' "$(url "$1")/store?all" | sort; }
-is_finalized() { curl -s "$(url "$1")/upgrade" | grep '"finalized": true' >/dev/null; }
 has_text() { # TEXT FOLDER...
   python3 "$here/privacy_check.py" search "$@" >"$folder/found" || fail "the search has failed"
   [ -s "$folder/found" ]
@@ -65,7 +64,7 @@ into_cluster() { # EXPECTED FLAG...
 }
 
 found_cluster 1 --audit all --audit-text
-eventually is_finalized 1
+eventually is_finalized
 
 echo "An erasure while a schedule runs"
 insert "<$alice> <urn:home> [ <urn:street> 'old ERASED-MARK' ] . <urn:bob> <urn:knows> <$alice> ; <urn:name> 'Bob KEPT-MARK' ; <urn:pet> [ <urn:name> 'Rex' ] .

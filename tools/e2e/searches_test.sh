@@ -15,7 +15,6 @@ trap 'end_processes $comparison' EXIT
 
 check() { python3 "$here/searches_check.py" "$@" || fail "searches_check.py $1"; }
 works() { "$quadraft" "$@" >"$folder/out" 2>&1 || fail "$*: $(cat "$folder/out")"; }
-is_finalized() { curl -s "$1/upgrade" | grep '"finalized": true' >/dev/null; }
 has_text() { [ -n "$(python3 "$here/privacy_check.py" search "$@")" ]; }
 # Prints the number of a shard, a node that holds it, and one that does not.
 some_shard() {
@@ -36,9 +35,9 @@ found_cluster 6 --master-key "file:$folder/key" --encryption on
 start_alone 7 "$folder/data7"
 cluster=$(url 1) alone=$(url 7)
 check write "$folder/data.nq"
-for url in "$cluster" "$alone"; do
-  eventually is_finalized "$url"
-  works load "$folder/data.nq" -e "$url"
+for node in 1 7; do
+  eventually is_finalized "$node"
+  works load "$folder/data.nq" -e "$(url "$node")"
 done
 
 echo "Without indexes"

@@ -12,7 +12,6 @@ mkdir -p "$folder"
 trap end_processes EXIT
 
 found_cluster 3 --audit changes
-is_finalized() { curl -s "$(url 1)/upgrade" | grep '"finalized": true' >/dev/null; }
 eventually is_finalized
 
 expect() { [ "$2" = "$3" ] || fail "$1: expected '$3', got '$2'"; }

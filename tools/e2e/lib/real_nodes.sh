@@ -127,6 +127,12 @@ nodes_ready() { # [NODE...]
   for node in ${*:-${nodes[*]}}; do ready "$(url "$node")"; done
 }
 
+# Returns whether the cluster of that node, by default node 1, writes the newest formats. A new
+# cluster allows them by itself only before it has data, so a test waits for this before it writes.
+is_finalized() { # [NODE]
+  curl -s "${ready_options[@]}" "$(url "${1:-1}")/upgrade" | grep '"finalized": true' >/dev/null
+}
+
 # Chooses the kind of the following clusters, whatever the variant says. They have exactly as many
 # nodes as the test asks for. Without REPLICAS they are classic.
 choose_kind() { # SHARDS [REPLICAS [NODE_WITHOUT_SHARDS...]]

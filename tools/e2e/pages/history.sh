@@ -3,5 +3,3 @@ set_up() {
   found_cluster 3
   eventually is_finalized
 }
-
-is_finalized() { curl -s "$(url 1)/upgrade" | grep '"finalized": true' >/dev/null; }
