@@ -56,6 +56,8 @@ class History {
   // For each version with marks, once data() has it. Not OK: a violation.
   using Listener = std::function<Status(LogIndex index, const Entry& entry)>;
   void Listen(Listener listener) { listeners_.push_back(std::move(listener)); }
+  // `watcher` is called for every version as it is committed, also for those without marks.
+  void Watch(std::function<void(LogIndex)> watcher) { watcher_ = std::move(watcher); }
   // Makes this history, which is still empty, that of a new cluster that begins with `data`, which
   // may have internal quads. It takes over the listeners of the old cluster's history.
   void Succeed(const History& old, oracle::Dataset data);
@@ -71,6 +73,7 @@ class History {
  private:
   oracle::Dataset data_, internal_;
   std::vector<Listener> listeners_;
+  std::function<void(LogIndex)> watcher_;
 };
 
 }  // namespace quadraft::sim
