@@ -136,11 +136,12 @@ class Node {
   void AddDataHandlers();
   void AddOperatorHandlers();
   void MakeChanges();
-  // Each of these nine makes a service and its handler, in a file of its own such as node_feeds.cc.
+  // Each of these makes a service and its handler, in a file of its own such as node_feeds.cc.
   void MakeHistory();
   void MakeInteractive();
   void MakeFeeds();
   void MakeSagas();
+  void MakeLedgers();
   void MakeKeys();
   void MakePrivacy();
   void MakeCompliance();

@@ -75,6 +75,7 @@ void Node::MakeRoutes() {
   MakeInteractive();
   MakeFeeds();
   MakeSagas();
+  MakeLedgers();
   MakeKeys();
   MakePrivacy();
   MakeCompliance();

@@ -413,6 +413,7 @@ void AddCommands(CLI::App* app, AllOptions* all) {
   AddGenerate(app, &all->generate);
   quadraft::cli::AddKeysCommands(app, AddCommon, &all->others);
   quadraft::cli::AddPrivacyCommands(app, AddCommon, &all->others);
+  quadraft::cli::AddLedgerCommand(app, AddCommon, &all->others);
   quadraft::cli::AddComplianceCommands(app, AddCommon, &all->others);
   app->add_subcommand("check", "Check a history for linearizability (quadraft check --help)");
   quadraft::cli::AddExamples(app);
@@ -468,6 +469,6 @@ int main(int argc, char** argv) {
   AddCommands(&app, &all);
   if (const auto code = quadraft::cli::ParseCommandLine(&app, argc, argv)) return *code;
   const std::string name = app.get_subcommands().front()->get_name();
-  if (name == "query" || name == "watch" || name == "convert" || name == "audit" || name == "diff" || name == "export") terminal.KeepRedirectedOutputExact();
+  if (name == "query" || name == "watch" || name == "convert" || name == "audit" || name == "diff" || name == "export" || name == "ledger") terminal.KeepRedirectedOutputExact();
   return RunCommand(&app, name, all);
 }

@@ -221,6 +221,11 @@ constexpr StandardRule kAlerts[] = {
      "Run quadraft saga list --state stuck to find them. Repair the service or the data, and then "
      "run quadraft saga retry, or give the undo up with quadraft saga skip.",
      "sagas.md"},
+    {"QuadraftLedgerStalled", "max by (job) (quadraft_ledgers_stalled) > 0", "1m", "warning",
+     "{{ $value }} ledgers cannot log new changes",
+     "A ledger gets a gap once those changes have left the history. Run quadraft status to see "
+     "why it is stalled. Usually a disk is full, or a shard has no leader.",
+     "ledger.md"},
     {"QuadraftRulesFail", "max by (job) (quadraft_alert_rules_failing) > 0", "5m", "warning",
      "{{ $value }} of the alerting rules cannot be evaluated",
      "The problems that these rules watch for go unnoticed. Run quadraft alerts list to see which "

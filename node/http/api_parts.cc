@@ -12,7 +12,8 @@ std::span<const Row> RowsOfAllParts() {
     std::vector<Row> rows;
     for (const ApiPart& part :
          {CorePaths(), CorePieces(), CoreSchemas(), HistoryApi(), TransactionApi(), FeedApi(),
-          SagaApi(), KeysApi(), PrivacyApi(), ComplianceApi(), OperationsApi(), IndexApi()}) {
+          SagaApi(), LedgerApi(), KeysApi(), PrivacyApi(), ComplianceApi(), OperationsApi(),
+          IndexApi()}) {
       rows.insert(rows.end(), (part.*kMember).begin(), (part.*kMember).end());
     }
     return rows;

@@ -31,6 +31,7 @@ ApiPart HistoryApi();
 ApiPart TransactionApi();
 ApiPart FeedApi();
 ApiPart SagaApi();
+ApiPart LedgerApi();
 ApiPart KeysApi();
 ApiPart PrivacyApi();
 ApiPart ComplianceApi();

@@ -34,7 +34,8 @@ bool HasSecrets(std::string_view path) {
 
 // These requests name what must be forgotten, so their records have nothing that the client wrote.
 bool NamesPersonalData(std::string_view path) {
-  return path.starts_with("/erasures") || path.starts_with("/export");
+  return path.starts_with("/erasures") || path.starts_with("/export") ||
+         (path.starts_with("/ledgers/") && path.ends_with("/proof"));
 }
 
 // Returns true if a request may show quads to its client.

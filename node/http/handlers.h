@@ -28,6 +28,7 @@ class FeedHandler;
 class HistoryHandler;
 class IndexHandler;
 class KeysHandler;
+class LedgerHandler;
 class OperationsHandler;
 class PrivacyHandler;
 class SagaHandler;
@@ -54,7 +55,7 @@ class Handlers {
 
   Pointers<QueryHandler, UpdateHandler, SparqlHandler, GraphStoreHandler, OtherStoresHandler,
            AccountsHandler, AdminHandler, MonitoringHandler, ConsoleHandler, RestoreHandler,
-           PlacementHandler, CompactionHandler, QueryShapesHandler, HistoryHandler,
+           PlacementHandler, CompactionHandler, QueryShapesHandler, HistoryHandler, LedgerHandler,
            TransactionHandler, FeedHandler, SagaHandler, KeysHandler, PrivacyHandler,
            ComplianceHandler, OperationsHandler, IndexHandler>
       handlers_;

@@ -431,6 +431,27 @@ class OpenApiTest : public testing::Test {
     Send("DELETE", "/indexes/t", 404);
   }
 
+  // The cluster is its own cosigner.
+  void UseLedgers() {
+    const std::string books = "/ledgers/books", scope = R"({"graph_prefixes": ["urn:books"]})";
+    for (const int status : {201, 200}) Send("PUT", books, status, kJsonType, scope);
+    Send("PUT", books, 409, kJsonType, R"({"all_graphs": true})");
+    Send("POST", "/update", 200, kUpdateType, "INSERT DATA { GRAPH <urn:books> { <urn:s> <urn:p> 1 } }");
+    Send("POST", books + "/proof?at=now", 200, "application/n-quads", "<urn:s> <urn:p> 1 <urn:books>");
+    const std::string note = Get(books + "/checkpoint").body, origin = note.substr(0, note.find('\n'));
+    Send("POST", "/cosigner/origins", 204, kJsonType,
+         json{{"key", Member(Get(books), "key")}, {"origin", origin}}.dump());
+    const std::string extension = Get(books + "/extension?old=0").body;
+    const std::string cosigned = Send("POST", "/cosigner/checkpoints", 200, kPlainType, extension).body;
+    Send("POST", "/cosigner/checkpoints", 409, kPlainType, extension);
+    Send("POST", books + "/cosigned", 204, kJsonType,
+         json{{"key", Member(Get("/cosigner"), "key")}, {"checkpoint", cosigned}}.dump());
+    Get(books + "/proof?leaf=0&cosigner=any");
+    Get(StrCat(books, "/leaves?from=1&origin=", origin));
+    for (const char* target : {"/ledgers", "/status"}) Get(target);
+    for (const int status : {204, 404}) Send("DELETE", books, status);
+  }
+
   void UseErasures() {
     constexpr char kFormType[] = "application/x-www-form-urlencoded";
     Get("/backup/erasures", 204);
@@ -696,6 +717,7 @@ TEST_F(OpenApiTest, EveryOperationAnswersAsDescribed) {
   UseFeeds();
   UseSagas();
   UseIndexes();
+  UseLedgers();
   UseErasures();
   OperateMembers();
   UseKeys();

@@ -14,6 +14,7 @@
 #include "node/base/service.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/feed/named_feeds.h"
+#include "node/privacy/ledger_copies.h"
 #include "node/privacy/restored_quads.h"
 #include "node/privacy/stored_forms.h"
 #include "node/saga/definition.h"
@@ -93,8 +94,10 @@ class RestoreEraser {
     if (!erased.empty()) QR_CO_RETURN_IF_ERROR(co_await DeleteQuads(erased));
     applied_.erased_quads = before - restore_.state().quad_count();
     // The backup may also lie between an erasure and its compaction.
-    if (!later_.empty() || own_.clean.size() < own_.list.size())
+    if (!later_.empty() || own_.clean.size() < own_.list.size()) {
       QR_CO_RETURN_IF_ERROR(co_await StripSagas(erased));
+      QR_CO_RETURN_IF_ERROR(co_await StripLedgers());
+    }
     QR_CO_RETURN_IF_ERROR(co_await ApplyExpiryRules(erased));
     QR_CO_RETURN_IF_ERROR(co_await WriteList());
     QR_CO_RETURN_IF_ERROR(CleanTables());
@@ -134,7 +137,9 @@ class RestoreEraser {
       privacy::Selection selection(roots, kRestoredSelectionQuadsMax);
       QR_CO_RETURN_IF_ERROR(co_await privacy::CompleteSelection(quads_, &selection));
       txn::WriteSet writes;
-      writes.deletes = selection.Finish().quads;
+      privacy::Selected selected = selection.Finish();
+      writes.deletes = std::move(selected.quads);
+      selected_.merge(selected.terms);
       QR_CO_RETURN_IF_ERROR(co_await Write(std::move(writes)));
     }
     co_return OkStatus();
@@ -162,6 +167,27 @@ class RestoreEraser {
       }
     }
     co_return co_await Write(std::move(writes));
+  }
+
+  Task<Status> StripLedgers() {
+    privacy::ErasureList unfinished = later_;
+    for (const privacy::Erasure& erasure : own_.list) {
+      if (!own_.clean.contains(erasure.number)) unfinished.push_back(erasure);
+    }
+    const privacy::ErasedTerms erased(unfinished);
+    LedgerCopies copies(erased, selected_);
+    txn::WriteSet writes;
+    const std::function<Task<Status>()> write = [&] { return Write(std::exchange(writes, {})); };
+    const std::function<Status(rdf::Quad)> learn = [&](const rdf::Quad& quad) {
+      return copies.Learn(quad);
+    };
+    const std::function<Status(rdf::Quad)> judge = [&](rdf::Quad quad) {
+      return copies.Judge(std::move(quad), &writes.deletes);
+    };
+    QR_CO_RETURN_IF_ERROR(co_await quads_.VisitInternalQuads(LedgerGraph(), learn, write));
+    QR_CO_RETURN_IF_ERROR(co_await quads_.VisitInternalQuads(LedgerGraph(), judge, write));
+    copies.Finish(&writes.deletes);
+    co_return co_await write();
   }
 
   Task<Status> ApplyExpiryRules(const privacy::ErasedTerms& erased) {
@@ -222,6 +248,8 @@ class RestoreEraser {
   // The list of the restored state, and the erasures after its moment.
   StoredErasures own_;
   privacy::ErasureList later_;
+  // These are the terms whose quads have been deleted.
+  privacy::TermSet selected_;
   bool has_rules_ = false;
   ErasuresApplied applied_;
 };

@@ -18,24 +18,44 @@ constexpr size_t kObjectPosition = 2, kGraphPosition = 3;
 
 using RestoredQuadVisitor = absl::FunctionRef<Status(rdf::Quad)>;
 
-Status VisitQuadsWithId(const store::ReadView& view, size_t position, TermId id,
-                        RestoredQuadVisitor visit) {
-  const store::Permutation order = kOrdersByPosition[position];
-  const std::array<store::Position, 4> columns = store::PermutationColumns(order);
-  const std::unique_ptr<store::QuadScan> scan = view.Scan({.permutation = order, .prefix = {id}});
-  store::ColumnBatch batch;
-  while (true) {
-    QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
-    if (rows == 0) return OkStatus();
+// Reads the quads that have one term in one position.
+class QuadsWithId {
+ public:
+  QuadsWithId(const store::ReadView& view, size_t position, TermId id)
+      : view_(view),
+        id_(id),
+        columns_(store::PermutationColumns(kOrdersByPosition[position])),
+        scan_(view.Scan({.permutation = kOrdersByPosition[position], .prefix = {id}})) {}
+
+  // Visits the next quads, and returns false if there are none.
+  StatusOr<bool> Next(RestoredQuadVisitor visit) {
+    QR_ASSIGN_OR_RETURN(const size_t rows, scan_->Next(&batch_));
     for (size_t row = 0; row < rows; ++row) {
       rdf::Quad quad;
       const std::array terms = {&quad.subject, &quad.predicate, &quad.object, &quad.graph};
-      for (size_t i = 0; i < columns.size(); ++i) {
-        QR_ASSIGN_OR_RETURN(*terms[static_cast<size_t>(columns[i])],
-                            view.Lookup(i == 0 ? id : batch.columns[i - 1][row]));
+      for (size_t i = 0; i < columns_.size(); ++i) {
+        QR_ASSIGN_OR_RETURN(*terms[static_cast<size_t>(columns_[i])],
+                            view_.Lookup(i == 0 ? id_ : batch_.columns[i - 1][row]));
       }
       QR_RETURN_IF_ERROR(visit(std::move(quad)));
     }
+    return rows > 0;
+  }
+
+ private:
+  const store::ReadView& view_;
+  const TermId id_;
+  const std::array<store::Position, 4> columns_;
+  const std::unique_ptr<store::QuadScan> scan_;
+  store::ColumnBatch batch_;
+};
+
+Status VisitQuadsWithId(const store::ReadView& view, size_t position, TermId id,
+                        RestoredQuadVisitor visit) {
+  QuadsWithId quads(view, position, id);
+  while (true) {
+    QR_ASSIGN_OR_RETURN(const bool more, quads.Next(visit));
+    if (!more) return OkStatus();
   }
 }
 
@@ -129,6 +149,20 @@ StatusOr<std::vector<rdf::Quad>> RestoredQuads::InternalQuads(const rdf::Term& g
   };
   QR_RETURN_IF_ERROR(VisitQuadsWithTerm(*state_.WholeView(), kGraphPosition, graph, keep));
   return quads;
+}
+
+Task<Status> RestoredQuads::VisitInternalQuads(rdf::Term graph,
+                                               std::function<Status(rdf::Quad)> visit,
+                                               std::function<Task<Status>()> after_batch) const {
+  const std::shared_ptr<const store::ReadView> view = state_.WholeView();
+  QR_CO_ASSIGN_OR_RETURN(const std::optional<TermId> id, view->Find(graph));
+  if (!id) co_return OkStatus();
+  QuadsWithId quads(*view, kGraphPosition, *id);
+  while (true) {
+    QR_CO_ASSIGN_OR_RETURN(const bool more, quads.Next(visit));
+    if (!more) co_return OkStatus();
+    QR_CO_RETURN_IF_ERROR(co_await after_batch());
+  }
 }
 
 }  // namespace quadraft::node

@@ -3,6 +3,7 @@
 #ifndef QUADRAFT_NODE_PRIVACY_RESTORED_QUADS_H_
 #define QUADRAFT_NODE_PRIVACY_RESTORED_QUADS_H_
 
+#include <functional>
 #include <vector>
 
 #include "core/privacy/erasure_list.h"
@@ -27,6 +28,10 @@ class RestoredQuads : public privacy::QuadSource {
 
   // Returns the quads of an internal graph.
   StatusOr<std::vector<rdf::Quad>> InternalQuads(const rdf::Term& graph) const;
+  // Visits them instead, grouped by subject. `after_batch` may change the state, which the visit
+  // does not see.
+  Task<Status> VisitInternalQuads(rdf::Term graph, std::function<Status(rdf::Quad)> visit,
+                                  std::function<Task<Status>()> after_batch) const;
 
  private:
   const store::GraphState& state_;

@@ -155,6 +155,8 @@ constexpr InvariantRow kRows[] = {
      "a consumer gets each change once and in order, within its present rights, so its mirror "
      "equals the dataset at every cursor",
      "every page and event", "sim/applications/feed_mirror.cc"},
+    {"proofs", "a ledger has one leaf for each change, and its checkpoints and proofs fit those leaves",
+     "every answer, and at the end", "sim/protection/ledger_auditor.cc"},
     {"saga", "every saga ends all done or all undone, and each match of a trigger starts one saga",
      "every answer and call, and at the end", "sim/applications/saga_workload.cc"},
     {"progress",

@@ -9,6 +9,7 @@
 namespace quadraft::sim {
 
 std::vector<ScenarioRow> EraseScenarios();
+std::vector<ScenarioRow> ProofsScenarios();
 
 }  // namespace quadraft::sim
 

@@ -43,14 +43,15 @@ NODE_ROOMS = {
     "interactive": ["base", "shard", "cluster", "txn", "auth", "backup", "query", "update", "history"],
     "feed": ["base", "shard", "cluster", "txn", "auth", "backup", "query", "update", "history"],
     "saga": ["base", "shard", "audit", "cluster", "txn", "auth", "backup", "query", "update", "history", "feed"],
+    "ledger": ["base", "shard", "cluster", "txn", "auth", "backup", "update", "feed", "saga"],
     "keys": ["base", "shard", "audit", "cluster", "auth"],
-    "privacy": ["base", "shard", "audit", "cluster", "txn", "auth", "backup", "query", "update", "history", "feed", "saga"],
+    "privacy": ["base", "shard", "audit", "cluster", "txn", "auth", "backup", "query", "update", "history", "feed", "saga", "ledger"],
     "compliance": ["base", "shard", "audit", "cluster", "txn", "auth", "query"],
     "indexes": ["base", "shard", "cluster", "txn", "auth", "query"],
     "monitor": ["base", "shard", "audit", "cluster", "txn", "placement", "auth", "alerts", "backup", "query", "update"],
     "operations": ["base", "shard", "cluster", "txn", "placement", "auth", "alerts", "query", "monitor"],
     "http": ["base", "shard", "audit", "cluster", "txn", "placement", "auth", "alerts", "backup", "query", "update", "monitor",
-             "history", "interactive", "feed", "saga", "keys", "privacy", "compliance", "indexes", "operations"],
+             "history", "interactive", "feed", "saga", "ledger", "keys", "privacy", "compliance", "indexes", "operations"],
 }
 for room, below in NODE_ROOMS.items():
     LAYERS[f"node/{room}"] = ["core", "store", "sparql", "net/http"] + [f"node/{one}" for one in [room, *below]]

@@ -95,6 +95,15 @@ void PrintSagaProblems(const json& nodes) {
   if (stuck > 0) std::cerr << "quadraft: " << stuck << (stuck == 1 ? " saga is" : " sagas are") << " stuck. See `quadraft saga list --state stuck`.\n";
 }
 
+// Only the leader writes the ledgers.
+void PrintStalledLedgers(const json& nodes) {
+  for (const json& node : nodes) {
+    if (!node.contains("ledgers")) continue;
+    for (const json& ledger : ArrayAt(node["ledgers"], "stalled"))
+      std::cerr << "quadraft: the ledger " << Cell(ledger, "name") << " is stalled: " << Cell(ledger, "problem") << "\n";
+  }
+}
+
 // A node tells only a user who may read all graphs.
 void PrintIndexesInProgress(const json& nodes) {
   for (const json& node : nodes) {
@@ -180,6 +189,7 @@ Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusO
     }
     if (health.is_object()) PrintProblems(health);
     PrintSagaProblems(nodes);
+    PrintStalledLedgers(nodes);
     PrintIndexesInProgress(nodes);
     co_await PrintPrivacyProblems(env, nodes, endpoints, health, timeout);
   }

@@ -74,7 +74,8 @@ ClusterClient::ClusterClient(Env& env, std::vector<std::string> endpoints)
 
 http::HttpClient& ClusterClient::Connection(size_t i) {
   if (!connections_[i]) {
-    connections_[i] = std::make_unique<http::HttpClient>(env_, endpoints_[i], ClientOptionsWithLogin(endpoints_[i]));
+    http::ClientOptions options = login_ ? http::ClientOptions{.headers = *login_} : ClientOptionsWithLogin(endpoints_[i]);
+    connections_[i] = std::make_unique<http::HttpClient>(env_, endpoints_[i], std::move(options));
   }
   return *connections_[i];
 }

@@ -6,6 +6,7 @@
 #define QUADRAFT_TOOLS_CLI_COMMON_CLUSTER_CLIENT_H_
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -48,6 +49,9 @@ class ClusterClient {
   // comes back, and its advice ends with the failures of the other endpoints.
   Task<StatusOr<http::Response>> Send(http::Request request, Duration timeout);
 
+  // Sends these headers instead of the user's login and purpose. This is for another cluster than the user's own, and must come first.
+  void UseOnlyLogin(http::Headers login) { login_ = std::move(login); }
+
   const std::vector<std::string>& endpoints() const { return endpoints_; }
   bool reached_any() const { return reached_any_; }  // Some endpoint has answered, whatever it said.
 
@@ -57,6 +61,7 @@ class ClusterClient {
   Env& env_;
   std::vector<std::string> endpoints_;
   std::vector<std::unique_ptr<http::HttpClient>> connections_;
+  std::optional<http::Headers> login_;
   size_t current_ = 0;
   bool reached_any_ = false;
 };

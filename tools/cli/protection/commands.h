@@ -9,6 +9,7 @@ namespace quadraft::cli {
 
 void AddKeysCommands(CLI::App* app, const AddCommonOptions& common, CommandRunners* runners);
 void AddPrivacyCommands(CLI::App* app, const AddCommonOptions& common, CommandRunners* runners);
+void AddLedgerCommand(CLI::App* app, const AddCommonOptions& common, CommandRunners* runners);
 void AddComplianceCommands(CLI::App* app, const AddCommonOptions& common, CommandRunners* runners);
 
 }  // namespace quadraft::cli

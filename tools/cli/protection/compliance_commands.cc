@@ -97,9 +97,9 @@ void AddAuditReport(CLI::App* audit, const AddCommonOptions& common, CommandRunn
 
 // In `grant` and `revoke`, the same flag names the purpose of the grant instead.
 void AddPurposeFlags(CLI::App* app) {
-  constexpr std::array<std::string_view, 14> kOnData = {
-      "query", "update", "load",    "export",      "diff",   "patch", "watch",
-      "feed",  "saga",   "trigger", "transaction", "whoami", "auth",  "erase"};
+  constexpr std::array<std::string_view, 15> kOnData = {
+      "query", "update",  "load",        "export", "diff", "patch", "watch", "feed",
+      "saga",  "trigger", "transaction", "whoami", "auth", "erase", "ledger"};
   const auto is_on_data = [&kOnData](CLI::App* command) {
     return std::ranges::find(kOnData, command->get_name()) != kOnData.end();
   };

@@ -32,6 +32,7 @@ const rowOf = (page, table, text) => page.getByRole("table", { name: table }).ge
 test("the page shows keys, erasures and expiring graphs, and ends a login", async () => {
   await ask("POST", "/erasures", new URLSearchParams({ subject: "urn:alice" }));
   await ask("PUT", `/expiry?graph=urn:visits:${"2027".repeat(30)}&after=86400&erase=true`);
+  await ask("PUT", "/ledgers/books", JSON.stringify({ graph_prefixes: ["urn:books:"] }));
 
   const reader = await open("#/cluster?part=protection", { at });
   const asked = [];
@@ -47,6 +48,7 @@ test("the page shows keys, erasures and expiring graphs, and ends a login", asyn
   await rowOf(page, "Erasures", "subject").getByText("The nodes still have traces.").waitFor();
   await page.getByText("1 of 1 is unfinished.").waitFor();
   await rowOf(page, "Graphs that expire", "urn:visits").getByText("erase").waitFor();
+  await rowOf(page, "Ledgers", "books").getByText("quadraft/books/").waitFor();
   await rowOf(page, "Browser logins", "root").waitFor();
   await shot(page, "cluster-protection");
   await accessible(page);

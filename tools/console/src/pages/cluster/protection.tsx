@@ -1,7 +1,8 @@
-// Shows how the nodes' folders are encrypted, how far erasures are, which graphs expire, and who is
-// logged in with a browser.
+// Shows how the nodes' folders are encrypted, how far erasures are, which graphs expire, the
+// ledgers, and who is logged in with a browser.
 import { who } from "../../api/session";
 import { count } from "../../ui/format";
+import { ledgers } from "./ledgers";
 import { Logins } from "./logins";
 import { PolledSection } from "./polled_section";
 import type { Erasure, Erasures, ExpiryRule, Keys } from "./protection_api";
@@ -17,6 +18,7 @@ export function Protection() {
       <PolledSection id="encryption" title="Encryption" path="/keys" needs="operate" everyMs={everyMs} show={encryption} />
       <PolledSection id="erasures" title="Erasures" path="/erasures" needs="admin" everyMs={everyMs} show={erasures} />
       <PolledSection id="expiry" title="Graphs that expire" path="/expiry" needs="admin" everyMs={everyMs} show={rules} />
+      <PolledSection id="ledgers" title="Ledgers" path="/ledgers" everyMs={everyMs} show={ledgers} />
       {who.value?.name && <Logins everyMs={everyMs} rowsMax={rowsMax} />}
     </>
   );
