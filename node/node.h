@@ -56,6 +56,10 @@
 
 namespace quadraft::node {
 
+namespace merging {
+class Merges;
+}  // namespace merging
+
 class Node {
  public:
   Node(Env& env, NodeOptions options);
@@ -147,6 +151,8 @@ class Node {
   void MakeCompliance();
   void MakeOperations();
   void MakeIndexes();
+  void MakeMerges();
+  Task<StatusOr<std::vector<rdf::Quad>>> ConflictTriples(PrincipalPtr by, MonotonicTime deadline);
   template <typename T, typename... Arguments>
   T* AddService(Arguments&&... arguments) {
     return static_cast<T*>(services_.emplace_back(std::make_unique<T>(std::forward<Arguments>(arguments)...)).get());
@@ -223,7 +229,7 @@ class Node {
   std::unique_ptr<class WitnessLogins> witness_logins_;
   std::unique_ptr<class Authorizer> authorizer_;
   std::unique_ptr<class StoredPrefixes> prefixes_;
-  // It owns the next seven. A later service may use an earlier one, but not in its destructor.
+  // It owns the services that follow. A later service may use an earlier one, but not in its destructor.
   Services services_;
   class History* history_ = nullptr;
   class OpenTransactions* open_transactions_ = nullptr;
@@ -232,6 +238,7 @@ class Node {
   class Keys* keys_ = nullptr;
   class Privacy* privacy_ = nullptr;
   class Compliance* compliance_ = nullptr;
+  merging::Merges* merges_ = nullptr;
   std::unique_ptr<class Handlers> handlers_;
   std::unique_ptr<class Routes> routes_;
   std::unique_ptr<http::HttpServer> http_;

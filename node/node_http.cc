@@ -9,6 +9,7 @@
 #include "node/monitor/cluster_view.h"
 #include "node/monitor/monitoring.h"
 #include "node/node.h"
+#include "node/update/dot_writes.h"
 
 namespace quadraft::node {
 
@@ -81,6 +82,7 @@ void Node::MakeRoutes() {
   MakeCompliance();
   MakeOperations();
   MakeIndexes();
+  MakeMerges();
   if (!storage_->is_witness()) ConfigureStates();
   routes_ = std::make_unique<Routes>(Routes::Parts{
       .env = env_,
@@ -105,7 +107,9 @@ void Node::AddDataHandlers() {
        .resources = resources_,
        .cluster_page = [this](PrincipalPtr by) { return cluster_view_->JsonFor(std::move(by)); },
        .shards_page = [this] { return handlers_->Get<AdminHandler>().AllShardsJson(); },
-       .nodes_page = [this] { return placement_->NodesJson(); }});
+       .nodes_page = [this] { return placement_->NodesJson(); },
+       .has_mergeable_graphs = [this] { return mutations_->evaluation().dots().HasGraphs(); },
+       .conflict_triples = std::bind_front(&Node::ConflictTriples, this)});
   auto& queries = handlers_->Add<QueryHandler>({.env = env_,
                                                 .tasks = tasks_,
                                                 .settings = *live_settings_,

@@ -659,6 +659,7 @@ constexpr Planted kPlanted[] = {
 #include "core/base/interactive_mutants.inc"
 #include "core/base/internal_mutants.inc"
 #include "core/base/ledger_mutants.inc"
+#include "core/base/merge_mutants.inc"
 #include "core/base/privacy_mutants.inc"
 #include "core/base/saga_mutants.inc"
 #include "core/base/sealing_mutants.inc"

@@ -56,6 +56,7 @@ constexpr std::string_view kMaybeNames[] = {
     "small-apply-batch",       // Each applied entry is a write of its own; parts are small.
     "small-inflight-window",   // One Append at a time to a follower.
     "small-join-distributed",  // A query over remote shards runs as a distributed join, however small.
+    "small-merge-batch",       // A round of a mergeable graph merges one leaf in each transaction.
     "small-radix-sort",        // A few changes are sorted as many would be.
     "small-snapshot-sort",     // A snapshot's sender sorts by way of the disk, a little at a time.
     "small-snapshot-window",   // One snapshot chunk at a time.

@@ -5,9 +5,11 @@
 #ifndef QUADRAFT_CORE_TXN_CLEAR_H_
 #define QUADRAFT_CORE_TXN_CLEAR_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/status.h"
 #include "core/rdf/internal_graph.h"
@@ -19,9 +21,11 @@ struct GraphClear {
   enum class Target : uint8_t { kGraph = 1, kNamed = 2, kAll = 3 };
   Target target = Target::kGraph;
   rdf::Term graph;  // Of kGraph.
+  // The targets kNamed and kAll leave these named graphs as they are.
+  std::vector<rdf::Term> spared = {};
 
   bool Empties(const rdf::Term& name) const {
-    if (rdf::IsInternalGraph(name)) return false;
+    if (rdf::IsInternalGraph(name) || std::ranges::count(spared, name) > 0) return false;
     return target == Target::kAll || (target == Target::kNamed ? !name.is_default_graph() : name == graph);
   }
 };

@@ -19,9 +19,10 @@ inline bool IsEncodedInternalGraph(std::string_view term) {
 // This bit of a hash says whether the term names an internal graph.
 inline constexpr uint64_t kInternalLockBit = 1;
 
+// All members of a family of internal graphs have the same hash.
 inline uint64_t LockHashOf(std::string_view term) {
-  return (Fingerprint64(term) & ~kInternalLockBit) |
-         (IsEncodedInternalGraph(term) ? kInternalLockBit : 0);
+  if (!IsEncodedInternalGraph(term)) return Fingerprint64(term) & ~kInternalLockBit;
+  return Fingerprint64(rdf::FamilyOfInternalName(term)) | kInternalLockBit;
 }
 
 // A pattern that names no graph has the hash zero there, so it matches only the quads of users.

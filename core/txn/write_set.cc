@@ -122,7 +122,8 @@ StatusOr<WriteSet> RepresentativeQuads(const WriteSetParts& parts) {
 
 bool ReadPattern::Matches(const rdf::Quad& quad) const {
   return (!subject || *subject == quad.subject) && (!predicate || *predicate == quad.predicate) &&
-         (!object || *object == quad.object) && (graph ? *graph == quad.graph : !rdf::IsInternalGraph(quad.graph));
+         (!object || *object == quad.object) &&
+         (graph ? *graph == quad.graph || rdf::IsInFamily(quad.graph, *graph) : !rdf::IsInternalGraph(quad.graph));
 }
 
 }  // namespace quadraft::txn

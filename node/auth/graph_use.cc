@@ -12,6 +12,12 @@ std::string ReadableText(const auth::Rights* rights, const std::vector<std::stri
   return audit::GraphSet::Readable(rights == nullptr ? nullptr : &rights->graphs, named).Text();
 }
 
+// Every write to a mergeable graph reads such a graph, which never has a quad.
+bool IsFence(const rdf::Term& graph) {
+  return rdf::IsReservedGraphName(graph) &&
+         std::string_view(graph.value).substr(rdf::kInternalPrefix.size()).starts_with("merge/");
+}
+
 }  // namespace
 
 std::string GraphsReadBy(const sparql::Query& query, const auth::Rights* rights) {
@@ -23,7 +29,8 @@ std::string GraphsReadBy(const std::vector<txn::ReadPattern>& reads, const auth:
   const rdf::Term* last = nullptr;  // Neighbouring patterns mostly have one graph.
   for (const txn::ReadPattern& pattern : reads) {
     if (!pattern.graph) return ReadableText(rights, {});
-    if (rdf::IsInternalGraph(*pattern.graph) || (last != nullptr && *last == *pattern.graph))
+    if (rdf::IsInternalGraph(*pattern.graph) || IsFence(*pattern.graph) ||
+        (last != nullptr && *last == *pattern.graph))
       continue;
     last = &*pattern.graph;
     named.push_back(GrantedNameOf(*last));

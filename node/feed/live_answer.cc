@@ -87,8 +87,10 @@ Status CheckLiveQuery(const sparql::Query& query) {
     return InvalidArgument("only a SELECT can be a live query; leave out text/event-stream");
   std::string culprit;
   if (sparql::HasService(*query.pattern)) culprit = "SERVICE";
-  if (sparql::NamesGraph(query.pattern.get(), query.dataset, kSystemGraph))
-    culprit = StrCat("the graph <", kSystemGraph, ">");
+  for (const std::string_view graph : {kSystemGraph, kConflictsGraph}) {
+    if (sparql::NamesGraph(query.pattern.get(), query.dataset, graph))
+      culprit = StrCat("the graph <", graph, ">");
+  }
   sparql::AnyPattern(*query.pattern, [&culprit](const sparql::Pattern& pattern) {
     for (const sparql::Expression* const expression : sparql::ExpressionsOf(pattern)) {
       if (culprit.empty()) culprit = VolatileFunctionIn(*expression);

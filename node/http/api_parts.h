@@ -37,6 +37,7 @@ ApiPart PrivacyApi();
 ApiPart ComplianceApi();
 ApiPart OperationsApi();
 ApiPart IndexApi();
+ApiPart MergeApi();
 
 // Serves PATCH /store, whose row is in path_table.cc.
 void PatchStore(Handlers& handlers, http::Request request, http::ResponseWriter writer);

@@ -29,6 +29,7 @@ class HistoryHandler;
 class IndexHandler;
 class KeysHandler;
 class LedgerHandler;
+class MergeHandler;
 class OperationsHandler;
 class PrivacyHandler;
 class SagaHandler;
@@ -57,7 +58,7 @@ class Handlers {
            AccountsHandler, AdminHandler, MonitoringHandler, ConsoleHandler, RestoreHandler,
            PlacementHandler, CompactionHandler, QueryShapesHandler, HistoryHandler, LedgerHandler,
            TransactionHandler, FeedHandler, SagaHandler, KeysHandler, PrivacyHandler,
-           ComplianceHandler, OperationsHandler, IndexHandler>
+           ComplianceHandler, OperationsHandler, IndexHandler, MergeHandler>
       handlers_;
 };
 

@@ -112,7 +112,7 @@ constexpr Schema kSchemas[] = {
      "different_settings:DifferentSettings[] sessions?:SessionCounts local?:Holdings "
      "history?:HistoryMarks sagas?:SagaStatus ledgers?:LedgerStatus interactive_transactions:integer "
      "encryption?:string encryption_state?:string encryption_stalled?:boolean "
-     "privacy?:PrivacyStatus feed_consumers?:integer named_feeds?:integer "
+     "privacy?:PrivacyStatus merges?:MergesStatus feed_consumers?:integer named_feeds?:integer "
      "indexes_building?:IndexInProgress[]"},
     {"Holdings", "What a node of an elastic cluster holds itself.",
      "replicas:integer held_quads?:integer held_sessions:integer"},

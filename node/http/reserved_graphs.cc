@@ -26,7 +26,8 @@ StatusOr<ReservedName> FindReservedName(const DatasetView& dataset,
     for (const TermId id : batch.columns[0]) {
       if (std::exchange(last, id) == id) continue;
       QR_ASSIGN_OR_RETURN(rdf::Term graph, dataset.view->Lookup(id));
-      if (rdf::IsReservedGraphName(graph)) return ReservedName(std::move(graph.value));
+      if (rdf::IsReservedGraphName(graph) || rdf::IsMergeableGraph(graph))
+        return ReservedName(std::move(graph.value));
     }
     QR_RETURN_IF_ERROR(scan->SeekTo({last.Next()}));
     QR_RETURN_IF_ERROR(sparql::CheckInterrupted(limits));
@@ -53,7 +54,7 @@ Task<Status> CheckNoReservedGraph(ReadSnapshots& snapshots, Queries& queries,
   if (!name) co_return OkStatus();
   co_return FailedPrecondition("nothing was done: the graph <", *name,
                                "> has quads, and finalizing reserves all names that begin with ",
-                               rdf::kInternalPrefix,
+                               rdf::kInternalPrefix, " or ", rdf::kMergeablePrefix,
                                "; rename it with MOVE or remove it with DROP, and finalize again");
 }
 

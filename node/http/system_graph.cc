@@ -138,6 +138,7 @@ bool SystemGraph::Concerns(const sparql::Query& query) {
                                [](const auto* one) { return CallsClusterFunction(*one); });
   };
   return sparql::NamesGraph(query.pattern.get(), query.dataset, kSystemGraph) ||
+         sparql::NamesGraph(query.pattern.get(), query.dataset, kConflictsGraph) ||
          (query.pattern != nullptr && sparql::AnyPattern(*query.pattern, calls));
 }
 
@@ -159,11 +160,36 @@ std::shared_ptr<const sparql::PlaceOfSubject> SystemGraph::Places() const {
       });
 }
 
+Task<Status> SystemGraph::AnswerConflicts(std::shared_ptr<sparql::Query> query,
+                                          QueryRequest* request) const {
+  using View = StatusOr<std::shared_ptr<const store::ReadView>>;
+  request->learns = false;
+  QR_CO_ASSIGN_OR_RETURN(std::vector<rdf::Quad> triples,
+                         co_await parts_.conflict_triples(request->by, request->deadline));
+  sparql::QueryLimits limits = parts_.resources.Limits(parts_.env, request->deadline);
+  Narrow(parts_.resources.access->LimitsOf(request->by), parts_.env.clock(), &limits);
+  const auto view = std::make_shared<View>();
+  Closure work = [view, query, limits, triples = std::move(triples)] {
+    *view = sparql::ViewOfTriples(triples);
+    if (!view->ok()) return;
+    const StatusOr<bool> suffices =
+        sparql::AnswerVirtualGraph(kConflictsGraph, **view, limits, query.get());
+    if (!suffices.ok()) *view = suffices.status();
+    if (suffices.ok() && !*suffices) *view = nullptr;
+  };
+  co_await RunOffloaded(parts_.env.executor(), std::move(work));
+  QR_CO_ASSIGN_OR_RETURN(request->view, std::move(*view));
+  co_return OkStatus();
+}
+
 Task<Status> SystemGraph::Prepare(std::shared_ptr<sparql::Query> query,
                                   QueryRequest* request) const {
   if (parts_.shards.awaits_directory())
     co_return Unavailable("this node does not know yet where the shards lie; retry");
   request->places = Places();
+  if (parts_.has_mergeable_graphs != nullptr && parts_.has_mergeable_graphs() &&
+      sparql::NamesGraph(query->pattern.get(), query->dataset, kConflictsGraph))
+    QR_CO_RETURN_IF_ERROR(co_await AnswerConflicts(query, request));
   if (!sparql::NamesGraph(query->pattern.get(), query->dataset, kSystemGraph)) co_return OkStatus();
   Access& access = *parts_.resources.access;
   const PrincipalPtr by = request->by;

@@ -27,10 +27,15 @@ class SystemGraph {
     std::function<Task<std::string>()> shards_page;
     // This returns the body of GET /nodes in an elastic cluster.
     std::function<Task<StatusOr<std::string>>()> nodes_page;
+    // The graph of conflicts exists only in a cluster with mergeable graphs (docs/merging.md).
+    std::function<bool()> has_mergeable_graphs = nullptr;
+    std::function<Task<StatusOr<std::vector<rdf::Quad>>>(PrincipalPtr, MonotonicTime)>
+        conflict_triples = nullptr;
   };
   explicit SystemGraph(Parts parts) : parts_(std::move(parts)) {}
 
-  // Returns true if the query names the system graph, or calls a function of the cluster.
+  // Returns true if the query names the system graph or that of conflicts, or calls a function of
+  // the cluster.
   static bool Concerns(const sparql::Query& query);
 
   // Gives such a query and its request what they need of the cluster.
@@ -38,6 +43,7 @@ class SystemGraph {
 
  private:
   std::shared_ptr<const sparql::PlaceOfSubject> Places() const;
+  Task<Status> AnswerConflicts(std::shared_ptr<sparql::Query> query, QueryRequest* request) const;
 
   const Parts parts_;
 };

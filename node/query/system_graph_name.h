@@ -9,6 +9,8 @@
 namespace quadraft::node {
 
 inline constexpr std::string_view kSystemGraph = "urn:quadraft:system";
+// This graph is not stored either. It lists the conflicts of mergeable graphs (docs/merging.md).
+inline constexpr std::string_view kConflictsGraph = "urn:quadraft:conflicts";
 
 inline Status SystemGraphInUpdate() {
   return InvalidArgument(

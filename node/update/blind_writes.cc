@@ -17,6 +17,8 @@ bool BlindWrites::Allows(const PendingUpdate& update) const {
   if (!IsSmallWriteSet(*update.request) ||
       shards_.system().formats() < replica::kWireVersionElastic)
     return false;
+  if (update.change && update.change->ok() && (**update.change)->names_mergeable_graph)
+    return false;
   if (SIM_MAYBE("writes-blindly")) return true;
   if (run_ < kRunMin || clock_.Now() >= run_ends_) return false;
   for (const txn::ReadPattern& pattern : update.read_set) {

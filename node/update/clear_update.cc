@@ -67,6 +67,12 @@ std::optional<txn::GraphClear> TakeClear(sparql::Update* update) {
   return clear;
 }
 
+bool EmptiesMergeableGraph(const sparql::Update& update) {
+  if (update.operations.empty()) return false;
+  const auto clear = ClearOf(update.operations.front());
+  return clear && rdf::IsMergeableGraph(clear->graph);
+}
+
 Status CheckClear(const txn::GraphClear& clear, const store::GraphState& state) {
   QR_ASSIGN_OR_RETURN(const uint64_t quads, state.QuadsIn(clear));
   return CheckClear(quads, state.quad_count() - quads);

@@ -200,7 +200,7 @@ Task<StatusOr<UpdateGroup>> CrossShardUpdate::GroupWith(
 
 Task<std::optional<CrossShardUpdate::Response>> CrossShardUpdate::CommitGroup(
     const Evaluated& first) {
-  if (first.encoded.size() > kGroupBytesMax) co_return std::nullopt;
+  if (first.keeps_dots || first.encoded.size() > kGroupBytesMax) co_return std::nullopt;
   std::vector<HotSubjects::WaiterPtr> followers = turn_.ClaimFollowers();
   if (followers.empty()) co_return std::nullopt;
   const StatusOr<UpdateGroup> group = co_await GroupWith(first, followers);

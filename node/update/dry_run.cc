@@ -3,13 +3,19 @@
 #include <memory>
 #include <utility>
 
+#include "node/update/dot_writes.h"
+
 namespace quadraft::node {
 namespace {
 
 Task<StatusOr<QuadCounts>> CountAt(UpdateEvaluation& evaluation, Queries& queries, ChangePtr change,
                                    DatasetView dataset, MonotonicTime deadline) {
-  QR_CO_ASSIGN_OR_RETURN(Evaluated done,
-                         co_await evaluation.Evaluate(std::move(change), dataset, deadline));
+  QR_CO_ASSIGN_OR_RETURN(Evaluated done, co_await evaluation.Evaluate(change, dataset, deadline));
+  if (evaluation.dots().Concerns(*change, done)) {
+    DotWrites::Source source{nullptr, dataset.at, dataset.rights};
+    QR_CO_ASSIGN_OR_RETURN(done, co_await evaluation.dots().Complete(change, std::move(done),
+                                                                     std::move(source), deadline));
+  }
   if (HasPlainRemoteShards(dataset)) {
     auto shared = std::make_shared<const Evaluated>(std::move(done));
     sparql::GatherOptions options = queries.GatherOptionsFor(dataset, deadline);

@@ -64,8 +64,8 @@ Task<StatusOr<DatasetView>> LatchedUpdate::Begin() {
     QR_CO_RETURN_IF_ERROR(co_await shard_.sessions().CheckMembers(*format, deadline));
   }
   const Change* const change = update_.change->ok() ? (*update_.change)->get() : nullptr;
-  if (change != nullptr &&
-      (!IsDataOnly(change->update) || request_.has_condition() || change->optimistic != nullptr)) {
+  if (change != nullptr && (!IsDataOnly(change->update) || request_.has_condition() ||
+                            change->optimistic != nullptr || change->names_mergeable_graph)) {
     if (!turn_) turn_.emplace(env_.executor(), &shard_.evaluating(), &shard_.latches());
     if (!co_await turn_->Begin()) {
       co_return ResourceExhausted("more than ", FifoLock::kWaitingMax,

@@ -14,6 +14,7 @@
 #include "node/shard/write_set_shard.h"
 #include "node/txn/changes.h"
 #include "node/update/cross_shard_update.h"
+#include "node/update/dot_writes.h"
 #include "node/update/latched_update.h"
 #include "node/update/prepared_commit.h"
 #include "node/update/session_change.h"
@@ -107,7 +108,7 @@ class Counted {
 
 Mutations::Mutations(Parts parts)
     : parts_(parts),
-      evaluation_(parts.env, parts.shards, parts.remote, parts.resources),
+      evaluation_(parts.env, parts.shards, parts.remote, parts.resources, parts.changes),
       forwarding_(parts.env, parts.shards, parts.rpc, parts.tasks, parts.resources, parts.sessions_known,
                   [this](PendingUpdate& update) { return Serve(update); }),
       pause_random_(parts.env.random("transaction/pause")) {}
@@ -290,20 +291,21 @@ Task<Mutations::Response> Mutations::RunHere(PendingUpdate& update, Shard& shard
     auto prepared = co_await evaluation_.Prepare(update.request, update.deadline);
     QR_CO_RETURN_IF_ERROR(KeepPrepared(std::move(prepared), update));
   }
-  Response response = co_await Execute(update, *attempt);
+  Response response = co_await Execute(update, *attempt, shard);
   attempt->End();
   // The rights that the next attempt finds may call for another preparation (Authorize).
   if (!response.ok() && update.change->ok() && (**update.change)->clear) update.change.reset();
   co_return response;
 }
 
-Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, UpdateAttempt& attempt) {
+Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, UpdateAttempt& attempt, Shard& shard) {
   const StatusOr<ChangePtr>& change = *update.change;
   const bool takes_long = change.ok() && !IsShortData(**change);
   trace::Tracer* const tracer = parts_.resources.tracer;
   const trace::Context traced = TraceOf(*update.request);
   Metrics& metrics = parts_.metrics;
   const QuadsNeeded needed = update.route == UpdateRoute::kCrossShard ? QuadsNeeded::kAll : QuadsNeeded::kRepresentatives;
+  DotWrites& dots = evaluation_.dots();
   Counted evaluating(&evaluating_);
   while (true) {
     evaluating.Set(takes_long);
@@ -317,7 +319,12 @@ Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, UpdateAttemp
     const Access::RightsPtr rights = allowed.ok() ? allowed->rights : nullptr;
     StatusOr<Evaluated> result;
     if (allowed.ok()) {
+      const Timestamp at = allowed->at;
       result = co_await evaluation_.Evaluate(*change, *std::move(allowed), update.deadline, needed);
+      if (result.ok() && dots.Concerns(**change, *result)) {
+        DotWrites::Source source{update.route == UpdateRoute::kCrossShard ? nullptr : &shard, at, rights};
+        result = co_await dots.Complete(*change, *std::move(result), std::move(source), update.deadline);
+      }
     } else {
       result = allowed.status();
     }
@@ -325,6 +332,7 @@ Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, UpdateAttemp
     QR_CO_ASSIGN_OR_RETURN(const UpdateAttempt::Verdict verdict, co_await attempt.Validate(result));
     if (verdict == UpdateAttempt::Verdict::kConflict) metrics.update_conflicts_total.Add();
     if (verdict != UpdateAttempt::Verdict::kValid) continue;
+    if (result.ok() && !dots.SparesAll(*result)) continue;
     evaluating.Set(false);
 
     QR_CO_RETURN_IF_ERROR(Admit(update, result));

@@ -3,7 +3,8 @@
 //   1. prepare   parse, fetch LOAD and SERVICE (update_evaluation.h)
 //   2. route     choose the node and the kind of commit (update_attempt.h)
 //   3. forward   send it to the shard's leader, which goes on at step 1 (update_forwarding.h)
-//   4. evaluate  compute the write set with the user's rights, and again after a conflict
+//   4. evaluate  compute the write set with the user's rights, and again after a conflict; a write
+//                to a mergeable graph then gets its dots (dot_writes.h)
 //   5. admit     refuse new data while the disk is nearly full
 //   6. commit    by one of the implementations of UpdateAttempt
 //   7. respond   retry if nothing was done, or if a session makes that safe
@@ -92,7 +93,7 @@ class Mutations {
   StatusOr<Shard*> ShardOf(const PendingUpdate& update) const;
   std::unique_ptr<UpdateAttempt> NewAttempt(PendingUpdate& update, Shard& shard);
   Task<Response> RunHere(PendingUpdate& update, Shard& shard);
-  Task<Response> Execute(PendingUpdate& update, UpdateAttempt& attempt);
+  Task<Response> Execute(PendingUpdate& update, UpdateAttempt& attempt, Shard& shard);
   // Returns `dataset` with the rights of the update's user.
   StatusOr<DatasetView> Authorize(const Change& change, DatasetView dataset) const;
   // Returns an error for which IsChangedRead is true if what an optimistic commit has read is

@@ -40,6 +40,8 @@ proto::MutationRequest MutationOf(const OptimisticCommit& commit) {
   for (const proto::MutationRequest& step : commit.tail) encoded.add_tail(step.SerializeAsString());
   encoded.set_abandoned(commit.abandoned);
   encoded.set_by_cluster(commit.by_cluster);
+  encoded.set_merge(commit.merge);
+  encoded.set_without_dots(commit.without_dots);
   encoded.set_read_rights(commit.read_rights);
   proto::MutationRequest request;
   request.set_optimistic(encoded.SerializeAsString());
@@ -56,6 +58,8 @@ StatusOr<OptimisticCommit> OptimisticCommitOf(const proto::MutationRequest& requ
   commit.snapshot = Timestamp(encoded.snapshot());
   commit.abandoned = encoded.abandoned();
   commit.by_cluster = encoded.by_cluster();
+  commit.merge = std::move(*encoded.mutable_merge());
+  commit.without_dots = encoded.without_dots();
   commit.read_rights = encoded.read_rights();
   QR_ASSIGN_OR_RETURN(commit.reads, txn::DecodeReadPatterns(encoded.reads()));
   QR_ASSIGN_OR_RETURN(commit.writes, DecodeWrites(encoded.writes(), /*internal=*/false));

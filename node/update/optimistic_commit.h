@@ -48,6 +48,11 @@ struct OptimisticCommit {
   // The cluster itself makes this commit, as in an erasure. It has no user and needs no rights, and
   // a nearly full disk does not refuse it. Nothing that a client sends may set this.
   bool by_cluster = false;
+  // If this is not empty, it is an encoded MergeBatch, whose dots the commit joins with the present
+  // ones (dot_writes.h). The caller has checked the sender's rights.
+  std::string merge;
+  // The writes to mergeable graphs are done as they stand. A site uses this to remove its own copy.
+  bool without_dots = false;
 };
 
 // The caller adds the user, and may add a session. A commit with only reads and internal writes

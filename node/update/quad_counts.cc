@@ -38,6 +38,15 @@ StatusOr<uint64_t> CountRows(const store::ReadView& view, std::vector<TermId> gr
 StatusOr<uint64_t> CountCleared(const store::ReadView& view, const txn::GraphClear& clear,
                                 const sparql::QueryLimits& limits) {
   using Target = txn::GraphClear::Target;
+  if (!clear.spared.empty()) {
+    QR_ASSIGN_OR_RETURN(uint64_t quads, CountCleared(view, {clear.target, {}}, limits));
+    for (const rdf::Term& graph : clear.spared) {
+      QR_ASSIGN_OR_RETURN(const uint64_t spared,
+                          CountCleared(view, {Target::kGraph, graph}, limits));
+      quads -= spared;
+    }
+    return quads;
+  }
   if (clear.target == Target::kGraph) {
     QR_ASSIGN_OR_RETURN(const auto graph, FindTermId(view, clear.graph));
     return graph ? CountRows(view, {*graph}, limits) : StatusOr<uint64_t>(uint64_t{0});
@@ -87,10 +96,17 @@ Task<StatusOr<uint64_t>> CountClearedOnShards(txn::GraphClear clear,
   sparql::QuadSelection emptied;
   if (clear.target == Target::kGraph) emptied.terms[sparql::kGraphAt] = clear.graph;
   if (clear.target == Target::kNamed) emptied.graphs = sparql::GraphScope::kNamed;
-  QR_CO_ASSIGN_OR_RETURN(const std::vector<uint64_t> quads,
+  QR_CO_ASSIGN_OR_RETURN(std::vector<uint64_t> quads,
                          co_await sparql::CountByShard(options, emptied));
+  for (const rdf::Term& graph : clear.spared) {
+    sparql::QuadSelection kept;
+    kept.terms[sparql::kGraphAt] = graph;
+    QR_CO_ASSIGN_OR_RETURN(const std::vector<uint64_t> spared,
+                           co_await sparql::CountByShard(options, kept));
+    for (size_t shard = 0; shard < spared.size(); ++shard) quads[shard] -= spared[shard];
+  }
   const bool many = *std::max_element(quads.begin(), quads.end()) > kClearedQuadsMax;
-  if (many && clear.target != Target::kAll) {
+  if (many && (clear.target != Target::kAll || !clear.spared.empty())) {
     const sparql::QuadSelection everything;
     QR_CO_ASSIGN_OR_RETURN(const std::vector<uint64_t> all,
                            co_await sparql::CountByShard(options, everything));

@@ -12,6 +12,7 @@
 #include "node/query/dataset_work.h"
 #include "node/query/system_graph_name.h"
 #include "node/update/clear_update.h"
+#include "node/update/dot_writes.h"
 #include "node/update/prepared_commit.h"
 #include "node/update/update_text.h"
 #include "sparql/federation/virtual_graph.h"
@@ -156,27 +157,42 @@ Task<void> RunOverWriteSets(Executor& executor, size_t bytes, Closure work) {
 }
 
 UpdateEvaluation::UpdateEvaluation(Env& env, Shards& shards, Remote& remote,
-                                   const QueryResources& resources)
+                                   const QueryResources& resources, Changes* changes)
     : env_(env),
       shards_(shards),
       remote_(remote),
       resources_(resources),
       blank_random_(env.random("blank")),
-      query_random_(env.random("query")) {}
+      query_random_(env.random("query")),
+      dots_(std::make_shared<DotWrites>(env, shards, changes)) {}
 
 bool UpdateEvaluation::GuardsInternalGraphs(const proto::MutationRequest& request) const {
   return shards_.system().formats() >= kFormatsWithApplications && !request.restores();
 }
 
+std::shared_ptr<Change> UpdateEvaluation::NewChange(
+    std::shared_ptr<const proto::MutationRequest> request) const {
+  const bool guards = GuardsInternalGraphs(*request);
+  auto change = std::make_shared<Change>(
+      Change{.request = std::move(request), .guards_internal_graphs = guards});
+  change->names_mergeable_graph = guards && DataNamesMergeableGraph(*change);
+  return change;
+}
+
 Task<StatusOr<std::shared_ptr<Change>>> UpdateEvaluation::PrepareStep(
     std::shared_ptr<const proto::MutationRequest> request, MonotonicTime deadline) {
-  const auto change = std::make_shared<Change>(
-      Change{.request = request, .guards_internal_graphs = GuardsInternalGraphs(*request)});
+  const std::shared_ptr<Change> change = NewChange(request);
   if (request->update().empty()) co_return change;
   QR_CO_ASSIGN_OR_RETURN(change->update, ParseRequest(*request));
   for (const sparql::UpdateOperation& operation : change->update.operations) {
     if (sparql::NamesGraph(operation.where.get(), operation.dataset, kSystemGraph))
       co_return SystemGraphInUpdate();
+    if (dots_->HasGraphs() &&
+        sparql::NamesGraph(operation.where.get(), operation.dataset, kConflictsGraph)) {
+      co_return InvalidArgument("nothing was done: only a query can read the graph <",
+                                kConflictsGraph,
+                                ">; query it first, and then write the values that should stay");
+    }
   }
   if (AsksOthers(change->update)) {
     change->fetched = true;
@@ -185,6 +201,8 @@ Task<StatusOr<std::shared_ptr<Change>>> UpdateEvaluation::PrepareStep(
     QR_CO_RETURN_IF_ERROR(co_await remote_.Prepare(
         std::shared_ptr<sparql::Update>(change, &change->update), std::move(limits), &traced));
   }
+  change->names_mergeable_graph =
+      change->guards_internal_graphs && DataNamesMergeableGraph(*change);
   co_return change;
 }
 
@@ -215,14 +233,12 @@ Task<StatusOr<ChangePtr>> UpdateEvaluation::Prepare(
     std::shared_ptr<const proto::MutationRequest> request, MonotonicTime deadline) {
   if (!request->optimistic().empty())
     co_return co_await PrepareOptimistic(std::move(request), deadline);
-  if (request->update().empty()) {
-    co_return std::make_shared<Change>(
-        Change{.request = request, .guards_internal_graphs = GuardsInternalGraphs(*request)});
-  }
+  if (request->update().empty()) co_return NewChange(std::move(request));
   QR_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Change> change,
                          co_await PrepareStep(request, deadline));
   QR_CO_ASSIGN_OR_RETURN(const bool may_clear, co_await MayClearUnread(*request, deadline));
-  if (may_clear) change->clear = TakeClear(&change->update);
+  if (may_clear && !EmptiesMergeableGraph(change->update))
+    change->clear = TakeClear(&change->update);
   if (change->clear) QR_CO_RETURN_IF_ERROR(CheckClearOfLocalShards(*change->clear));
   co_return change;
 }
@@ -254,6 +270,7 @@ Task<StatusOr<ChangePtr>> UpdateEvaluation::PrepareOptimistic(
   if (!may_clear) {
     QR_CO_ASSIGN_OR_RETURN(may_clear, co_await MayClearUnread(*request, deadline));
   }
+  may_clear &= prepared->commit.without_dots || !EmptiesMergeableGraph(first->update);
   if (may_clear && only_data_follows && prepared->commit.writes.empty() && !prepared->requirement)
     change->clear = TakeClear(&first->update);
   if (change->clear) QR_CO_RETURN_IF_ERROR(CheckClearOfLocalShards(*change->clear));

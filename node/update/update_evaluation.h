@@ -36,6 +36,8 @@ struct Evaluated {
   // If this is true, `effect.writes` has only the txn::RepresentativeQuads of `encoded`, and
   // `footprint` is not null.
   bool abridged = false;
+  // This is true once the result has passed through DotWrites::Complete.
+  bool keeps_dots = false;
 };
 
 // What the caller of an evaluation needs of a write set that came encoded.
@@ -45,6 +47,7 @@ enum class QuadsNeeded : uint8_t {
   kRepresentatives,
 };
 
+class DotWrites;
 struct PreparedCommit;
 
 // A prepared update. It empties the graphs of `clear`, does `update`, and then inserts the
@@ -59,6 +62,8 @@ struct Change {
   std::shared_ptr<const PreparedCommit> optimistic = nullptr;
   // Whether the change must stay out of the graphs whose names are reserved for the node.
   bool guards_internal_graphs = false;
+  // Its plain data may go to a mergeable graph, in which case it reads dots (dot_writes.h).
+  bool names_mergeable_graph = false;
 };
 using ChangePtr = std::shared_ptr<const Change>;
 
@@ -83,7 +88,11 @@ Task<void> RunOverWriteSets(Executor& executor, size_t bytes, Closure work);
 
 class UpdateEvaluation {
  public:
-  UpdateEvaluation(Env& env, Shards& shards, Remote& remote, const QueryResources& resources);
+  UpdateEvaluation(Env& env, Shards& shards, Remote& remote, const QueryResources& resources,
+                   class Changes* changes = nullptr);
+
+  // This is the step after Evaluate.
+  DotWrites& dots() { return *dots_; }
 
   // Parses the request, fetches what its LOAD and SERVICE name, and takes a leading CLEAR or DROP
   // off it (clear_update.h). None of this depends on the data.
@@ -112,6 +121,8 @@ class UpdateEvaluation {
                                       MonotonicTime deadline);
   Status CheckClearOfLocalShards(const txn::GraphClear& clear) const;
   bool GuardsInternalGraphs(const proto::MutationRequest& request) const;
+  // Returns a change that has only the request's write set so far.
+  std::shared_ptr<Change> NewChange(std::shared_ptr<const proto::MutationRequest> request) const;
 
   Env& env_;
   Shards& shards_;
@@ -119,6 +130,7 @@ class UpdateEvaluation {
   const QueryResources& resources_;
   Random& blank_random_;
   Random& query_random_;
+  const std::shared_ptr<DotWrites> dots_;
 };
 
 }  // namespace quadraft::node

@@ -4,6 +4,7 @@
 
 #include "core/base/mutant.h"
 #include "node/auth/access.h"
+#include "node/update/dot_writes.h"
 #include "sparql/update/overlay_view.h"
 #include "sparql/update/read_patterns.h"
 
@@ -77,7 +78,8 @@ StatusOr<UpdateGroup> EvaluateGroup(const Evaluated& first, const std::vector<Gr
     if (member.rights != nullptr) dataset = RestrictTo(std::move(dataset), member.rights);
     const StatusOr<Evaluated> one =
         EvaluateChange(*member.change, dataset, member.blank_prefix, member.limits);
-    if (!one.ok() || !group.HasRoomFor(*one, bytes_max)) break;
+    if (!one.ok() || WritesMergeableGraph(one->effect.writes) || !group.HasRoomFor(*one, bytes_max))
+      break;
     QR_RETURN_IF_ERROR(group.Add(*one));
   }
   return group.Take();

@@ -56,6 +56,7 @@ class LookedAtSubjects {
 
   bool AddCommit(const PreparedCommit& prepared) {
     const OptimisticCommit& commit = prepared.commit;
+    if (!commit.merge.empty()) return false;
     for (const txn::WriteSet* writes : {&commit.writes, &commit.internal_writes}) {
       if (!AddQuads(writes->deletes) || !AddQuads(writes->inserts)) return false;
     }

@@ -9,6 +9,7 @@
 
 #include "core/base/check.h"
 #include "core/base/mutant.h"
+#include "core/rdf/internal_graph.h"
 #include "sparql/engine.h"
 #include "sparql/exec/fetching_view.h"
 #include "sparql/exec/solutions.h"
@@ -233,6 +234,7 @@ class Evaluation {
     const bool keep_default = operation.target == GraphTarget::kNamed;
     return ForEachQuad(nullptr, [this, keep_default](rdf::Quad quad) {
       if (keep_default && quad.graph.is_default_graph()) return OkStatus();
+      if (rdf::IsMergeableGraph(quad.graph)) return OkStatus();
       return writes_.Delete(std::move(quad));
     });
   }

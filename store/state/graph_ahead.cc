@@ -141,6 +141,14 @@ void GraphState::DropAhead() {
 
 StatusOr<uint64_t> GraphState::QuadsIn(const txn::GraphClear& clear) const {
   using Target = txn::GraphClear::Target;
+  if (!clear.spared.empty()) {
+    QR_ASSIGN_OR_RETURN(uint64_t quads, QuadsIn({.target = clear.target, .graph = {}}));
+    for (const rdf::Term& graph : clear.spared) {
+      QR_ASSIGN_OR_RETURN(const uint64_t spared, QuadsIn({.graph = graph}));
+      quads -= std::min(quads, spared);
+    }
+    return quads;
+  }
   if (clear.target == Target::kAll) return quad_count();
   const auto view = LatestView();
   QR_ASSIGN_OR_RETURN(const auto graph, view->Find(clear.target == Target::kNamed ? rdf::Term::DefaultGraph() : clear.graph));
@@ -204,6 +212,11 @@ StatusOr<bool> GraphState::WorkEarly(const raft::Entry& entry) {
     if (writes.empty() || txn::IsClear(writes) || early_begun_ == kEarlyBegunMax) return true;  // Worked out in its turn.
     ++early_begun_;
     early_ = std::make_shared<Ahead>(*this, entry, Writing{at, writes, nullptr}, nullptr);
+    if (early_->applier.needs_timestamp()) {
+      early_ = nullptr;
+      early_begun_ = kEarlyBegunMax;
+      return true;
+    }
   }
   const size_t items = std::max<size_t>(options_.applied_items_per_slice / kEarlyPart, 1);
   const Status status = early_->Step(SIM_MAYBE("small-apply-batch") ? 2 : items);

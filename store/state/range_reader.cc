@@ -252,7 +252,10 @@ Status RangeReader::SortOne(ReadBudget* budget) {
   if (!request_.wants_toggles()) {
     QR_ASSIGN_OR_RETURN(wanted, scan_->IsThereInTheEnd());
   }
-  if (!wanted || (filter_ && !filter_->Matches(scan_->quad()))) return OkStatus();
+  if (wanted && filter_) {
+    QR_ASSIGN_OR_RETURN(wanted, filter_->Matches(scan_->quad(), *source_.dictionary));
+  }
+  if (!wanted) return OkStatus();
   QR_ASSIGN_OR_RETURN(const uint32_t bucket,
                       source_.dictionary->BucketOfQuad(scan_->quad(), &buckets_));
   if (!request_.buckets.Contains(bucket)) {

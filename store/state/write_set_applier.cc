@@ -7,6 +7,7 @@
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "core/rdf/term.h"
+#include "core/txn/commit_placeholder.h"
 #include "store/runs/radix_sort.h"
 
 namespace quadraft::store {
@@ -44,11 +45,36 @@ WriteSetApplier::WriteSetApplier(std::string_view encoded) {
     return;
   }
   writes_ = *std::move(writes);
+  const auto has_placeholder = [this](const Numbers& quad) { return txn::HasCommitPlaceholder(writes_.terms[quad[3]]); };
+  if (std::ranges::any_of(writes_.inserts, has_placeholder)) SetPlaceholdersApart();
   terms_.resize(writes_.terms.size());
   for (const Numbers& quad : writes_.inserts) {
     for (const uint32_t number : quad) terms_[number].inserted = true;
   }
   if (writes_.inserts.size() >= kGroupedFromInserts) GroupTerms();
+}
+
+// Each name gets a new number, because a user's object may be the same literal, which must stay as it is.
+void WriteSetApplier::SetPlaceholdersApart() {
+  std::vector<uint32_t> renumbered(writes_.terms.size());
+  for (Numbers& quad : writes_.inserts) {
+    const std::string_view graph = writes_.terms[quad[3]];
+    if (!txn::HasCommitPlaceholder(graph)) continue;
+    if (renumbered[quad[3]] == 0) {
+      renumbered[quad[3]] = static_cast<uint32_t>(writes_.terms.size());
+      writes_.terms.push_back(graph);
+      placeholders_.emplace_back(graph);
+    }
+    quad[3] = renumbered[quad[3]];
+  }
+}
+
+void WriteSetApplier::FillPlaceholders(Timestamp at) {
+  size_t number = writes_.terms.size() - placeholders_.size();
+  for (std::string& name : placeholders_) {
+    name = txn::WithCommitTimestamp(name, at);
+    writes_.terms[number++] = name;
+  }
 }
 
 void WriteSetApplier::GroupTerms() {
@@ -125,6 +151,7 @@ Status WriteSetApplier::SetVersions(QuadWriter* writer, Timestamp since, NextTog
 Status WriteSetApplier::Do(QuadWriter* writer, Timestamp at, size_t item) {
   switch (part_) {
     case Part::kTerms:
+      if (item == 0 && needs_timestamp()) FillPlaceholders(at);
       return LookUp(writer, term_order_.empty() ? item : term_order_[item]);
     case Part::kWhatStays:
       stays_.insert(IdsOf(writes_.inserts[item]));
@@ -165,8 +192,18 @@ Status WriteSetApplier::LookUp(QuadWriter* writer, size_t number) {
   return OkStatus();
 }
 
+Status WriteSetApplier::FindSpared() {
+  for (const rdf::Term& graph : clear_->spared) {
+    QR_ASSIGN_OR_RETURN(const auto id, view_->Find(graph));
+    if (id) spared_.push_back(*id);
+  }
+  std::ranges::sort(spared_);
+  return OkStatus();
+}
+
 // Scans what is emptied, in the order of GSPO. False: that is nothing.
 StatusOr<bool> WriteSetApplier::OpenScan() {
+  QR_RETURN_IF_ERROR(FindSpared());
   ScanSpec spec{.permutation = Permutation::kGspo};
   if (clear_->target == txn::GraphClear::Target::kGraph) {
     QR_ASSIGN_OR_RETURN(const auto graph, view_->Find(clear_->graph));
@@ -223,6 +260,7 @@ Status WriteSetApplier::LookUpQuad(const IdQuad& ids) {
 bool WriteSetApplier::Empties(TermId graph) const {
   using Target = txn::GraphClear::Target;
   if (IsInternalGraphId(graph) && !QR_MUTANT("drop-all-drops-internal")) return false;
+  if (std::ranges::binary_search(spared_, graph)) return false;
   return clear_->target == Target::kAll || (clear_->target == Target::kNamed ? graph != kDefaultGraphId : graph == graph_);
 }
 
@@ -252,6 +290,7 @@ void WriteSetApplier::MoveTheRestFrom(std::shared_ptr<const ReadView> view, uint
 
 Status WriteSetApplier::BeginMove() {
   OldRows& old = *old_rows_;
+  QR_RETURN_IF_ERROR(FindSpared());
   if (old.runs == nullptr) {
     QR_ASSIGN_OR_RETURN(old.runs, RunsOfView(*view_));
   }
@@ -264,7 +303,7 @@ Status WriteSetApplier::BeginMove() {
   }
   const auto add = [&](const auto& run, const auto&... snapshot) {
     // The graphs of users may be many, so they are not passed over one by one.
-    const bool all_named_go = clear_->target != txn::GraphClear::Target::kGraph && !IsInternal(run);
+    const bool all_named_go = clear_->target != txn::GraphClear::Target::kGraph && spared_.empty() && !IsInternal(run);
     if (all_named_go && Empties(kDefaultGraphId)) return;
     old.merge.Add(RunCursor(run, snapshot..., Permutation::kGspo, all_named_go ? KeyPrefix{kDefaultGraphId.value()} : KeyPrefix{}));
   };

@@ -51,6 +51,8 @@ class WriteSetApplier {
   Status SetVersions(QuadWriter* writer, Timestamp since, NextToggles next_toggles);
   const txn::WriteSetParts& writes() const { return writes_; }
   bool done() const { return part_ == Part::kDone; }
+  // Returns true if the first step must already have the final timestamp (core/txn/commit_placeholder.h).
+  bool needs_timestamp() const { return !placeholders_.empty(); }
   // DataLoss: that was no write set. No quad was changed.
   const Status& malformed() const { return malformed_; }
   uint64_t inserted() const { return inserted_; }  // Users' quads that were not there before.
@@ -78,6 +80,9 @@ class WriteSetApplier {
   Status Do(QuadWriter* writer, Timestamp at, size_t item);
   Status LookUp(QuadWriter* writer, size_t number);
   void GroupTerms();
+  void SetPlaceholdersApart();
+  void FillPlaceholders(Timestamp at);
+  Status FindSpared();
   const Numbers& InsertInTurn(size_t item);
   Status ClearNext(QuadWriter* writer, Timestamp at);
   Status BeginMove();
@@ -96,6 +101,8 @@ class WriteSetApplier {
   std::vector<Term> terms_;  // By their numbers.
   std::vector<uint32_t> term_order_;    // In which they are looked up; empty: by their numbers.
   std::vector<uint32_t> insert_order_;  // It sorts the present window of inserts by subject.
+  // The last terms of `writes_` are the names of graphs that get the timestamp, and this holds their bytes.
+  std::vector<std::string> placeholders_;
   Part part_ = Part::kTerms;
   size_t next_ = 0;  // Item of that part.
   absl::flat_hash_set<IdQuad> stays_;  // What is inserted, when something goes.
@@ -107,6 +114,7 @@ class WriteSetApplier {
   std::unique_ptr<QuadScan> scan_;
   bool cleared_ = false;
   TermId graph_ = kNoTerm;  // Of GraphClear::Target::kGraph, when any quad is in it.
+  std::vector<TermId> spared_;
   TermId only_ = kNoTerm;   // All rows are of this graph, and do not name it.
   ColumnBatch batch_;
   size_t row_ = 0, rows_ = 0;

@@ -48,10 +48,11 @@ NODE_ROOMS = {
     "privacy": ["base", "shard", "audit", "cluster", "txn", "auth", "backup", "query", "update", "history", "feed", "saga", "ledger"],
     "compliance": ["base", "shard", "audit", "cluster", "txn", "auth", "query"],
     "indexes": ["base", "shard", "cluster", "txn", "auth", "query"],
+    "merge": ["base", "shard", "audit", "cluster", "txn", "auth", "backup", "query", "update"],
     "monitor": ["base", "shard", "audit", "cluster", "txn", "placement", "auth", "alerts", "backup", "query", "update"],
     "operations": ["base", "shard", "cluster", "txn", "placement", "auth", "alerts", "query", "monitor"],
     "http": ["base", "shard", "audit", "cluster", "txn", "placement", "auth", "alerts", "backup", "query", "update", "monitor",
-             "history", "interactive", "feed", "saga", "ledger", "keys", "privacy", "compliance", "indexes", "operations"],
+             "history", "interactive", "feed", "saga", "ledger", "keys", "privacy", "compliance", "indexes", "merge", "operations"],
 }
 for room, below in NODE_ROOMS.items():
     LAYERS[f"node/{room}"] = ["core", "store", "sparql", "net/http"] + [f"node/{one}" for one in [room, *below]]

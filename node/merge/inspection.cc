@@ -1,0 +1,234 @@
+#include "node/merge/inspection.h"
+
+#include <algorithm>
+#include <array>
+#include <functional>
+#include <iterator>
+#include <memory>
+#include <numeric>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "core/auth/secrets.h"
+#include "core/merge/limits.h"
+#include "core/rdf/patch.h"
+#include "core/rdf/portable_labels.h"
+#include "core/rdf/syntax.h"
+#include "node/merge/comparison.h"
+#include "node/update/dot_reads.h"
+#include "sparql/own_limit.h"
+
+namespace quadraft::node::merging {
+namespace {
+
+// Conflicts are looked for in this many dots at a time, or in those of one subject.
+constexpr uint64_t kInspectedDots = 20'000, kInspectedDotsMax = 4'000'000;
+
+bool IsConflict(std::span<const merge::Dot> dots) {
+  const merge::Dot& first = dots.front();
+  return std::ranges::any_of(dots, [&](const merge::Dot& dot) { return dot.site != first.site; }) &&
+         dots.back().object != first.object;
+}
+
+class ConflictFinder {
+ public:
+  ConflictFinder(const SiteStore& store, Timestamp at, size_t listed_max)
+      : store_(store), at_(at), listed_max_(listed_max) {}
+
+  Task<Status> Add(const Survey::Page& page) {
+    uint64_t dots = 0;
+    std::vector<rdf::Term> subjects;
+    for (const SubjectSum& sum : page.subjects) {
+      if (sum.only_site != 0) continue;
+      QR_CO_ASSIGN_OR_RETURN(subjects.emplace_back(), rdf::DecodeTerm(sum.subject));
+      if ((dots += sum.dots) < kInspectedDots) continue;
+      QR_CO_RETURN_IF_ERROR(co_await Inspect(std::exchange(subjects, std::vector<rdf::Term>())));
+      dots = 0;
+    }
+    co_return co_await Inspect(std::move(subjects));
+  }
+
+  Conflicts Take() { return std::move(conflicts_); }
+
+ private:
+  Task<Status> Inspect(std::vector<rdf::Term> subjects) {
+    const merge::Definition& definition = store_.graph()->definition;
+    const std::vector<txn::ReadPattern> patterns = PatternsOfDots(subjects, definition.dot_family);
+    QR_CO_ASSIGN_OR_RETURN(auto quads, co_await ReadDotsAt(store_.context().changes, patterns, at_,
+                                                           kInspectedDotsMax));
+    QR_CO_ASSIGN_OR_RETURN(std::vector<merge::Dot> dots,
+                           DotsOf(std::move(quads), definition.dot_family));
+    std::ranges::sort(dots);
+    for (std::span<const merge::Dot> rest = dots; !rest.empty();) {
+      const std::span<const merge::Dot> property = merge::TakeProperty(&rest);
+      const merge::Policy policy = definition.policies.Of(property.front().predicate);
+      if (policy == merge::Policy::kSum || !IsConflict(property)) continue;
+      ++conflicts_.total;
+      values_ += property.size();
+      if (conflicts_.listed.size() == listed_max_ || values_ > kConflictValuesMax) continue;
+      conflicts_.listed.push_back({policy,
+                                   {property.begin(), property.end()},
+                                   merge::ShownBy(property, definition).front().object});
+    }
+    co_return OkStatus();
+  }
+
+  const SiteStore& store_;
+  const Timestamp at_;
+  const size_t listed_max_;
+  size_t values_ = 0;
+  Conflicts conflicts_;
+};
+
+Task<Status> ListAllSubjects(Surveys& surveys, Surveys::Wish wish, const Clock& clock,
+                             MonotonicTime deadline, ConflictFinder& finder) {
+  for (uint32_t first = 0; first < merge::kLeaves;) {
+    if (clock.Now() >= deadline)
+      co_return DeadlineExceeded("the conflicts were not found in time; raise `timeout`");
+    std::vector<uint32_t> leaves(merge::kLeaves - first);
+    std::iota(leaves.begin(), leaves.end(), first);
+    QR_CO_ASSIGN_OR_RETURN(const std::optional<Survey::Page> page,
+                           co_await surveys.Subjects(wish, std::move(leaves)));
+    if (!page) continue;
+    first += page->leaves;
+    QR_CO_RETURN_IF_ERROR(co_await finder.Add(*page));
+  }
+  co_return OkStatus();
+}
+
+Hash128 DigestOfTriple(rdf::Quad quad) {
+  quad.graph = rdf::Term::DefaultGraph();
+  rdf::MakeLabelsPortable(&quad.subject);
+  rdf::MakeLabelsPortable(&quad.object);
+  std::string line;
+  rdf::AppendNQuad(&line, quad);
+  const std::string bytes =
+      absl::HexStringToBytes(auth::Sha256Hex(line).substr(0, 2 * sizeof(Hash128)));
+  return merge::DecodeHashes(bytes, 1)->front();
+}
+
+// Returns the number of quads in `graph`, and adds their hashes to `sum`.
+Task<StatusOr<uint64_t>> AddUp(const SiteStore& store, rdf::Term graph, Timestamp at,
+                               Hash128 (*hash)(rdf::Quad), Hash128* sum) {
+  uint64_t count = 0;
+  SiteStore::Visitor visit = [&](std::vector<Toggle> toggles) -> Task<StatusOr<bool>> {
+    count += toggles.size();
+    std::function<Hash128()> add = [hash, toggles = std::move(toggles)]() mutable {
+      Hash128 part;
+      for (Toggle& toggle : toggles) part.Add(hash(std::move(toggle.quad)));
+      return part;
+    };
+    sum->Add(co_await OnWorker(store.context().env, std::move(add)));
+    co_return true;
+  };
+  QR_CO_RETURN_IF_ERROR(
+      (co_await store.Visit(SiteStore::AllOf(graph, at), std::move(visit))).status());
+  co_return count;
+}
+
+StatusOr<std::string> PatchBetween(const merge::Definition& definition, const std::string& from,
+                                   const std::string& to) {
+  QR_ASSIGN_OR_RETURN(const std::vector<merge::Dot> dots_before,
+                      merge::DecodeDots(from, definition.dot_family));
+  QR_ASSIGN_OR_RETURN(const std::vector<merge::Dot> dots_after,
+                      merge::DecodeDots(to, definition.dot_family));
+  const std::vector<rdf::Quad> before = merge::ShownBy(dots_before, definition),
+                               after = merge::ShownBy(dots_after, definition);
+  std::string patch;
+  for (const rdf::Quad& quad : before) {
+    if (!std::ranges::binary_search(after, quad))
+      rdf::AppendPatchChange(&patch, /*added=*/false, quad);
+  }
+  for (const rdf::Quad& quad : after) {
+    if (!std::ranges::binary_search(before, quad))
+      rdf::AppendPatchChange(&patch, /*added=*/true, quad);
+  }
+  return patch;
+}
+
+Task<Status> AppendDifferences(const SiteStore& store, Endpoint& own, Endpoint& peer,
+                               std::string* patch) {
+  for (Endpoint* const site : std::array{&own, &peer}) {
+    QR_CO_ASSIGN_OR_RETURN(const proto::MergeAnswer looked,
+                           co_await site->Ask(StepOf(proto::MergeRequest::LOOK)));
+    site->SetTimestamp(looked.at());
+  }
+  Comparison comparison(own, peer);
+  QR_CO_RETURN_IF_ERROR(co_await comparison.ByTree());
+  while (!comparison.done()) {
+    QR_CO_ASSIGN_OR_RETURN(const Batch batch, co_await comparison.Next());
+    if (batch.subjects.empty()) continue;
+    QR_CO_ASSIGN_OR_RETURN(std::string here, co_await FetchDots(own, batch));
+    QR_CO_ASSIGN_OR_RETURN(std::string there, co_await FetchDots(peer, batch));
+    std::function<StatusOr<std::string>()> compare = [graph = store.graph(), here = std::move(here),
+                                                      there = std::move(there)] {
+      return PatchBetween(graph->definition, there, here);
+    };
+    const StatusOr<std::string> rows = co_await OnWorker(store.context().env, std::move(compare));
+    if (!rows.ok()) co_return peer.Malformed(Message(rows.status()));
+    if (patch->append(*rows).size() <= kDifferenceBytesMax) continue;
+    co_return sparql::OverOwnLimit(
+        "the differences take more than ", kDifferenceBytesMax,
+        " bytes; save the graph with `quadraft export`, and rejoin with --discard");
+  }
+  co_return OkStatus();
+}
+
+}  // namespace
+
+Task<StatusOr<Conflicts>> FindConflicts(const SiteStore& store, Surveys& surveys, size_t listed_max,
+                                        MonotonicTime deadline) {
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store.Now());
+  const Surveys::Wish wish{store.graph(), now, store.context().DrawName()};
+  ConflictFinder finder(store, now, listed_max);
+  const Status listed =
+      co_await ListAllSubjects(surveys, wish, store.context().env.clock(), deadline, finder);
+  surveys.Release(store.graph()->site(), wish.caller);
+  QR_CO_RETURN_IF_ERROR(listed);
+  co_return finder.Take();
+}
+
+void AppendConflictTriples(const rdf::Term& graph, const Conflicts& conflicts,
+                           std::vector<rdf::Quad>* triples) {
+  for (const ValuesInConflict& conflict : conflicts.listed) {
+    for (const merge::Dot& dot : conflict.dots) {
+      const rdf::Term value = rdf::Term::Blank(StrCat("conflict", triples->size()));
+      const auto add = [&](std::string_view name, rdf::Term object) {
+        triples->push_back(
+            {value, rdf::Term::Iri(StrCat("urn:quadraft:", name)), std::move(object), rdf::Term()});
+      };
+      add("graph", graph);
+      add("subject", dot.subject);
+      add("predicate", dot.predicate);
+      add("object", dot.object);
+      add("site", rdf::Term::Literal(merge::HexOf(dot.site)));
+      add("shown", rdf::Term::Literal(conflict.Shows(dot) ? "true" : "false", rdf::kXsdBoolean));
+    }
+  }
+}
+
+Task<StatusOr<ContentDigest>> DigestOf(const SiteStore& store) {
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store.Now());
+  ContentDigest content;
+  Hash128 (*const of_dot)(rdf::Quad) = [](rdf::Quad dot) { return rdf::QuadFingerprint(dot); };
+  QR_CO_ASSIGN_OR_RETURN(content.quads, co_await AddUp(store, store.graph()->definition.graph, now,
+                                                       DigestOfTriple, &content.digest));
+  QR_CO_ASSIGN_OR_RETURN(content.dots,
+                         co_await AddUp(store, store.dot_family(), now, of_dot, &content.root));
+  co_return content;
+}
+
+Task<StatusOr<std::string>> PatchOfDifferences(const SiteStore& store, Endpoint& own,
+                                               Endpoint& peer) {
+  std::string patch(rdf::kPatchBegin);
+  const Status compared = co_await AppendDifferences(store, own, peer, &patch);
+  for (Endpoint* const site : std::array{&own, &peer}) {
+    if (!site->is_unreachable())
+      (co_await site->Ask(StepOf(proto::MergeRequest::END))).IgnoreError();
+  }
+  QR_CO_RETURN_IF_ERROR(compared);
+  co_return patch.append(rdf::kPatchCommit);
+}
+
+}  // namespace quadraft::node::merging

@@ -1,0 +1,323 @@
+#include "node/merge/lifecycle.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "core/base/mutant.h"
+#include "core/merge/limits.h"
+#include "core/rdf/internal_graph.h"
+#include "node/cluster/cluster_metadata.h"
+#include "node/shard/shards.h"
+#include "node/update/clear_update.h"
+
+namespace quadraft::node::merging {
+namespace {
+
+Status KeepsChanging(std::string_view iri) {
+  return Aborted("other requests keep changing the mergeable graph <", iri, ">; retry");
+}
+
+txn::ReadPattern PatternOfCreation(const MergeableGraph& graph) {
+  const rdf::Quad quad = QuadOfCreation(graph.iri(), graph.site());
+  return {quad.subject, quad.predicate, std::nullopt, quad.graph};
+}
+
+OptimisticCommit WithDrop(OptimisticCommit commit, const rdf::Term& graph) {
+  commit.tail.emplace_back().set_update(StrCat("DROP SILENT GRAPH <", graph.value, ">"));
+  return commit;
+}
+
+}  // namespace
+
+Status CheckSamePolicies(const merge::Definition& here, const merge::Policies& other,
+                         std::string_view whose) {
+  if (here.policies == other || QR_MUTANT("policies-not-compared")) return OkStatus();
+  return Conflict(
+      StrCat("nothing was done: <", here.graph.value, "> has the policies ", here.policies.Text(),
+             " at this site, and ", whose, " has ", other.Text(),
+             "; policies are fixed at creation, so use another name, or leave the graph first"));
+}
+
+Status SameName(merge::SiteName site) {
+  return Conflict(
+      StrCat("both sites have the name ", merge::HexOf(site),
+             ", so the peer is this site itself, or one is a copy of the other's folder; "
+             "name another peer, or run `quadraft merge rejoin` on the copy"));
+}
+
+Task<Status> Lifecycle::Replace(GraphPtr old, GraphRecord record) {
+  co_return co_await context_.metadata.Change(context_.graphs.Replacement(old.get(), record),
+                                              context_.Deadline());
+}
+
+Task<StatusOr<GraphPtr>> Lifecycle::Modify(std::string iri, Change change) {
+  for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
+    QR_CO_ASSIGN_OR_RETURN(const GraphPtr old, co_await context_.FindFresh(iri));
+    GraphRecord record = old->record;
+    QR_CO_RETURN_IF_ERROR(change(record));
+    if (record.SerializeAsString() == old->record.SerializeAsString()) co_return old;
+    const Status replaced = co_await Replace(old, std::move(record));
+    if (absl::IsAborted(replaced)) continue;
+    QR_CO_RETURN_IF_ERROR(replaced);
+    co_return co_await context_.FindFresh(iri);
+  }
+  co_return KeepsChanging(iri);
+}
+
+Task<StatusOr<bool>> Lifecycle::Create(merge::Definition definition) {
+  const std::string iri = definition.graph.value;
+  QR_CO_RETURN_IF_ERROR(co_await context_.Freshen());
+  // A restore is noticed by the cluster's id, which an idle cluster may still lack.
+  if (context_.shards.system().state().records().Find(kClusterRecord) == nullptr) {
+    std::vector<txn::RecordChange> id(1, {std::string(kClusterRecord), NewClusterId(context_.env)});
+    QR_CO_RETURN_IF_ERROR(co_await context_.metadata.Change(std::move(id), context_.Deadline()));
+  }
+  bool created = false;
+  if (context_.graphs.Find(iri) == nullptr) {
+    if (context_.graphs.All().size() >= merge::kGraphsMax)
+      co_return Conflict(
+          StrCat("nothing was done: a site has at most ", merge::kGraphsMax, " mergeable graphs"));
+    QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await context_.changes.Now(context_.Deadline()));
+    const auto stream = context_.changes.Read(SiteStore::AllOf(definition.graph, now));
+    QR_CO_ASSIGN_OR_RETURN(const std::vector<Toggle> quads, co_await stream->Next());
+    if (!quads.empty() && context_.graphs.Find(iri) == nullptr) {
+      co_return Conflict(
+          StrCat("nothing was done: an ordinary graph <", iri,
+                 "> has quads; move them to another graph, and insert them after the creation"));
+    }
+    GraphRecord record;
+    record.set_iri(iri);
+    *record.mutable_policies() = ProtoOf(definition.policies);
+    record.set_site(context_.DrawName());
+    // Aborted means that another request was first.
+    const Status made = co_await Replace(nullptr, std::move(record));
+    if (!made.ok() && !absl::IsAborted(made)) co_return made;
+    created = made.ok();
+  }
+  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await context_.FindFresh(iri));
+  QR_CO_RETURN_IF_ERROR(CheckSamePolicies(graph->definition, definition.policies, "the request"));
+  if (graph->record.state() == GraphRecord::LEAVING) co_return graph->CheckUsable();
+  QR_CO_RETURN_IF_ERROR(co_await Settle(iri));
+  co_return created;
+}
+
+Task<Status> Lifecycle::Stop(GraphPtr graph, std::string reason) {
+  Change stop = [&](GraphRecord& record) {
+    const bool runs =
+        record.state() == GraphRecord::ACTIVE || record.state() == GraphRecord::PAUSED;
+    if (record.site() != graph->site() || !runs) return OkStatus();
+    record.set_state(GraphRecord::STOPPED);
+    record.set_reason(reason);
+    return OkStatus();
+  };
+  context_.env.Log(LogLevel::kWarning,
+                   StrCat("this site stops merging <", graph->iri(), ">, because ", reason));
+  co_return (co_await Modify(graph->iri(), std::move(stop))).status();
+}
+
+bool Lifecycle::IsUnsettled(const MergeableGraph& graph) {
+  const GraphRecord::State state = graph.record.state();
+  return state == GraphRecord::STARTING || (!graph.settled && state != GraphRecord::LEAVING);
+}
+
+Task<Status> Lifecycle::Settle(std::string iri) {
+  for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
+    QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await context_.FindFresh(iri));
+    if (!IsUnsettled(*graph)) co_return OkStatus();
+    Task<Status> step = graph->restored  ? Rename(graph)
+                        : graph->settled ? Activate(graph)
+                                         : Replace(graph, graph->record);
+    // Aborted means that another node has taken the step.
+    const Status done = co_await std::move(step);
+    if (!done.ok() && !absl::IsAborted(done)) co_return done;
+  }
+  co_return KeepsChanging(iri);
+}
+
+Task<Status> Lifecycle::Activate(GraphPtr graph) {
+  const SiteStore store(context_, graph);
+  OptimisticCommit commit;
+  commit.by_cluster = true;
+  commit.internal_writes.inserts.push_back(QuadOfCreation(graph->iri(), graph->site()));
+  QR_CO_RETURN_IF_ERROR((co_await store.Commit(commit)).status());
+  GraphRecord record = graph->record;
+  record.set_state(GraphRecord::ACTIVE);
+  co_return co_await Replace(graph, std::move(record));
+}
+
+// The old name stays in the vector, up to the newest timestamp that the backup shows of it. That
+// covers every dot which the old site had sent or kept by then, and none that it wrote later.
+Task<Status> Lifecycle::Rename(GraphPtr graph) {
+  const SiteStore store(context_, graph);
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store.Now());
+  QR_CO_ASSIGN_OR_RETURN(SiteState state, co_await store.ReadState(now));
+  SiteStore::Visitor find_newest = [&](std::vector<Toggle> dots) -> Task<StatusOr<bool>> {
+    for (Toggle& toggle : dots) {
+      if (merge::SiteOfDot(toggle.quad.graph, store.dot_family()) != graph->site()) continue;
+      QR_CO_ASSIGN_OR_RETURN(const merge::Dot dot,
+                             merge::DotOf(std::move(toggle.quad), store.dot_family()));
+      state.head.at = std::max(state.head.at, dot.at);
+    }
+    co_return true;
+  };
+  QR_CO_RETURN_IF_ERROR(
+      (co_await store.Visit(SiteStore::AllOf(store.dot_family(), now), std::move(find_newest)))
+          .status());
+  if (state.head.at != Timestamp())
+    QR_CO_RETURN_IF_ERROR(state.vector.Raise(graph->site(), state.head));
+  GraphRecord record = graph->record;
+  record.set_site(context_.DrawName());
+  if (record.state() == GraphRecord::ACTIVE && !record.peers().empty()) {
+    record.set_state(GraphRecord::PAUSED);
+    record.set_reason("it was restored from a backup; `quadraft merge sync` resumes its rounds");
+  }
+  OptimisticCommit commit;
+  commit.by_cluster = true;
+  commit.internal_writes.inserts.push_back(store.VectorQuad(record.site(), 1, state.vector));
+  QR_CO_RETURN_IF_ERROR((co_await store.Commit(commit)).status());
+  QR_CO_RETURN_IF_ERROR(co_await Replace(graph, std::move(record)));
+  // What the old name leaves behind is only a waste of space, so a failure does not matter.
+  const std::string old = SiteStore::NameAt(graph->site(), "").value;
+  const std::function<bool(const rdf::Quad&)> is_newer = [old](const rdf::Quad& quad) {
+    return !quad.subject.value.starts_with(old);
+  };
+  (co_await DeleteAll(graph, store.StateGraph(), is_newer)).IgnoreError();
+  (co_await DeleteAll(graph, store.HeadFamily(), is_newer)).IgnoreError();
+  co_return OkStatus();
+}
+
+// The snapshot comes before the look at the record. A site inserts its quad of creation after it
+// has changed the record, and before it uses the graph. So either step notices a later use.
+Task<StatusOr<OptimisticCommit>> Lifecycle::RemovalOf(GraphPtr graph) {
+  OptimisticCommit commit;
+  commit.by_cluster = commit.without_dots = true;
+  commit.reads.push_back(PatternOfCreation(*graph));
+  QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await context_.changes.Now(context_.Deadline()));
+  if (graph->record.state() != GraphRecord::LEAVING) co_return commit;
+  QR_CO_ASSIGN_OR_RETURN(const GraphPtr now, co_await context_.FindFresh(graph->iri()));
+  if (now->site() != graph->site() || now->record.state() != GraphRecord::LEAVING)
+    co_return KeepsChanging(graph->iri());
+  co_return commit;
+}
+
+Task<StatusOr<uint64_t>> Lifecycle::DeleteAll(GraphPtr graph, rdf::Term from,
+                                              std::function<bool(const rdf::Quad&)> spares) {
+  const SiteStore store(context_, graph);
+  QR_CO_ASSIGN_OR_RETURN(OptimisticCommit commit, co_await RemovalOf(graph));
+  std::vector<rdf::Quad>& deletes =
+      (rdf::IsInternalGraph(from) ? commit.internal_writes : commit.writes).deletes;
+  uint64_t deleted = 0, bytes = 0;
+  const auto flush = [&]() -> Task<Status> {
+    if (!deletes.empty()) QR_CO_RETURN_IF_ERROR((co_await store.Commit(commit)).status());
+    deleted += std::exchange(deletes, {}).size();
+    bytes = 0;
+    co_return OkStatus();
+  };
+  SiteStore::Visitor collect = [&](std::vector<Toggle> toggles) -> Task<StatusOr<bool>> {
+    for (Toggle& toggle : toggles) {
+      if (spares != nullptr && spares(toggle.quad)) continue;
+      bytes += toggle.quad.subject.value.size() + toggle.quad.object.value.size();
+      deletes.push_back(std::move(toggle.quad));
+      if (deletes.size() == kQuadsPerRemoval || bytes >= kBytesPerRemoval)
+        QR_CO_RETURN_IF_ERROR(co_await flush());
+    }
+    co_return true;
+  };
+  QR_CO_RETURN_IF_ERROR(
+      (co_await store.Visit(SiteStore::AllOf(from, commit.snapshot), std::move(collect))).status());
+  QR_CO_RETURN_IF_ERROR(co_await flush());
+  co_return deleted;
+}
+
+Status Lifecycle::BeginLeaving(GraphRecord& record) {
+  if (record.state() != GraphRecord::LEAVING) record.set_state_before_leaving(record.state());
+  record.set_state(GraphRecord::LEAVING);
+  return OkStatus();
+}
+
+Task<Status> Lifecycle::Reopen(std::string iri) {
+  Change reopen = [](GraphRecord& record) {
+    if (record.state() == GraphRecord::LEAVING && !record.removing())
+      record.set_state(record.state_before_leaving());
+    return OkStatus();
+  };
+  co_return (co_await Modify(std::move(iri), std::move(reopen))).status();
+}
+
+Task<StatusOr<GraphPtr>> Lifecycle::Close(std::string iri,
+                                          std::optional<Timestamp> unchanged_since) {
+  Change begin = BeginLeaving;
+  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await Modify(iri, std::move(begin)));
+  if (graph->record.state() != GraphRecord::LEAVING) co_return KeepsChanging(iri);
+  const SiteStore store(context_, graph);
+  QR_CO_ASSIGN_OR_RETURN(OptimisticCommit removal, co_await RemovalOf(graph));
+  const OptimisticCommit fence = WithDrop(std::move(removal), graph->fence);
+  QR_CO_RETURN_IF_ERROR((co_await store.Commit(fence)).status());
+  if (graph->record.removing()) co_return graph;
+  bool unchanged = true;
+  if (unchanged_since) {
+    QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store.Now());
+    QR_CO_ASSIGN_OR_RETURN(const auto none,
+                           co_await store.ReadFew(store.ChangedDots(*unchanged_since, now), 0));
+    unchanged = none && *unchanged_since <= now;
+  }
+  if (unchanged) {
+    GraphRecord record = graph->record;
+    record.set_removing(true);
+    QR_CO_RETURN_IF_ERROR(co_await Replace(graph, std::move(record)));
+    co_return co_await context_.FindFresh(iri);
+  }
+  QR_CO_RETURN_IF_ERROR(co_await Reopen(iri));
+  co_return Aborted("nothing was done: <", iri,
+                    "> has changed in the meantime, and those changes would be lost; "
+                    "stop the applications that write to it, and repeat the command");
+}
+
+Task<StatusOr<uint64_t>> Lifecycle::Purge(GraphPtr graph) {
+  if (!graph->record.removing()) co_return KeepsChanging(graph->iri());
+  const SiteStore store(context_, graph);
+  QR_CO_ASSIGN_OR_RETURN(OptimisticCommit removal, co_await RemovalOf(graph));
+  const OptimisticCommit drop = WithDrop(std::move(removal), graph->definition.graph);
+  const StatusOr<proto::MutationResponse> dropped = co_await store.Commit(drop);
+  uint64_t quads = 0;
+  if (IsClearTooLarge(dropped.status())) {
+    QR_CO_ASSIGN_OR_RETURN(quads, co_await DeleteAll(graph, graph->definition.graph, nullptr));
+  } else {
+    QR_CO_RETURN_IF_ERROR(dropped.status());
+    quads = dropped->deleted();
+  }
+  const std::vector<rdf::Term> internal = {store.dot_family(), store.StateGraph(),
+                                           store.HeadFamily()};
+  for (const rdf::Term& from : internal)
+    QR_CO_RETURN_IF_ERROR((co_await DeleteAll(graph, from, nullptr)).status());
+  QR_CO_ASSIGN_OR_RETURN(removal, co_await RemovalOf(graph));
+  QR_CO_ASSIGN_OR_RETURN(
+      removal.internal_writes.deletes,
+      co_await store.Read(PatternOfCreation(*graph), removal.snapshot, merge::kSitesMax));
+  QR_CO_RETURN_IF_ERROR((co_await store.Commit(removal)).status());
+  co_return quads;
+}
+
+Task<StatusOr<uint64_t>> Lifecycle::Leave(std::string iri,
+                                          std::optional<Timestamp> unchanged_since) {
+  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await Close(iri, unchanged_since));
+  QR_CO_ASSIGN_OR_RETURN(const uint64_t quads, co_await Purge(graph));
+  QR_CO_RETURN_IF_ERROR(
+      co_await context_.metadata.Change(MergeableGraphs::Removal(*graph), context_.Deadline()));
+  co_return quads;
+}
+
+Task<Status> Lifecycle::StartAnew(std::string iri, std::optional<Timestamp> unchanged_since) {
+  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await Close(iri, unchanged_since));
+  QR_CO_RETURN_IF_ERROR((co_await Purge(graph)).status());
+  GraphRecord record = graph->record;
+  record.set_site(context_.DrawName());
+  record.set_state(GraphRecord::STARTING);
+  record.clear_reason();
+  record.clear_removing();
+  QR_CO_RETURN_IF_ERROR(co_await Replace(graph, std::move(record)));
+  co_return co_await Settle(iri);
+}
+
+}  // namespace quadraft::node::merging

@@ -1,0 +1,70 @@
+// The service of mergeable graphs (docs/merging.md). It owns the other classes of this room, and
+// carries out the commands of operators. The caller has checked their rights.
+#ifndef QUADRAFT_NODE_MERGE_MERGES_H_
+#define QUADRAFT_NODE_MERGE_MERGES_H_
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/base/service.h"
+#include "node/merge/pages.h"
+
+namespace quadraft::node::merging {
+
+class Merges : public Service {
+ public:
+  // A leave repeats its last push this often if the graph keeps changing.
+  static constexpr int kLeaveAttemptsMax = 3;
+
+  explicit Merges(const Context& context) : context_(context) {}
+
+  const Context& context() const { return context_; }
+  Site& site() { return site_; }
+
+  Task<StatusOr<GraphFacts>> Describe(GraphPtr graph, bool with_digest);
+  // Returns false if the graph exists with equal policies.
+  Task<StatusOr<bool>> Create(merge::Definition definition) {
+    return lifecycle_.Create(std::move(definition));
+  }
+  // Creates the graph with the peer's policies if it is missing, and adds or changes the peer.
+  Task<Status> Join(std::string iri, proto::MergePeer peer);
+  // An empty IRI or URL stands for all. A graph that a restore has paused resumes.
+  Task<StatusOr<std::vector<RoundReport>>> Sync(std::string iri, std::string url);
+  Task<Status> ForgetPeer(std::string iri, std::string url);
+  // Returns the number of removed quads. Without `force`, a peer must first have all of them.
+  Task<StatusOr<uint64_t>> Leave(std::string iri, bool force);
+  // For these two, an empty URL stands for the first peer. `at` gets this site's timestamp.
+  Task<StatusOr<std::string>> Differences(std::string iri, std::string url, Timestamp* at);
+  Task<StatusOr<std::vector<RoundReport>>> Rejoin(std::string iri, std::string url,
+                                                  std::optional<Timestamp> unchanged_since);
+  Task<StatusOr<Conflicts>> ConflictsOf(GraphPtr graph, size_t listed_max, MonotonicTime deadline);
+  // Returns the content of urn:quadraft:conflicts for the graphs that `may_read` accepts.
+  Task<StatusOr<std::vector<rdf::Quad>>> ConflictTriples(
+      std::function<bool(const rdf::Term&)> may_read, MonotonicTime deadline);
+
+  void Start() override { peers_.Review(); }
+  void OnRecordsChanged() override { peers_.Review(); }
+  void ForgetErased() override;
+  void AddGauges(std::vector<Gauge>* out) const override;
+  void AddStatus(JsonObject* status) const override;
+
+ private:
+  // Returns this site's timestamp at which a peer has all of its writes, or at which it has no
+  // dots.
+  Task<StatusOr<Timestamp>> HandOver(GraphPtr graph);
+  Task<Status> CheckIsAnotherSite(GraphPtr graph, Endpoint& other);
+
+  const Context context_;
+  Lifecycle lifecycle_{context_};
+  Surveys surveys_{context_};
+  Meetings meetings_{context_};
+  Site site_{context_, lifecycle_, surveys_, meetings_};
+  Peers peers_{context_, site_, lifecycle_, meetings_};
+};
+
+}  // namespace quadraft::node::merging
+
+#endif  // QUADRAFT_NODE_MERGE_MERGES_H_
