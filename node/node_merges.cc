@@ -21,6 +21,7 @@ void Node::MakeMerges() {
                                  .metadata = *metadata_,
                                  .holds = *holds_,
                                  .graphs = mutations_->evaluation().dots().graphs(),
+                                 .privacy = *privacy_,
                                  .logins = options_.remote.logins,
                                  .audit = audit_ == nullptr ? nullptr : &audit_->log()};
   merges_ = AddService<merging::Merges>(context);

@@ -1,6 +1,7 @@
 // The part of Node that wires erasures and expiring graphs.
 #include "node/http/handlers.h"
 #include "node/http/privacy_handler.h"
+#include "node/merge/merges.h"
 #include "node/node.h"
 #include "node/privacy/privacy.h"
 
@@ -21,7 +22,10 @@ void Node::MakePrivacy() {
                            .sagas = *sagas_,
                            .audit = audit_ == nullptr ? nullptr : &audit_->log()};
   privacy_ = AddService<Privacy>(parts);
-  handlers_->Add<PrivacyHandler>({.tasks = tasks_, .privacy = *privacy_, .access = *access_});
+  handlers_->Add<PrivacyHandler>(
+      {.tasks = tasks_, .privacy = *privacy_, .access = *access_, .unconfirmed_sites = [this] {
+         return merges_->UnconfirmedSites();
+       }});
 }
 
 }  // namespace quadraft::node

@@ -58,7 +58,8 @@ std::optional<Hash128> HashOfHex(std::string_view hex) {
 }
 
 std::string EncodeErasure(const Erasure& erasure) {
-  std::string line = StrCat(erasure.number, " ", erasure.id.ToHex(), " ", NameOf(erasure.kind), " ",
+  std::string line = StrCat(erasure.number, " ", erasure.id.ToHex(), " ", NameOf(erasure.kind),
+                            erasure.only_in.empty() ? "" : "@", erasure.only_in, " ",
                             HexEncode(erasure.key.bytes()), " ", erasure.cluster, " ", erasure.at,
                             " ", erasure.unix_ms, " ", erasure.quads);
   for (const Hash128& term : erasure.terms) StrAppend(&line, " ", term.ToHex());
@@ -71,7 +72,9 @@ StatusOr<Erasure> DecodeErasure(std::string_view line) {
   Erasure erasure;
   erasure.number = LenientNumber(field());
   erasure.id = HashOfHex(field()).value_or(Hash128());
-  const auto kind = std::ranges::find(kErasureKindNames, field());
+  std::string_view scope = field();
+  const auto kind = std::ranges::find(kErasureKindNames, TakeUpTo('@', &scope));
+  erasure.only_in = scope;
   if (kind != kErasureKindNames.end())
     erasure.kind = static_cast<ErasureKind>(kind - kErasureKindNames.begin());
   erasure.key = LenientKey(field());

@@ -8,6 +8,7 @@
 //   NUMBER ID KIND KEY CLUSTER TIMESTAMP UNIX_MS QUADS HASH...
 //   end CHECKSUM
 //
+// KIND is followed by "@" and the id of a mergeable graph if the erasure concerns only that graph.
 // A hash is the first 16 bytes of HMAC-SHA256 over the term's encoding. Each entry has its key, so
 // any two lists can be united, although all entries of a cluster normally share one key.
 #ifndef QUADRAFT_CORE_PRIVACY_ERASURE_LIST_H_
@@ -48,6 +49,10 @@ struct Erasure {
   uint64_t quads = 0;
   // The first hash is that of the IRI, and the others are those of blank nodes.
   std::vector<Hash128> terms;
+  // An erasure that has come from another site concerns only the mergeable graph with this id
+  // (core/merge/dot.h), and its hashes may be those of several IRIs. Other erasures leave this
+  // empty.
+  std::string only_in = {};
   friend bool operator==(const Erasure&, const Erasure&) = default;
 };
 using ErasureList = std::vector<Erasure>;

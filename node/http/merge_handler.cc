@@ -146,7 +146,7 @@ Task<MergeHandler::Response> MergeHandler::Step(http::Request& request, http::An
   notes.text =
       StrCat(proto::MergeRequest::Step_Name(step.step()), " by site ", merge::HexOf(step.caller()));
   notes.graphs.assign(1, iri);
-  notes.changes = merges;
+  notes.changes = merges || step.step() == proto::MergeRequest::ADD_ERASURES;
   QR_CO_RETURN_IF_ERROR(CheckRight(request.by, auth::kRead, iri));
   notes.read = AuditedGraph(iri);
   merging::Caller caller{true, request.by == nullptr ? "" : request.by->name,
@@ -206,7 +206,7 @@ Task<MergeHandler::Response> MergeHandler::Command(const http::Request& request,
     QR_CO_RETURN_IF_ERROR(co_await merges.Join(command.graph, std::move(peer)));
     co_return co_await Describe(command.graph, 200);
   }
-  const bool forgets_peer = name == "leave" && !command.peer.empty();
+  const bool forgets_peer = name == "leave" && (!command.peer.empty() || command.visitor != 0);
   notes.changes = !forgets_peer;
   if (notes.changes) notes.written = AuditedGraph(command.graph);
   if (name == "rejoin") {
@@ -216,7 +216,9 @@ Task<MergeHandler::Response> MergeHandler::Command(const http::Request& request,
     co_return MergeJson(merging::RoundsJson(rounds));
   }
   uint64_t removed = 0;
-  if (forgets_peer) {
+  if (command.visitor != 0) {
+    QR_CO_RETURN_IF_ERROR(co_await merges.ForgetVisitor(command.graph, command.visitor));
+  } else if (forgets_peer) {
     QR_CO_RETURN_IF_ERROR(co_await merges.ForgetPeer(command.graph, command.peer));
   } else {
     QR_CO_ASSIGN_OR_RETURN(removed, co_await merges.Leave(command.graph, command.force));

@@ -86,9 +86,10 @@ constexpr openapi::Schema kMergeSchemas[] = {
      "the first peer by default.",
      "graph?:string peer?:string"},
     {"MergeLeave",
-     "With `peer`, the site only forgets that peer. With `force`, it leaves even if no peer has "
+     "With `peer` or `visitor`, the site only forgets that one. With `force`, it leaves even if no "
+     "peer has "
      "its writes.",
-     "graph:string peer?:string force?:boolean"},
+     "graph:string peer?:string visitor?:string force?:boolean"},
     {"MergeRejoin",
      "The request fails if the graph has changed after the timestamp `unchanged_since`.",
      "graph:string peer?:string unchanged_since?:integer"},

@@ -196,7 +196,9 @@ PrivacyHandler::Answer PrivacyHandler::ReportErasures(const http::Request& reque
   QR_CO_ASSIGN_OR_RETURN(const StoredErasures stored, co_await parts_.privacy.ReadErasures());
   const PrivacyStore& store = parts_.privacy.store();
   QR_CO_ASSIGN_OR_RETURN(const std::vector<PlaceReport> places, PlaceReportsIn(store.records()));
-  co_return PrivacyJson(ErasuresJson(stored, places, store.cluster_id()));
+  QR_CO_ASSIGN_OR_RETURN(const std::vector<UnconfirmedSite> sites,
+                         co_await parts_.unconfirmed_sites());
+  co_return PrivacyJson(ErasuresJson(stored, places, store.cluster_id(), sites));
 }
 
 PrivacyHandler::Answer PrivacyHandler::Export(const http::Request& request,

@@ -3,6 +3,10 @@
 #ifndef QUADRAFT_NODE_HTTP_PRIVACY_HANDLER_H_
 #define QUADRAFT_NODE_HTTP_PRIVACY_HANDLER_H_
 
+#include <functional>
+#include <utility>
+#include <vector>
+
 #include "core/base/task.h"
 #include "net/http/server.h"
 
@@ -10,6 +14,7 @@ namespace quadraft::node {
 
 class Access;
 class Privacy;
+struct UnconfirmedSite;
 
 class PrivacyHandler {
  public:
@@ -17,8 +22,9 @@ class PrivacyHandler {
     TaskScope& tasks;
     Privacy& privacy;
     Access& access;
+    std::function<Task<StatusOr<std::vector<UnconfirmedSite>>>()> unconfirmed_sites;
   };
-  explicit PrivacyHandler(Parts parts) : parts_(parts) {}
+  explicit PrivacyHandler(Parts parts) : parts_(std::move(parts)) {}
 
   void ErasuresPage(http::Request request, http::ResponseWriter writer);
   void ExportPage(http::Request request, http::ResponseWriter writer);

@@ -80,10 +80,13 @@ constexpr openapi::Schema kPrivacySchemas[] = {
      "The state of all erasures. The list has the 100 oldest unfinished ones and the 100 newest. "
      "`lost` counts the gaps that recoveries have left in their numbers.",
      "count:integer lost:integer unfinished:integer on_nodes:integer erasures:Erasure[] "
-     "places:BackupPlace[]"},
+     "places:BackupPlace[] sites?:UnconfirmedSite[]"},
+    {"UnconfirmedSite",
+     "A peer or a visitor of a mergeable graph, and how many of its erasures it lacks.",
+     "graph:string url?:string site?:string unconfirmed:integer"},
     {"Erasure", "One erasure, with the places that lack its entry and those that hold its text.",
      "number:integer kind:'subject'|'graph'|'expiry' hash:string time:string quads:integer "
-     "done:boolean nodes_done:boolean unconfirmed:string[] holding:string[]"},
+     "done:boolean nodes_done:boolean unconfirmed:string[] holding:string[] from_peer?:boolean"},
     {"BackupPlace", "A place, with the numbers of erasures that it lacks and whose text it holds.",
      "name:string foreign:boolean unconfirmed:integer holds:integer oldest_backup?:integer "
      "oldest_time?:string"},

@@ -1,6 +1,7 @@
 #include "node/merge/commands.h"
 
 #include <algorithm>
+#include <charconv>
 #include <cmath>
 #include <nlohmann/json.hpp>
 
@@ -15,7 +16,7 @@ namespace {
 std::string_view MembersOf(std::string_view command) {
   if (command == "create") return "graph, last, sum";
   if (command == "join") return "graph, peer, every_seconds, pull_only";
-  if (command == "leave") return "graph, peer, force";
+  if (command == "leave") return "graph, peer, visitor, force";
   return command == "rejoin" ? "graph, peer, unchanged_since" : "graph, peer";
 }
 
@@ -50,6 +51,11 @@ Status ReadMember(const std::string& key, const nlohmann::json& value, Command* 
     (key == "force" ? command->force : command->pull_only) = value.get<bool>();
   } else if (!value.is_string() || value.get<std::string>().empty()) {
     return InvalidArgument(key, " must be a text that is not empty");
+  } else if (key == "visitor") {
+    const std::string name = value.get<std::string>();
+    std::from_chars(name.data(), name.data() + name.size(), command->visitor, 16);
+    if (command->visitor == 0 || merge::HexOf(command->visitor) != name)
+      return InvalidArgument("visitor must be the name of a site, which has 16 hexadecimal digits");
   } else if (key == "graph") {
     command->graph = value.get<std::string>();
   } else {
@@ -73,6 +79,8 @@ StatusOr<Command> ParseCommand(std::string_view name, std::string_view body) {
   if (command.graph.empty() && name != "sync")
     return InvalidArgument("the body must name the graph");
   if (command.peer.empty() && name == "join") return InvalidArgument("the body must name the peer");
+  if (!command.peer.empty() && command.visitor != 0)
+    return InvalidArgument("name either a peer or a visitor");
   return command;
 }
 

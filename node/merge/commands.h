@@ -21,6 +21,8 @@ struct Command {
   // Only sync may leave out the graph, and only join needs the peer.
   std::string graph, peer;
   std::vector<std::string> last, sum;
+  // This is the name of a site, or zero.
+  uint64_t visitor = 0;
   uint64_t every_ms = 0;
   bool pull_only = false, force = false;
   std::optional<Timestamp> unchanged_since;

@@ -20,6 +20,7 @@ class AuditLog;
 class Changes;
 class ClusterMetadata;
 class Mutations;
+class Privacy;
 class Shards;
 class VersionHolds;
 }  // namespace quadraft::node
@@ -42,6 +43,7 @@ struct Context {
   ClusterMetadata& metadata;
   VersionHolds& holds;
   MergeableGraphs& graphs;
+  Privacy& privacy;
   const sparql::RemoteLogins& logins;
   // This is null if the node keeps no audit log.
   AuditLog* audit = nullptr;

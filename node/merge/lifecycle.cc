@@ -8,6 +8,7 @@
 #include "core/merge/limits.h"
 #include "core/rdf/internal_graph.h"
 #include "node/cluster/cluster_metadata.h"
+#include "node/privacy/shared_erasures.h"
 #include "node/shard/shards.h"
 #include "node/update/clear_update.h"
 
@@ -303,6 +304,9 @@ Task<StatusOr<uint64_t>> Lifecycle::Leave(std::string iri,
                                           std::optional<Timestamp> unchanged_since) {
   QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await Close(iri, unchanged_since));
   QR_CO_ASSIGN_OR_RETURN(const uint64_t quads, co_await Purge(graph));
+  // A site that rejoins keeps the erasures instead, so that it need not perform them again.
+  const SharedErasures erasures(iri);
+  QR_CO_RETURN_IF_ERROR((co_await DeleteAll(graph, erasures.graph(), nullptr)).status());
   QR_CO_RETURN_IF_ERROR(
       co_await context_.metadata.Change(MergeableGraphs::Removal(*graph), context_.Deadline()));
   co_return quads;
@@ -316,6 +320,7 @@ Task<Status> Lifecycle::StartAnew(std::string iri, std::optional<Timestamp> unch
   record.set_state(GraphRecord::STARTING);
   record.clear_reason();
   record.clear_removing();
+  record.set_rejoined(true);
   QR_CO_RETURN_IF_ERROR(co_await Replace(graph, std::move(record)));
   co_return co_await Settle(iri);
 }

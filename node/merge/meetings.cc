@@ -37,6 +37,8 @@ proto::MergeMeeting MeetingIn(const rdf::Quad& quad) {
 proto::MergeMeeting Combined(proto::MergeMeeting a, proto::MergeMeeting b) {
   if (a.ended_us() > b.ended_us()) std::swap(a, b);
   if (b.site() == 0) b.set_site(a.site());
+  // A failed round confirms nothing, and takes nothing back.
+  if (!b.error().empty()) b.set_erasures(a.erasures());
   b.set_pulled_us(std::max(a.pulled_us(), b.pulled_us()));
   b.set_pushed_us(std::max(a.pushed_us(), b.pushed_us()));
   return b;
@@ -60,6 +62,7 @@ Task<void> Meetings::Note(GraphPtr graph, proto::MergeMeeting news, bool at_once
   Known& known = entry->second;
   const bool first_push = known.meeting.pushed_us() == 0 && news.pushed_us() != 0;
   at_once |= is_new || first_push || known.meeting.error().empty() != news.error().empty();
+  at_once |= news.error().empty() && news.erasures() != known.meeting.erasures();
   // The wall clock may have been set back, and the news count all the same.
   known.meeting.set_ended_us(0);
   known.meeting = Combined(std::move(known.meeting), std::move(news));
@@ -91,6 +94,24 @@ Task<Status> Meetings::Store(GraphPtr graph, proto::MergeMeeting meeting) {
   co_return (co_await store.Commit(commit)).status();
 }
 
+Task<Status> Meetings::ForgetVisitor(GraphPtr graph, merge::SiteName visitor) {
+  const SiteStore store(context_, graph);
+  proto::MergeMeeting meeting;
+  meeting.set_site(visitor);
+  txn::ReadPattern pattern = PatternOfMeetings(store);
+  pattern.subject = SubjectOfMeeting(graph->site(), meeting);
+  known_.erase(SubjectOfMeeting(graph->site(), meeting).value);
+  OptimisticCommit commit;
+  commit.by_cluster = true;
+  QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store.Now());
+  QR_CO_ASSIGN_OR_RETURN(commit.internal_writes.deletes,
+                         co_await store.Read(pattern, commit.snapshot, kMeetingsReadMax));
+  if (commit.internal_writes.empty())
+    co_return NotFound("the graph has no visitor ", merge::HexOf(visitor),
+                       "; `quadraft merge status` lists them");
+  co_return (co_await store.Commit(commit)).status();
+}
+
 Task<StatusOr<std::vector<proto::MergeMeeting>>> Meetings::List(GraphPtr graph) {
   const SiteStore store(context_, graph);
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store.Now());
@@ -100,8 +121,11 @@ Task<StatusOr<std::vector<proto::MergeMeeting>>> Meetings::List(GraphPtr graph) 
   for (const rdf::Quad& quad : quads) all[quad.subject.value] = MeetingIn(quad);
   const std::string prefix = SiteStore::NameAt(graph->site(), "").value;
   for (auto one = known_.lower_bound(prefix); one != known_.end() && one->first.starts_with(prefix);
-       ++one)
-    all[one->first] = Combined(all[one->first], one->second.meeting);
+       ++one) {
+    // Another node may have forgotten a visitor.
+    if (all.contains(one->first) || !one->second.meeting.url().empty())
+      all[one->first] = Combined(all[one->first], one->second.meeting);
+  }
   std::vector<proto::MergeMeeting> meetings;
   meetings.reserve(all.size());
   for (auto& [subject, meeting] : all) meetings.push_back(std::move(meeting));

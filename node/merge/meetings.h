@@ -25,6 +25,8 @@ class Meetings {
   // ignored.
   Task<void> Note(GraphPtr graph, proto::MergeMeeting news, bool at_once);
   Task<StatusOr<std::vector<proto::MergeMeeting>>> List(GraphPtr graph);
+  // Returns NotFound if the site has no such visitor.
+  Task<Status> ForgetVisitor(GraphPtr graph, merge::SiteName visitor);
   // Returns only what this node has in memory, or null.
   const proto::MergeMeeting* Recent(const MergeableGraph& graph, const std::string& url) const;
 

@@ -40,6 +40,22 @@ Status Resume(GraphRecord& record) {
   return OkStatus();
 }
 
+void AddUnconfirmed(const MergeableGraph& graph, uint64_t erasures,
+                    const std::vector<proto::MergeMeeting>& meetings,
+                    std::vector<UnconfirmedSite>* sites) {
+  for (const proto::MergePeer& peer : graph.record.peers()) {
+    const auto met =
+        std::ranges::find_if(meetings, [&](const auto& one) { return one.url() == peer.url(); });
+    const uint64_t confirmed = met == meetings.end() ? 0 : met->erasures();
+    if (!peer.pull_only() && confirmed < erasures)
+      sites->push_back({graph.iri(), peer.url(), "", erasures - confirmed});
+  }
+  for (const proto::MergeMeeting& met : meetings) {
+    if (met.url().empty() && met.erasures() < erasures)
+      sites->push_back({graph.iri(), "", merge::HexOf(met.site()), erasures - met.erasures()});
+  }
+}
+
 uint64_t CountStopped(MergeableGraphs& graphs) {
   return static_cast<uint64_t>(std::ranges::count_if(graphs.All(), [](const auto& one) {
     return one.second->record.state() == GraphRecord::STOPPED;
@@ -121,6 +137,25 @@ Task<Status> Merges::ForgetPeer(std::string iri, std::string url) {
     return peers.empty() ? Resume(record) : OkStatus();
   };
   co_return (co_await lifecycle_.Modify(std::move(iri), std::move(remove))).status();
+}
+
+Task<Status> Merges::ForgetVisitor(std::string iri, merge::SiteName visitor) {
+  QR_CO_ASSIGN_OR_RETURN(GraphPtr graph, co_await context_.FindFresh(std::move(iri)));
+  co_return co_await meetings_.ForgetVisitor(std::move(graph), visitor);
+}
+
+Task<StatusOr<std::vector<UnconfirmedSite>>> Merges::UnconfirmedSites() {
+  std::vector<UnconfirmedSite> sites;
+  const MergeableGraphs::Map graphs = context_.graphs.All();
+  for (const auto& named : graphs) {
+    const SiteStore store(context_, named.second);
+    QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store.Now());
+    QR_CO_ASSIGN_OR_RETURN(const proto::MergeErasures erasures,
+                           co_await SiteErasures::SummaryAt(store, now));
+    QR_CO_ASSIGN_OR_RETURN(const auto meetings, co_await meetings_.List(named.second));
+    AddUnconfirmed(*named.second, erasures.count(), meetings, &sites);
+  }
+  co_return sites;
 }
 
 Task<StatusOr<Timestamp>> Merges::HandOver(GraphPtr graph) {

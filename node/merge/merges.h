@@ -11,6 +11,7 @@
 
 #include "node/base/service.h"
 #include "node/merge/pages.h"
+#include "node/privacy/pages.h"
 
 namespace quadraft::node::merging {
 
@@ -34,6 +35,9 @@ class Merges : public Service {
   // An empty IRI or URL stands for all. A graph that a restore has paused resumes.
   Task<StatusOr<std::vector<RoundReport>>> Sync(std::string iri, std::string url);
   Task<Status> ForgetPeer(std::string iri, std::string url);
+  Task<Status> ForgetVisitor(std::string iri, merge::SiteName visitor);
+  // Returns the visitors, and the peers that this site pushes to, which lack some of its erasures.
+  Task<StatusOr<std::vector<UnconfirmedSite>>> UnconfirmedSites();
   // Returns the number of removed quads. Without `force`, a peer must first have all of them.
   Task<StatusOr<uint64_t>> Leave(std::string iri, bool force);
   // For these two, an empty URL stands for the first peer. `at` gets this site's timestamp.

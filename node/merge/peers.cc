@@ -42,7 +42,7 @@ Task<void> Peers::RunRound(const GraphPtr& graph, Link& link, Endpoint& own, End
     // An erasure may drop the link's hint during the round.
     std::optional<Hint> hint = link.hint;
     if (report->pushes) TurnAround(&hint);
-    Round round(report->pushes ? own : peer, report->pushes ? peer : own);
+    Round round(report->pushes ? own : peer, report->pushes ? peer : own, report->pull_only);
     report->status = co_await round.Run(&hint);
     if (report->pushes) TurnAround(&hint);
     link.hint = std::move(hint);
@@ -89,6 +89,7 @@ Task<void> Peers::Note(GraphPtr graph, merge::SiteName peer,
   for (const RoundReport& report : reports) {
     moved |= report.counts.subjects > 0;
     meeting.set_error(Message(report.status));
+    meeting.set_erasures(report.counts.erasures);
     if (report.status.ok()) report.pushes ? meeting.set_pushed_us(now) : meeting.set_pulled_us(now);
   }
   const proto::MergeMeeting* const before = meetings_.Recent(*graph, meeting.url());
@@ -99,7 +100,7 @@ Task<void> Peers::Note(GraphPtr graph, merge::SiteName peer,
 }
 
 Task<std::vector<RoundReport>> Peers::Sync(GraphPtr graph, proto::MergePeer peer) {
-  std::vector<RoundReport> reports(1, {graph->iri(), peer.url()});
+  std::vector<RoundReport> reports(1, {graph->iri(), peer.url(), false, peer.pull_only()});
   const LinkPtr link = LinkOf(graph->iri(), peer.url());
   if (!co_await link->lock.Acquire()) {
     reports.back().status =

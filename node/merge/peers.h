@@ -22,7 +22,7 @@ namespace quadraft::node::merging {
 
 struct RoundReport {
   std::string graph, peer;
-  bool pushes = false;
+  bool pushes = false, pull_only = false;
   RoundCounts counts = {};
   uint64_t bytes = 0;
   Duration took = {};

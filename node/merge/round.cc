@@ -1,6 +1,8 @@
 #include "node/merge/round.h"
 
 #include <algorithm>
+#include <iterator>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -8,6 +10,58 @@
 #include "core/merge/limits.h"
 
 namespace quadraft::node::merging {
+namespace {
+
+Task<StatusOr<std::vector<Hash128>>> ErasureIdsOf(Endpoint& site, uint64_t count) {
+  QR_CO_ASSIGN_OR_RETURN(
+      const proto::MergeAnswer answer,
+      co_await site.Ask(StepOf(proto::MergeRequest::ERASURE_IDS), count * sizeof(Hash128)));
+  auto ids = merge::DecodeHashes(answer.hashes(), answer.hashes().size() / sizeof(Hash128));
+  if (!ids.ok() || !std::ranges::is_sorted(*ids))
+    co_return site.Malformed("its list of erasures is invalid");
+  co_return ids;
+}
+
+// Gives `to` the erasures that only `from` has, and returns their number.
+Task<StatusOr<size_t>> PassErasures(Endpoint& from, const std::vector<Hash128>& of_from,
+                                    Endpoint& to, const std::vector<Hash128>& of_to) {
+  std::vector<Hash128> missing;
+  std::ranges::set_difference(of_from, of_to, std::back_inserter(missing));
+  for (std::span<const Hash128> rest = missing; !rest.empty();) {
+    const std::span<const Hash128> ids = rest.first(std::min(rest.size(), kErasuresPerRequestMax));
+    proto::MergeRequest get = StepOf(proto::MergeRequest::GET_ERASURES);
+    get.set_ids(merge::EncodeHashes(ids));
+    QR_CO_ASSIGN_OR_RETURN(proto::MergeAnswer got,
+                           co_await from.Ask(std::move(get), kErasureBytesPerRequest / 8));
+    const auto count = static_cast<size_t>(got.entries_size());
+    if (count == 0 || count > ids.size())
+      co_return from.Malformed("it has sent the wrong number of erasures");
+    proto::MergeRequest add = StepOf(proto::MergeRequest::ADD_ERASURES);
+    add.mutable_entries()->Swap(got.mutable_entries());
+    const Status added = (co_await to.Ask(std::move(add))).status();
+    if (absl::IsInvalidArgument(added)) co_return from.Malformed(Message(added));
+    QR_CO_RETURN_IF_ERROR(added);
+    rest = rest.subspan(count);
+  }
+  co_return missing.size();
+}
+
+}  // namespace
+
+// A site's erasures only grow. So if the lists have no more entries than the sites had when they
+// were opened, they are the lists of those moments.
+Task<StatusOr<bool>> Round::ExchangeErasures() {
+  if (AreEqual(sender_erasures_, receiver_erasures_) || QR_MUTANT("edge-brings-erased-back"))
+    co_return true;
+  QR_CO_ASSIGN_OR_RETURN(const auto sent, co_await ErasureIdsOf(sender_, sender_erasures_.count()));
+  QR_CO_ASSIGN_OR_RETURN(const auto present,
+                         co_await ErasureIdsOf(receiver_, receiver_erasures_.count()));
+  QR_CO_ASSIGN_OR_RETURN(const size_t passed,
+                         co_await PassErasures(sender_, sent, receiver_, present));
+  if (one_way_) co_return passed == 0 && present.size() == receiver_erasures_.count();
+  QR_CO_RETURN_IF_ERROR((co_await PassErasures(receiver_, present, sender_, sent)).status());
+  co_return false;
+}
 
 Task<Status> Round::OpenSender() {
   QR_CO_ASSIGN_OR_RETURN(const proto::MergeAnswer sent,
@@ -16,23 +70,26 @@ Task<Status> Round::OpenSender() {
   if (!vector.ok()) co_return sender_.Malformed(Message(vector.status()));
   vector_ = *std::move(vector);
   sender_.SetTimestamp(sent.at());
+  sender_erasures_ = sent.erasures();
   co_return OkStatus();
 }
 
-Task<Status> Round::OpenReceiver() {
+Task<StatusOr<bool>> Round::OpenReceiver() {
   proto::MergeRequest receive = StepOf(proto::MergeRequest::RECEIVE);
   AddTags(vector_.TagsOf(receiver_.site()), receive.mutable_tags());
   QR_CO_ASSIGN_OR_RETURN(const proto::MergeAnswer received,
                          co_await receiver_.Ask(std::move(receive)));
   receiver_.SetTimestamp(received.at());
   revision_ = received.revision();
+  receiver_erasures_ = received.erasures();
   const std::vector<merge::Tag> own = vector_.TagsOf(sender_.site());
   proto::MergeRequest check = StepOf(proto::MergeRequest::CHECK);
   for (const proto::MergeTag& tag : received.tags()) {
     if (std::ranges::count(own, merge::Tag{tag.serial(), tag.tag()}) == 0) *check.add_tags() = tag;
   }
-  if (check.tags().empty()) co_return OkStatus();
-  co_return (co_await sender_.Ask(std::move(check))).status();
+  if (!check.tags().empty())
+    QR_CO_RETURN_IF_ERROR((co_await sender_.Ask(std::move(check))).status());
+  co_return co_await ExchangeErasures();
 }
 
 Task<StatusOr<bool>> Round::MergeBatch(const Batch& batch) {
@@ -43,6 +100,7 @@ Task<StatusOr<bool>> Round::MergeBatch(const Batch& batch) {
   request.set_first_leaf(batch.range.first);
   request.set_end_leaf(batch.range.end);
   request.set_revision(revision_);
+  *request.mutable_erasures() = receiver_erasures_;
   const StatusOr<proto::MergeAnswer> merged = co_await receiver_.Ask(std::move(request));
   if (absl::IsInvalidArgument(merged.status()))
     co_return sender_.Malformed(Message(merged.status()));
@@ -60,19 +118,25 @@ Task<StatusOr<bool>> Round::MergeBatch(const Batch& batch) {
 
 Task<StatusOr<bool>> Round::Attempt(std::optional<Hint>* hint) {
   const bool receiver_first = QR_MUTANT("receiver-read-first");
-  if (receiver_first) QR_CO_RETURN_IF_ERROR(co_await OpenReceiver());
+  if (receiver_first) QR_CO_RETURN_IF_ERROR((co_await OpenReceiver()).status());
   QR_CO_RETURN_IF_ERROR(co_await OpenSender());
   Comparison comparison(sender_, receiver_);
   counts_.by_history = false;
   if (*hint) {
-    if (!receiver_first) QR_CO_RETURN_IF_ERROR(co_await OpenReceiver());
+    if (!receiver_first) {
+      QR_CO_ASSIGN_OR_RETURN(const bool open, co_await OpenReceiver());
+      if (!open) co_return false;
+    }
     QR_CO_ASSIGN_OR_RETURN(counts_.by_history, co_await comparison.ByHistory(**hint));
   }
   if (!counts_.by_history) {
     // The receiver does not keep other senders waiting while this one scans.
     if (*hint) co_await End(receiver_, /*completed=*/false);
     QR_CO_RETURN_IF_ERROR(co_await AwaitTree(sender_));
-    if (!receiver_first) QR_CO_RETURN_IF_ERROR(co_await OpenReceiver());
+    if (!receiver_first) {
+      QR_CO_ASSIGN_OR_RETURN(const bool open, co_await OpenReceiver());
+      if (!open) co_return false;
+    }
     QR_CO_RETURN_IF_ERROR(co_await comparison.ByTree());
   }
   Hint next{sender_.at(), receiver_.at(), {}};
@@ -86,6 +150,7 @@ Task<StatusOr<bool>> Round::Attempt(std::optional<Hint>* hint) {
     for (std::string& subject : batch.subjects) next.differing.push_back(std::move(subject));
   }
   *hint = std::move(next);
+  counts_.erasures = sender_erasures_.count();
   co_return true;
 }
 
@@ -94,6 +159,7 @@ Task<void> Round::End(Endpoint& site, bool completed) {
   if (site.is_unreachable()) co_return;
   proto::MergeRequest request = StepOf(proto::MergeRequest::END);
   request.set_completed(completed);
+  *request.mutable_erasures() = sender_erasures_;
   (co_await site.Ask(std::move(request))).IgnoreError();
 }
 
@@ -105,7 +171,7 @@ Task<Status> Round::Run(std::optional<Hint>* hint) {
   if (!ok) co_await End(receiver_, false);
   co_await End(sender_, ok);
   if (ok || !completed.ok()) co_return completed.status();
-  co_return Aborted("other rounds merged first in ", kAttemptsMax, " attempts; retry");
+  co_return Aborted("other rounds or erasures came first in ", kAttemptsMax, " attempts; retry");
 }
 
 }  // namespace quadraft::node::merging

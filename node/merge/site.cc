@@ -15,6 +15,10 @@ namespace {
 
 using Request = proto::MergeRequest;
 
+bool IsPushStep(Request::Step step) {
+  return step == Request::RECEIVE || step == Request::MERGE || step == Request::ADD_ERASURES;
+}
+
 Status CheckTakesPart(const MergeableGraph& graph) {
   if (graph.record.state() != GraphRecord::STOPPED) return OkStatus();
   return Conflict(StrCat("site ", merge::HexOf(graph.site()), " has stopped merging <", graph.iri(),
@@ -63,8 +67,8 @@ Task<StatusOr<GraphPtr>> Site::Admit(const Request& request) {
   QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await context_.FindFresh(request.graph()));
   const bool is_intact = graph->record.state() == GraphRecord::LEAVING &&
                          !graph->record.removing() && !graph->restored;
-  const bool only_looks = request.only_looks() && request.step() != Request::SEND &&
-                          request.step() != Request::RECEIVE && request.step() != Request::MERGE;
+  const bool only_looks =
+      request.only_looks() && request.step() != Request::SEND && !IsPushStep(request.step());
   if (!is_intact || !only_looks) QR_CO_RETURN_IF_ERROR(graph->CheckUsable());
   if (!only_looks) QR_CO_RETURN_IF_ERROR(CheckTakesPart(*graph));
   if (request.step() == Request::HELLO) co_return graph;
@@ -97,28 +101,62 @@ Task<Site::Answer> Site::Serve(Request request, Caller caller) {
 
 Task<Site::Answer> Site::Step(Call& call) {
   const Request::Step step = call.request.step();
-  const bool pushes = step == Request::RECEIVE || step == Request::MERGE;
-  if (pushes && !QR_MUTANT("push-without-right")) QR_CO_RETURN_IF_ERROR(call.caller.may_push);
+  if (IsPushStep(step) && !QR_MUTANT("push-without-right"))
+    QR_CO_RETURN_IF_ERROR(call.caller.may_push);
   const MergeableGraph& graph = *call.store.graph();
-  if ((pushes || step == Request::SEND) && call.request.caller() == graph.site())
+  if ((IsPushStep(step) || step == Request::SEND) && call.request.caller() == graph.site())
     co_return SameName(graph.site());
+  if (step != Request::HELLO) co_return co_await Dispatch(call);
   proto::MergeAnswer answer;
-  if (step == Request::HELLO) {
-    answer.set_site(graph.site());
-    *answer.mutable_policies() = graph.record.policies();
-  } else if (step == Request::LOOK) {
-    QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await call.store.Now());
-    answer.set_at(now.value());
-  } else if (step == Request::CHECK) {
-    QR_CO_RETURN_IF_ERROR(co_await CheckTags(call));
-  } else {
-    Task<Answer> work = step == Request::SEND      ? Send(call)
-                        : step == Request::RECEIVE ? Receive(call)
-                        : step == Request::MERGE   ? Merge(call)
-                        : step == Request::END     ? End(call)
-                                                   : Read(call);
-    co_return co_await std::move(work);
+  answer.set_site(graph.site());
+  *answer.mutable_policies() = graph.record.policies();
+  co_return answer;
+}
+
+Task<Site::Answer> Site::Dispatch(Call& call) {
+  switch (call.request.step()) {
+    case Request::LOOK:
+      return Look(call);
+    case Request::CHECK:
+      return Check(call);
+    case Request::SEND:
+      return Send(call);
+    case Request::RECEIVE:
+      return Receive(call);
+    case Request::MERGE:
+      return Merge(call);
+    case Request::END:
+      return End(call);
+    case Request::ERASURE_IDS:
+      return SiteErasures::ListIds(call.store);
+    case Request::GET_ERASURES:
+      return SiteErasures::Get(call.store, call.request);
+    case Request::ADD_ERASURES:
+      return erasures_.Add(call.store, call.request);
+    default:
+      return Read(call);
   }
+}
+
+Task<Site::Answer> Site::Look(const Call& call) {
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await call.store.Now());
+  proto::MergeAnswer answer;
+  answer.set_at(now.value());
+  co_return answer;
+}
+
+Task<Site::Answer> Site::Check(const Call& call) {
+  QR_CO_RETURN_IF_ERROR(co_await CheckTags(call));
+  co_return proto::MergeAnswer();
+}
+
+Task<Site::Answer> Site::WithErasures(const Call& call, proto::MergeAnswer answer) {
+  const Timestamp at(answer.at());
+  QR_CO_ASSIGN_OR_RETURN(*answer.mutable_erasures(),
+                         co_await SiteErasures::SummaryAt(call.store, at));
+  QR_CO_ASSIGN_OR_RETURN(const bool performed,
+                         co_await erasures_.ArePerformed(call.store, answer.erasures(), at));
+  answer.set_pending(!performed);
   co_return answer;
 }
 
@@ -166,7 +204,7 @@ Task<Site::Answer> Site::Send(const Call& call) {
   proto::MergeAnswer answer;
   answer.set_at(at.value());
   answer.set_vector(state.vector.Encode());
-  co_return answer;
+  co_return co_await WithErasures(call, std::move(answer));
 }
 
 Task<Status> Site::CheckTags(const Call& call) {
@@ -221,7 +259,7 @@ Task<Site::Answer> Site::Receive(const Call& call) {
   answer.set_at(at.value());
   answer.set_revision(state.revision);
   AddTags(state.vector.TagsOf(call.request.caller()), answer.mutable_tags());
-  co_return answer;
+  co_return co_await WithErasures(call, std::move(answer));
 }
 
 Task<Site::Answer> Site::Merge(Call& call) {
@@ -235,7 +273,11 @@ Task<Site::Answer> Site::Merge(Call& call) {
   QR_CO_ASSIGN_OR_RETURN(const SiteState state, co_await store.ReadState(at));
   proto::MergeAnswer answer;
   answer.set_revision(state.revision);
-  answer.set_superseded(state.revision != request.revision() && !QR_MUTANT("two-rounds-at-once"));
+  QR_CO_ASSIGN_OR_RETURN(const proto::MergeErasures erasures,
+                         co_await SiteErasures::SummaryAt(store, at));
+  answer.set_superseded(
+      (state.revision != request.revision() && !QR_MUTANT("two-rounds-at-once")) ||
+      !AreEqual(erasures, request.erasures()));
   if (answer.superseded()) co_return answer;
   merge::VersionVector raised = state.vector;
   QR_CO_RETURN_IF_ERROR(raised.Raise(sent, RaisedRange(request), graph.site()));
@@ -249,6 +291,7 @@ Task<Site::Answer> Site::Merge(Call& call) {
     batch.set_sender_vector(request.vector());
     batch.set_receiver_vector(state.vector.Encode());
     OptimisticCommit commit = store.Replacing(state, at, raised);
+    commit.reads.push_back(SharedErasures(graph.iri()).PatternOfSummary());
     commit.merge = batch.SerializeAsString();
     const StatusOr<proto::MutationResponse> done = co_await store.Commit(commit);
     answer.set_superseded(IsChangedRead(done.status()));
@@ -263,21 +306,23 @@ Task<Site::Answer> Site::Merge(Call& call) {
   if (request.end_leaf() < merge::kLeaves) co_return answer;
   surveys_.Release(graph.site(), request.caller());
   KeepTurn(call, Duration(0));
-  co_await NoteVisit(call, /*pushed=*/true);
+  co_await NoteVisit(call, /*pushed=*/true, erasures.count());
   co_return answer;
 }
 
 Task<Site::Answer> Site::End(const Call& call) {
   surveys_.Release(call.store.graph()->site(), call.request.caller());
-  if (call.request.completed()) co_await NoteVisit(call, /*pushed=*/false);
+  if (call.request.completed())
+    co_await NoteVisit(call, /*pushed=*/false, call.request.erasures().count());
   co_return proto::MergeAnswer();
 }
 
-Task<void> Site::NoteVisit(const Call& call, bool pushed) {
+Task<void> Site::NoteVisit(const Call& call, bool pushed, uint64_t erasures) {
   if (!call.caller.is_visitor) co_return;
   proto::MergeMeeting visit;
   visit.set_site(call.request.caller());
   visit.set_user(call.caller.user);
+  visit.set_erasures(erasures);
   const int64_t now = context_.env.clock().WallNow().unix_us;
   pushed ? visit.set_pushed_us(now) : visit.set_pulled_us(now);
   co_await meetings_.Note(call.store.graph(), std::move(visit), /*at_once=*/false);

@@ -12,6 +12,7 @@
 
 #include "node/merge/lifecycle.h"
 #include "node/merge/meetings.h"
+#include "node/merge/site_erasures.h"
 #include "node/merge/surveys.h"
 
 namespace quadraft::node::merging {
@@ -62,6 +63,9 @@ class Site {
 
   Task<StatusOr<GraphPtr>> Admit(const proto::MergeRequest& request);
   Task<Answer> Step(Call& call);
+  Task<Answer> Dispatch(Call& call);
+  Task<Answer> Look(const Call& call);
+  Task<Answer> Check(const Call& call);
   Task<Answer> Read(Call& call);
   Task<Answer> Send(const Call& call);
   Task<Answer> Receive(const Call& call);
@@ -69,12 +73,15 @@ class Site {
   Task<Answer> Merge(Call& call);
   Task<Answer> End(const Call& call);
   void KeepTurn(const Call& call, Duration lease);
-  Task<void> NoteVisit(const Call& call, bool pushed);
+  Task<void> NoteVisit(const Call& call, bool pushed, uint64_t erasures);
+  // Adds the erasures at the answer's timestamp, and marks the answer as pending if any of them is.
+  Task<Answer> WithErasures(const Call& call, proto::MergeAnswer answer);
 
   const Context& context_;
   Lifecycle& lifecycle_;
   Surveys& surveys_;
   Meetings& meetings_;
+  SiteErasures erasures_{context_};
   size_t requests_ = 0;
   // The key is the receiver's name.
   std::map<merge::SiteName, Turn> turns_;

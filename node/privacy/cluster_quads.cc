@@ -5,6 +5,8 @@
 
 #include "node/backup/version_holds.h"
 #include "node/txn/changes.h"
+#include "node/update/dot_writes.h"
+#include "node/update/mutations.h"
 
 namespace quadraft::node {
 namespace {
@@ -13,6 +15,21 @@ constexpr size_t kPatternsReadSinglyMax = 192;
 constexpr size_t kRecentTermsMax = 256;
 
 }  // namespace
+
+ClusterQuads::ClusterQuads(const PrivacyParts& parts, std::function<bool()> given_up,
+                           std::string_view only_in)
+    : parts_(parts),
+      given_up_(std::move(given_up)),
+      copies_(parts.mutations.evaluation().dots().graphs().All(), only_in) {}
+
+std::vector<rdf::Quad> ClusterQuads::Nested() const {
+  std::vector<rdf::Quad> quads;
+  for (const rdf::Quad& stored : nested_) {
+    if (std::optional<rdf::Quad> quad = copies_.Translate(stored))
+      quads.push_back(*std::move(quad));
+  }
+  return quads;
+}
 
 Task<Status> ClusterQuads::Visit(ChangesRequest request, std::function<Status(Toggle&)> visit) {
   const MonotonicTime begun = parts_.env.clock().Now();
@@ -40,6 +57,7 @@ Task<Status> ClusterQuads::FollowNested(ChangesRequest request) {
     if (nested_.size() <= kQuadsMax) return OkStatus();
     return ResourceExhausted("more than ", kQuadsMax, " quads name that IRI in triple terms");
   };
+  request.patterns = copies_.Widen(std::move(request.patterns));
   const Status followed = co_await Visit(std::move(request), std::move(follow));
   if (!followed.ok()) {
     searched_.clear();
@@ -59,6 +77,7 @@ Task<Status> ClusterQuads::AddMatches(std::vector<txn::ReadPattern> patterns,
                                       privacy::Selection* selection) {
   // The store has an index for one pattern, and for a list of subjects. For any other list it
   // passes over the ids of all quads, which pays only if the list is long.
+  patterns = copies_.Widen(std::move(patterns));
   const bool few = patterns.size() <= kPatternsReadSinglyMax;
   std::vector<std::vector<txn::ReadPattern>> lists(2);
   for (txn::ReadPattern& pattern : patterns) {
@@ -66,8 +85,9 @@ Task<Status> ClusterQuads::AddMatches(std::vector<txn::ReadPattern> patterns,
     if (list == lists.size()) lists.emplace_back();
     lists[list].push_back(std::move(pattern));
   }
-  const std::function<Status(Toggle&)> add = [selection](Toggle& toggle) {
-    return selection->Add(std::move(toggle.quad));
+  const std::function<Status(Toggle&)> add = [this, selection](Toggle& toggle) {
+    std::optional<rdf::Quad> quad = copies_.Translate(std::move(toggle.quad));
+    return quad ? selection->Add(*std::move(quad)) : OkStatus();
   };
   for (std::vector<txn::ReadPattern>& list : lists) {
     if (list.empty()) continue;
@@ -84,7 +104,7 @@ Task<Status> ClusterQuads::AddNested(privacy::Selection* selection) {
     ChangesRequest everything{.until = at_, .from_nothing = true};
     QR_CO_RETURN_IF_ERROR(co_await FollowNested(std::move(everything)));
   }
-  for (const rdf::Quad& quad : nested_) {
+  for (const rdf::Quad& quad : Nested()) {
     if (privacy::NestsAny(quad, wanted)) QR_CO_RETURN_IF_ERROR(selection->Add(quad));
   }
   co_return OkStatus();
@@ -103,6 +123,7 @@ Task<StatusOr<privacy::TermSet>> ClusterQuads::FindErased(const privacy::ErasedT
     return OkStatus();
   };
   ChangesRequest everything{.until = at_, .from_nothing = true};
+  everything.patterns = copies_.Widen(std::move(everything.patterns));
   QR_CO_RETURN_IF_ERROR(co_await Visit(std::move(everything), std::move(examine)));
   co_return found;
 }

@@ -10,10 +10,12 @@
 #include <cstddef>
 #include <functional>
 #include <set>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "core/privacy/selection.h"
+#include "node/privacy/mergeable_copies.h"
 #include "node/privacy/privacy_store.h"
 
 namespace quadraft::node {
@@ -29,8 +31,11 @@ class ClusterQuads : public privacy::QuadSource {
   static constexpr Duration kHoldAfter = seconds(5);
 
   // The reads return Cancelled once `given_up` returns true. It may be null.
-  ClusterQuads(const PrivacyParts& parts, std::function<bool()> given_up)
-      : parts_(parts), given_up_(std::move(given_up)) {}
+  // `only_in` is empty, or the id of the only mergeable graph that the selection sees.
+  ClusterQuads(const PrivacyParts& parts, std::function<bool()> given_up,
+               std::string_view only_in = {});
+
+  const MergeableCopies& copies() const { return copies_; }
 
   // Later reads see the dataset at `at`. This must come before the first read.
   Task<Status> MoveTo(Timestamp at);
@@ -43,7 +48,7 @@ class ClusterQuads : public privacy::QuadSource {
   Task<StatusOr<privacy::TermSet>> FindErased(const privacy::ErasedTerms& erased);
 
   // Returns the quads that nest a term for which AddNested has searched.
-  const std::set<rdf::Quad>& nested() const { return nested_; }
+  std::vector<rdf::Quad> Nested() const;
 
  private:
   Task<Status> Visit(ChangesRequest request, std::function<Status(Toggle&)> visit);
@@ -52,8 +57,10 @@ class ClusterQuads : public privacy::QuadSource {
 
   const PrivacyParts& parts_;
   const std::function<bool()> given_up_;
+  const MergeableCopies copies_;
   Timestamp at_;
   privacy::TermSet searched_;
+  // These are stored quads, among which there may be dots.
   std::set<rdf::Quad> nested_;
 };
 

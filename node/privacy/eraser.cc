@@ -5,8 +5,12 @@
 #include <utility>
 #include <vector>
 
+#include "core/rdf/internal_graph.h"
 #include "node/privacy/cluster_quads.h"
 #include "node/privacy/saga_copies.h"
+#include "node/privacy/shared_erasures.h"
+#include "node/update/dot_writes.h"
+#include "node/update/mutations.h"
 #include "sparql/protocol/errors.h"
 
 namespace quadraft::node {
@@ -21,7 +25,20 @@ Task<Status> CompleteInCluster(ClusterQuads& source, privacy::Selection* selecti
       "with an update.");
 }
 
+std::string_view ScopeOf(const EraseRequest& request) {
+  return request.repeats == nullptr ? std::string_view() : request.repeats->only_in;
+}
+
 }  // namespace
+
+Status CheckNotMergeable(std::string_view iri) {
+  if (!iri.starts_with(rdf::kMergeablePrefix)) return OkStatus();
+  return InvalidArgument(
+      "nothing was done: a mergeable graph can neither expire nor be erased as a whole, because "
+      "other "
+      "sites have it too; run `quadraft merge leave` and then `quadraft compact --erase` at each "
+      "site");
+}
 
 // One transaction of an erasure, with its attempts.
 struct Eraser::Round {
@@ -51,12 +68,13 @@ Task<StatusOr<privacy::Selected>> Eraser::Select(std::string iri, std::function<
 
 Task<StatusOr<EraseOutcome>> Eraser::Erase(EraseRequest request) {
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen("erasures of an IRI"));
+  if (ScopeOf(request).empty()) QR_CO_RETURN_IF_ERROR(CheckNotMergeable(request.iri));
   EraseOutcome outcome;
   // The client's absence must not stop an erasure whose first transaction has committed.
   const auto given_up = [&] {
     return outcome.committed == Timestamp() && request.given_up != nullptr && request.given_up();
   };
-  ClusterQuads source(store_.parts(), given_up);
+  ClusterQuads source(store_.parts(), given_up, ScopeOf(request));
   privacy::TermSet roots = std::move(request.found);
   if (!request.iri.empty()) roots.insert(rdf::Term::Iri(request.iri));
   for (int rounds = 0; rounds < kAttemptsMax; ++rounds) {
@@ -67,7 +85,7 @@ Task<StatusOr<EraseOutcome>> Eraser::Erase(EraseRequest request) {
     if (rounds == 0) outcome.entry = round.entry;
     outcome.committed = round.committed;
     outcome.quads += round.selected.quads.size();
-    outcome.blank_nodes = round.selected.terms.size() - 1;
+    outcome.blank_nodes = std::max<size_t>(round.selected.terms.size(), 1) - 1;
     outcome.sagas += round.sagas;
     if (request.dry_run) co_return outcome;
     const Status followed = co_await source.MoveTo(Timestamp(round.committed.value() - 1));
@@ -76,9 +94,10 @@ Task<StatusOr<EraseOutcome>> Eraser::Erase(EraseRequest request) {
       return privacy::NestsAny(quad, round.selected.terms) &&
              !std::ranges::binary_search(round.selected.quads, quad);
     };
-    if (std::ranges::none_of(source.nested(), has_slipped_in)) co_return outcome;
+    if (std::ranges::none_of(source.Nested(), has_slipped_in)) co_return outcome;
     roots = std::move(round.selected.terms);
     request.rule.reset();
+    request.performs.clear();
   }
   co_return Aborted(
       "the quads were deleted, but updates in the meantime may have put the IRI into triple terms; "
@@ -99,7 +118,8 @@ Task<Status> Eraser::Attempt(const EraseRequest& request, ClusterQuads& source, 
   const bool drops = request.kind != privacy::ErasureKind::kSubject;
   OptimisticCommit commit;
   QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store_.Now());
-  if (!request.iri.empty()) QR_CO_RETURN_IF_ERROR(co_await AddRule(request, &commit));
+  const bool everywhere = ScopeOf(request).empty();
+  if (!request.iri.empty() && everywhere) QR_CO_RETURN_IF_ERROR(co_await AddRule(request, &commit));
 
   QR_CO_RETURN_IF_ERROR(co_await source.MoveTo(commit.snapshot));
   std::optional<rdf::Term> dropped;
@@ -110,13 +130,16 @@ Task<Status> Eraser::Attempt(const EraseRequest& request, ClusterQuads& source, 
   const MonotonicTime until = store_.parts().env.clock().Now() + request.saga_wait;
   SagaCopies sagas(store_, round->selected.terms,
                    {.until = until, .force = request.force, .dry_run = request.dry_run});
-  QR_CO_ASSIGN_OR_RETURN(round->sagas, co_await sagas.Settle(&commit));
+  if (everywhere) {
+    QR_CO_ASSIGN_OR_RETURN(round->sagas, co_await sagas.Settle(&commit));
+  }
   if (request.dry_run) co_return OkStatus();
-  for (txn::ReadPattern& pattern : selection.AllPatterns())
+  for (txn::ReadPattern& pattern : source.copies().Widen(selection.AllPatterns()))
     commit.reads.push_back(std::move(pattern));
   commit.writes.deletes = round->selected.quads;
 
   QR_CO_RETURN_IF_ERROR(co_await AddEntry(request, round, &commit));
+  QR_CO_RETURN_IF_ERROR(co_await AddToMergeableGraphs(request, *round, &commit));
   Task<StatusOr<Timestamp>> run = drops ? store_.CommitWithDrop(std::move(commit), request.iri)
                                         : store_.Commit(std::move(commit));
   QR_CO_ASSIGN_OR_RETURN(round->committed, co_await std::move(run));
@@ -152,7 +175,9 @@ Task<Status> Eraser::AddEntry(const EraseRequest& request, Round* round, Optimis
   entry.quads = round->selected.quads.size();
   if (request.repeats != nullptr) {
     entry.key = request.repeats->key;
-    entry.terms = {request.repeats->terms.front()};
+    entry.only_in = request.repeats->only_in;
+    entry.terms = request.repeats->terms;
+    if (entry.only_in.empty()) entry.terms.resize(1);
   } else {
     entry.terms = {privacy::KeyedHashOfTerm(entry.key, rdf::Term::Iri(request.iri))};
   }
@@ -162,6 +187,45 @@ Task<Status> Eraser::AddEntry(const EraseRequest& request, Round* round, Optimis
   // If two erasures choose the same number, this read lets only one of them commit.
   commit->reads.push_back(PatternOfErasure(entry.number));
   commit->internal_writes.inserts.push_back(ErasureQuad(entry));
+  co_return OkStatus();
+}
+
+// A site that is offline may have quads of the IRI although this one has none, so every mergeable
+// graph gets an entry. Only an expired graph, of which there may be many, must be named there.
+Task<Status> Eraser::AddToMergeableGraphs(const EraseRequest& request, const Round& round,
+                                          OptimisticCommit* commit) {
+  QR_CO_RETURN_IF_ERROR(co_await store_.Freshen("erasures of an IRI"));
+  const MergeableGraphs::Map graphs = store_.parts().mutations.evaluation().dots().graphs().All();
+  for (const auto& named : graphs) {
+    if (!ScopeOf(request).empty() && merge::GraphIdOf(named.first) != ScopeOf(request)) continue;
+    // The dots of a graph that is half removed could otherwise outlive the erasure.
+    QR_CO_RETURN_IF_ERROR(named.second->CheckUsable());
+    const SharedErasures shared(named.first);
+    for (const privacy::Erasure& entry : request.performs) {
+      commit->internal_writes.deletes.push_back(shared.QuadOf(entry, /*pending=*/true));
+      commit->internal_writes.inserts.push_back(shared.QuadOf(entry, /*pending=*/false));
+    }
+    if (!request.performs.empty()) {
+      commit->reads.push_back(shared.PatternOfEntry(request.performs.front().id));
+      QR_CO_ASSIGN_OR_RETURN(const auto stored,
+                             co_await store_.Read(commit->reads.back(), commit->snapshot));
+      if (std::ranges::count(stored, shared.QuadOf(request.performs.front(), /*pending=*/true)) ==
+          0)
+        co_return NotFound("another node has performed the erasure");
+    }
+    const auto is_there = [&](const rdf::Quad& quad) {
+      return quad.graph == named.second->definition.graph;
+    };
+    if (request.repeats != nullptr || (request.kind == privacy::ErasureKind::kExpiry &&
+                                       std::ranges::none_of(round.selected.quads, is_there)))
+      continue;
+    QR_CO_ASSIGN_OR_RETURN(auto quads,
+                           co_await store_.Read(shared.PatternOfSummary(), commit->snapshot));
+    QR_CO_ASSIGN_OR_RETURN(const SharedErasures::Summary summary,
+                           SharedErasures::DecodeSummary(std::move(quads)));
+    QR_CO_RETURN_IF_ERROR(shared.Add(summary, {shared.Share(round.entry, round.selected.terms)},
+                                     /*pending=*/false, commit));
+  }
   co_return OkStatus();
 }
 

@@ -3,6 +3,7 @@
 // 1. It deletes the selected quads (core/privacy/selection.h), and for a graph drops that graph.
 // 2. It deletes the ended sagas that name the IRI (saga_copies.h), and the IRI's expiry rule.
 // 3. It adds an entry to the erasure list. So a state has the entry exactly if it lacks the quads.
+// 4. It adds an entry to the erasures of each mergeable graph (shared_erasures.h).
 //
 // The transaction reads the selection's patterns, and begins again if a match has changed. No
 // pattern covers the inside of triple terms, so the eraser afterwards reads the changes up to its
@@ -16,6 +17,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "core/privacy/erasure_list.h"
 #include "core/privacy/selection.h"
@@ -43,6 +45,9 @@ struct EraseRequest {
   // blank nodes, in which case `iri` is empty.
   const privacy::Erasure* repeats = nullptr;
   privacy::TermSet found = {};
+  // If `repeats` concerns only a mergeable graph, the first transaction marks these pending entries
+  // of that graph as performed. It fails with NotFound if another node was first.
+  privacy::ErasureList performs = {};
 };
 
 struct EraseOutcome {
@@ -51,6 +56,9 @@ struct EraseOutcome {
   Timestamp committed;
   uint64_t quads = 0, blank_nodes = 0, sagas = 0;
 };
+
+// Returns InvalidArgument for the name of a mergeable graph.
+Status CheckNotMergeable(std::string_view iri);
 
 class Eraser {
  public:
@@ -74,6 +82,8 @@ class Eraser {
   Task<Status> Attempt(const EraseRequest& request, ClusterQuads& source, Round* round);
   Task<Status> AddRule(const EraseRequest& request, OptimisticCommit* commit);
   Task<Status> AddEntry(const EraseRequest& request, Round* round, OptimisticCommit* commit);
+  Task<Status> AddToMergeableGraphs(const EraseRequest& request, const Round& round,
+                                    OptimisticCommit* commit);
 
   PrivacyStore& store_;
 };

@@ -86,6 +86,7 @@ Task<StatusOr<Expiry::AgreedTime>> Expiry::AskClocks() {
 
 Task<StatusOr<ExpiryRule>> Expiry::Set(std::string graph, Duration lifetime, bool erase) {
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen(kExpiryFeature));
+  QR_CO_RETURN_IF_ERROR(CheckNotMergeable(graph));
   QR_CO_ASSIGN_OR_RETURN(const AgreedTime now, co_await AskClocks());
   const ExpiryRule rule{graph, {now.not_passed.unix_us + lifetime / microseconds(1)}, erase};
   // The key also tells the backups that their restores have rules to apply.
@@ -179,7 +180,9 @@ Task<Status> Expiry::ReadRules() {
   QR_CO_ASSIGN_OR_RETURN(rules_, co_await List());
   QR_CO_ASSIGN_OR_RETURN(const StoredErasures stored, co_await store_.ReadErasuresNow());
   wants_compaction_ = std::ranges::any_of(stored.list, [&](const privacy::Erasure& erasure) {
-    return erasure.kind == privacy::ErasureKind::kExpiry && !stored.clean.contains(erasure.number);
+    const bool unattended =
+        erasure.kind == privacy::ErasureKind::kExpiry || !erasure.only_in.empty();
+    return unattended && !stored.clean.contains(erasure.number);
   });
   co_return OkStatus();
 }

@@ -45,6 +45,8 @@ class Expiry {
   Task<Status> Cancel(std::string graph);
   Task<StatusOr<std::vector<ExpiryRule>>> List();
 
+  // Makes the leader read the rules again, and look for erasures that wait for a compaction.
+  Task<Status> Announce();
   // The service calls this at the start, and whenever the records have changed.
   void Review();
 
@@ -62,7 +64,6 @@ class Expiry {
   Task<StatusOr<AgreedTime>> AskClocks();
   Task<Status> Replace(std::string graph, std::optional<ExpiryRule> rule);
   Task<Status> TryReplace(const std::string& graph, const std::optional<ExpiryRule>& rule);
-  Task<Status> Announce();
 
   void BeginIfLeading();
   Task<void> Loop();
@@ -85,7 +86,8 @@ class Expiry {
   bool stale_ = false;
   std::optional<MonotonicTime> reread_at_;
   std::vector<ExpiryRule> rules_;
-  // The traces of an expired graph wait for a compaction, which may begin from that time on.
+  // The traces of an expired graph, or of another site's erasure, wait for a compaction, which may
+  // begin from that time on.
   bool wants_compaction_ = false;
   MonotonicTime compact_from_;
   uint64_t expired_ = 0, overdue_ = 0;

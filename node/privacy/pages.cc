@@ -27,6 +27,7 @@ std::string ErasureJson(const privacy::Erasure& erasure, const ErasureProgress& 
   JsonObject out;
   out.Add("number", erasure.number);
   out.Add("kind", privacy::NameOf(erasure.kind));
+  if (!erasure.only_in.empty()) out.AddRaw("from_peer", "true");
   out.Add("hash", erasure.terms.front().ToHex());
   out.Add("time", ErasureTimeText(erasure.unix_ms));
   out.Add("quads", erasure.quads);
@@ -53,10 +54,23 @@ std::string PlaceJson(const PlaceReport& place, const PlaceDebts& debts, bool fo
   return out.Text();
 }
 
+std::string UnconfirmedSitesJson(const std::vector<UnconfirmedSite>& sites) {
+  std::vector<std::string> rows;
+  for (const UnconfirmedSite& site : sites) {
+    JsonObject out;
+    out.Add("graph", site.graph);
+    if (!site.url.empty()) out.Add("url", site.url);
+    if (!site.site.empty()) out.Add("site", site.site);
+    out.Add("unconfirmed", site.erasures);
+    rows.push_back(out.Text());
+  }
+  return saga::JsonArray(rows);
+}
+
 }  // namespace
 
 std::string ErasuresJson(const StoredErasures& stored, const std::vector<PlaceReport>& places,
-                         const std::string& cluster) {
+                         const std::string& cluster, const std::vector<UnconfirmedSite>& sites) {
   const ErasureJudge judge(stored, places, cluster);
   std::vector<PlaceDebts> debts(places.size());
   const auto debts_of = [&](const PlaceReport* place) -> PlaceDebts& {
@@ -85,6 +99,7 @@ std::string ErasuresJson(const StoredErasures& stored, const std::vector<PlaceRe
   out.Add("on_nodes", on_nodes);
   out.AddRaw("erasures", saga::JsonArray(listed));
   out.AddRaw("places", saga::JsonArray(rows));
+  if (!sites.empty()) out.AddRaw("sites", UnconfirmedSitesJson(sites));
   return out.Text();
 }
 

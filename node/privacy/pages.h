@@ -16,8 +16,17 @@ namespace quadraft::node {
 // ones. Its counts cover all.
 inline constexpr size_t kListedErasuresMax = 100;
 
+// A site of a mergeable graph that has not confirmed all of the graph's erasures.
+struct UnconfirmedSite {
+  std::string graph;
+  // A peer has a URL, and a visitor only its name.
+  std::string url, site;
+  uint64_t erasures = 0;
+};
+
 std::string ErasuresJson(const StoredErasures& stored, const std::vector<PlaceReport>& places,
-                         const std::string& cluster);
+                         const std::string& cluster,
+                         const std::vector<UnconfirmedSite>& sites = {});
 std::string EraseOutcomeJson(const EraseOutcome& outcome);
 std::string ExpiryRuleJson(const ExpiryRule& rule);
 std::string ExpiryRulesJson(const std::vector<ExpiryRule>& rules);

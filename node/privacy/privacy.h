@@ -47,6 +47,7 @@ class Privacy : public Service {
   Task<Status> ForgetPlace(std::string name);
 
   PrivacyStore& store() { return store_; }
+  Eraser& eraser() { return eraser_; }
   Expiry& expiry() { return expiry_; }
 
  private:

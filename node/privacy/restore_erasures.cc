@@ -87,11 +87,19 @@ class RestoreEraser {
     QR_CO_ASSIGN_OR_RETURN(own_, DecodeStoredErasures(list_quads));
     if (!QR_MUTANT("restore-uses-old-list"))
       later_ = privacy::MissingErasures(own_.list, options_.newest);
-    const privacy::ErasedTerms erased(QR_MUTANT("later-quads-erased") ? options_.newest : later_);
+    // The key is empty, or the id of the only mergeable graph that those erasures concern.
+    std::map<std::string, privacy::ErasureList> by_scope;
+    for (const privacy::Erasure& erasure :
+         QR_MUTANT("later-quads-erased") ? options_.newest : later_)
+      by_scope[erasure.only_in].push_back(erasure);
+    const privacy::ErasedTerms erased(by_scope[""]);
     applied_.erasures = later_.size();
 
     const uint64_t before = restore_.state().quad_count();
-    if (!erased.empty()) QR_CO_RETURN_IF_ERROR(co_await DeleteQuads(erased));
+    for (const auto& scope : by_scope) {
+      if (!scope.second.empty())
+        QR_CO_RETURN_IF_ERROR(co_await DeleteQuads(scope.second, scope.first));
+    }
     applied_.erased_quads = before - restore_.state().quad_count();
     // The backup may also lie between an erasure and its compaction.
     if (!later_.empty() || own_.clean.size() < own_.list.size()) {
@@ -125,8 +133,12 @@ class RestoreEraser {
     return restore_.Write(txn::EncodeClear({.graph = graph}, txn::EncodeWriteSet({})));
   }
 
-  Task<Status> DeleteQuads(const privacy::ErasedTerms& erased) {
-    QR_CO_ASSIGN_OR_RETURN(privacy::TermSet left, quads_.FindErased(erased));
+  Task<Status> DeleteQuads(const privacy::ErasureList& erasures, std::string_view only_in) {
+    const privacy::ErasedTerms erased(erasures);
+    const MergeableCopies copies(MergeableGraphs(restore_.state().records()).All(), only_in);
+    if (!only_in.empty() && !copies.ReadsDots()) co_return OkStatus();
+    RestoredQuads quads(restore_.state(), copies);
+    QR_CO_ASSIGN_OR_RETURN(privacy::TermSet left, quads.FindErased(erased));
     for (const rdf::Term& term : left) {
       if (erased.IsDroppedGraph(term)) QR_CO_RETURN_IF_ERROR(Drop(term));
     }
@@ -135,10 +147,10 @@ class RestoreEraser {
       while (!left.empty() && roots.size() < kRootsPerSelection)
         roots.insert(left.extract(left.begin()));
       privacy::Selection selection(roots, kRestoredSelectionQuadsMax);
-      QR_CO_RETURN_IF_ERROR(co_await privacy::CompleteSelection(quads_, &selection));
-      txn::WriteSet writes;
+      QR_CO_RETURN_IF_ERROR(co_await privacy::CompleteSelection(quads, &selection));
       privacy::Selected selected = selection.Finish();
-      writes.deletes = std::move(selected.quads);
+      QR_CO_ASSIGN_OR_RETURN(txn::WriteSet writes, copies.Deletion(std::move(selected.quads),
+                                                                   *restore_.state().WholeView()));
       selected_.merge(selected.terms);
       QR_CO_RETURN_IF_ERROR(co_await Write(std::move(writes)));
     }

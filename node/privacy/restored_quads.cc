@@ -86,8 +86,17 @@ Status VisitDistinctTerms(const store::ReadView& view, size_t position,
 
 }  // namespace
 
+std::shared_ptr<const store::ReadView> RestoredQuads::View() const {
+  return copies_.ReadsDots() ? state_.WholeView() : state_.LatestView();
+}
+
+Status RestoredQuads::AddTo(privacy::Selection* selection, rdf::Quad stored) const {
+  std::optional<rdf::Quad> quad = copies_.Translate(std::move(stored));
+  return quad ? selection->Add(*std::move(quad)) : OkStatus();
+}
+
 StatusOr<privacy::TermSet> RestoredQuads::FindErased(const privacy::ErasedTerms& erased) {
-  const std::shared_ptr<const store::ReadView> view = state_.LatestView();
+  const std::shared_ptr<const store::ReadView> view = View();
   privacy::TermSet found;
   // Neighbouring literals mostly share their datatype, which is then hashed once.
   rdf::Term last_other;
@@ -111,8 +120,8 @@ StatusOr<privacy::TermSet> RestoredQuads::FindErased(const privacy::ErasedTerms&
 
 Task<Status> RestoredQuads::AddMatches(std::vector<txn::ReadPattern> patterns,
                                        privacy::Selection* selection) {
-  const std::shared_ptr<const store::ReadView> view = state_.LatestView();
-  const auto add = [selection](rdf::Quad quad) { return selection->Add(std::move(quad)); };
+  const std::shared_ptr<const store::ReadView> view = View();
+  const auto add = [&](rdf::Quad quad) { return AddTo(selection, std::move(quad)); };
   for (const txn::ReadPattern& pattern : patterns) {
     const std::array terms = {&pattern.subject, &pattern.predicate, &pattern.object,
                               &pattern.graph};
@@ -125,8 +134,8 @@ Task<Status> RestoredQuads::AddMatches(std::vector<txn::ReadPattern> patterns,
 }
 
 Task<Status> RestoredQuads::AddNested(privacy::Selection* selection) {
-  const std::shared_ptr<const store::ReadView> view = state_.LatestView();
-  const auto add = [selection](rdf::Quad quad) { return selection->Add(std::move(quad)); };
+  const std::shared_ptr<const store::ReadView> view = View();
+  const auto add = [&](rdf::Quad quad) { return AddTo(selection, std::move(quad)); };
   for (const TermId id : nesting_) {
     // The dictionary may have forgotten a term whose quads an earlier selection has deleted.
     const auto scan = view->Scan({.permutation = store::Permutation::kOspg, .prefix = {id}});

@@ -4,10 +4,12 @@
 #define QUADRAFT_NODE_PRIVACY_RESTORED_QUADS_H_
 
 #include <functional>
+#include <utility>
 #include <vector>
 
 #include "core/privacy/erasure_list.h"
 #include "core/privacy/selection.h"
+#include "node/privacy/mergeable_copies.h"
 #include "store/read/read_view.h"
 #include "store/state/graph_state.h"
 
@@ -16,7 +18,8 @@ namespace quadraft::node {
 class RestoredQuads : public privacy::QuadSource {
  public:
   // The state may lose quads while this object is used, but must not gain users' quads.
-  explicit RestoredQuads(const store::GraphState& state) : state_(state) {}
+  explicit RestoredQuads(const store::GraphState& state, MergeableCopies copies = {})
+      : state_(state), copies_(std::move(copies)) {}
 
   // Hashes every IRI and blank node of the users' quads, and returns those that are erased. This
   // must come before AddNested, which then finds the triple terms and the erased datatypes.
@@ -34,7 +37,11 @@ class RestoredQuads : public privacy::QuadSource {
                                   std::function<Task<Status>()> after_batch) const;
 
  private:
+  std::shared_ptr<const store::ReadView> View() const;
+  Status AddTo(privacy::Selection* selection, rdf::Quad stored) const;
+
   const store::GraphState& state_;
+  const MergeableCopies copies_;
   // These objects may have an erased term inside.
   std::vector<TermId> nesting_;
 };

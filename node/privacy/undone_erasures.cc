@@ -100,7 +100,10 @@ Task<Status> UndoneErasures::RepeatAll(privacy::ErasureList erasures) {
     }
     privacy::TermSet its;
     for (const Hash128& hash : erasure.terms) {
-      if (const auto term = by_hash.extract(hash)) its.insert(term.mapped());
+      const auto term = by_hash.find(hash);
+      if (term == by_hash.end()) continue;
+      its.insert(term->second);
+      if (erasure.only_in.empty()) by_hash.erase(term);
     }
     if (!its.empty()) QR_CO_RETURN_IF_ERROR(co_await RepeatOne(erasure, std::move(its)));
   }

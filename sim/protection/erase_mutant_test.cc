@@ -12,6 +12,7 @@
 #include "core/privacy/anonymizer.h"
 #include "node/testing/elastic_cluster.h"
 #include "node/testing/erased_restores.h"
+#include "node/testing/merge_bed.h"
 #include "node/testing/saga_bed.h"
 
 namespace quadraft::node {
@@ -46,6 +47,19 @@ TEST(EraseMutantTest, AnIriThatIsOnlyAnObject) {
     return StrCat(bed.Quads().size());
   };
   ExpectPrivacyBug("erase-misses-object", OnNewCluster(schedule), "0", "1");
+}
+
+TEST(EraseMutantTest, ASiteThatWasOfflineDuringTheErasure) {
+  const auto schedule = [](SimCluster& cluster, PrivacyBed&) {
+    MergeBed hub(&cluster), ship = AddLoneSite(cluster, NodeId{51});
+    hub.Create();
+    ship.Join(hub);
+    ship.Add(":alice :age 41");
+    hub.Erase("subject=urn:alice");
+    EXPECT_EQ(ship.Sync(), "ok");
+    return hub.Shown();
+  };
+  ExpectPrivacyBug("edge-brings-erased-back", OnNewCluster(schedule), "", "alice,age,41 ");
 }
 
 TEST(EraseMutantTest, ABackupFromBeforeTheErasure) {

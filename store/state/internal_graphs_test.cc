@@ -54,6 +54,28 @@ TEST_P(InternalGraphsTest, AGraphWithSuchAnIriIsUserData) {
   EXPECT_EQ(Apply(ClearAt(20, kDropAll)), (ApplyResult{0, 1}));
 }
 
+TEST_P(InternalGraphsTest, OnlyAGraphsPlaceholderBecomesTheTimestamp) {
+  Quad dot = NumberedQuads(0, 1).front();
+  dot.object = dot.graph = rdf::InternalGraph("dots@a:?");
+  Apply(WritesAt(10, {.inserts = {dot}}));
+  dot.graph = rdf::InternalGraph("dots@a:10");
+  ExpectHas(state(), {dot});
+}
+
+TEST_P(InternalGraphsTest, DropAllLeavesTheGraphsThatItSpares) {
+  // The second drop empties so much that the rest moves to a new space.
+  for (const uint64_t dropped : {2, 60}) {
+    std::vector<Quad> spared = NumberedQuads(0, 5);
+    for (Quad& quad : spared) quad.graph = Term::Iri("urn:spared");
+    txn::GraphClear clear = kDropAll;
+    clear.spared = {Term::Iri("urn:unknown"), spared.front().graph};
+    Apply(WritesAt(dropped, {.inserts = JoinedQuads(spared, NumberedQuads(10, dropped))}));
+    EXPECT_EQ(*state().QuadsIn(clear), dropped);
+    EXPECT_EQ(Apply(ClearAt(dropped + 1, clear)), (ApplyResult{0, dropped}));
+    ExpectHas(state(), SetOfQuads(spared));
+  }
+}
+
 TEST_P(InternalGraphsTest, FoldsMergesAndCrashesKeepTheKindsApart) {
   Random random(7, "internal");
   VersionModel model;

@@ -48,7 +48,7 @@ NODE_ROOMS = {
     "privacy": ["base", "shard", "audit", "cluster", "txn", "auth", "backup", "query", "update", "history", "feed", "saga", "ledger"],
     "compliance": ["base", "shard", "audit", "cluster", "txn", "auth", "query"],
     "indexes": ["base", "shard", "cluster", "txn", "auth", "query"],
-    "merge": ["base", "shard", "audit", "cluster", "txn", "auth", "backup", "query", "update"],
+    "merge": ["base", "shard", "audit", "cluster", "txn", "auth", "backup", "query", "update", "privacy"],
     "monitor": ["base", "shard", "audit", "cluster", "txn", "placement", "auth", "alerts", "backup", "query", "update"],
     "operations": ["base", "shard", "cluster", "txn", "placement", "auth", "alerts", "query", "monitor"],
     "http": ["base", "shard", "audit", "cluster", "txn", "placement", "auth", "alerts", "backup", "query", "update", "monitor",

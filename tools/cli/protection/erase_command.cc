@@ -142,6 +142,16 @@ std::string ErasureStateText(const nlohmann::json& erasure) {
 void PrintErasureDebts(const nlohmann::json& report) {
   if (SagaField(report, "on_nodes") != "0")
     std::cout << "The nodes still have traces: run `quadraft compact --erase`.\n";
+  for (const nlohmann::json& site : SagaArray(report, "sites")) {
+    const bool is_peer = site.contains("url");
+    std::cout
+        << (is_peer ? SagaField(site, "url") : "Site " + SagaField(site, "site"))
+        << " has not confirmed " << SagaField(site, "unconfirmed") << " of the erasures of <"
+        << SagaField(site, "graph") << ">: "
+        << (is_peer
+                ? "run `quadraft merge sync`.\n"
+                : "let it sync, or run `quadraft merge leave --visitor` if it no longer exists.\n");
+  }
   for (const nlohmann::json& place : SagaArray(report, "places")) {
     const std::string name = SagaField(place, "name");
     const bool foreign = SagaField(place, "foreign") == "true";
@@ -194,7 +204,8 @@ Task<StatusOr<int>> ShowErasures(SagaClient& client, const EraseOptions& options
     if (asked) PrintErasures(report);
     PrintErasureDebts(report);
   }
-  co_return asked&& SagaField(report, "unfinished") != "0" ? 1 : 0;
+  const bool finished = SagaField(report, "unfinished") == "0" && !report.contains("sites");
+  co_return (asked && !finished) ? 1 : 0;
 }
 
 Task<StatusOr<int>> ForgetPlace(SagaClient& client, const EraseOptions& options) {
