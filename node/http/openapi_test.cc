@@ -18,6 +18,7 @@
 #include "net/http/percent.h"
 #include "node/alerts/config.h"
 #include "node/keys/sealed_env.h"
+#include "node/testing/merge_bed.h"
 #include "node/testing/sim_cluster.h"
 #include "node/testing/web_receiver.h"
 #include "sparql/protocol/negotiate.h"
@@ -414,6 +415,30 @@ class OpenApiTest : public testing::Test {
     Get("/sagas/order", 404);
   }
 
+  void UseMerges() {
+    MergeBed ship = AddLoneSite(cluster_, NodeId{51});
+    ship.Create();
+    ship.Add(":a :name 'ship'");
+    const json graph = {{"graph", kStock}};
+    const auto post = [&](std::string_view name, int status, json more = json::object()) {
+      more.update(graph);
+      Send("POST", StrCat("/merges/", name), status, kJsonType, more.dump());
+    };
+    const json policies = {{"last", json::array({"urn:name"})}, {"sum", json::array({"urn:count"})}};
+    for (const int status : {201, 200}) post("create", status, policies);
+    post("create", 409);
+    post("join", 502, {{"peer", "http://receiver"}});
+    post("join", 200, {{"peer", ship.url()}, {"every_seconds", 600}});
+    Send("POST", "/update", 200, kUpdateType, StrCat("INSERT DATA { GRAPH <", kStock, "> { <urn:a> <urn:name> 1 } }"));
+    for (const char* name : {"sync", "differences"}) post(name, 200);
+    Get(StrCat("/merges/conflicts?limit=1&graph=", kStock));
+    for (const char* target : {"/merges?digest=true", "/status"}) Get(target);
+    // This is the greeting of another site.
+    Send("POST", "/merges/round", 200, "application/x-protobuf", StrCat("\x08\x01\x10\x01\x1a\x18", kStock));
+    for (const char* name : {"rejoin", "leave"}) post(name, 200);
+    post("leave", 404);
+  }
+
   void UseIndexes() {
     const std::string text = R"({"kind": "text", "predicates": ["urn:p"], "analyzer": "stems"})";
     Send("PUT", "/indexes/t?dry-run=true", 200, kJsonType, text);
@@ -719,6 +744,7 @@ TEST_F(OpenApiTest, EveryOperationAnswersAsDescribed) {
   UseIndexes();
   UseLedgers();
   UseErasures();
+  UseMerges();
   OperateMembers();
   UseKeys();
   UseMonitoring();

@@ -295,7 +295,7 @@ void Merges::AddGauges(std::vector<Gauge>* out) const {
                          "Pulls and pushes of mergeable graphs that this node has driven.",
                          static_cast<double>(peers_.rounds())));
   out->push_back(GaugeOf("quadraft_merge_rounds_failed_total",
-                         "Those pulls and pushes that have failed.",
+                         "Pulls and pushes that this node has driven and that have failed.",
                          static_cast<double>(peers_.failed_rounds())));
   out->push_back(GaugeOf("quadraft_merge_lag_seconds",
                          "On the leader, the longest lag of a peer that it has tried to reach.",
