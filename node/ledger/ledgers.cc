@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/proto/rpc.pb.h"
+#include "node/cluster/cluster_metadata.h"
 #include "node/ledger/sweeper.h"
 #include "node/shard/shards.h"
 #include "sparql/protocol/errors.h"
@@ -34,6 +35,13 @@ void ReplaceCosigned(const ledger::Note& note, std::vector<ledger::Note>* kept) 
 Task<StatusOr<bool>> Ledgers::Create(std::string name, LedgerScope scope) {
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen());
   Env& env = store_.parts().env;
+  // Without an id, a restore would not end the epoch, and the first erasure would.
+  LedgerStore::ValueEdit identify = [&env](std::optional<std::string>* value) {
+    if (!*value) *value = NewClusterId(env);
+    return OkStatus();
+  };
+  QR_CO_RETURN_IF_ERROR(
+      co_await store_.ChangeRecord(std::string(kClusterRecord), std::move(identify)));
   LedgerRecord record;
   record.name = name;
   record.id = HexEncode(env.Secret(kLedgerIdBytes));

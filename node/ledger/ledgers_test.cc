@@ -128,7 +128,7 @@ TEST_F(LedgersTest, AnErasureLeavesNeitherTextNorSaltAndKeepsAllRoots) {
 
 TEST_F(LedgersTest, AFullDiskStallsTheLedgerButNotAForcedErasure) {
   ASSERT_EQ(bed_.Create(), 201);
-  bed_.Book(":alice-secret :p 1 . :bob :p 1");
+  const std::string added = bed_.Book(":alice-secret :p 1 . :bob :p 1");
   const ledger::Checkpoint before = bed_.Checkpoint();
   bed_.NearlyFillDisks();
   ASSERT_EQ(bed_.Erase("subject=urn:alice-secret").status, 200);
@@ -139,7 +139,8 @@ TEST_F(LedgersTest, AFullDiskStallsTheLedgerButNotAForcedErasure) {
   EXPECT_NE(bed_.Compact("blocked-timeout=1").find("the ledger 'books'"), std::string::npos);
   EXPECT_EQ(bed_.Compact("force=true"), "done");
   EXPECT_EQ(FilesWith("secret"), 0u);
-  EXPECT_EQ(bed_.Prove("<urn:bob> <urn:p> 1"), "added");
+  // The full disks may have ended the history, so the newest entry can be that of a state.
+  EXPECT_EQ(bed_.Prove("<urn:bob> <urn:p> 1", "at=" + added), "added");
   EXPECT_EQ(bed_.Extends(before), OkStatus());
 }
 

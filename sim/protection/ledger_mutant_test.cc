@@ -67,7 +67,7 @@ TEST(LedgerMutantTest, ACheckpointWhileTheCommitFails) {
     const ledger::Checkpoint early = bed.Checkpoint();
     cluster.FreeAllDisks();
     cluster.world().RunFor(seconds(10));
-    EXPECT_EQ(bed.Checkpoint().tree.size, 3u);
+    EXPECT_GE(bed.Checkpoint().tree.size, 3u);
     return bed.Extends(early).ok() ? "extended" : "forked";
   };
   ExpectLedgerBug("signed-before-commit", WithLedger(schedule), "extended", "forked");

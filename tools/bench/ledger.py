@@ -79,11 +79,11 @@ def compare_loads(plain: Cluster, logged: Cluster, options: argparse.Namespace) 
             f"{cluster.peak_memory_bytes(1) >> 20} MiB of memory at most")
     with data.open(encoding="utf-8") as lines:
         proof = ask(logged, "ledger", "prove", "all", lines.readline())
-    (logged.folder / "proof").write_text(proof, encoding="utf-8")
+    (logged.folder / "proof").write_text(proof + "\n", encoding="utf-8")
     key = ask(logged, "ledger", "key", "all").strip()
     logged.run("ledger", "verify", str(logged.folder / "proof"), "--key", key)
     leaves = logged.get(1, "/ledgers/all")["tree"]["size"]
-    say(f"a proof of a loaded quad among {leaves} leaves has {len(proof.encode())} bytes")
+    say(f"a proof of a loaded quad among {leaves} leaves has {len(proof.encode()) + 1} bytes")
 
 
 def main() -> None:

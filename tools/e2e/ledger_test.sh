@@ -57,6 +57,8 @@ has_text() { # TEXT FOLDER...
   python3 "$here/privacy_check.py" search "$@" >found || fail "the search has failed"
   [ -s found ]
 }
+# Compression may break up a salt, so this looks for each third of it.
+has_salt() { has_text "${salt:0:7}" "$@" || has_text "${salt:7:7}" "$@" || has_text "${salt:14:7}" "$@"; } # FOLDER...
 insert() { works update "INSERT DATA { GRAPH <urn:books:2027> { $1 } }"; }
 
 found_cluster 1 --audit all
@@ -95,6 +97,8 @@ ends_with 1 "does not cover" ledger prove books '<urn:old> <urn:p> 1'
 extends first
 save leaves leaves books
 go_accepts leaves leaves bob key
+[ "$(for node in "${nodes[@]}"; do curl -fsS "$(url "$node")/metrics"; done | awk '/^quadraft_ledger_leaves_total/ { n += $2 } END { print n }')" = "$(wc -l <leaves)" ] ||
+  fail "the metrics do not count the leaves"
 
 echo "Altered proofs"
 for place in 'quad ' '"Bo' 'salt ' 'position ' 'path ' 'leaf change ' 'index ' 'index .*?path ' '\n\n.*?\n' '\n\n.*?\n.*?\n' '— \S* .{20}'; do
@@ -131,9 +135,9 @@ ends_with 1 "not that of the ledger" ledger verify cosigned --key peer-key
 echo "An erasure, and a crash"
 works backup create place
 salt=$(awk '/^salt / { print $2 }' alice)
-has_text "$salt" data? || fail "the search does not even find a salt that is there"
+has_salt data? || fail "the search does not even find a salt that is there"
 works erase --subject urn:person:ERASED-MARK
-for text in ERASED-MARK "$salt"; do ! has_text "$text" data? || fail "$text is left in $(cat found)"; done
+! { has_text ERASED-MARK data? || has_salt data?; } || fail "the erased quad or its salt is left in $(cat found)"
 accepted alice "was added"
 stop_node 1 KILL
 start_node 1 --audit-text
@@ -151,7 +155,7 @@ eventually grep -rq '/ledgers/books/proof.*404' data1/audit
 echo "A restore"
 works backup confirm place
 works backup restore place --data restored
-for text in ERASED-MARK "$salt"; do ! has_text "$text" restored || fail "the restore has $text in $(cat found)"; done
+! { has_text ERASED-MARK restored || has_salt restored; } || fail "the restore has the erased quad or its salt in $(cat found)"
 start_alone 5 "$folder/restored"
 QUADRAFT_ENDPOINT=$(url 5)
 origin=$(head -1 first)
