@@ -95,6 +95,9 @@ Task<StatusOr<proto::MergeAnswer>> Endpoint::Post(const proto::MergeRequest& req
     co_return sparql::BadGateway(
         StrCat("the peer ", url_, " did not answer: ", response.status().message()));
   bytes_ += response->body.size();
+  if (response->status == kHistoryGoneStatus)
+    co_return sparql::Gone(
+        StrCat("the peer ", url_, " has given up the versions that the round reads"));
   if (response->status != 200) co_return RefusalOfPeer(url_, *response);
   proto::MergeAnswer answer;
   if (http::Find(response->headers, "content-type") != kRoundMediaType ||

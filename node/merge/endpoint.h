@@ -5,7 +5,8 @@
 //   QR_CO_RETURN_IF_ERROR(co_await Introduce(*graph, own, peer, /*only_looks=*/false));
 //   auto sent = co_await peer.Ask(StepOf(proto::MergeRequest::SEND));
 //
-// An error of a peer has the HTTP status 502, and quotes the peer's message as printable text.
+// Any other error of a peer than lost history has the HTTP status 502, and quotes the peer's
+// message as printable text.
 #ifndef QUADRAFT_NODE_MERGE_ENDPOINT_H_
 #define QUADRAFT_NODE_MERGE_ENDPOINT_H_
 
@@ -24,6 +25,9 @@ namespace quadraft::node::merging {
 
 inline constexpr std::string_view kRoundPath = "/merges/round";
 inline constexpr std::string_view kRoundMediaType = "application/x-protobuf";
+
+// A site answers with this HTTP status if it no longer has the versions of the round's timestamp.
+inline constexpr int kHistoryGoneStatus = 410;
 
 // Returns the URL without a final slash, or InvalidArgument.
 StatusOr<std::string> CheckedPeerUrl(std::string_view url);

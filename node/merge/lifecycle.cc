@@ -138,6 +138,9 @@ Task<Status> Lifecycle::Settle(std::string iri) {
 
 Task<Status> Lifecycle::Activate(GraphPtr graph) {
   const SiteStore store(context_, graph);
+  // The records of a backup can be older than its quads, so a restore may leave dots without a
+  // graph.
+  QR_CO_RETURN_IF_ERROR((co_await DeleteAll(graph, store.dot_family(), nullptr)).status());
   OptimisticCommit commit;
   commit.by_cluster = true;
   commit.internal_writes.inserts.push_back(QuadOfCreation(graph->iri(), graph->site()));
@@ -188,16 +191,17 @@ Task<Status> Lifecycle::Rename(GraphPtr graph) {
   co_return OkStatus();
 }
 
-// The snapshot comes before the look at the record. A site inserts its quad of creation after it
+// A restored site deletes only what belongs to its old name, which needs no guard. Otherwise the
+// snapshot comes before the look at the record. A site inserts its quad of creation after it
 // has changed the record, and before it uses the graph. So either step notices a later use.
 Task<StatusOr<OptimisticCommit>> Lifecycle::RemovalOf(GraphPtr graph) {
   OptimisticCommit commit;
   commit.by_cluster = commit.without_dots = true;
   commit.reads.push_back(PatternOfCreation(*graph));
   QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await context_.changes.Now(context_.Deadline()));
-  if (graph->record.state() != GraphRecord::LEAVING) co_return commit;
+  if (graph->restored && graph->record.state() != GraphRecord::LEAVING) co_return commit;
   QR_CO_ASSIGN_OR_RETURN(const GraphPtr now, co_await context_.FindFresh(graph->iri()));
-  if (now->site() != graph->site() || now->record.state() != GraphRecord::LEAVING)
+  if (now->site() != graph->site() || now->record.state() != graph->record.state())
     co_return KeepsChanging(graph->iri());
   co_return commit;
 }

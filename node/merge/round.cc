@@ -8,6 +8,7 @@
 
 #include "core/base/mutant.h"
 #include "core/merge/limits.h"
+#include "sparql/protocol/errors.h"
 
 namespace quadraft::node::merging {
 namespace {
@@ -165,8 +166,13 @@ Task<void> Round::End(Endpoint& site, bool completed) {
 
 Task<Status> Round::Run(std::optional<Hint>* hint) {
   StatusOr<bool> completed = false;
-  for (int attempt = 0; attempt < kAttemptsMax && completed.ok() && !*completed; ++attempt)
+  for (int attempt = 0; attempt < kAttemptsMax && completed.ok() && !*completed; ++attempt) {
     completed = co_await Attempt(hint);
+    // The compaction after an erasure ends a site's history, so the round needs new timestamps.
+    const bool gone =
+        !completed.ok() && sparql::HttpStatusFor(completed.status()) == kHistoryGoneStatus;
+    if (gone && attempt + 1 < kAttemptsMax) completed = false;
+  }
   const bool ok = completed.value_or(false);
   if (!ok) co_await End(receiver_, false);
   co_await End(sender_, ok);

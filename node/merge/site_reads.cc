@@ -123,8 +123,8 @@ Task<ReadAnswer> AnswerSubjects(const SiteStore& store, Surveys& surveys,
 Task<ReadAnswer> AnswerDots(const SiteStore& store, const proto::MergeRequest& request) {
   StatusOr<std::vector<rdf::Quad>> dots = co_await DotsOfSubjects(store, request);
   if (absl::IsResourceExhausted(dots.status()))
-    co_return sparql::OverOwnLimit("those subjects have more than the ", merge::kLeafDotsMax,
-                                   " dots that one transaction merges");
+    co_return sparql::OverOwnLimit("those subjects are too large for one transaction: ",
+                                   dots.status().message());
   QR_CO_RETURN_IF_ERROR(dots.status());
   std::function<std::string()> encode = [dots = *std::move(dots)]() mutable {
     return merge::EncodeDots(std::move(dots));

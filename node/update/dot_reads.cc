@@ -1,6 +1,7 @@
 #include "node/update/dot_reads.h"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -69,14 +70,24 @@ Task<StatusOr<std::vector<rdf::Quad>>> ReadDotsAt(Changes& changes,
                                                   std::span<const txn::ReadPattern> patterns,
                                                   Timestamp at, size_t dots_max) {
   std::vector<rdf::Quad> dots;
+  size_t bytes = 0;
   while (!patterns.empty()) {
     const auto some = patterns.first(std::min(patterns.size(), kDotPatternsPerReadMax));
     patterns = patterns.subspan(some.size());
     ChangesRequest request{.until = at, .from_nothing = true};
     request.patterns.assign(some.begin(), some.end());
-    QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> toggles,
-                           co_await changes.ReadAll(std::move(request), dots_max - dots.size()));
-    for (Toggle& toggle : toggles) dots.push_back(std::move(toggle.quad));
+    const std::unique_ptr<ChangeStream> stream = changes.Read(std::move(request));
+    for (bool more = true; more;) {
+      QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> toggles, co_await stream->Next());
+      more = !toggles.empty();
+      for (Toggle& toggle : toggles) {
+        bytes += toggle.quad.object.value.size();
+        dots.push_back(std::move(toggle.quad));
+      }
+      if (dots.size() > dots_max || bytes > kDotBytesReadMax)
+        co_return ResourceExhausted("more than ", dots_max, " dots or ", kDotBytesReadMax,
+                                    " bytes would have to be read at once");
+    }
   }
   co_return dots;
 }

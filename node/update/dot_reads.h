@@ -16,11 +16,14 @@ namespace quadraft::node {
 
 class Changes;
 
+inline constexpr size_t kDotBytesReadMax = 512u << 20;
+
 // Reads a replica of this node. `view` must show internal quads. Any thread may call this.
 StatusOr<std::vector<rdf::Quad>> ReadDotsInView(const store::ReadView& view,
                                                 std::span<const txn::ReadPattern> patterns);
 
-// Reads the shards wherever they lie. Returns ResourceExhausted if more than `dots_max` dots match.
+// Reads the shards wherever they lie. Returns ResourceExhausted if more than `dots_max` dots match,
+// or if their objects have more than kDotBytesReadMax.
 Task<StatusOr<std::vector<rdf::Quad>>> ReadDotsAt(Changes& changes,
                                                   std::span<const txn::ReadPattern> patterns,
                                                   Timestamp at, size_t dots_max);

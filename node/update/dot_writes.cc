@@ -17,6 +17,7 @@
 #include "node/update/dot_reads.h"
 #include "node/update/mergeable_graphs.h"
 #include "node/update/prepared_commit.h"
+#include "sparql/own_limit.h"
 
 namespace quadraft::node {
 namespace {
@@ -270,6 +271,9 @@ Task<Status> DotWrites::Run(std::shared_ptr<Job> job, Shard* shard) {
   QR_CO_RETURN_IF_ERROR(job->status);
   for (Job::Part& part : job->parts) {
     auto present = co_await ReadDotsAt(*changes_, part.reads, job->source.at, kDotsReadMax);
+    if (absl::IsResourceExhausted(present.status()))
+      co_return sparql::OverOwnLimit("nothing was done: ", present.status().message(),
+                                     "; send several smaller updates");
     // DeadlineExceeded would say that the outcome is unknown, and nothing was proposed.
     if (!present.ok())
       co_return Unavailable("the dots could not be read: ", present.status().message());
