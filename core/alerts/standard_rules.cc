@@ -226,6 +226,11 @@ constexpr StandardRule kAlerts[] = {
      "A ledger gets a gap once those changes have left the history. Run quadraft status to see "
      "why it is stalled. Usually a disk is full, or a shard has no leader.",
      "ledger.md"},
+    {"QuadraftMergeStopped", "max by (job) (quadraft_merge_graphs_stopped) > 0", "1m", "warning",
+     "This site has stopped merging {{ $value }} graphs",
+     "Its writes to those graphs reach no other site. Run quadraft merge status to see why, and "
+     "then quadraft merge rejoin.",
+     "merging.md"},
     {"QuadraftRulesFail", "max by (job) (quadraft_alert_rules_failing) > 0", "5m", "warning",
      "{{ $value }} of the alerting rules cannot be evaluated",
      "The problems that these rules watch for go unnoticed. Run quadraft alerts list to see which "

@@ -104,6 +104,15 @@ void PrintStalledLedgers(const json& nodes) {
   }
 }
 
+// Every node with the cluster metadata reports the same graphs.
+void PrintStoppedMerges(const json& nodes) {
+  for (const json& node : nodes) {
+    if (!node.contains("merges") || Cell(node["merges"], "stopped") == "0") continue;
+    std::cerr << "quadraft: this site has stopped merging " << Cell(node["merges"], "stopped") << " of its graphs. See `quadraft merge status`.\n";
+    return;
+  }
+}
+
 // A node tells only a user who may read all graphs.
 void PrintIndexesInProgress(const json& nodes) {
   for (const json& node : nodes) {
@@ -190,6 +199,7 @@ Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusO
     if (health.is_object()) PrintProblems(health);
     PrintSagaProblems(nodes);
     PrintStalledLedgers(nodes);
+    PrintStoppedMerges(nodes);
     PrintIndexesInProgress(nodes);
     co_await PrintPrivacyProblems(env, nodes, endpoints, health, timeout);
   }
