@@ -101,7 +101,7 @@ TEST_F(MergesTest, ALoadAndATransactionGetDots) {
                      {{"content-type", "application/n-triples"}})
                 .status,
             300);
-  const std::string id = MergeBed::Field(hub_.Ask("POST", "/transactions"), "id");
+  const std::string id = MergeBed::Field(hub_.Ask("POST", "/transactions"), "transaction");
   hub_.headers = {{"quadraft-transaction", id}};
   ASSERT_LT(hub_.Write("DELETE WHERE", ":s1 ?p ?o").status, 300);
   ASSERT_LT(hub_.Add(":a :count 1"), 300);
