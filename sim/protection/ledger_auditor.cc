@@ -14,7 +14,9 @@ bool IsAudited(const rdf::Term& graph) { return graph.value.starts_with(kAudited
 
 oracle::Dataset TrueDataAt(const History& history, Timestamp at) {
   const auto* const sharded = dynamic_cast<const ShardHistory*>(&history);
-  return sharded != nullptr ? sharded->DataAsOf(at) : history.DataAt(LogIndex(at.value()));
+  if (sharded != nullptr) return sharded->DataAsOf(at);
+  // A restored ledger may log its state before the new history begins, while no client writes.
+  return history.DataAt(std::max(LogIndex(at.value()), history.start()));
 }
 
 bool Holds(const oracle::Dataset& data, const rdf::Quad& quad) {

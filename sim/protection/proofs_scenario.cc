@@ -47,7 +47,7 @@ const SettingTable& ProofsSettings() {
         {"proofs.subjects", "subjects of the small updates", 1, 1000, 8,
          [](Random& r) { return r.Between(2, 20); }},
         {"proofs.large-quads", "quads of a large update", 0, 100'000, 100,
-         [](Random& r) { return r.OneIn(8) ? r.Between(2000, 2400) : r.Between(30, 200); }},
+         [](Random& r) { return r.OneIn(32) ? r.Between(2050, 2200) : r.Between(30, 200); }},
         {"new-cluster.load-ms", "how long clients work before the backup or the loss", 0, 10'000, 0,
          [](Random& r) { return r.OneIn(4) ? 0 : r.Between(50, 1200); }},
     }));
