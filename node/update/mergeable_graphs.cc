@@ -6,7 +6,6 @@
 #include "core/rdf/internal_graph.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/txn/oracle.h"
-#include "sparql/protocol/errors.h"
 
 namespace quadraft::node {
 namespace {
@@ -23,10 +22,9 @@ std::string MergeRecordName(std::string_view folder, std::string_view iri) {
 
 Status MergeableGraph::CheckUsable() const {
   if (record.state() == proto::MergeableGraphRecord::LEAVING) {
-    return sparql::WithHttpStatus(
-        InvalidArgument("nothing was done: this site is removing its copy of <", iri(),
-                        ">; if `quadraft merge leave` or `rejoin` was interrupted, run it again"),
-        409);
+    // Only the code of an error passes from a shard's leader to the node that was asked.
+    return AlreadyExists("nothing was done: this site is removing its copy of <", iri(),
+                         ">; if `quadraft merge leave` or `rejoin` was interrupted, run it again");
   }
   if (restored)
     return Unavailable("this site was restored, and is drawing a new name for <", iri(), ">");
