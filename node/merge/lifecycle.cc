@@ -24,6 +24,16 @@ txn::ReadPattern PatternOfCreation(const MergeableGraph& graph) {
   return {quad.subject, quad.predicate, std::nullopt, quad.graph};
 }
 
+// A site takes any change of the cluster's id for a recovery, so the cluster must have one before
+// the site draws a name. An idle cluster, or one that was founded for a restore, may still lack it.
+Task<Status> EnsureClusterId(const Context& context) {
+  if (context.shards.system().state().records().Find(kClusterRecord) != nullptr)
+    co_return OkStatus();
+  std::vector<txn::RecordChange> id(1, {std::string(kClusterRecord), NewClusterId(context.env)});
+  QR_CO_RETURN_IF_ERROR(co_await context.metadata.Change(std::move(id), context.Deadline()));
+  co_return co_await context.Freshen();
+}
+
 OptimisticCommit WithDrop(OptimisticCommit commit, const rdf::Term& graph) {
   commit.tail.emplace_back().set_update(StrCat("DROP SILENT GRAPH <", graph.value, ">"));
   return commit;
@@ -69,11 +79,7 @@ Task<StatusOr<GraphPtr>> Lifecycle::Modify(std::string iri, Change change) {
 Task<StatusOr<bool>> Lifecycle::Create(merge::Definition definition) {
   const std::string iri = definition.graph.value;
   QR_CO_RETURN_IF_ERROR(co_await context_.Freshen());
-  // A restore is noticed by the cluster's id, which an idle cluster may still lack.
-  if (context_.shards.system().state().records().Find(kClusterRecord) == nullptr) {
-    std::vector<txn::RecordChange> id(1, {std::string(kClusterRecord), NewClusterId(context_.env)});
-    QR_CO_RETURN_IF_ERROR(co_await context_.metadata.Change(std::move(id), context_.Deadline()));
-  }
+  QR_CO_RETURN_IF_ERROR(co_await EnsureClusterId(context_));
   bool created = false;
   if (context_.graphs.Find(iri) == nullptr) {
     if (context_.graphs.All().size() >= merge::kGraphsMax)
@@ -153,6 +159,7 @@ Task<Status> Lifecycle::Activate(GraphPtr graph) {
 // The old name stays in the vector, up to the newest timestamp that the backup shows of it. That
 // covers every dot which the old site had sent or kept by then, and none that it wrote later.
 Task<Status> Lifecycle::Rename(GraphPtr graph) {
+  QR_CO_RETURN_IF_ERROR(co_await EnsureClusterId(context_));
   const SiteStore store(context_, graph);
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store.Now());
   QR_CO_ASSIGN_OR_RETURN(SiteState state, co_await store.ReadState(now));
