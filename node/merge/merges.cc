@@ -235,7 +235,12 @@ Task<StatusOr<std::vector<RoundReport>>> Merges::Rejoin(std::string iri, std::st
   }
   QR_CO_RETURN_IF_ERROR(co_await lifecycle_.StartAnew(iri, unchanged_since));
   QR_CO_ASSIGN_OR_RETURN(graph, co_await context_.FindFresh(iri));
-  peer.set_pull_only(true);
+  // The peer may lack an erasure of this site, and would then send the erased quads back.
+  const SiteStore store(context_, graph);
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store.Now());
+  QR_CO_ASSIGN_OR_RETURN(const proto::MergeErasures erasures,
+                         co_await SiteErasures::SummaryAt(store, now));
+  if (erasures.count() == 0) peer.set_pull_only(true);
   co_return co_await peers_.Sync(std::move(graph), std::move(peer));
 }
 
