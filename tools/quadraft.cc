@@ -20,6 +20,7 @@
 #include "tools/cli/gen/command_line.h"
 #include "tools/cli/operations/commands.h"
 #include "tools/cli/operations/index_command.h"
+#include "tools/cli/operations/merge_command.h"
 #include "tools/cli/partition/command.h"
 #include "tools/cli/protection/commands.h"
 #include "tools/cli/security/audit.h"
@@ -390,6 +391,7 @@ void AddCommands(CLI::App* app, AllOptions* all) {
   quadraft::cli::AddFeedCommands(app, AddCommon, &all->others);
   quadraft::cli::AddSagaCommands(app, AddCommon, &all->others);
   quadraft::cli::AddIndexCommand(app, AddCommon, &all->others);
+  quadraft::cli::AddMergeCommand(app, AddCommon, &all->others);
   AddStatus(app, &all->status);
   quadraft::cli::AddOperationsCommands(app, AddCommon, &all->others);
   AddMember(app, &all->member);

@@ -17,7 +17,7 @@
 #include "net/http/percent.h"
 #include "tools/cli/applications/commands.h"
 #include "tools/cli/common/cluster_client.h"
-#include "tools/cli/common/login.h"
+#include "tools/cli/common/download.h"
 #include "tools/cli/common/quote.h"
 #include "tools/cli/common/world.h"
 
@@ -26,7 +26,6 @@ namespace {
 
 // The node ends a request by itself when its time is over, and gets this long to say why.
 constexpr Duration kPatchAnswerGrace = seconds(1);
-constexpr size_t kDiffErrorBytesMax = 64u << 10;
 constexpr int kWrongUse = 2;
 
 struct DiffOptions {
@@ -65,33 +64,17 @@ http::Request DiffRequestOf(const DiffOptions& options) {
 
 // Prints the patch as it arrives from the first endpoint that takes the request.
 Task<int> PrintDiff(Env& env, std::vector<std::string> endpoints, const DiffOptions& options) {
-  EndpointFailures failures;
-  for (const std::string& endpoint : endpoints) {
-    http::HttpClient client(env, endpoint, ClientOptionsWithLogin(endpoint));
-    bool printing = false;
-    std::string error;
-    http::SendOptions send;
-    send.timeout = seconds(options.common.timeout_s) + kPatchAnswerGrace;
-    send.on_head = [&](const http::Response& head) { printing = head.status == 200; };
-    send.on_body = [&](std::string_view piece) {
-      if (printing) std::cout << piece;
-      if (!printing && error.size() < kDiffErrorBytesMax) error.append(piece);
-      // Nobody reads the rest, and the node ends the diff when the connection is gone.
-      if (!std::cout) std::_Exit(ComplainOfRead(Internal("the output cannot be written")));
-    };
-    auto call = [&](auto done) {
-      client.Send(DiffRequestOf(options), std::move(send), std::move(done));
-    };
-    auto response = co_await Callback<StatusOr<http::Response>>(std::move(call));
-    if (response.ok()) response->body = std::move(error);
-    Status status = response.ok() ? ErrorOf(*response) : response.status();
-    if (status.ok() && !std::cout.flush()) status = Internal("the output cannot be written");
-    if (status.ok()) co_return 0;
-    if (printing) co_return ComplainOfRead(Annotate(status, "the patch is INCOMPLETE"));
-    if (response.ok() && !absl::IsUnavailable(status)) co_return ComplainOfRead(status);
-    failures.Add(endpoint, status);
-  }
-  co_return ComplainOfRead(failures.Summary());
+  DownloadReader reader;
+  reader.take = [](std::string_view piece) {
+    // Nobody reads the rest, and the node ends the diff when the connection is gone.
+    if (!(std::cout << piece)) std::_Exit(ComplainOfRead(Internal("the output cannot be written")));
+  };
+  const Duration timeout = seconds(options.common.timeout_s) + kPatchAnswerGrace;
+  Status status =
+      co_await Download(env, std::move(endpoints), DiffRequestOf(options), timeout, &reader);
+  if (status.ok() && !std::cout.flush()) status = Internal("the output cannot be written");
+  if (status.ok()) co_return 0;
+  co_return ComplainOfRead(reader.begun ? Annotate(status, "the patch is INCOMPLETE") : status);
 }
 
 int RunDiff(const DiffOptions& options) {

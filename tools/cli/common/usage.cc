@@ -43,6 +43,7 @@ constexpr std::string_view kCommandExamples[] = {
     "login -e https://quadraft.example.org:8001",
     "logout",
     "member add 4 10.0.0.4:7001",
+    "merge join urn:quadraft:merge:stock --peer https://hub.example.org --every 5s",
     "node drain -e http://10.0.0.1:8001",
     "partition plan people.ttl --shards 12 --queries slow.json -o plan.json",
     "queries --slow",

@@ -6,13 +6,11 @@
 #include <set>
 #include <utility>
 
-#include "core/rdf/checked_term.h"
-#include "core/rdf/known_prefixes.h"
-#include "net/http/percent.h"
 #include "tools/cli/admin/placement_client.h"
 #include "tools/cli/common/dry_run.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/operations/index_output.h"
+#include "tools/cli/operations/predicate_argument.h"
 
 namespace quadraft::cli {
 namespace {
@@ -37,43 +35,15 @@ Task<StatusOr<nlohmann::json>> AskAboutIndexes(ClusterClient& client, http::Requ
   co_return page;
 }
 
-// Returns an empty string if the prefix is neither stored nor well known.
-Task<StatusOr<std::string>> NamespaceOfPrefix(ClusterClient& client, std::string prefix,
-                                              Duration timeout) {
-  http::Request request =
-      RequestTo("GET", StrCat("/repositories/ds/namespaces/", http::PercentEncode(prefix)));
-  QR_CO_ASSIGN_OR_RETURN(http::Response response,
-                         co_await client.Send(std::move(request), timeout));
-  if (response.status == 404) co_return std::string(rdf::KnownNamespace(prefix));
-  QR_CO_RETURN_IF_ERROR(ErrorOf(response));
-  co_return std::move(response.body);
-}
-
-// A word such as ex:name is a valid IRI too, but an index of it would silently cover nothing.
-Task<StatusOr<std::string>> ExpandPredicate(ClusterClient& client, std::string word,
-                                            Duration timeout) {
-  if (word.starts_with('<') && word.ends_with('>')) co_return word.substr(1, word.size() - 2);
-  const size_t colon = word.find(':');
-  if (colon == std::string::npos || word.compare(colon, 3, "://") == 0 || word.starts_with("urn:"))
-    co_return word;
-  const std::string prefix = word.substr(0, colon);
-  QR_CO_ASSIGN_OR_RETURN(const std::string space,
-                         co_await NamespaceOfPrefix(client, prefix, timeout));
-  if (!space.empty()) co_return space + word.substr(colon + 1);
-  co_return InvalidArgument("--predicate ", word, ": the prefix ", prefix,
-                            ": is neither stored in the cluster nor well known; write the whole "
-                            "IRI between < and >");
-}
-
 Task<StatusOr<http::Request>> IndexCreationRequest(ClusterClient& client,
                                                    const IndexOptions& options) {
   const uint64_t timeout_s = std::min(options.common.timeout_s, kIndexTimeoutSecondsMax);
   nlohmann::json body;
   body["kind"] = options.text ? "text" : (options.geo ? "geo" : "vector");
   for (const std::string& word : options.predicates) {
-    QR_CO_ASSIGN_OR_RETURN(const std::string iri,
-                           co_await ExpandPredicate(client, word, seconds(timeout_s)));
-    QR_CO_RETURN_IF_ERROR(Annotate(rdf::CheckedIri(iri).status(), "--predicate"));
+    QR_CO_ASSIGN_OR_RETURN(
+        const std::string iri,
+        co_await ExpandPredicate(client, "--predicate", word, seconds(timeout_s)));
     body["predicates"].push_back(iri);
   }
   if (!options.analyzer.empty()) body["analyzer"] = options.analyzer;

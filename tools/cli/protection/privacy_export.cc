@@ -13,7 +13,7 @@
 #include "core/privacy/anonymizer.h"
 #include "core/rdf/syntax.h"
 #include "tools/cli/common/cluster_client.h"
-#include "tools/cli/common/login.h"
+#include "tools/cli/common/download.h"
 #include "tools/cli/common/quantity.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/protection/privacy_commands.h"
@@ -22,7 +22,6 @@
 namespace quadraft::cli {
 namespace {
 
-constexpr size_t kExportErrorBytesMax = 64u << 10;
 constexpr size_t kPseudonymSecretBytesMin = 32;
 
 struct ExportOptions {
@@ -59,45 +58,23 @@ class AnonymizedExport {
   }
 
   Task<Status> Run(Env& env, std::vector<std::string> endpoints) {
-    EndpointFailures failures;
-    for (const std::string& endpoint : endpoints) {
-      const Status read = co_await Read(env, endpoint);
-      if (read.ok()) co_return Print();
-      if (begun_) co_return Annotate(read, "nothing was exported");
-      failures.Add(endpoint, read);
-      if (!absl::IsUnavailable(read)) break;
-    }
-    co_return failures.Summary();
-  }
-
- private:
-  Task<Status> Read(Env& env, std::string endpoint) {
-    http::HttpClient client(env, endpoint, ClientOptionsWithLogin(endpoint));
     http::Request request{.method = "GET", .path = "/store", .query = "all"};
     request.headers.emplace_back("accept", rdf::MediaType(rdf::Syntax::kNQuads));
-    std::string error;
-    http::SendOptions send;
-    send.timeout = seconds(options_.wait_s);
-    send.on_head = [this](const http::Response& head) {
-      begun_ = head.status == 200;
-      timestamp_ = http::Find(head.headers, "quadraft-timestamp");
-    };
-    send.on_body = [&](std::string_view piece) {
-      if (!begun_ && error.size() < kExportErrorBytesMax) error.append(piece);
-      const Status fed = begun_ ? reader_->Feed(piece) : OkStatus();
+    DownloadReader download;
+    download.take = [this](std::string_view piece) {
+      const Status fed = reader_->Feed(piece);
       // The client cannot be ended from here, and the rest of the dataset may take long.
       if (!fed.ok()) std::_Exit(ComplainOfRead(Annotate(fed, "nothing was exported")));
     };
-    auto call = [&](auto done) {
-      client.Send(std::move(request), std::move(send), std::move(done));
-    };
-    QR_CO_ASSIGN_OR_RETURN(http::Response response,
-                           co_await Callback<StatusOr<http::Response>>(std::move(call)));
-    response.body = std::move(error);
-    QR_CO_RETURN_IF_ERROR(ErrorOf(response));
-    co_return reader_->Finish();
+    Status read =
+        co_await Download(env, endpoints, std::move(request), seconds(options_.wait_s), &download);
+    if (read.ok()) read = reader_->Finish();
+    if (!read.ok()) co_return download.begun ? Annotate(read, "nothing was exported") : read;
+    timestamp_ = download.timestamp;
+    co_return Print();
   }
 
+ private:
   Status Print() {
     anonymizer_.Finish();
     for (const std::string& predicate : anonymizer_.UnusedRules())
@@ -129,8 +106,6 @@ class AnonymizedExport {
   privacy::Anonymizer anonymizer_;
   ExportSpool spool_;
   const std::unique_ptr<rdf::Reader> reader_ = rdf::NewReader(rdf::Syntax::kNQuads, {});
-  // A node has begun to send the dataset.
-  bool begun_ = false;
   std::string timestamp_;
 };
 
