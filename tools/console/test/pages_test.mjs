@@ -45,6 +45,7 @@ const pages = [
   ["alerts", "cluster?part=alerts", "Receivers"],
   ["queries", "cluster?part=queries", "ended on node 1"],
   ["applications", "cluster?part=applications", "Triggers"],
+  ["merging", "cluster?part=merging", "There is no mergeable graph."],
   ["protection", "cluster?part=protection", "Erasures"],
   ...["requests", "engine", "replication", "resources", "shards"].map((topic) => [`charts-${topic}`, `cluster?part=charts&topic=${topic}`, "because node 3 does not answer"]),
   ["capacity", "cluster?part=capacity", "With more nodes"],

@@ -15,6 +15,7 @@ import { Doctor, doctorEveryMs, FirstFinding, type Diagnosis } from "./doctor";
 import { Events } from "./events";
 import { Log } from "./log";
 import { Members } from "./members";
+import { Merging } from "./merging";
 import { Nodes } from "./nodes";
 import { Moves, ShardMap } from "./placement";
 import { Protection } from "./protection";
@@ -33,6 +34,7 @@ const parts = [
   { part: "alerts", title: "Alerts" },
   { part: "queries", title: "Queries" },
   { part: "applications", title: "Applications" },
+  { part: "merging", title: "Merging" },
   { part: "protection", title: "Protection" },
   { part: "charts", title: "Charts" },
   { part: "capacity", title: "Capacity" },
@@ -122,6 +124,7 @@ export default function ClusterPage() {
         </>
       )}
       {part === "applications" && <Applications />}
+      {part === "merging" && <Merging conflictsOf={params["conflicts"]} />}
       {part === "protection" && <Protection />}
       {part === "charts" && <Charts cluster={cluster} params={params} />}
       {part === "doctor" && <Doctor />}
