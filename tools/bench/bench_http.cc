@@ -23,6 +23,7 @@ struct Settings {
   size_t value_bytes = 256;
   int subjects = 1;
   uint64_t preloaded = 0;
+  std::string graph = LoadOptions().graph;
   std::string output = "table";
   std::string only;
 };
@@ -42,7 +43,8 @@ LoadReport RunLoad(net::EpollEnv& env, const Settings& settings, Operation opera
              .warm_up = Seconds(settings.warm_up),
              .duration = Seconds(settings.seconds),
              .value_bytes = settings.value_bytes,
-             .subjects = settings.subjects},
+             .subjects = settings.subjects,
+             .graph = settings.graph},
             written);
   bool done = false;
   load.Start([&done] { done = true; });
@@ -135,6 +137,7 @@ int main(int argc, char** argv) {
   app.add_option("--subjects", settings.subjects, "so many quads in each write, of as many subjects: in a cluster with several shards, of different ones")->check(CLI::Range(1, 1000));
   app.add_option("--preloaded", settings.preloaded, "reads ask for this many quads that were loaded before, as tools/bench/storage_data.py writes them");
   app.add_option("--value-bytes", settings.value_bytes, "length of each written literal")->check(CLI::Range(1, 1 << 20));
+  app.add_option("--graph", settings.graph, "the IRI of the graph that is written and read");
   app.add_option("-o,--output", settings.output, "table or json")->check(CLI::IsMember({"table", "json"}));
   app.add_option("--only", settings.only, "write: leave the reads out")->check(CLI::IsMember({"write"}));
   try {

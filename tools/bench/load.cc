@@ -107,13 +107,13 @@ http::Request Load::MakeRequest(Client& client) {
     return {.method = "POST",
             .path = "/sparql",
             .headers = {{"content-type", "application/sparql-update"}},
-            .body = StrCat("INSERT DATA { GRAPH <http://bench.example/g> { ", quads, " } }")};
+            .body = StrCat("INSERT DATA { GRAPH <", options_.graph, "> { ", quads, " } }")};
   }
   const auto& known = written_->acknowledged;
   Random& random = env_.random("bench/read");
   client.number = written_->preloaded > 0 ? random.Below(written_->preloaded)
                                           : known[random.Below(known.size())];
-  const std::string query = StrCat("SELECT ?o WHERE { GRAPH <http://bench.example/g> { ",
+  const std::string query = StrCat("SELECT ?o WHERE { GRAPH <", options_.graph, "> { ",
                                    SubjectOf(client.number), " <http://bench.example/p> ?o } }");
   return {.method = "GET",
           .path = "/sparql",

@@ -42,6 +42,7 @@ struct LoadOptions {
   Duration request_timeout = seconds(10);
   size_t value_bytes = 256;
   int subjects = 1;  // That each write has a quad of; with several shards they lie in different ones.
+  std::string graph = "http://bench.example/g";
 };
 
 struct LoadReport {
