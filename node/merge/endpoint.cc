@@ -16,8 +16,13 @@ constexpr Duration kPendingPause = milliseconds(20);
 
 bool IsPrintable(char c) { return c >= ' ' && c <= '~'; }
 
-// The first line says what happened, and the others give advice to the peer's own clients.
-std::string MessageOfPeer(std::string_view body) {
+// A node's answer begins with a line that repeats the status. The next line says what happened, and
+// the others give advice to the peer's own clients.
+std::string MessageOfPeer(const http::Response& response) {
+  std::string_view body = response.body;
+  const size_t first_end = body.find('\n');
+  if (body.starts_with(StrCat(response.status, " ")) && first_end < body.size() - 1)
+    body.remove_prefix(first_end + 1);
   std::string text(body.substr(0, std::min(body.find('\n'), kPeerMessageBytesMax)));
   std::ranges::replace_if(
       text, [](char c) { return !IsPrintable(c); }, '?');
@@ -26,7 +31,7 @@ std::string MessageOfPeer(std::string_view body) {
 
 Status RefusalOfPeer(std::string_view url, const http::Response& response) {
   const Status refusal = sparql::BadGateway(
-      StrCat("the peer ", url, " answered ", response.status, ": ", MessageOfPeer(response.body),
+      StrCat("the peer ", url, " answered ", response.status, ": ", MessageOfPeer(response),
              response.status == 401
                  ? StrCat("; give this site a login for ", url, "/ in the file of --remote-logins")
                  : ""));
