@@ -40,6 +40,8 @@ VARYING = [
     (r"^\d+ +(\d+-\d+) +\d+ +\S+ +\d,\d,\d +(\d+) .*", r"SHARD \1 \2"),
     (r"^((split|merge) \d+:|  shard \d+ moves ).*\n", ""),  # These lines show the progress.
     (r"\((split|merge) \d+\)", r"(\1 ID)"),
+    (r"\b(tree|history)( +\d+ +\d+) +[\d.]+ k?B +[\d.]+ m?s$", r"\1\2 TRAFFIC TIME"),
+    (r"\b(yes|no) +[0-9a-f]{16} +\S+$", r"\1 SITE TIME"),
     (r" +", " "),  # The width of a table's column depends on the ports.
 ]
 
