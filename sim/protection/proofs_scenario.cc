@@ -57,6 +57,8 @@ const SettingTable& ProofsSettings() {
       if (row.name == "shards")
         row.draw = [](Random& r) { return r.OneIn(4) ? 1 : r.Between(2, 5); };
       if (row.name == "elastic.cuts") row.draw = [](Random& r) { return int64_t{r.OneIn(2)}; };
+      // A ledger makes many terms, and colliding ones take quadratic time to look up.
+      if (row.name == "state.terms-collide") row.draw = [](Random&) { return int64_t{0}; };
       if (row.name == "compaction") row.draw = DrawCompaction;
       if (row.name == "new-cluster")
         row.draw = [](Random& r) { return r.OneIn(5) ? r.Between(1, 2) : 0; };
