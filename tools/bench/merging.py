@@ -98,7 +98,7 @@ def write_singly(options: argparse.Namespace, graph: str) -> dict[str, float]:
         quads = int(site.select(NODE, count)[0][0])
         require(quads >= run["ok"], f"{run['ok']} writes have left {quads} quads")
         disk = site.disk_bytes(NODE, "state") / quads
-        return {"clock": run["ok"] / run["seconds"], "processor": quads / used, "disk": disk}
+    return {"clock": run["ok"] / run["seconds"], "processor": quads / used, "disk": disk}
 
 
 def compare_writes(options: argparse.Namespace) -> list[Comparison]:

@@ -42,9 +42,9 @@ class MergeCommand {
   Task<StatusOr<int>> ShowStatus() {
     std::string query = StrCat("digest=", options_.digest ? "true" : "false");
     if (!options_.graph.empty()) StrAppend(&query, "&graph=", http::PercentEncode(options_.graph));
+    const Duration timeout = options_.digest ? long_ : brief_;
     QR_CO_ASSIGN_OR_RETURN(const nlohmann::json list,
-                           co_await Ask(RequestTo("GET", "/merges", std::move(query)),
-                                        options_.digest ? long_ : brief_));
+                           co_await Ask(RequestTo("GET", "/merges", std::move(query)), timeout));
     if (!PrintsJson(list)) PrintMergeableGraphs(list);
     co_return 0;
   }
