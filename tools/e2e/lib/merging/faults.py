@@ -1,6 +1,7 @@
 """The slower steps of checks.py, in which rounds meet crashes and cuts."""
 import concurrent.futures
 import json
+import time
 
 from real_cluster import CONNECTION_ERRORS, Failure, require, say
 from sites import GRAPH, TAG
@@ -49,15 +50,19 @@ def break_off(site, peer, receiver, victim, before):
 
     def sync():
         try:
-            return site.try_sync(peer.url)["ok"]
-        except (Failure, *CONNECTION_ERRORS):
-            return False
+            return site.try_sync(peer.url)
+        except (Failure, *CONNECTION_ERRORS) as error:
+            return {"ok": False, "error": str(error)}
 
     with concurrent.futures.ThreadPoolExecutor() as pool:
         syncing = pool.submit(sync)
-        receiver.wait_for("a part has arrived", lambda: bulk_at(receiver) != before, pause=0.02)
+        # The sync's own timeout bounds this wait.
+        while not syncing.done() and bulk_at(receiver) == before:
+            time.sleep(0.2)
+        if syncing.done():
+            raise Failure(f"the round has ended before the crash: {syncing.result()}")
         victim.kill(1)
-        require(not syncing.result(), "the round has ended before the crash")
+        require(not syncing.result()["ok"], "the round has ended before the crash")
     victim.restart()
     arrived = bulk_at(receiver)
     require(0 < arrived < BULK_QUADS, f"the {receiver.name} has {arrived} quads of the round")
