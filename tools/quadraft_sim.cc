@@ -76,6 +76,7 @@ of all: --scenario NAME (default: register for run, each bug's own for mutants, 
         --seconds S (how long faults are injected)   --mutant NAME ...   --fault NAME ...   --set SETTING=NUMBER ...: overrides the random choice
         --scenario cuts: the seeds take all workloads in turn, on elastic clusters whose shards split, merge and move
         --scenario recovery: a shard loses its majority under load, and an operator recovers it
+        --scenario sites: four sites merge graphs under faults, restores and clones, and must converge
         --scenario slips: an operator adds a node of another cluster, restores an older folder, and changes flags
         --short: generates a short run from the seed, as explore does
 exit: 0 success, 1 a violation (or a planted bug that survives), 2 bad usage

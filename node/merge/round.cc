@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/mutant.h"
+#include "core/base/sim_points.h"
 #include "core/merge/limits.h"
 #include "sparql/protocol/errors.h"
 
@@ -106,6 +107,7 @@ Task<StatusOr<bool>> Round::MergeBatch(const Batch& batch) {
   if (absl::IsInvalidArgument(merged.status()))
     co_return sender_.Malformed(Message(merged.status()));
   QR_CO_RETURN_IF_ERROR(merged.status());
+  SIM_SOMETIMES(merged->superseded(), "merge-round-superseded");
   if (merged->superseded()) co_return false;
   revision_ = merged->revision();
   counts_.subjects += batch.subjects.size();
@@ -174,6 +176,10 @@ Task<Status> Round::Run(std::optional<Hint>* hint) {
     if (gone && attempt + 1 < kAttemptsMax) completed = false;
   }
   const bool ok = completed.value_or(false);
+  SIM_SOMETIMES(ok && counts_.by_history, "merge-round-by-history");
+  SIM_SOMETIMES(ok && !counts_.by_history, "merge-round-by-tree");
+  SIM_SOMETIMES(!ok, "merge-round-broken");
+  SIM_SOMETIMES(!ok && counts_.transactions > 0, "merge-round-broken-midway");
   if (!ok) co_await End(receiver_, false);
   co_await End(sender_, ok);
   if (ok || !completed.ok()) co_return completed.status();

@@ -159,6 +159,17 @@ constexpr InvariantRow kRows[] = {
      "every answer, and at the end", "sim/protection/ledger_auditor.cc"},
     {"saga", "every saga ends all done or all undone, and each match of a trigger starts one saga",
      "every answer and call, and at the end", "sim/applications/saga_workload.cc"},
+    {"convergence",
+     "a site shows exactly what follows from the inserts and deletes of a mergeable graph that it "
+     "has heard of, and sites that have met have the predicted digest",
+     "every transaction, in scenario sites", "sim/sites/convergence.cc"},
+    {"site names", "no two copies of a mergeable graph draw one name, and a restored site draws anew",
+     "at the end of scenario sites", "sim/sites/convergence.cc"},
+    {"stopped sites", "a recovered site, and a clone whose original has been heard of since, stop before any dot moves",
+     "every transaction, in scenario sites", "sim/sites/convergence.cc"},
+    {"mergeable updates",
+     "an update of a mergeable graph is done as its client was told, and writes no ordinary graph",
+     "every transaction, in scenario sites", "sim/sites/site_life.cc"},
     {"progress",
      "after the faults, every client's write is acknowledged and all servers come to hold the "
      "same, "

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/placement/directory.h"
+#include "core/txn/commit_placeholder.h"
 #include "core/txn/decision_batch.h"
 #include "core/txn/session.h"
 #include "core/txn/stamp.h"
@@ -211,6 +212,7 @@ Status ShardHistory::Commit(LogIndex place, const std::vector<std::string_view>&
     std::move(writes.deletes.begin(), writes.deletes.end(), std::back_inserter(all.deletes));
     std::move(writes.inserts.begin(), writes.inserts.end(), std::back_inserter(all.inserts));
   }
+  txn::FillCommitPlaceholders(TimestampOf(place), &all);
   // What one shard inserts stays, although another part empties its graph.
   std::sort(all.inserts.begin(), all.inserts.end());
   std::erase_if(all.deletes, [&](const rdf::Quad& quad) {

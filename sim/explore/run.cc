@@ -11,6 +11,7 @@
 #include "sim/explore/recovery_run.h"
 #include "sim/explore/short_tape.h"
 #include "sim/explore/slips_run.h"
+#include "sim/sites/sites_run.h"
 
 namespace quadraft::sim {
 namespace {
@@ -155,6 +156,7 @@ Script ScriptOf(std::string_view scenario) {
   constexpr std::pair<std::string_view, Script> kScripts[] = {
       {kLinksScenario, RunLinksScenario},
       {kRecoveryScenario, RunRecoveryScenario},
+      {kSitesScenario, RunSitesScenario},
       {kSlipsScenario, RunSlipsScenario},
   };
   for (const auto& [name, script] : kScripts) {
