@@ -30,6 +30,13 @@ std::string MessageOfPeer(const http::Response& response) {
 }
 
 Status RefusalOfPeer(std::string_view url, const http::Response& response) {
+  // A node would list all of its paths.
+  if (response.status == 404 && response.body.find("mergeable graph") == std::string::npos) {
+    return sparql::WithAdvice(
+        sparql::BadGateway(StrCat("the peer ", url, " has no path ", kRoundPath)),
+        "Give the URL of a site without a path such as /sparql, and check that its program has "
+        "mergeable graphs.");
+  }
   const Status refusal = sparql::BadGateway(
       StrCat("the peer ", url, " answered ", response.status, ": ", MessageOfPeer(response),
              response.status == 401
@@ -96,9 +103,12 @@ Task<StatusOr<proto::MergeAnswer>> Endpoint::Post(const proto::MergeRequest& req
   };
   const StatusOr<http::Response> response = co_await Callback<StatusOr<http::Response>>(send);
   unreachable_ = !response.ok();
-  if (unreachable_)
-    co_return sparql::BadGateway(
-        StrCat("the peer ", url_, " did not answer: ", response.status().message()));
+  if (unreachable_) {
+    co_return sparql::WithAdvice(
+        sparql::BadGateway(
+            StrCat("the peer ", url_, " did not answer: ", response.status().message())),
+        "Check that the site runs, and that the URL has its scheme and its HTTP port.");
+  }
   bytes_ += response->body.size();
   if (response->status == kHistoryGoneStatus)
     co_return sparql::Gone(

@@ -4,9 +4,11 @@
 #include <array>
 #include <functional>
 #include <iterator>
+#include <map>
 #include <memory>
 #include <numeric>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/escaping.h"
@@ -16,6 +18,7 @@
 #include "core/rdf/portable_labels.h"
 #include "core/rdf/syntax.h"
 #include "node/merge/comparison.h"
+#include "node/merge/erasure_exchange.h"
 #include "node/update/dot_reads.h"
 #include "sparql/own_limit.h"
 
@@ -127,24 +130,68 @@ Task<StatusOr<uint64_t>> AddUp(const SiteStore& store, rdf::Term graph, Timestam
   co_return count;
 }
 
-StatusOr<std::string> PatchBetween(const merge::Definition& definition, const std::string& from,
-                                   const std::string& to) {
-  QR_ASSIGN_OR_RETURN(const std::vector<merge::Dot> dots_before,
-                      merge::DecodeDots(from, definition.dot_family));
-  QR_ASSIGN_OR_RETURN(const std::vector<merge::Dot> dots_after,
-                      merge::DecodeDots(to, definition.dot_family));
-  const std::vector<rdf::Quad> before = merge::ShownBy(dots_before, definition),
-                               after = merge::ShownBy(dots_after, definition);
+// A total does not show what this site has added since the peer last heard of it, and may even
+// equal the peer's. So a comment gives both shares, and the total is listed in any case.
+void AppendShares(const MergeableGraph& graph, const std::vector<merge::Dot>& there,
+                  const std::vector<merge::Dot>& here, std::set<rdf::Quad>* added,
+                  std::string* patch) {
+  using Property = std::pair<rdf::Term, rdf::Term>;
+  std::map<Property, std::array<std::vector<merge::Dot>, 2>> shares;
+  for (const bool is_here : {false, true}) {
+    for (const merge::Dot& dot : is_here ? here : there) {
+      if (dot.site == graph.site() &&
+          graph.definition.policies.Of(dot.predicate) == merge::Policy::kSum)
+        shares[{dot.subject, dot.predicate}][is_here ? 1 : 0].push_back(dot);
+    }
+  }
+  std::erase_if(shares, [](const auto& one) { return one.second[0] == one.second[1]; });
+  for (const auto& [property, dots] : shares) {
+    patch->append("# ");
+    rdf::AppendNTerm(patch, property.first);
+    StrAppend(patch, " <", property.second.value, ">: this site's share is ",
+              merge::IntegerTerm(merge::SumOf(dots[1])).value, " here, and ",
+              merge::IntegerTerm(merge::SumOf(dots[0])).value, " by another write at the peer\n");
+  }
+  if (shares.empty()) return;
+  for (rdf::Quad& quad : merge::ShownBy(here, graph.definition)) {
+    if (shares.contains({quad.subject, quad.predicate})) added->insert(std::move(quad));
+  }
+}
+
+// The patch leaves out what either site has erased and the other has not, or applying it would
+// bring that back.
+StatusOr<std::string> PatchBetween(const MergeableGraph& graph,
+                                   const std::array<std::string, 2>& encoded,
+                                   const privacy::ErasedTerms& erased) {
+  const merge::Definition& definition = graph.definition;
+  std::array<std::vector<merge::Dot>, 2> dots;
+  for (size_t i = 0; i < dots.size(); ++i) {
+    QR_ASSIGN_OR_RETURN(const std::string kept, WithoutErased(encoded[i], definition, erased));
+    QR_ASSIGN_OR_RETURN(dots[i], merge::DecodeDots(kept, definition.dot_family));
+  }
+  const std::vector<rdf::Quad> before = merge::ShownBy(dots[0], definition),
+                               after = merge::ShownBy(dots[1], definition);
   std::string patch;
+  std::set<rdf::Quad> added;
+  std::ranges::set_difference(after, before, std::inserter(added, added.end()));
+  AppendShares(graph, dots[0], dots[1], &added, &patch);
   for (const rdf::Quad& quad : before) {
     if (!std::ranges::binary_search(after, quad))
       rdf::AppendPatchChange(&patch, /*added=*/false, quad);
   }
-  for (const rdf::Quad& quad : after) {
-    if (!std::ranges::binary_search(before, quad))
-      rdf::AppendPatchChange(&patch, /*added=*/true, quad);
-  }
+  for (const rdf::Quad& quad : added) rdf::AppendPatchChange(&patch, /*added=*/true, quad);
   return patch;
+}
+
+Task<StatusOr<privacy::ErasureList>> ErasuresOfOnlyOne(Endpoint& own, Endpoint& peer) {
+  QR_CO_ASSIGN_OR_RETURN(const ErasureIds here, co_await ErasureIdsOf(own));
+  QR_CO_ASSIGN_OR_RETURN(const ErasureIds there, co_await ErasureIdsOf(peer));
+  QR_CO_ASSIGN_OR_RETURN(privacy::ErasureList erasures,
+                         co_await FetchErasures(own, IdsMissingFrom(here, there)));
+  QR_CO_ASSIGN_OR_RETURN(const privacy::ErasureList more,
+                         co_await FetchErasures(peer, IdsMissingFrom(there, here)));
+  erasures.insert(erasures.end(), more.begin(), more.end());
+  co_return erasures;
 }
 
 Task<Status> AppendDifferences(const SiteStore& store, Endpoint& own, Endpoint& peer,
@@ -154,16 +201,20 @@ Task<Status> AppendDifferences(const SiteStore& store, Endpoint& own, Endpoint& 
                            co_await site->Ask(StepOf(proto::MergeRequest::LOOK)));
     site->SetTimestamp(looked.at());
   }
+  QR_CO_ASSIGN_OR_RETURN(const privacy::ErasureList erasures,
+                         co_await ErasuresOfOnlyOne(own, peer));
+  const auto erased = std::make_shared<const privacy::ErasedTerms>(erasures);
   Comparison comparison(own, peer);
   QR_CO_RETURN_IF_ERROR(co_await comparison.ByTree());
   while (!comparison.done()) {
     QR_CO_ASSIGN_OR_RETURN(const Batch batch, co_await comparison.Next());
     if (batch.subjects.empty()) continue;
-    QR_CO_ASSIGN_OR_RETURN(std::string here, co_await FetchDots(own, batch));
-    QR_CO_ASSIGN_OR_RETURN(std::string there, co_await FetchDots(peer, batch));
-    std::function<StatusOr<std::string>()> compare = [graph = store.graph(), here = std::move(here),
-                                                      there = std::move(there)] {
-      return PatchBetween(graph->definition, there, here);
+    std::array<std::string, 2> dots;
+    QR_CO_ASSIGN_OR_RETURN(dots[0], co_await FetchDots(peer, batch));
+    QR_CO_ASSIGN_OR_RETURN(dots[1], co_await FetchDots(own, batch));
+    std::function<StatusOr<std::string>()> compare = [graph = store.graph(), dots = std::move(dots),
+                                                      erased] {
+      return PatchBetween(*graph, dots, *erased);
     };
     const StatusOr<std::string> rows = co_await OnWorker(store.context().env, std::move(compare));
     if (!rows.ok()) co_return peer.Malformed(Message(rows.status()));

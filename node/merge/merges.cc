@@ -5,6 +5,7 @@
 
 #include "core/base/mutant.h"
 #include "core/merge/limits.h"
+#include "core/rdf/patch.h"
 #include "node/shard/shards.h"
 #include "sparql/own_limit.h"
 
@@ -27,7 +28,13 @@ StatusOr<proto::MergePeer> ChosenPeer(const MergeableGraph& graph, const std::st
   for (const proto::MergePeer& peer : graph.record.peers()) {
     if (url.empty() || peer.url() == url) return peer;
   }
-  if (url.empty()) return NoPeer(StrCat("<", graph.iri(), ">"));
+  if (url.empty()) {
+    return Conflict(StrCat(
+        "this site has joined no peer for <", graph.iri(),
+        ">; name another site with --peer. If it can reach none, export the graph, run `quadraft "
+        "merge leave --force` and `quadraft merge create`, and let the visitors push their "
+        "copies"));
+  }
   proto::MergePeer peer;
   peer.set_url(url);
   return peer;
@@ -85,6 +92,9 @@ Task<Status> Merges::Join(std::string iri, proto::MergePeer peer) {
   if (const GraphPtr graph = context_.graphs.Find(iri)) {
     QR_CO_RETURN_IF_ERROR(CheckSamePolicies(graph->definition, policies, "the peer"));
     if (graph->site() == other.site()) co_return SameName(graph->site());
+    if (graph->record.state() == GraphRecord::STOPPED)
+      co_return Conflict(StrCat("nothing was done: this site has stopped merging <", iri,
+                                ">; run `quadraft merge rejoin` instead"));
   }
   QR_CO_ASSIGN_OR_RETURN(merge::Definition definition,
                          merge::Definition::Make(iri, std::move(policies)));
@@ -209,6 +219,11 @@ Task<StatusOr<std::string>> Merges::Differences(std::string iri, std::string url
   QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await context_.FindFresh(iri));
   QR_CO_ASSIGN_OR_RETURN(const proto::MergePeer peer, ChosenPeer(*graph, url));
   const SiteStore store(context_, graph);
+  // The differences were saved before the removal began, and what is left of the copy is worthless.
+  if (graph->record.removing()) {
+    QR_CO_ASSIGN_OR_RETURN(*at, co_await store.Now());
+    co_return StrCat(rdf::kPatchBegin, rdf::kPatchCommit);
+  }
   Endpoint own(context_, site_), other(context_, peer.url());
   QR_CO_RETURN_IF_ERROR(co_await Introduce(*graph, own, other, /*only_looks=*/true));
   // A timed round with the same peer must not replace this comparison's surveys.

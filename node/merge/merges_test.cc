@@ -279,6 +279,38 @@ TEST_F(MergesTest, AnErasureOfAnEdgeReachesTheHubUnlessItOnlyPulls) {
   ASSERT_EQ(shop.Sync(), "ok");
   EXPECT_EQ(shop.Shown(), "carol,tag,3 ");
   EXPECT_EQ(hub_.Shown(), "bob,tag,2 carol,tag,3 ");
+  // The hub does not know that erasure, and must not bring its subject back.
+  ASSERT_EQ(hub_.Add(":carol :knows :bob"), 200);
+  EXPECT_EQ(MergeBed::Field(shop.Command("rejoin"), "ok"), "true");
+  EXPECT_EQ(shop.Shown(), "carol,tag,3 ");
+}
+
+TEST_F(MergesTest, TheDifferencesNameSharesAndNothingThatIsErased) {
+  ASSERT_EQ(ship_.Add(":alice :tag 1 . :bob :tag 2 . :lamp :count 12"), 200);
+  ASSERT_EQ(ship_.Sync(), "ok");
+  ASSERT_EQ(hub_.Erase("subject=urn:alice").status, 200);
+  ASSERT_EQ(ship_.Erase("subject=urn:bob").status, 200);
+  ASSERT_EQ(hub_.Add(":lamp :count 13"), 200);
+  ASSERT_EQ(ship_.Add(":lamp :count 13"), 200);
+  const std::string patch = ship_.Command("differences").body;
+  EXPECT_THAT(patch, HasSubstr("share is 13 here, and 12 by another write"));
+  EXPECT_THAT(patch, HasSubstr("A <urn:lamp>"));
+  EXPECT_THAT(patch, Not(testing::ContainsRegex("alice|bob")));
+  // The rejoin passes the site's own erasure on.
+  EXPECT_EQ(MergeBed::Field(ship_.Command("rejoin"), "ok"), "true");
+  EXPECT_EQ(ship_.Shown(), "lamp,count,13 ");
+  EXPECT_EQ(
+      ship_.Ask("PATCH", "/store", patch, {{"content-type", "application/rdf-patch"}}).status / 100,
+      2);
+}
+
+TEST_F(MergesTest, AHubThatStartsEmptyGetsTheGraphBackFromItsVisitors) {
+  ASSERT_EQ(hub_.Add(":a :tag 1 ; :count 2"), 200);
+  ASSERT_EQ(ship_.Sync(), "ok");
+  EXPECT_THAT(hub_.Command("rejoin").body, HasSubstr("merge leave --force"));
+  ASSERT_EQ(hub_.Command("leave", R"(, "force": true)").status, 200);
+  ASSERT_EQ(hub_.Create(), 201);
+  ExpectBothShow("a,count,2 a,tag,1 ");
 }
 
 }  // namespace

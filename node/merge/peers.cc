@@ -42,7 +42,8 @@ Task<void> Peers::RunRound(const GraphPtr& graph, Link& link, Endpoint& own, End
     // An erasure may drop the link's hint during the round.
     std::optional<Hint> hint = link.hint;
     if (report->pushes) TurnAround(&hint);
-    Round round(report->pushes ? own : peer, report->pushes ? peer : own, report->pull_only);
+    Round round(SiteStore(context_, graph), report->pushes ? own : peer,
+                report->pushes ? peer : own, report->pull_only);
     report->status = co_await round.Run(&hint);
     if (report->pushes) TurnAround(&hint);
     link.hint = std::move(hint);

@@ -1,68 +1,35 @@
 #include "node/merge/round.h"
 
 #include <algorithm>
-#include <iterator>
-#include <span>
+#include <functional>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "core/merge/limits.h"
+#include "node/merge/erasure_exchange.h"
 #include "sparql/protocol/errors.h"
 
 namespace quadraft::node::merging {
-namespace {
-
-Task<StatusOr<std::vector<Hash128>>> ErasureIdsOf(Endpoint& site, uint64_t count) {
-  QR_CO_ASSIGN_OR_RETURN(
-      const proto::MergeAnswer answer,
-      co_await site.Ask(StepOf(proto::MergeRequest::ERASURE_IDS), count * sizeof(Hash128)));
-  auto ids = merge::DecodeHashes(answer.hashes(), answer.hashes().size() / sizeof(Hash128));
-  if (!ids.ok() || !std::ranges::is_sorted(*ids))
-    co_return site.Malformed("its list of erasures is invalid");
-  co_return ids;
-}
-
-// Gives `to` the erasures that only `from` has, and returns their number.
-Task<StatusOr<size_t>> PassErasures(Endpoint& from, const std::vector<Hash128>& of_from,
-                                    Endpoint& to, const std::vector<Hash128>& of_to) {
-  std::vector<Hash128> missing;
-  std::ranges::set_difference(of_from, of_to, std::back_inserter(missing));
-  for (std::span<const Hash128> rest = missing; !rest.empty();) {
-    const std::span<const Hash128> ids = rest.first(std::min(rest.size(), kErasuresPerRequestMax));
-    proto::MergeRequest get = StepOf(proto::MergeRequest::GET_ERASURES);
-    get.set_ids(merge::EncodeHashes(ids));
-    QR_CO_ASSIGN_OR_RETURN(proto::MergeAnswer got,
-                           co_await from.Ask(std::move(get), kErasureBytesPerRequest / 8));
-    const auto count = static_cast<size_t>(got.entries_size());
-    if (count == 0 || count > ids.size())
-      co_return from.Malformed("it has sent the wrong number of erasures");
-    proto::MergeRequest add = StepOf(proto::MergeRequest::ADD_ERASURES);
-    add.mutable_entries()->Swap(got.mutable_entries());
-    const Status added = (co_await to.Ask(std::move(add))).status();
-    if (absl::IsInvalidArgument(added)) co_return from.Malformed(Message(added));
-    QR_CO_RETURN_IF_ERROR(added);
-    rest = rest.subspan(count);
-  }
-  co_return missing.size();
-}
-
-}  // namespace
 
 // A site's erasures only grow. So if the lists have no more entries than the sites had when they
 // were opened, they are the lists of those moments.
 Task<StatusOr<bool>> Round::ExchangeErasures() {
+  unknown_to_sender_.clear();
   if (AreEqual(sender_erasures_, receiver_erasures_) || QR_MUTANT("edge-brings-erased-back"))
     co_return true;
-  QR_CO_ASSIGN_OR_RETURN(const auto sent, co_await ErasureIdsOf(sender_, sender_erasures_.count()));
-  QR_CO_ASSIGN_OR_RETURN(const auto present,
-                         co_await ErasureIdsOf(receiver_, receiver_erasures_.count()));
-  QR_CO_ASSIGN_OR_RETURN(const size_t passed,
-                         co_await PassErasures(sender_, sent, receiver_, present));
-  if (one_way_) co_return passed == 0 && present.size() == receiver_erasures_.count();
-  QR_CO_RETURN_IF_ERROR((co_await PassErasures(receiver_, present, sender_, sent)).status());
-  co_return false;
+  QR_CO_ASSIGN_OR_RETURN(const ErasureIds sent, co_await ErasureIdsOf(sender_));
+  QR_CO_ASSIGN_OR_RETURN(const ErasureIds present, co_await ErasureIdsOf(receiver_));
+  const ErasureIds missing = IdsMissingFrom(sent, present), surplus = IdsMissingFrom(present, sent);
+  QR_CO_RETURN_IF_ERROR(co_await PassErasures(sender_, missing, receiver_));
+  if (!one_way_) {
+    QR_CO_RETURN_IF_ERROR(co_await PassErasures(receiver_, surplus, sender_));
+    co_return false;
+  }
+  QR_CO_ASSIGN_OR_RETURN(unknown_to_sender_, co_await FetchErasures(receiver_, surplus));
+  co_return missing.empty() && present.size() == receiver_erasures_.count();
 }
 
 Task<Status> Round::OpenSender() {
@@ -97,6 +64,15 @@ Task<StatusOr<bool>> Round::OpenReceiver() {
 Task<StatusOr<bool>> Round::MergeBatch(const Batch& batch) {
   proto::MergeRequest request = StepOf(proto::MergeRequest::MERGE);
   QR_CO_ASSIGN_OR_RETURN(*request.mutable_dots(), co_await FetchDots(sender_, batch));
+  if (!unknown_to_sender_.empty()) {
+    std::function<StatusOr<std::string>()> filter = [graph = store_.graph(), dots = request.dots(),
+                                                     erasures = unknown_to_sender_] {
+      return WithoutErased(dots, graph->definition, privacy::ErasedTerms(erasures));
+    };
+    StatusOr<std::string> kept = co_await OnWorker(store_.context().env, std::move(filter));
+    if (!kept.ok()) co_return sender_.Malformed(Message(kept.status()));
+    request.set_dots(*std::move(kept));
+  }
   for (const std::string& subject : batch.subjects) request.add_subjects(subject);
   request.set_vector(vector_.Encode());
   request.set_first_leaf(batch.range.first);

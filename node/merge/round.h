@@ -15,6 +15,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "node/merge/comparison.h"
 
@@ -35,9 +36,10 @@ class Round {
   static constexpr int kAttemptsMax = 6;
 
   // The two endpoints have been introduced. If `one_way` is true, the sender must not be changed,
-  // and so does not get the receiver's erasures.
-  Round(Endpoint& sender, Endpoint& receiver, bool one_way)
-      : sender_(sender), receiver_(receiver), one_way_(one_way) {}
+  // and so does not get the receiver's erasures. The receiver then leaves out the dots that they
+  // name.
+  Round(SiteStore own, Endpoint& sender, Endpoint& receiver, bool one_way)
+      : store_(std::move(own)), sender_(sender), receiver_(receiver), one_way_(one_way) {}
 
   // `hint` is that of the last round of the two sites, if there is one. A round that has compared
   // them completely replaces it.
@@ -55,11 +57,13 @@ class Round {
   Task<StatusOr<bool>> MergeBatch(const Batch& batch);
   Task<void> End(Endpoint& site, bool completed);
 
+  const SiteStore store_;
   Endpoint& sender_;
   Endpoint& receiver_;
   const bool one_way_;
   merge::VersionVector vector_;
   proto::MergeErasures sender_erasures_, receiver_erasures_;
+  privacy::ErasureList unknown_to_sender_;
   uint64_t revision_ = 0;
   RoundCounts counts_;
 };

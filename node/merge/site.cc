@@ -217,10 +217,10 @@ Task<Status> Site::CheckTags(const Call& call) {
     QR_CO_ASSIGN_OR_RETURN(const bool known, co_await call.store.KnowsTag(tag, now));
     if (known) continue;
     const GraphPtr& graph = call.store.graph();
-    const std::string reason =
-        StrCat("site ", merge::HexOf(call.request.caller()),
-               " has seen writes under its name that it has not made, so its folder "
-               "was copied or set back");
+    const std::string reason = StrCat(
+        "site ", merge::HexOf(call.request.caller()), " has seen writes under the name ",
+        merge::HexOf(graph->site()),
+        " that the site of that name has not made, so the latter's folder was copied or set back");
     // A caller that may only read must not be able to stop the site.
     if (call.caller.may_push.ok()) QR_CO_RETURN_IF_ERROR(co_await lifecycle_.Stop(graph, reason));
     co_return Conflict(StrCat("site ", merge::HexOf(graph->site()), " cannot merge <", graph->iri(),

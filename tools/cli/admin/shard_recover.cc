@@ -124,7 +124,9 @@ void PrintRecovery(const json& recovery, const ShardOptions& options) {
               << (state == "starting" ? " has no leader yet.\n" : " serves again.\n");
     std::cerr << "quadraft: a recovery ends the history of all shards, resets all feeds, and "
                  "pauses sagas and triggers until `quadraft saga resume`. It may have lost recent "
-                 "erasures: check `quadraft erase status` (docs/privacy.md).\n";
+                 "erasures: check `quadraft erase status` (docs/privacy.md). Mergeable graphs "
+                 "stop until `quadraft merge rejoin` (docs/merging.md), and ledgers continue "
+                 "under a new origin (docs/ledger.md).\n";
   }
 }
 
