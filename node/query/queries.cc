@@ -235,7 +235,7 @@ Task<StatusOr<DatasetView>> Queries::ReadFor(PrincipalPtr by, Freshness freshnes
     co_return Status(absl::StatusCode::kUnauthenticated, "this request needs a login");  // This node had not heard of it.
   }
   if (by == nullptr) co_return std::move(snapshot->dataset);
-  QR_CO_RETURN_IF_ERROR(co_await snapshots_.AwaitAccounts(request({})));
+  QR_CO_RETURN_IF_ERROR(co_await snapshots_.AwaitAccounts(request(std::vector<txn::ReadPattern>())));
   co_return resources_.access->Restrict(std::move(snapshot->dataset), by);
 }
 

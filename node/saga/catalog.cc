@@ -112,9 +112,9 @@ Task<Status> Catalog::Change(txn::RecordChange change) {
   std::vector<txn::RecordChange> changes;
   // Without an id, a restored copy of the cluster would have the same epoch.
   if (records().Find(kClusterRecord) == nullptr) {
-    changes.push_back({std::string(kClusterRecord), NewClusterId(context_.env), std::nullopt});
-    QR_CO_RETURN_IF_ERROR(
-        co_await context_.metadata.Change(std::exchange(changes, {}), context_.Deadline()));
+    std::vector<txn::RecordChange> id;
+    id.push_back({std::string(kClusterRecord), NewClusterId(context_.env), std::nullopt});
+    QR_CO_RETURN_IF_ERROR(co_await context_.metadata.Change(std::move(id), context_.Deadline()));
   }
   changes.push_back(std::move(change));
   if (!used()) changes.push_back({std::string(kSagaEpochRecord), epoch(), std::nullopt});

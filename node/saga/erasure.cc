@@ -136,7 +136,8 @@ Task<Status> Erasure::StripEnded() {
       if (commit.reads.empty() || (commit.reads.size() < kBatchMax && i + 1 < toggles.size()))
         continue;
       commit.snapshot = now;
-      const StatusOr<Timestamp> replaced = co_await store_.Commit(std::exchange(commit, {}));
+      OptimisticCommit batch = std::exchange(commit, {});
+      const StatusOr<Timestamp> replaced = co_await store_.Commit(std::move(batch));
       QR_CO_RETURN_IF_ERROR(replaced.status());
     }
   }

@@ -58,7 +58,8 @@ Task<Status> Sweeper::Sweep(BucketRange buckets, std::optional<WallTime>* next) 
       }
       if (deletes.empty() || (deletes.size() < kBatchMax && i + 1 < toggles.size())) continue;
       commit.snapshot = now;
-      const StatusOr<Timestamp> removed = co_await store_.Commit(std::exchange(commit, {}));
+      OptimisticCommit batch = std::exchange(commit, {});
+      const StatusOr<Timestamp> removed = co_await store_.Commit(std::move(batch));
       QR_CO_RETURN_IF_ERROR(removed.status());
     }
   }

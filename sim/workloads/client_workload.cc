@@ -314,7 +314,7 @@ Task<ClientWorkload::Answer> ClientWorkload::Client::HeavyQuery(std::string text
 Task<ClientWorkload::Answer> ClientWorkload::Client::QueryBehind(std::string text,
                                                                  Duration bound) {
   Answer answer = co_await Call("application/sparql-query", "text/csv", std::move(text),
-                                /*may_miss=*/false, /*more=*/{},
+                                /*may_miss=*/false, /*more=*/http::Headers(),
                                 StrCat("max-staleness=", bound / milliseconds(1)));
   if (!answer.ok()) answer.outcome = Outcome::kFail;
   co_return answer;

@@ -1,7 +1,8 @@
-"""Finds a conditional expression, or an object made of named members, among the arguments of a call that is awaited:
-co_await f(c ? a : b) and co_await f({.name = a}).
+"""Finds a conditional expression, or an object made from braces, among the arguments of a call that is awaited:
+co_await f(c ? a : b), co_await f({.name = a}) and co_await f(std::exchange(a, {})).
 
-GCC 12 keeps the temporary of such an expression in the coroutine's frame and destroys it twice. Lambdas inside the arguments have
+GCC 12 keeps the temporary of such an expression in the coroutine's frame and destroys it twice, or copies its bytes, after which a
+short string frees memory inside the frame. Lambdas inside the arguments have
 statements of their own and are passed over.
 """
 
@@ -10,7 +11,7 @@ import re
 from draws import closing
 
 AWAITED = re.compile(r"\bco_await\s+[\w:.>()\-]*?\w\s*\(")
-MADE_OF_MEMBERS = re.compile(r"\{\s*\.\w")
+MADE_OF_MEMBERS = re.compile(r"\{\s*\.\w|(?:^|[(,])\s*\{")
 LAMBDA = re.compile(r"\[[^\[\]]*\]\s*(?:\([^()]*\))?[^(){};]*\{")
 
 
