@@ -113,6 +113,7 @@ go_refuses extension forged first key
 echo "A peer cosigns"
 start_alone 6 "$folder/peer" --auth required
 echo "correct horse" >password
+eventually test -s peer/admin-token
 QUADRAFT_TOKEN=$(cat peer/admin-token) works user add root --role admin --password-file password -e "$(url 6)"
 QUADRAFT_USER=root QUADRAFT_PASSWORD_FILE=password works token create carrier --role admin -e "$(url 6)"
 grep -o 'qr_[A-Za-z0-9_-]*' out | head -1 >peer-token

@@ -5,7 +5,7 @@
   privacy_check.py search TEXT FOLDER...
 
 The check shares no code with the program. It reads both files as text. The search prints the files of
-a node that hold a text, also in the compressed blocks of the dictionary.
+a node that hold a text, also in the compressed blocks of LevelDB and of the dictionary.
 """
 import collections
 import ctypes
@@ -16,6 +16,8 @@ import sys
 
 EX = "http://clinic.example/"
 XSD = "http://www.w3.org/2001/XMLSchema#"
+TABLE_MAGIC = (0xDB4775248B80FB57).to_bytes(8, "little")
+TABLE_FOOTER_BYTES = 48
 K = 4
 PATIENTS = 200
 RULES = f"""# The rules of the clinic.
@@ -109,11 +111,53 @@ def decoded_parts(data: bytes) -> list[bytes]:
     return parts
 
 
+def read_varint(data: bytes, at: int) -> tuple[int, int]:
+    """Returns the number at that position, and the position after it."""
+    number = shift = 0
+    while data[at] >= 0x80:
+        number |= (data[at] & 0x7F) << shift
+        at, shift = at + 1, shift + 7
+    return number | data[at] << shift, at + 1
+
+
+def table_block(table: bytes, handle: bytes) -> bytes:
+    """Returns the uncompressed block that a handle of a LevelDB table points to."""
+    offset, at = read_varint(handle, 0)
+    size, _ = read_varint(handle, at)
+    block = table[offset:offset + size]
+    if table[offset + size] == 0:
+        return block
+    length = ctypes.c_size_t(read_varint(block, 0)[0])
+    out = ctypes.create_string_buffer(length.value)
+    snappy = ctypes.CDLL("libsnappy.so.1")
+    if snappy.snappy_uncompress(block, ctypes.c_size_t(size), out, ctypes.byref(length)) != 0:
+        sys.exit("a block of a LevelDB table is damaged")
+    return out.raw
+
+
+def table_blocks(data: bytes) -> list[bytes]:
+    """Returns the data blocks of a complete LevelDB table, and nothing for any other file."""
+    if not data.endswith(TABLE_MAGIC):
+        return []
+    footer = data[-TABLE_FOOTER_BYTES:]
+    index = table_block(data, footer[read_varint(footer, read_varint(footer, 0)[1])[1]:])
+    end = len(index) - 4 * (int.from_bytes(index[-4:], "little") + 1)
+    blocks, at = [], 0
+    while at < end:
+        key_bytes, at = read_varint(index, read_varint(index, at)[1])
+        value_bytes, at = read_varint(index, at)
+        blocks.append(table_block(data, index[at + key_bytes:at + key_bytes + value_bytes]))
+        at += key_bytes + value_bytes
+    return blocks
+
+
 def search(text: str, folders: list[str]) -> None:
     for folder in folders:
         for path in pathlib.Path(folder).rglob("*"):
             if path.is_file() and path.name != "reserve":
-                if any(text.encode() in part for part in decoded_parts(path.read_bytes())):
+                data = path.read_bytes()
+                parts = (part for raw in (data, *table_blocks(data)) for part in decoded_parts(raw))
+                if any(text.encode() in part for part in parts):
                     print(path)
 
 
