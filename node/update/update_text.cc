@@ -11,6 +11,7 @@
 #include "sparql/federation/federation.h"
 #include "sparql/own_limit.h"
 #include "sparql/parser/parser.h"
+#include "sparql/parser/plain_data.h"
 
 namespace quadraft::node {
 
@@ -62,7 +63,29 @@ bool IsOutcome(const Status& status) {
   }
 }
 
+bool UpdateText::ReadPlainData() {
+  const sparql::Dialect& dialect = request.dialect;
+  if (dialect.vendor != sparql::Vendor::kNone || !dialect.bindings.empty() ||
+      dialect.window != sparql::ResultWindow() || request.dataset.set) {
+    return false;
+  }
+  std::optional<std::string> encoded = sparql::WriteSetOfPlainData(request.text);
+  if (!encoded || encoded->find(kSystemGraph) != encoded->npos) return false;
+  write_set = *std::move(encoded);
+  if (!wants_graphs) return true;
+  txn::WriteSet few = *txn::RepresentativeQuads(*txn::ParseWriteSet(write_set));
+  sparql::Update one_of_each;
+  for (std::vector<rdf::Quad>* quads : {&few.deletes, &few.inserts}) {
+    sparql::UpdateOperation& operation = one_of_each.operations.emplace_back();
+    operation.kind = quads == &few.inserts ? sparql::UpdateKind::kInsertData : sparql::UpdateKind::kDeleteData;
+    operation.quads = std::move(*quads);
+  }
+  graphs = GraphsIn(one_of_each);
+  return true;
+}
+
 void UpdateText::Read() {
+  if (ReadPlainData()) return;
   sparql::ParseOptions options;
   options.dataset = request.dataset;
   auto parsed = sparql::ParseUpdate(request.text, options);

@@ -41,6 +41,8 @@ struct UpdateText {
   bool wants_graphs = false;
 
   void Read();
+  // Does all of Read for the texts that sparql/parser/plain_data.h accepts. Returns false for others.
+  bool ReadPlainData();
   Status status = OkStatus();
   std::string base;       // The URL when the text needs it, which few do.
   std::vector<std::string> graphs;  // Where it is wanted: as GraphsIn has them (rights_check.h).

@@ -65,6 +65,10 @@ Token Tokenizer::Next() {
   const char c = Peek();
   if (c == '"' || c == '\'') {
     ScanString(&token);
+  } else if (c == '}' || c == ';' || c == ',' || (c == '{' && Peek(1) != '|')) {
+    token.kind = TokenKind::kPunctuation;
+    token.text.push_back(c);
+    ++at_;
   } else if (!ScanIri(&token) && !ScanVariable(&token) && !ScanNumber(&token) &&
              !ScanBlank(&token) && !ScanName(&token) && !ScanLanguage(&token) &&
              !ScanPunctuation(&token)) {
@@ -292,6 +296,22 @@ constexpr bool MayEndPlainText(char c) {
   return c == '"' || c == '\'' || c == '\\' || c == '\n' || c == '\r';
 }
 
+// Returns the position of the first such byte from `at` on, or the size of `text`. The compiler
+// turns the test of a whole block into a few vector instructions.
+static size_t EndOfPlainText(std::string_view text, size_t at) {
+  constexpr size_t kBlock = 16;
+  for (; at + kBlock <= text.size(); at += kBlock) {
+    uint8_t found = 0;
+    for (size_t i = 0; i < kBlock; ++i) {
+      const char c = text[at + i];
+      found |= uint8_t{c == '"'} | uint8_t{c == '\''} | uint8_t{c == '\\'} | uint8_t{c == '\n'} | uint8_t{c == '\r'};
+    }
+    if (found != 0) break;
+  }
+  while (at < text.size() && !MayEndPlainText(text[at])) ++at;
+  return at;
+}
+
 // One of the four string forms, from its opening quotes on.
 void Tokenizer::ScanString(Token* token) {
   const char quote = Peek();
@@ -314,8 +334,7 @@ void Tokenizer::ScanString(Token* token) {
       return Fail(token, StrCat("found the end of the line in a string, expected ", close,
                                 " (multi-line strings are enclosed in ", triple, ")"));
     }
-    size_t end = at_ + 1;
-    while (end < text_.size() && !MayEndPlainText(text_[end])) ++end;
+    const size_t end = EndOfPlainText(text_, at_ + 1);
     token->text.append(text_.substr(at_, end - at_));
     at_ = end;
   }
