@@ -22,6 +22,7 @@ struct Settings {
   double warm_up = 1;
   size_t value_bytes = 256;
   int subjects = 1;
+  bool sessions = false;
   uint64_t preloaded = 0;
   std::string graph = LoadOptions().graph;
   std::string output = "table";
@@ -44,7 +45,8 @@ LoadReport RunLoad(net::EpollEnv& env, const Settings& settings, Operation opera
              .duration = Seconds(settings.seconds),
              .value_bytes = settings.value_bytes,
              .subjects = settings.subjects,
-             .graph = settings.graph},
+             .graph = settings.graph,
+             .sessions = settings.sessions},
             written);
   bool done = false;
   load.Start([&done] { done = true; });
@@ -135,6 +137,7 @@ int main(int argc, char** argv) {
   app.add_option("--seconds", settings.seconds, "measured time of each run")->check(CLI::Range(0.1, 86400.0));
   app.add_option("--warm-up", settings.warm_up, "seconds before measuring")->check(CLI::Range(0.0, 3600.0));
   app.add_option("--subjects", settings.subjects, "so many quads in each write, of as many subjects: in a cluster with several shards, of different ones")->check(CLI::Range(1, 1000));
+  app.add_flag("--sessions", settings.sessions, "each client writes in an exactly-once session");
   app.add_option("--preloaded", settings.preloaded, "reads ask for this many quads that were loaded before, as tools/bench/storage_data.py writes them");
   app.add_option("--value-bytes", settings.value_bytes, "length of each written literal")->check(CLI::Range(1, 1 << 20));
   app.add_option("--graph", settings.graph, "the IRI of the graph that is written and read");

@@ -39,9 +39,27 @@ void Load::SendNext(Client& client) {
     if (--running_ == 0) done_();
     return;
   }
+  if (options_.sessions && options_.operation == Operation::kWrite && client.session.empty())
+    return OpenSession(client);
   client.http->Send(
       MakeRequest(client), {.timeout = options_.request_timeout},
       [this, &client](StatusOr<http::Response> answer) { OnAnswer(client, std::move(answer)); });
+}
+
+void Load::OpenSession(Client& client) {
+  const auto opened = [this, &client](const StatusOr<http::Response>& answer) {
+    constexpr std::string_view kLabel = "\"session\": \"";
+    const size_t at = answer.ok() ? answer->body.find(kLabel) : std::string::npos;
+    if (at == std::string::npos) {
+      CountError("no session", answer.ok() ? answer->body.substr(0, 200) : Message(answer.status()));
+      env_.executor().RunAfter(kPauseAfterError, [this, &client] { SendNext(client); });
+      return;
+    }
+    const size_t begin = at + kLabel.size();
+    client.session = answer->body.substr(begin, answer->body.find('"', begin) - begin);
+    SendNext(client);
+  };
+  client.http->Send({.method = "POST", .path = "/sessions"}, {.timeout = options_.request_timeout}, opened);
 }
 
 void Load::OnAnswer(Client& client, StatusOr<http::Response> answer) {
@@ -104,9 +122,14 @@ http::Request Load::MakeRequest(Client& client) {
     for (int i = 1; i < options_.subjects; ++i)
       StrAppend(&quads, " . <http://bench.example/", i, "/", client.number,
                 "> <http://bench.example/p> ", i);
+    http::Headers headers = {{"content-type", "application/sparql-update"}};
+    if (options_.sessions) {
+      headers.emplace_back("quadraft-session", client.session);
+      headers.emplace_back("quadraft-sequence", StrCat(++client.sequence));
+    }
     return {.method = "POST",
             .path = "/sparql",
-            .headers = {{"content-type", "application/sparql-update"}},
+            .headers = std::move(headers),
             .body = StrCat("INSERT DATA { GRAPH <", options_.graph, "> { ", quads, " } }")};
   }
   const auto& known = written_->acknowledged;

@@ -43,6 +43,8 @@ struct LoadOptions {
   size_t value_bytes = 256;
   int subjects = 1;  // That each write has a quad of; with several shards they lie in different ones.
   std::string graph = "http://bench.example/g";
+  // If this is true, each client first opens a session, and then writes in it.
+  bool sessions = false;
 };
 
 struct LoadReport {
@@ -70,11 +72,14 @@ class Load {
     std::unique_ptr<http::HttpClient> http;
     uint64_t number = 0;  // Of the request under way.
     MonotonicTime begun;
+    std::string session;
+    uint64_t sequence = 0;
   };
   static constexpr size_t kErrorKindsMax = 32;
   static constexpr Duration kPauseAfterError = milliseconds(20);
 
   void SendNext(Client& client);
+  void OpenSession(Client& client);
   void OnAnswer(Client& client, StatusOr<http::Response> answer);
   std::string Problem(const Client& client, const StatusOr<http::Response>& answer,
                       std::string* kind) const;  // "" when right.

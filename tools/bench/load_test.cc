@@ -25,7 +25,8 @@ struct Fixture {
   }
   LoadReport Run(Operation operation, int clients) {
     Load load(*env, {.endpoints = {server.address()}, .operation = operation, .clients = clients,
-                     .warm_up = milliseconds(20), .duration = milliseconds(200), .value_bytes = 64},
+                     .warm_up = milliseconds(20), .duration = milliseconds(200), .value_bytes = 64,
+                     .sessions = sessions},
               &written);
     bool done = false;
     load.Start([&] { done = true; });
@@ -40,7 +41,17 @@ struct Fixture {
   http::Request last;
   uint64_t requests = 0, fail_every = 0;
   std::string answer;
+  bool sessions = false;
 };
+
+TEST(Load, WritesInTheSessionThatItHasOpened) {
+  Fixture f;
+  f.sessions = true;
+  f.answer = R"({"session": "17-5f", "window": 256})";
+  EXPECT_EQ(f.Run(Operation::kWrite, 1).errors, 0u);
+  EXPECT_EQ(http::Find(f.last.headers, "quadraft-session"), "17-5f");
+  EXPECT_EQ(http::Find(f.last.headers, "quadraft-sequence"), StrCat(f.requests - 1));
+}
 
 TEST(Load, CountsWhatWasAcknowledged) {
   Fixture f;

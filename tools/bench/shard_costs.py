@@ -3,8 +3,9 @@
 
     tools/bench/shard_costs.py --quadraft Q --bench-http bazel-bin/tools/bench/bench-http
 
-64 clients write one subject, write two, or read one. Then 16 clients increment the same two
-subjects. Each figure is the median of the turns. Entries and Raft messages are counted per write.
+64 clients write one subject, write two, write one in a session, or read one. Then 16 clients
+increment the same two subjects. Each figure is the median of the turns. Entries and Raft messages
+are counted per write.
 """
 
 import argparse
@@ -31,6 +32,7 @@ INCREMENT = (
 WORKLOADS: dict[str, list[str] | None] = {
     "writes of one subject": ["--only", "write"],
     "writes of two subjects": ["--only", "write", "--subjects", "2"],
+    "writes in a session": ["--only", "write", "--sessions"],
     "point reads": [],
     "two hot subjects": None,
 }
