@@ -360,7 +360,8 @@ void Node::MakeServices() {
                                                             .metrics = metrics_,
                                                             .resources = resources_,
                                                             .sessions_known = options_.sessions.known,
-                                                            .changes = changes_.get()});
+                                                            .changes = changes_.get(),
+                                                            .batches = options_.batches});
   members_ = std::make_unique<Members>(env_, options_.id, kSystemGroup, *replicas_, same_members_.get(), options_.peer_address);
   newcomers_ = std::make_unique<Newcomers>(env_, options_.id, options_.replica.wire_version, *replicas_, *identity_, *rpc_, tasks_);
   members_->CheckWith([this](const MembersRequest& request) { return CheckNewMembers(*newcomers_, *keys_, request); });

@@ -31,7 +31,8 @@ RuntimeSettings InitialSettings(const NodeOptions& options) {
           .cors_origins = options.cors_origins,
           .retention = options.state.retention,
           .slow_query = options.slow_query,
-          .stop_delay = options.stop_delay};
+          .stop_delay = options.stop_delay,
+          .batch_updates = options.batch_updates};
 }
 
 SettingsComparison::Values SharedSettings(const RuntimeSettings& settings,

@@ -28,6 +28,7 @@
 #include "node/shard/storage.h"
 #include "node/shard/storage_conversion.h"
 #include "node/txn/shard_leader.h"
+#include "node/update/batch_options.h"
 
 namespace quadraft::alerts {
 struct Config;
@@ -136,6 +137,9 @@ struct NodeOptions {
   // The master keys of encryption at rest (node/keys/sealed_env.h). If this is null, the node
   // refuses an encrypted folder.
   std::shared_ptr<const struct MasterKeys> master_keys;
+  // See RuntimeSettings.
+  bool batch_updates = true;
+  BatchOptions batches;
 };
 
 // Returns the settings that the node has until its settings file or the cluster changes them.

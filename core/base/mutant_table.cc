@@ -649,6 +649,7 @@ constexpr Planted kPlanted[] = {
      "an update of one shard does not ask for a grant",
      kTransactions, "W:W:w=a Z:W:w=b S:S:r=ab"},
 #include "core/base/backup_key_mutants.inc"
+#include "core/base/batch_mutants.inc"
 #include "core/base/changes_mutants.inc"
 #include "core/base/companion_mutants.inc"
 #include "core/base/compliance_mutants.inc"

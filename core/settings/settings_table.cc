@@ -275,6 +275,13 @@ constexpr Setting kResources[] = {
      .while_running = true,
      .says = "Queries and updates that take at least this long count as slow. The slowest hundred "
              "are kept for an hour; see `quadraft queries --slow`."},
+    {.name = "batch-updates",
+     .type = kSwitch,
+     .standard = "true",
+     .of_cluster = true,
+     .while_running = true,
+     .says = "A busy node commits small concurrent updates of plain data together, with one "
+             "timestamp. Turn it off if each update needs a commit of its own."},
 };
 
 constexpr Setting kLeading[] = {

@@ -36,6 +36,10 @@ QR_COUNTER(update_conflicts_total, "quadraft_update_conflicts_total", "",
            "Evaluations of updates that were repeated because of a conflicting write.")
 QR_COUNTER(updates_forwarded_total, "quadraft_updates_forwarded_total", "",
            "Updates forwarded to the leader.")
+QR_COUNTER(update_batches_total, "quadraft_update_batches_total", "",
+           "Batches in which this node has sent several updates as one commit.")
+QR_COUNTER(updates_batched_total, "quadraft_updates_batched_total", "",
+           "Updates that were part of such a batch.")
 QR_COUNTER(dry_runs_total, "quadraft_update_dry_runs_total", "",
            "Updates that clients asked to have evaluated without a commit.")
 QR_COUNTER(quads_inserted_total, "quadraft_quads_inserted_total", "",

@@ -33,6 +33,8 @@ bool SetRule(std::string_view name, const SettingValue& value, RuntimeSettings* 
     rules->retention = NumberOf(value);
   } else if (name == "slow-query") {
     rules->slow_query = milliseconds(NumberOf(value));
+  } else if (name == "batch-updates") {
+    rules->batch_updates = value.front() == "true";
   } else if (name == "stop-delay") {
     rules->stop_delay = seconds(NumberOf(value));
   } else {

@@ -43,6 +43,8 @@ struct RuntimeSettings {
   Duration slow_query = seconds(1);
   // For this long, a node that is told to stop reports that it is not ready and keeps serving.
   Duration stop_delay{0};
+  // If this is true, a busy node commits small updates together (node/update/update_batcher.h).
+  bool batch_updates = true;
 };
 
 // Returns the value of a setting of type kNumber. `value` must have passed CheckSetting.

@@ -188,8 +188,9 @@ class Shard {
   replica::Place PlaceFor(size_t payload_bytes) const {
     return MayBePassed(payload_bytes) ? replica::Place::kWhenReady : replica::Place::kAsProposed;
   }
+  bool IsLong(size_t payload_bytes) const { return replicas_.IsLong(payload_bytes); }
   bool MayBePassed(size_t payload_bytes) const {
-    return replicas_.IsLong(payload_bytes) && AllSpeak(replica::kWireVersionPlaces);
+    return IsLong(payload_bytes) && AllSpeak(replica::kWireVersionPlaces);
   }
 
   // Marks a running change of the cluster metadata (node/cluster/cluster_metadata.h), which says

@@ -1,11 +1,13 @@
-// Finds out whether a write set concerns only one shard, however many subjects it has.
+// Finds the shards that a write set concerns, however many subjects it has.
 #ifndef QUADRAFT_NODE_SHARD_WRITE_SET_SHARD_H_
 #define QUADRAFT_NODE_SHARD_WRITE_SET_SHARD_H_
 
 #include <cstddef>
 #include <optional>
 #include <string_view>
+#include <vector>
 
+#include "core/txn/write_set.h"
 #include "node/shard/shards.h"
 
 namespace quadraft::node {
@@ -14,6 +16,11 @@ namespace quadraft::node {
 // if they lie in several shards, if there are none, or if the encoding is malformed. Any thread may
 // call it.
 std::optional<size_t> OnlyPositionOf(std::string_view write_set, const ShardMap& map);
+
+// Adds the positions of the write set's shards that `positions` lacks. Returns false, perhaps after
+// adding some, if they become more than `positions_max` or a term is malformed.
+bool AddPositionsOf(const txn::WriteSetParts& parts, const ShardMap& map, size_t positions_max,
+                    std::vector<size_t>* positions);
 
 }  // namespace quadraft::node
 

@@ -18,7 +18,7 @@ class BlindWrites {
   static constexpr uint64_t kRunMin = 16;
   static constexpr Duration kPauseMax = milliseconds(50);
   // The leaders look the quads up on the event loop.
-  static constexpr size_t kBytesMax = 4u << 10;
+  static constexpr size_t kBytesMax = 16u << 10;
 
   BlindWrites(const Clock& clock, const Shards& shards) : clock_(clock), shards_(shards) {}
 

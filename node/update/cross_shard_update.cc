@@ -39,18 +39,18 @@ std::string OutcomeOf(const proto::MutationRequest& request, const Status& statu
 }
 
 proto::MutationResponse ResponseTo(const proto::MutationRequest& request, const Status& status,
-                                   Timestamp at, uint64_t inserted, uint64_t deleted) {
+                                   Timestamp at, const QuadCounts& counts) {
   if (InSession(request)) {
     const txn::SessionCommand command = Sessions::Decoded(request.session());
     return Sessions::ResponseOf(command, {.verdict = txn::SessionVerdict::kDone,
                                           .kept_from = std::max<uint64_t>(command.kept_from, 1),
                                           .outcome = {.index = LogIndex(at.value()),
                                                       .code = static_cast<uint32_t>(status.code()),
-                                                      .inserted = inserted,
-                                                      .deleted = deleted,
+                                                      .inserted = counts.inserted,
+                                                      .deleted = counts.deleted,
                                                       .message = Message(status)}});
   }
-  return CountsResponse(at.value(), inserted, deleted);
+  return CountsResponse(at.value(), counts.inserted, counts.deleted, counts.unchanged);
 }
 
 }  // namespace
@@ -81,7 +81,7 @@ Task<StatusOr<DatasetView>> CrossShardUpdate::Begin() {
   blind_ = !waited && update_.first_snapshot == Timestamp{} && parts_.blind_writes.Allows(update_);
   turn_.NoteFollowers();
   ReadRequest read{.read_set = blind_ ? std::vector<txn::ReadPattern>() : update_.read_set,
-                   .deadline = update_.deadline,
+                   .deadline = update_.read_deadline(),
                    .opens_all = update_.request->has_condition()};
   auto taken = co_await parts_.snapshots.Take(std::move(read));
   if (!taken.ok()) co_return Unavailable(taken.status().message());
@@ -105,11 +105,12 @@ Task<StatusOr<UpdateAttempt::Verdict>> CrossShardUpdate::Validate(const StatusOr
 Task<StatusOr<TouchedParts>> CrossShardUpdate::Cut(Evaluated done) {
   if (blind_) {
     const txn::WriteSet& writes = done.effect.writes;
-    co_return PartsWithCounts(
-        done, map_, {.inserted = writes.inserts.size(), .deleted = writes.deletes.size()});
+    QuadCounts all{.inserted = writes.inserts.size(), .deleted = writes.deletes.size()};
+    co_return PartsWithCounts(done, map_, std::move(all));
   }
   if (snapshot_->dataset.shards != nullptr) {
-    const sparql::QueryLimits limits{.clock = &parts_.env.clock(), .deadline = update_.deadline};
+    const sparql::QueryLimits limits{.clock = &parts_.env.clock(),
+                                     .deadline = update_.read_deadline()};
     sparql::GatherOptions options =
         GatherOptionsOf(parts_.env, nullptr, snapshot_->dataset, limits);
     co_return co_await DivideAmongRemoteShards(std::move(done), map_, std::move(options));
@@ -220,7 +221,8 @@ Task<std::optional<CrossShardUpdate::Response>> CrossShardUpdate::CommitGroup(
   for (size_t i = 0; i < followers.size(); ++i) {
     const QuadCounts& counts = group->counts[i + 1];
     if (response.ok()) {
-      followers[i]->answer = CountsResponse(response->log_index(), counts.inserted, counts.deleted);
+      followers[i]->answer =
+          CountsResponse(response->log_index(), counts.inserted, counts.deleted, counts.unchanged);
     } else if (!absl::IsAborted(response.status())) {
       followers[i]->answer = response;
     }
@@ -261,17 +263,18 @@ Task<CrossShardUpdate::Response> CrossShardUpdate::CommitParts(TouchedParts cut,
   if (!writes) {
     for (auto& [position, part] : cut.parts) part.reads.clear();
   }
-  const uint64_t inserted = cut.inserted, deleted = cut.deleted;
+  const QuadCounts counts{cut.inserted, cut.deleted, std::move(cut.unchanged)};
   const txn::TransactionId id = parts_.transactions.NewId(update_.first_snapshot, snapshot_->at);
   snapshot_->dataset = {};
   txn::TransactionPlan plan = co_await PlanOf(std::move(cut), id, OutcomeOf(request, status));
-  QR_CO_RETURN_IF_ERROR(co_await parts_.transactions.CheckShardsAnswer(plan, update_.deadline));
+  QR_CO_RETURN_IF_ERROR(
+      co_await parts_.transactions.CheckShardsAnswer(plan, update_.read_deadline()));
   const std::shared_ptr<const txn::Prepare> anchor = plan.prepares[plan.AnchorPosition()];
   const txn::TransactionFact outcome =
       co_await parts_.transactions.Commit(std::move(plan), update_.deadline);
   switch (outcome.status) {
     case txn::TransactionStatus::kCommitted:
-      co_return ResponseTo(request, status, outcome.timestamp, inserted, deleted);
+      co_return ResponseTo(request, status, outcome.timestamp, counts);
     case txn::TransactionStatus::kAborted:
     case txn::TransactionStatus::kRefused:
       SIM_SOMETIMES(true, "transaction-aborted");

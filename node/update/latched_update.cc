@@ -230,7 +230,8 @@ Task<StatusOr<proto::MutationResponse>> LatchedUpdate::Propose(
   }
   QR_CO_ASSIGN_OR_RETURN(const store::ApplyResult counts,
                          store::DecodeApplyResult(applied->result));
-  co_return CountsResponse(applied->index.value(), counts.inserted, counts.deleted);
+  co_return CountsResponse(applied->index.value(), counts.inserted, counts.deleted,
+                           counts.unchanged);
 }
 
 void LatchedUpdate::Unpin() {

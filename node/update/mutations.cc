@@ -111,6 +111,8 @@ Mutations::Mutations(Parts parts)
       evaluation_(parts.env, parts.shards, parts.remote, parts.resources, parts.changes),
       forwarding_(parts.env, parts.shards, parts.rpc, parts.tasks, parts.resources, parts.sessions_known,
                   [this](PendingUpdate& update) { return Serve(update); }),
+      batcher_({parts.env, parts.tasks, parts.shards, parts.metrics, parts.resources.rules, parts.batches},
+               [this](PendingUpdate update, Duration leader_timeout) { return RunAlone(std::move(update), leader_timeout); }),
       pause_random_(parts.env.random("transaction/pause")) {}
 
 Task<Mutations::Response> Mutations::Run(proto::MutationRequest request, MonotonicTime deadline, Duration leader_timeout,
@@ -118,6 +120,10 @@ Task<Mutations::Response> Mutations::Run(proto::MutationRequest request, Monoton
   PendingUpdate update{.request = std::make_shared<const proto::MutationRequest>(std::move(request)),
                        .deadline = deadline,
                        .client_gone = std::move(client_gone)};
+  return batcher_.Takes(update) ? batcher_.Run(std::move(update), leader_timeout) : RunAlone(std::move(update), leader_timeout);
+}
+
+Task<Mutations::Response> Mutations::RunAlone(PendingUpdate update, Duration leader_timeout) {
   Status last;
   // An earlier attempt may still commit. Only an update in a session is retried after that.
   bool unknown = false;
@@ -342,6 +348,7 @@ Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, UpdateAttemp
     const proto::MutationResponse graphs = GraphsUsedBy(*update.request, result, rights.get());
     Response response = co_await attempt.Commit(std::move(result));
     if (response.ok() && graphs.has_graphs_written()) response->MergeFrom(graphs);
+    if (response.ok() && !update.request->wants_unchanged()) response->clear_unchanged();
     if (response.ok()) commit.Set("quadraft.log_index", uint64_t{response->log_index()});
     commit.End(response.status());
     if (response.ok()) {

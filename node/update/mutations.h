@@ -1,5 +1,6 @@
 // The one path of every change to the data, with any number of shards (docs/life_of_an_update.md):
 //
+//   0. batch     on a busy node, join small write sets into one (update_batcher.h)
 //   1. prepare   parse, fetch LOAD and SERVICE (update_evaluation.h)
 //   2. route     choose the node and the kind of commit (update_attempt.h)
 //   3. forward   send it to the shard's leader, which goes on at step 1 (update_forwarding.h)
@@ -40,6 +41,7 @@
 #include "node/update/blind_writes.h"
 #include "node/update/hot_subjects.h"
 #include "node/update/update_attempt.h"
+#include "node/update/update_batcher.h"
 #include "node/update/update_forwarding.h"
 
 namespace quadraft::node {
@@ -65,6 +67,7 @@ class Mutations {
     bool sessions_known = true;
     // Validates the reads of an optimistic commit (optimistic_commit.h).
     class Changes* changes = nullptr;
+    BatchOptions batches = {};
   };
   explicit Mutations(Parts parts);
 
@@ -82,6 +85,8 @@ class Mutations {
  private:
   using Response = StatusOr<proto::MutationResponse>;
 
+  // Takes one update, or one batch, through the steps from 1 on.
+  Task<Response> RunAlone(PendingUpdate update, Duration leader_timeout);
   Task<Response> Serve(PendingUpdate& update);
   bool NeedsRouting(const proto::MutationRequest& request) const;
   Task<Status> Route(PendingUpdate& update);
@@ -107,6 +112,7 @@ class Mutations {
   const Parts parts_;
   UpdateEvaluation evaluation_;
   UpdateForwarding forwarding_;
+  UpdateBatcher batcher_;
   Random& pause_random_;
   HotSubjects hot_subjects_{parts_.env};
   BlindWrites blind_writes_{parts_.env.clock(), parts_.shards};

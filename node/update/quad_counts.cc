@@ -9,6 +9,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/functional/function_ref.h"
 #include "core/rdf/internal_graph.h"
+#include "core/txn/unchanged_quads.h"
 #include "node/shard/quad_lookup.h"
 #include "node/update/clear_update.h"
 #include "sparql/exec/context.h"
@@ -71,12 +72,16 @@ StatusOr<QuadCounts> Tally(const Evaluated& evaluated, uint64_t cleared,
   const auto& clear = evaluated.clear;
   const txn::WriteSet& writes = evaluated.effect.writes;
   absl::flat_hash_set<Hash128> inserted, deleted;
+  const bool lists = !clear && writes.inserts.size() + writes.deletes.size() <= txn::kBatchQuadsMax;
+  std::vector<uint32_t> unchanged_inserts;
   for (size_t i = 0; i < writes.inserts.size(); ++i) {
     const rdf::Quad& quad = writes.inserts[i];
     if (rdf::IsInternalGraph(quad.graph)) continue;
     if (!inserted.insert(rdf::QuadFingerprint(quad)).second) continue;
     QR_ASSIGN_OR_RETURN(const bool there, is_there(i));
     counts.inserted += !there;
+    if (lists && there)
+      unchanged_inserts.push_back(static_cast<uint32_t>(writes.deletes.size() + i));
     if (there && clear && clear->Empties(quad.graph)) --counts.deleted;
   }
   for (size_t i = 0; i < writes.deletes.size(); ++i) {
@@ -86,7 +91,10 @@ StatusOr<QuadCounts> Tally(const Evaluated& evaluated, uint64_t cleared,
     if (inserted.contains(fingerprint) || !deleted.insert(fingerprint).second) continue;
     QR_ASSIGN_OR_RETURN(const bool there, is_there(writes.inserts.size() + i));
     counts.deleted += there;
+    if (lists && !there) counts.unchanged.push_back(static_cast<uint32_t>(i));
   }
+  counts.unchanged.insert(counts.unchanged.end(), unchanged_inserts.begin(),
+                          unchanged_inserts.end());
   return counts;
 }
 

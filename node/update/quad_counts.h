@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <vector>
 
 #include "node/update/update_evaluation.h"
 #include "sparql/gather/shard_link.h"
@@ -17,6 +18,8 @@ struct QuadCounts {
   uint64_t inserted = 0;
   // The quads that the view has and the update deletes without inserting them.
   uint64_t deleted = 0;
+  // The positions of the other quads, as core/txn/unchanged_quads.h describes.
+  std::vector<uint32_t> unchanged = {};
 };
 
 // Counts as the state does when it applies the update (store/state/write_set_applier.h). It stops

@@ -130,7 +130,7 @@ Task<StatusOr<proto::MutationResponse>> ShardUpdate::Commit(StatusOr<Evaluated> 
       const ShardLeader::Written written,
       co_await parts_.leader.Write(locks_, std::move(result->encoded), update_.deadline));
   QR_CO_ASSIGN_OR_RETURN(const store::ApplyResult counts, store::DecodeApplyResult(written.result));
-  co_return CountsResponse(written.at.value(), counts.inserted, counts.deleted);
+  co_return CountsResponse(written.at.value(), counts.inserted, counts.deleted, counts.unchanged);
 }
 
 }  // namespace quadraft::node

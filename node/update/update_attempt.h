@@ -12,10 +12,12 @@
 #ifndef QUADRAFT_NODE_UPDATE_UPDATE_ATTEMPT_H_
 #define QUADRAFT_NODE_UPDATE_UPDATE_ATTEMPT_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "core/base/task.h"
@@ -57,8 +59,13 @@ struct PendingUpdate {
   // The timestamp of its first snapshot, which is its age in a conflict of transactions.
   Timestamp first_snapshot;
 
+  // A batch gives up if it cannot begin a commit by this time, and its members go on alone.
+  MonotonicTime commits_by = MonotonicTime::max();
+
+  // Returns the deadline of the steps before a commit, which do nothing if they fail.
+  MonotonicTime read_deadline() const { return std::min(deadline, commits_by); }
   bool IsGivenUp(MonotonicTime now) const {
-    return now >= deadline || (client_gone && client_gone());
+    return now >= read_deadline() || (client_gone && client_gone());
   }
 };
 
@@ -98,8 +105,10 @@ inline bool InSession(const proto::MutationRequest& request) {
 
 // Returns the response to an update outside a session.
 inline proto::MutationResponse CountsResponse(uint64_t log_index, uint64_t inserted,
-                                              uint64_t deleted) {
+                                              uint64_t deleted,
+                                              std::span<const uint32_t> unchanged = {}) {
   proto::MutationResponse response;
+  response.mutable_unchanged()->Add(unchanged.begin(), unchanged.end());
   response.set_log_index(log_index);
   response.set_inserted(inserted);
   response.set_deleted(deleted);

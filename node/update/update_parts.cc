@@ -104,6 +104,7 @@ TouchedParts PartsWithCounts(const Evaluated& evaluated, const ShardMap& shards,
   TouchedParts out;
   out.inserted = counts.inserted;
   out.deleted = counts.deleted;
+  out.unchanged = std::move(counts.unchanged);
   std::map<size_t, txn::WriteSet> writes;
   const rdf::Quad* last = nullptr;
   size_t shard = 0;

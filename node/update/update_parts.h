@@ -40,6 +40,8 @@ struct UpdateParts {
 struct TouchedParts {
   std::map<size_t, UpdateParts::Part> parts;
   uint64_t inserted = 0, deleted = 0;
+  // See QuadCounts.
+  std::vector<uint32_t> unchanged = {};
 };
 
 // Returns patterns that cover every quad that the evaluation of `change` reads. Their predicates

@@ -12,6 +12,7 @@ std::vector<ScenarioRow> PastScenarios();
 std::vector<ScenarioRow> InteractiveScenarios();
 std::vector<ScenarioRow> FeedScenarios();
 std::vector<ScenarioRow> SagaScenarios();
+std::vector<ScenarioRow> BatchScenarios();
 
 }  // namespace quadraft::sim
 

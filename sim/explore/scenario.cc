@@ -44,7 +44,8 @@ std::vector<ScenarioRow> AllScenarios() {
       {"backups", "as elastic, or with classic shards, while increments are taken; restores at drawn moments equal the history", 3, 6,
        BackupsSettings, MakeBackupsScenario},
   };
-  for (const auto& more : {PastScenarios(), InteractiveScenarios(), FeedScenarios(), SagaScenarios(), EraseScenarios(), ProofsScenarios()})
+  for (const auto& more : {PastScenarios(), InteractiveScenarios(), FeedScenarios(), SagaScenarios(), EraseScenarios(), ProofsScenarios(),
+                           BatchScenarios()})
     table.insert(table.end(), more.begin(), more.end());
   return table;
 }

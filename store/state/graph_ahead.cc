@@ -350,7 +350,10 @@ StatusOr<ApplyResult> GraphState::ApplyWrites(const raft::Entry& entry, const Wr
     internal_history_.Add(writing.at, internal_before, meta_.internal);
   }
   const QuadWriter& wrote = known ? ahead_->writer : *writer;
-  return ApplyResult{applier.inserted() + wrote.more_inserted(), applier.deleted() + wrote.more_deleted()};
+  ApplyResult result{applier.inserted() + wrote.more_inserted(), applier.deleted() + wrote.more_deleted()};
+  // The updates that passed an early writer may have changed which of its quads are changes.
+  if (!wrote.early() && result != ApplyResult()) result.unchanged = applier.unchanged();
+  return result;
 }
 
 }  // namespace quadraft::store

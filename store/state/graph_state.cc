@@ -30,15 +30,21 @@ std::string EncodeApplyResult(const ApplyResult& result) {
   std::string out;
   PutVarint(&out, result.inserted);
   PutVarint(&out, result.deleted);
+  if (!result.unchanged.empty()) PutVarint(&out, result.unchanged.size());
+  for (const uint32_t position : result.unchanged) PutVarint(&out, position);
   return out;
 }
 
 StatusOr<ApplyResult> DecodeApplyResult(std::string_view bytes) {
   ApplyResult result;
-  if (!GetVarint(&bytes, &result.inserted) || !GetVarint(&bytes, &result.deleted) ||
-      !bytes.empty()) {
-    return DataLoss("apply result: malformed");
+  uint64_t listed = 0;
+  bool whole = GetVarint(&bytes, &result.inserted) && GetVarint(&bytes, &result.deleted) &&
+               (bytes.empty() || (GetVarint(&bytes, &listed) && listed > 0));
+  for (uint64_t position = 0; whole && listed > 0; --listed) {
+    whole = GetVarint(&bytes, &position);
+    result.unchanged.push_back(static_cast<uint32_t>(position));
   }
+  if (!whole || !bytes.empty()) return DataLoss("apply result: malformed");
   return result;
 }
 

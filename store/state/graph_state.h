@@ -78,7 +78,12 @@ inline constexpr size_t kRetiredSpacesMax = 16;
 struct ApplyResult {
   uint64_t inserted = 0;
   uint64_t deleted = 0;
-  friend bool operator==(const ApplyResult&, const ApplyResult&) = default;
+  // The positions of the quads that were no changes, as core/txn/unchanged_quads.h describes.
+  // They only explain the counts, so the comparison leaves them out.
+  std::vector<uint32_t> unchanged = {};
+  friend bool operator==(const ApplyResult& a, const ApplyResult& b) {
+    return a.inserted == b.inserted && a.deleted == b.deleted;
+  }
 };
 std::string EncodeApplyResult(const ApplyResult& result);
 StatusOr<ApplyResult> DecodeApplyResult(std::string_view bytes);

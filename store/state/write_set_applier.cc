@@ -8,6 +8,7 @@
 #include "core/base/sim_points.h"
 #include "core/rdf/term.h"
 #include "core/txn/commit_placeholder.h"
+#include "core/txn/unchanged_quads.h"
 #include "store/runs/radix_sort.h"
 
 namespace quadraft::store {
@@ -159,13 +160,23 @@ Status WriteSetApplier::Do(QuadWriter* writer, Timestamp at, size_t item) {
     case Part::kClear:
       return moves_ ? MoveNext(writer, at) : ClearNext(writer, at);
     case Part::kDeletes:
-      return Delete(writer, at, writes_.deletes[item]);
     case Part::kInserts:
-      if (item == 0 && writes_.inserts.size() >= kInsertsSortedFrom) writer->Reserve(std::min(writes_.inserts.size(), kInsertsSortedTogether));
-      return Insert(writer, at, InsertInTurn(item));
+      return Write(writer, at, item);
     case Part::kDone:
       break;
   }
+  return OkStatus();
+}
+
+Status WriteSetApplier::Write(QuadWriter* writer, Timestamp at, size_t item) {
+  static_assert(txn::kBatchQuadsMax < kInsertsSortedFrom, "listed inserts keep their positions");
+  const bool deletes = part_ == Part::kDeletes;
+  if (!deletes && item == 0 && writes_.inserts.size() >= kInsertsSortedFrom)
+    writer->Reserve(std::min(writes_.inserts.size(), kInsertsSortedTogether));
+  const uint64_t changes = inserted_ + deleted_;
+  QR_RETURN_IF_ERROR(deletes ? Delete(writer, at, writes_.deletes[item]) : Insert(writer, at, InsertInTurn(item)));
+  if (changes == inserted_ + deleted_ && !clear_ && writes_.deletes.size() + writes_.inserts.size() <= txn::kBatchQuadsMax)
+    unchanged_.push_back(static_cast<uint32_t>(deletes ? item : writes_.deletes.size() + item));
   return OkStatus();
 }
 

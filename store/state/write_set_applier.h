@@ -58,6 +58,9 @@ class WriteSetApplier {
   uint64_t inserted() const { return inserted_; }  // Users' quads that were not there before.
   uint64_t deleted() const { return deleted_; }    // Users' quads that were.
   uint64_t internal_inserted() const { return internal_inserted_; }
+  // Returns the positions of the quads that the counts leave out, with the deletes before the inserts. The list is empty if a graph is
+  // emptied, or if the write set has more than txn::kBatchQuadsMax quads.
+  const std::vector<uint32_t>& unchanged() const { return unchanged_; }
 
  private:
   enum class Part { kTerms, kWhatStays, kClear, kDeletes, kInserts, kDone };
@@ -78,6 +81,7 @@ class WriteSetApplier {
 
   size_t ItemsOf(Part part) const;
   Status Do(QuadWriter* writer, Timestamp at, size_t item);
+  Status Write(QuadWriter* writer, Timestamp at, size_t item);
   Status LookUp(QuadWriter* writer, size_t number);
   void GroupTerms();
   void SetPlaceholdersApart();
@@ -121,6 +125,7 @@ class WriteSetApplier {
   IdQuad ids_{};
   rdf::Quad quad_;
   uint64_t inserted_ = 0, deleted_ = 0, internal_inserted_ = 0;
+  std::vector<uint32_t> unchanged_;
   Status malformed_;
   std::string quad_bytes_;
 };

@@ -95,6 +95,7 @@ constexpr Row kFields[] = {
     {"spill-mb", &StartOptions::spill_mb},
     {"query-timeout", &StartOptions::query_timeout},
     {"slow-query", &StartOptions::slow_query},
+    {"batch-updates", &StartOptions::batch_updates},
     {"retention", &StartOptions::retention},
     {"scrub-days", &StartOptions::scrub_days},
     {"scrub-mb", &StartOptions::scrub_mb},

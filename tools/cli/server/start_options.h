@@ -53,6 +53,7 @@ struct StartOptions {
   uint64_t stop_delay = 0, stop_grace = 0;
   std::string region, health_checks;
   std::string consul_address, consul_token_file, ec2_endpoint;
+  bool batch_updates = false;
 };
 
 // Every setting has to be in `settings`, with a value that passed CheckSetting.

@@ -283,6 +283,7 @@ void SetRules(const SettingsInForce& settings, node::NodeOptions* node) {
   node->state.retention = rules.retention;
   node->stop_delay = rules.stop_delay;
   node->slow_query = rules.slow_query;
+  node->batch_updates = rules.batch_updates;
 }
 
 // Of the http setting: HOST:PORT.
