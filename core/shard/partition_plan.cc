@@ -119,6 +119,24 @@ Status ReadFamilies(json list, PartitionPlan* plan) {
   return CheckFamilies(*plan);
 }
 
+Status ReadSubjectTable(json* fields, PartitionPlan* plan) {
+  QR_ASSIGN_OR_RETURN(const uint32_t groups,
+                      NumberIn(TakeField(fields, "groups"), "groups", 2, SubjectTable::kGroupsMax));
+  const json text = TakeField(fields, "table");
+  std::string bytes;
+  if (!text.is_string() || !absl::Base64Unescape(text.get_ref<const std::string&>(), &bytes))
+    return InvalidArgument("table: expected Base64, as `quadraft partition plan` writes it");
+  if (bytes.size() > PartitionPlan::kTableBytesMax)
+    return InvalidArgument("table: it has ", bytes.size(), " bytes, and the limit is ",
+                           PartitionPlan::kTableBytesMax, "; plan for fewer --subjects");
+  StatusOr<SubjectTable> table = SubjectTable::Decode(groups, bytes);
+  if (!table.ok())
+    return InvalidArgument("table: ", Message(table.status()),
+                           "; use the plan as `quadraft partition plan` has written it");
+  plan->subjects = *std::move(table);
+  return OkStatus();
+}
+
 // An IRI that an operator has added to a redacted plan would silently match nothing.
 Status ReadRedacted(const json& flag, PartitionPlan* plan) {
   if (!flag.is_null() && !flag.is_boolean())
@@ -182,7 +200,8 @@ StatusOr<PartitionPlan> ParsePartitionPlan(std::string_view text) {
   const auto* const name =
       std::ranges::find(PartitionPlan::kKindNames, by.is_string() ? by.get<std::string>() : "");
   if (name == std::end(PartitionPlan::kKindNames))
-    return InvalidArgument("by: expected hash, prefix, range, locality, predicate or hybrid");
+    return InvalidArgument(
+        "by: expected hash, prefix, range, locality, predicate, hybrid or subjects");
   PartitionPlan plan{.kind = static_cast<PlanKind>(name - std::begin(PartitionPlan::kKindNames))};
   if (plan.kind == PlanKind::kPrefix || plan.kind == PlanKind::kLocality) {
     QR_ASSIGN_OR_RETURN(plan.segments, NumberIn(TakeField(&fields, "segments"), "segments", 0,
@@ -196,6 +215,7 @@ StatusOr<PartitionPlan> ParsePartitionPlan(std::string_view text) {
     QR_RETURN_IF_ERROR(ReadFamilies(TakeField(&fields, "families"), &plan));
   if (plan.kind == PlanKind::kLocality || plan.kind == PlanKind::kHybrid)
     QR_RETURN_IF_ERROR(ReadRedacted(TakeField(&fields, "redacted"), &plan));
+  if (plan.kind == PlanKind::kSubjects) QR_RETURN_IF_ERROR(ReadSubjectTable(&fields, &plan));
   if (!fields.empty())
     return InvalidArgument("a ", *name, " partitioner has no field \"", fields.begin().key(), "\"");
   return plan;
@@ -213,6 +233,10 @@ std::string EncodePartitionPlan(const PartitionPlan& plan) {
     json item = {{"buckets", family.buckets}};
     if (!family.predicates.empty()) item["predicates"] = family.predicates;
     fields["families"].push_back(std::move(item));
+  }
+  if (plan.kind == PlanKind::kSubjects) {
+    fields["groups"] = plan.subjects.groups();
+    fields["table"] = absl::Base64Escape(plan.subjects.Encode());
   }
   if (plan.redacted) fields["redacted"] = true;
   return fields.dump(-1, ' ', /*ensure_ascii=*/false, json::error_handler_t::replace);

@@ -10,19 +10,22 @@
 
 #include "core/base/status.h"
 #include "core/shard/bucket.h"
+#include "core/shard/subject_table.h"
 
 namespace quadraft {
 
 struct PartitionPlan {
-  enum class Kind : uint8_t { kHash, kPrefix, kRange, kLocality, kPredicate, kHybrid };
+  enum class Kind : uint8_t { kHash, kPrefix, kRange, kLocality, kPredicate, kHybrid, kSubjects };
   // These are the names of the kinds, in their order.
-  static constexpr std::string_view kKindNames[] = {"hash",     "prefix",    "range",
-                                                    "locality", "predicate", "hybrid"};
+  static constexpr std::string_view kKindNames[] = {"hash",      "prefix", "range",   "locality",
+                                                    "predicate", "hybrid", "subjects"};
   static constexpr uint32_t kSegmentsMax = 16, kFamiliesMax = 64;
   // This limits the output of EncodePartitionPlan.
   static constexpr size_t kBytesMax = 1u << 20;
   // A digest takes 35 bytes in a list, and nearly all keys of a full plan take at least 5.
   static constexpr size_t kRedactedBytesMax = 8 * kBytesMax;
+  // This limits the output of SubjectTable::Encode, which takes a third more in a plan.
+  static constexpr size_t kTableBytesMax = 3 * kBytesMax;
 
   // The predicates that no family names are hashed into the families that name none.
   struct Family {
@@ -43,6 +46,8 @@ struct PartitionPlan {
   std::vector<Family> families;
   // For kLocality and kHybrid, the prefixes and the predicates are results of DigestOfPlanKey.
   bool redacted = false;
+  // For kSubjects, this gives each IRI a group. All groups get equally many buckets.
+  SubjectTable subjects;
 };
 
 // Returns the first half of the SHA-256 of a prefix or a predicate, as 32 hexadecimal digits.

@@ -44,7 +44,8 @@ StatusOr<Partitioner> Partitioner::Parse(std::string_view text) {
   rules->encoded = EncodePartitionPlan(rules->plan);
   const size_t bytes_max =
       rules->plan.redacted ? PartitionPlan::kRedactedBytesMax : PartitionPlan::kBytesMax;
-  if (rules->encoded.size() > bytes_max) {
+  // ParsePartitionPlan has already checked the size of a table.
+  if (rules->plan.kind != PartitionPlan::Kind::kSubjects && rules->encoded.size() > bytes_max) {
     return InvalidArgument("the plan has ", rules->encoded.size(), " bytes, and the limit is ",
                            bytes_max, "; list fewer IRIs");
   }
@@ -91,11 +92,17 @@ const PartitionPlan& Partitioner::plan() const {
 }
 
 uint32_t Partitioner::PositionOfEncoded(std::string_view subject) const {
-  const uint32_t hashed = PositionOfHash(fingerprint_(subject));
+  const Hash128 hash = fingerprint_(subject);
+  const uint32_t hashed = PositionOfHash(hash);
   if (!groups_subjects() || !subject.starts_with(static_cast<char>(rdf::TermKind::kIri)))
     return hashed;
   const std::string_view iri = subject.substr(1);
   const PartitionPlan& plan = rules_->plan;
+  if (plan.kind == PartitionPlan::Kind::kSubjects) {
+    // The upper half of the hash is SubjectTable::KeyOf.
+    const uint32_t group = plan.subjects.GroupOf(hash.high);
+    return ScaleInto(EvenBucketRange(group, plan.subjects.groups()), hashed);
+  }
   if (plan.kind == PartitionPlan::Kind::kRange) {
     const auto above = std::upper_bound(plan.splitters.begin(), plan.splitters.end(), iri);
     return ScaleInto(EvenBucketRange(above - plan.splitters.begin(), plan.splitters.size() + 1),

@@ -24,7 +24,7 @@ TEST(PartitionerTest, BucketsNeverChange) {
     for (const Term& subject : {Term::Iri("urn:q:s3:part"), Term::Blank("b")})
       StrAppend(&buckets, ExamplePartitioner(kind).BucketOf(subject, Term::Iri("urn:q:p1")), " ");
   }
-  EXPECT_EQ(buckets, "1034 6070 15298 6070 10369 6070 6189 6070 344 2023 9189 10111 ");
+  EXPECT_EQ(buckets, "1034 6070 15298 6070 10369 6070 6189 6070 344 2023 9189 10111 4354 6070 ");
 }
 
 TEST(PartitionerTest, EveryPatternThatMatchesAQuadCoversItsBucket) {
@@ -79,6 +79,9 @@ TEST(PartitionerTest, BadPlanIsRefusedWithItsField) {
       {R"({"by": "locality", "segments": 0, "prefixes": {"urn:a": [9, 8]}})", "from 9 to 16383"},
       {R"({"by": "predicate", "families": [{"buckets": 1}, {"buckets": 2}]})", "add up to 3"},
       {R"({"by": "hybrid", "families": 2})", "exactly one"},
+      {R"({"by": "subjects", "groups": 1, "table": ""})", "groups: expected a number from 2"},
+      {R"({"by": "subjects", "groups": 4, "table": "?"})", "table: expected Base64"},
+      {R"({"by": "subjects", "groups": 4, "table": "AAIEG+Sc"})", "3 bytes of cells, and needs 4"},
       {StrCat(R"({"by": "range", "splitters": [")", std::string(1 << 20, 'a'), "\"]}"),
        "the limit"},
       {StrCat(R"({"by": )", std::string(100'000, '['), std::string(100'000, ']'), "}"),

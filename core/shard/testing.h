@@ -23,7 +23,8 @@ inline Partitioner ExamplePartitioner(size_t kind) {
       R"({"by": "hybrid", "families": [{"buckets": 9000},
           {"buckets": 3000, "predicates": ["urn:q:p1", "http://example.org/p"]},
           {"buckets": 4384, "predicates": ["http://www.w3.org/1999/02/22-rdf-syntax-ns#type",
-                                           "http://xmlns.com/foaf/0.1/name"]}]})"};
+                                           "http://xmlns.com/foaf/0.1/name"]}]})",
+      R"({"by": "subjects", "groups": 4, "table": "AAIEG+Sccg=="})"};
   return Partitioner::Parse(kPlans[kind]).value();
 }
 

@@ -98,8 +98,9 @@ constexpr Schema kSchemas[] = {
      "shard of its rdf:type, and `shards` lists those of all predicates.",
      "subject:string bucket:integer shard:integer leader?:integer shards?:integer[]"},
     {"Partitioner", "The rules by which quads get their buckets.",
-     "by:'hash'|'prefix'|'range'|'locality'|'predicate'|'hybrid' segments?:integer "
-     "splitters?:string[] prefixes?:integer[]{} families?:PredicateFamily[] redacted?:boolean"},
+     "by:'hash'|'prefix'|'range'|'locality'|'predicate'|'hybrid'|'subjects' segments?:integer "
+     "splitters?:string[] prefixes?:integer[]{} families?:PredicateFamily[] redacted?:boolean "
+     "groups?:integer table?:string"},
     {"PredicateFamily", "Predicates that share a range of buckets.",
      "buckets:integer predicates?:string[]"},
     {"Status",
@@ -110,7 +111,8 @@ constexpr Schema kSchemas[] = {
      "commit_index:integer applied_index:integer last_index:integer shards:integer quads?:integer "
      "digest?:string groups:RaftGroup[] version:string commit?:string cluster?:string "
      "different_settings:DifferentSettings[] sessions?:SessionCounts local?:Holdings "
-     "history?:HistoryMarks sagas?:SagaStatus ledgers?:LedgerStatus interactive_transactions:integer "
+     "history?:HistoryMarks sagas?:SagaStatus ledgers?:LedgerStatus "
+     "interactive_transactions:integer "
      "encryption?:string encryption_state?:string encryption_stalled?:boolean "
      "privacy?:PrivacyStatus merges?:MergesStatus feed_consumers?:integer named_feeds?:integer "
      "indexes_building?:IndexInProgress[]"},

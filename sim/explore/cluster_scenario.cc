@@ -62,7 +62,7 @@ SettingTable ElasticRows() {
        [](Random& random) { return random.OneIn(2) ? 300 : random.Between(0, 2); }},
       {"elastic.cuts", "1: splits, merges and moves are among the faults in any case", 0, 1, 0, [](Random& random) { return int64_t{random.OneIn(4)}; }},
       {"elastic.calm", "1: there are no other faults than these three, and clients may get no errors", 0, 1, 0, nullptr},
-      {"elastic.partitioner", "of a cluster that is founded as an elastic one; 0: hash, 1: prefix, 2: range, 3: locality, 4: predicate, 5: hybrid", 0, 5, 0, nullptr},
+      {"elastic.partitioner", "of a cluster that is founded as an elastic one; 0: hash, 1: prefix, 2: range, 3: locality, 4: predicate, 5: hybrid, 6: subjects", 0, 6, 0, nullptr},
       {"elastic.shard-quads", "the placer splits a shard with more quads; 0: the default", 0, 1'000'000, 0,
        [](Random& random) { return random.OneIn(4) ? random.Between(16, 100) : 0; }},
       {"elastic.shard-load", "with such a limit, it also splits a shard with more requests a second", 0, 1'000'000, 0,

@@ -42,7 +42,7 @@ constexpr Setup kSetups[] = {
     {"empty-node", Layout::kElastic, false},  {"moving", Layout::kElastic, true},
     {"prefix", Layout::kElastic, false, 1},   {"range", Layout::kElastic, false, 2},
     {"locality", Layout::kElastic, false, 3}, {"predicate", Layout::kElastic, false, 4},
-    {"hybrid", Layout::kElastic, false, 5},
+    {"hybrid", Layout::kElastic, false, 5},   {"subjects", Layout::kElastic, false, 6},
 };
 
 std::string_view AcceptOf(ResultFormat format) {
@@ -198,7 +198,7 @@ StatusOr<bool> RunSimulated(const std::string& name, SimulatedNodes::Options opt
   if (setup == std::end(kSetups)) {
     return InvalidArgument("--cluster ", name,
                            ": expected crashing, gathering, empty-node, moving, prefix, range, "
-                           "locality, predicate or hybrid");
+                           "locality, predicate, hybrid or subjects");
   }
   options.layout = setup->layout;
   options.faults = setup->faults;
