@@ -82,13 +82,14 @@ def compare_with_igraph(cluster: Cluster, network: Network) -> None:
     for person, community in enumerate(network.communities):
         members[community].append(person)
     # The yardstick puts igraph's communities whole into the shards, the largest first.
-    sizes, packed = dict.fromkeys(shards, 0), {}
+    sizes = dict.fromkeys(shards, 0)
+    packed: dict[int, int] = {}
     together = 0
-    for community in sorted(members.values(), key=len, reverse=True):
+    for group in sorted(members.values(), key=len, reverse=True):
         emptiest = min(sizes, key=sizes.__getitem__)
-        sizes[emptiest] += len(community)
-        packed |= dict.fromkeys(community, emptiest)
-        together += max(collections.Counter(shards[person] for person in community).values())
+        sizes[emptiest] += len(group)
+        packed |= dict.fromkeys(group, emptiest)
+        together += max(collections.Counter(shards[person] for person in group).values())
     ours = sum(shards[one] != shards[other] for one, other in network.edges) / len(network.edges)
     theirs = sum(packed[one] != packed[other] for one, other in network.edges) / len(network.edges)
     share = together / len(shards)

@@ -172,7 +172,8 @@ void Workload::AddShapes(const nlohmann::json& shapes) {
   std::vector<Joining> joining;
   double all_calls = 0, all_bytes = 0;
   for (const nlohmann::json& shape : shapes) {
-    if (!shape.contains("id") || !ids.insert(shape["id"].dump()).second) continue;
+    if (!shape.contains("id") || !shape["id"].is_string()) continue;
+    if (!ids.insert(shape["id"].get<std::string>()).second) continue;
     const uint64_t calls = CountOfShape(shape, "calls");
     StatusOr<sparql::Query> query = QueryOfShape(shape);
     if (!query.ok()) {
