@@ -114,7 +114,10 @@ Status CheckHasMasterKey(const SettingsInForce& settings, const NodeOptions& opt
 
 Status Node::Start() {
   lifecycle_.started_at = env_.clock().WallNow();
-  options_.log.on_synced = [this](Duration took) { metrics_.sync_seconds.Observe(took); };
+  options_.log.on_synced = [this](Duration took) {
+    metrics_.sync_seconds.Observe(took);
+    if (storage_ != nullptr) storage_->kv().budget()->NoteCommit();
+  };
   if (options_.traces.collector) tracer_ = std::make_shared<trace::Tracer>(env_.clock(), env_.random("trace"), options_.traces.sampled_ppm);
   http_ = std::make_unique<http::HttpServer>(env_, options_.http);
   QR_RETURN_IF_ERROR(CheckHasMasterKey(options_.settings, options_));

@@ -1,11 +1,40 @@
 // The part of Node that wires its shards, its transactions and its placement.
 #include "core/placement/regions.h"
+#include "core/settings/shard_numbers.h"
 #include "node/cluster/cluster_identity.h"
 #include "node/history/history.h"
 #include "node/node.h"
 #include "node/placement/local_replicas.h"
 
 namespace quadraft::node {
+namespace {
+
+// Returns the numbers of a setting for the groups of this node's shards, and ignores the others.
+std::map<GroupId, uint64_t> NumbersByGroup(LiveSettings& settings, std::string_view name,
+                                           const Shards* shards) {
+  const ShardNumbers numbers =
+      ParseShardNumbers(*FindSetting(name), settings.Value(name)).value_or(ShardNumbers());
+  std::map<GroupId, uint64_t> by_group;
+  if (numbers.empty() || shards == nullptr) return by_group;
+  for (const Shards::Part& part : shards->all()) {
+    const auto found = numbers.find(part.id.value());
+    if (found != numbers.end() && part.shard->is_local())
+      by_group[part.shard->group()] = found->second;
+  }
+  return by_group;
+}
+
+void SetBudgets(LiveSettings& settings, const Shards* shards, store::KvStore& kv) {
+  kv.budget()->SetLimits(
+      {.percent = settings.Number("background-percent"),
+       .threads = std::max<uint64_t>(kv.options().background_workers, 1),
+       .percent_of_group = NumbersByGroup(settings, "shard-background-percent", shards)});
+  std::map<GroupId, uint64_t> bytes = NumbersByGroup(settings, "shard-cache-mb", shards);
+  for (auto& [group, size] : bytes) size <<= 20;
+  kv.cache()->SetAside(bytes);
+}
+
+}  // namespace
 namespace {
 
 constexpr Duration kTimedHistoryMax = seconds(300);
@@ -143,6 +172,7 @@ void Node::ConfigureStates() {
     state.AllowLastingHistory(lasting);
   });
   replicas_->throttle().SetRate(live_settings_->Number("move-mb") << 20);
+  SetBudgets(*live_settings_, shards_.get(), storage_->kv());
   // A stopping node keeps the priority zero that ShutDown gives it.
   if (lifecycle_.leaving) return;
   replicas_->SetPriority(placement::PriorityInRegion(options_.replica.raft.priority,

@@ -291,5 +291,36 @@ TEST(ReplicaSnapshot, LargeChunkIsSentAgainOnlyAfterASlowLinkCouldHaveCarriedIt)
   EXPECT_EQ(sent_in_second, (std::vector<int64_t>{0, 30}));
 }
 
+class PacedItems : public OneLargeItem {
+ public:
+  StatusOr<std::string> NextChunk(size_t) override { return std::string("x"); }
+  Duration Pause() override { return pause; }
+  bool shortens_chunks() const override { return shortens; }
+
+  Duration pause{0};
+  bool shortens = false;
+};
+
+TEST(ReplicaSnapshot, SenderWaitsForItsReaderAndWidensTheWindowForShortChunks) {
+  const Options options;
+  MonotonicTime now(seconds(1));
+  SnapshotSender sender(LogIndex{9}, RaftTerm{1}, /*stream=*/1, options, now);
+  auto owned = std::make_unique<PacedItems>();
+  PacedItems& reader = *owned;
+  sender.Start(std::move(owned), now);
+  const auto send_for_40_ms = [&] {
+    size_t sent = 0;
+    for (int i = 0; i < 40; ++i) sent += sender.Next(now += milliseconds(1))->has_value();
+    return sent;
+  };
+  reader.pause = milliseconds(3);
+  EXPECT_EQ(send_for_40_ms(), 0u);
+  EXPECT_EQ(sender.next_deadline(), now + milliseconds(3));
+  reader.pause = Duration(0);
+  EXPECT_EQ(send_for_40_ms(), options.snapshot_window_chunks);
+  reader.shortens = true;
+  EXPECT_EQ(send_for_40_ms(), kEarlyChunksMax - options.snapshot_window_chunks);
+}
+
 }  // namespace
 }  // namespace quadraft::replica

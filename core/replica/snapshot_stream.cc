@@ -95,6 +95,12 @@ MonotonicTime SnapshotSender::resends_at() const {
   return std::max(last_progress_, last_resend_) + options_.snapshot_resend_delay + TimeForLargeChunks();
 }
 
+// More short chunks may be under way, or a long link would carry only a few in each round trip.
+bool SnapshotSender::MayReadChunk() const {
+  const size_t least = reader_->shortens_chunks() ? kEarlyChunksMax : 0;
+  return !end_read_ && window_.size() < std::max(options_.snapshot_window_chunks, least);
+}
+
 // Time spent waiting for the throttle counts neither towards a stall nor towards a resend.
 bool SnapshotSender::Throttled(MonotonicTime now) {
   if (!pacer_.waiting()) return false;
@@ -134,7 +140,11 @@ StatusOr<std::optional<raft::SnapshotChunk>> SnapshotSender::Next(MonotonicTime 
     SIM_SOMETIMES(true, "snapshot-resent");
   }
   if (resend_from_ == window_.size()) {
-    if (end_read_ || window_.size() >= options_.snapshot_window_chunks) return std::nullopt;
+    if (!MayReadChunk()) return std::nullopt;
+    if (const Duration pause = reader_->Pause(); pause > Duration(0)) {
+      next_send_ = now + pause;
+      return std::nullopt;
+    }
     if (!window_.empty() && SIM_MAYBE("small-snapshot-window")) return std::nullopt;
     QR_ASSIGN_OR_RETURN(raft::SnapshotChunk chunk, ReadChunk());
     end_read_ = chunk.done;
@@ -181,8 +191,7 @@ MonotonicTime SnapshotSender::next_deadline() const {
   const MonotonicTime given_up = std::min(next_news_, stalls_at());
   if (pacer_.waiting()) return std::min(pacer_.next_check(), given_up);
   if (reader_ == nullptr) return std::min(next_send_, given_up);
-  const bool may_read = !end_read_ && window_.size() < options_.snapshot_window_chunks;
-  if (resend_from_ < window_.size() || may_read) return std::min(next_send_, next_news_);
+  if (resend_from_ < window_.size() || MayReadChunk()) return std::min(next_send_, next_news_);
   return std::min(resends_at(), given_up);
 }
 

@@ -71,6 +71,7 @@ class SnapshotSender {
   MonotonicTime resends_at() const;
   Duration TimeForLargeChunks() const;
   bool Throttled(MonotonicTime now);
+  bool MayReadChunk() const;
   std::optional<raft::SnapshotChunk> KeepAlive(MonotonicTime now);
   raft::SnapshotChunk Question();
   StatusOr<raft::SnapshotChunk> ReadChunk();

@@ -14,6 +14,7 @@
 
 #include "core/base/ids.h"
 #include "core/base/status.h"
+#include "core/env/time.h"
 #include "core/raft/types.h"
 
 namespace quadraft::replica {
@@ -33,6 +34,10 @@ class SnapshotReader {
   virtual StatusOr<std::string> NextChunk(size_t bytes_target) = 0;
   // An estimate of how much of the snapshot NextChunk has returned, from 0 to 1. Zero: not known.
   virtual double share_read() const { return 0; }
+  // If this is above zero, the caller waits so long and asks again before it reads the next chunk.
+  virtual Duration Pause() { return Duration(0); }
+  // Returns true while the chunks are shorter than asked for, so that commits get in between.
+  virtual bool shortens_chunks() const { return false; }
 };
 
 // Receives a snapshot into a staging place; nothing of the live state changes before Commit. DataLoss and

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "core/base/edit_distance.h"
+#include "core/settings/shard_numbers.h"
 
 namespace quadraft {
 namespace {
@@ -64,7 +65,8 @@ std::string_view NearestSetting(std::string_view name) {
 }
 
 Status CheckSetting(const Setting& setting, const SettingValue& value) {
-  if (setting.type == SettingType::kList) return OkStatus();
+  if (setting.type == SettingType::kList)
+    return setting.max == 0 ? OkStatus() : ParseShardNumbers(setting, value).status();
   const auto wrong = [&](std::string_view found) {
     return InvalidArgument(setting.name, ": \"", found,
                            "\" is wrong; expected: ", DescribeType(setting));

@@ -6,6 +6,8 @@
 #include <set>
 #include <sstream>
 
+#include "core/settings/shard_numbers.h"
+
 namespace quadraft {
 namespace {
 
@@ -85,6 +87,15 @@ TEST(SettingTest, TheManualHasThem) {
   EXPECT_NE(page.str().find(tables), std::string::npos)
       << "docs/settings.md should have these tables:\n"
       << tables;
+}
+
+TEST(SettingTest, NumbersByShardAreCheckedAndParsed) {
+  const Setting& setting = *FindSetting("shard-background-percent");
+  EXPECT_EQ(*ParseShardNumbers(setting, {"3=10", "12=100"}), (ShardNumbers{{3, 10}, {12, 100}}));
+  EXPECT_TRUE(CheckSetting(setting, {}).ok());
+  for (const char* wrong : {"", "3", "3=", "=5", "0=5", "3=0", "3=101", "3=-1", "3=5,4=5", "a=5"})
+    EXPECT_TRUE(absl::IsInvalidArgument(CheckSetting(setting, {wrong}))) << wrong;
+  EXPECT_FALSE(CheckSetting(setting, {"3=1", "3=2"}).ok());
 }
 
 }  // namespace

@@ -157,6 +157,7 @@ constexpr Setting kResources[] = {
      .max = 64,
      .says = "Jobs of the store, such as merges of runs, that may run at a time (0: half of the "
              "cores of this machine or its control group, between 1 and 8)."},
+#include "core/settings/disk_settings.inc"
     {.name = "query-threads",
      .type = kNumber,
      .standard = "0",

@@ -22,6 +22,8 @@ class LocalBackupSource : public BackupSource {
   double share_read() const override { return reader_->share_read(); }
 
   Task<StatusOr<std::string>> NextChunk(size_t bytes) override {
+    for (Duration pause = reader_->Pause(); pause > Duration(0); pause = reader_->Pause())
+      co_await Sleep(executor_, pause);
     const auto chunk = std::make_shared<StatusOr<std::string>>(std::string());
     Closure read = [reader = reader_, chunk, bytes] { *chunk = reader->NextChunk(bytes); };
     co_await RunOffloaded(executor_, std::move(read));

@@ -9,6 +9,7 @@
 #include "node/base/json.h"
 #include "node/monitor/holdings.h"
 #include "store/kv/layout.h"
+#include "store/kv/work_budget.h"
 
 namespace quadraft::node {
 namespace {
@@ -244,6 +245,10 @@ void AddStore(const GaugeSources& s, const store::StateStats& state, List* out) 
   out->Gauge("quadraft_kv_size_bytes", "Approximate size of LevelDB's files.", kv.size_bytes);
   out->Gauge("quadraft_kv_memory_bytes", "Approximate memory of LevelDB's write buffers and block cache.", kv.memory_bytes);
   AddCaches(state, kv, out);
+  for (size_t kind = 0; kind < store::kWorkKindNames.size(); ++kind) {
+    out->Counter("quadraft_background_work_seconds_total", "Time spent on background work, by kind.",
+                 Seconds(s.kv.budget()->spent(static_cast<store::WorkKind>(kind))), Label("kind", store::kWorkKindNames[kind]));
+  }
 }
 
 void AddShards(const Shards& shards, List* out) {

@@ -35,6 +35,8 @@ const std::set<std::string>& Quiet() {
       "quadraft_backups_running", "quadraft_scrub_damages_total", "quadraft_scrub_read_bytes_total", "quadraft_scrub_rounds_total",
       "quadraft_raft_lease_reads_total",         "quadraft_raft_commits_held_off_total",
       "quadraft_store_forgotten_terms_total",
+      // Work takes no time in the simulator (tools/bench/disks.py reads it on real nodes).
+      "quadraft_background_work_seconds_total",
       // These move only where shards are remote (node/placement/elastic_test.cc).
       "quadraft_gather_rounds_total", "quadraft_gathered_bytes_total", "quadraft_gathered_quads_total",
       "quadraft_gather_sent_bytes_total", "quadraft_fragment_rows_total", "quadraft_fragment_units_total", "quadraft_fragment_restarts_total",

@@ -11,6 +11,9 @@
 namespace quadraft::node {
 namespace {
 
+// This is well below the time for which the asking node waits (range_walk.cc).
+constexpr Duration kBackupPauseMax = seconds(1);
+
 // A reading of at most this many subjects begins on the event loop, because that costs less than
 // two switches between threads.
 constexpr size_t kSubjectsOnLoopMax = 16;
@@ -64,6 +67,8 @@ struct RangeService::RangeRead {
       : request(asked), reader(std::move(source), asked), through(asked.from) {}
 
   Status Next(size_t bytes, proto::RangeReadAnswer* answer) {
+    std::optional<store::WorkBudget::Slice> slice;
+    if (budget != nullptr) slice.emplace(*budget, account);
     if (!tables.empty()) {
       answer->set_chunk(std::move(tables.back()));
       tables.pop_back();
@@ -79,7 +84,12 @@ struct RangeService::RangeRead {
     return OkStatus();
   }
 
+  Duration Pause() const { return budget == nullptr ? Duration(0) : budget->Pause(account); }
+
   const store::RangeReader::Request request;
+  // Only the reading of a backup has a budget. Clients wait for those of changes.
+  std::shared_ptr<store::WorkBudget> budget;
+  store::WorkAccount account;
   store::RangeReader reader;
   // The chunks of side tables that are still to be sent.
   std::vector<std::string> tables;
@@ -239,6 +249,8 @@ StatusOr<std::shared_ptr<RangeService::RangeRead>> RangeService::Open(
     return std::make_shared<RangeRead>(*std::move(source), request);
   }
   auto reading = std::make_shared<RangeRead>(*std::move(source), request);
+  reading->budget = state.work_budget();
+  reading->account = {store::WorkKind::kBackup, state.group()};
   QR_ASSIGN_OR_RETURN(reading->tables, store::EncodeShardTables(state.tables(), request.until));
   return reading;
 }
@@ -257,6 +269,11 @@ Task<StatusOr<proto::RangeReadAnswer>> RangeService::Continue(RemoteReadKey key,
     work();
   } else {
     reading->busy = true;
+    for (Duration paused(0), pause = reading->Pause();
+         pause > Duration(0) && paused < kBackupPauseMax; pause = reading->Pause()) {
+      paused += pause;
+      co_await Sleep(parts_.env.executor(), pause);
+    }
     co_await RunOffloaded(parts_.env.executor(), std::move(work));
     reading->busy = false;
   }

@@ -172,11 +172,13 @@ void CompanionUpkeep::Offload(Step step, absl::AnyInvocable<void(const Status&)>
                dictionary = members_.front().second.dictionary()]() mutable {
     worked_ = step(*snapshot, *dictionary);
   };
-  slice_ = BackgroundWork::Of(*kv_)->Run(std::move(work), [this, done = std::move(done)]() mutable {
-    slice_.Cancel();
-    done(worked_);
-    Turn();
-  });
+  slice_ = BackgroundWork::Of(*kv_)->Run(std::move(work),
+                                         [this, done = std::move(done)]() mutable {
+                                           slice_.Cancel();
+                                           done(worked_);
+                                           Turn();
+                                         },
+                                         {.kind = WorkKind::kIndex});
 }
 
 // Inserts are refused once the disk is no longer ample, so building stops well before that.

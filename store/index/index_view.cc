@@ -7,6 +7,7 @@
 #include "core/base/sim_points.h"
 #include "store/companions/view_companions.h"
 #include "store/index/column_scan.h"
+#include "store/index/term_prefetch.h"
 #include "store/runs/run_cursor.h"
 
 namespace quadraft::store {
@@ -180,6 +181,12 @@ uint64_t QuadsOf(uint64_t rows, uint64_t all_rows, uint64_t all_quads) {
 }
 
 }  // namespace
+
+Status IndexView::LookupAll(std::span<const TermId> ids, EncodedTerms* out) const {
+  if (ids.size() > 1 && dictionary_->layout() == Layout::kDense && KvSnapshot::ShouldPrefetch())
+    snapshot_->Prefetch(ScatteredTermBlocks(ids));
+  return dictionary_->LookupAll(ids, out);
+}
 
 std::unique_ptr<QuadScan> IndexView::Scan(const ScanSpec& spec) const {
   QR_CHECK(HasOrder(spec.permutation));

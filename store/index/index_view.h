@@ -44,7 +44,7 @@ class IndexView : public ReadView {
     return dictionary_->Find(term, used_terms_.get());
   }
   StatusOr<rdf::Term> Lookup(TermId id) const override { return dictionary_->Lookup(id); }
-  Status LookupAll(std::span<const TermId> ids, EncodedTerms* out) const override { return dictionary_->LookupAll(ids, out); }
+  Status LookupAll(std::span<const TermId> ids, EncodedTerms* out) const override;
   Status SummarizeAll(std::span<const TermId> ids, LiteralSummarizer summarize,
                       std::vector<uint64_t>* out) const override {
     return dictionary_->SummarizeAll(ids, summarize, out);

@@ -1,6 +1,7 @@
-// The budget for background work of one store. At most KvOptions::background_workers of its jobs
-// run on workers at a time, and the others wait in the order of their arrival. A job should take
-// some milliseconds, and longer work submits one slice after the other.
+// The workers' jobs of one store. At most KvOptions::background_workers of them run at a time, and
+// the others wait in the order of their arrival. Each is charged to the store's WorkBudget, and is
+// passed over while its account pauses. A job should take some milliseconds, and longer work
+// submits one slice after the other.
 //
 //   job_ = BackgroundWork::Of(kv)->Run([this] { ComputeSlice(); }, [this] { WriteSlice(); });
 //
@@ -12,9 +13,11 @@
 #include <cstddef>
 #include <deque>
 #include <memory>
+#include <utility>
 
 #include "core/env/executor.h"
 #include "store/kv/kv_store.h"
+#include "store/kv/work_budget.h"
 
 namespace quadraft::store {
 
@@ -40,17 +43,26 @@ class BackgroundJob {
 class BackgroundWork : public std::enable_shared_from_this<BackgroundWork> {
  public:
   static std::shared_ptr<BackgroundWork> Of(KvStore& kv);
-  BackgroundWork(Executor& executor, size_t workers) : executor_(executor), free_(workers) {}
+  // Without a budget, no job pauses.
+  BackgroundWork(Executor& executor, size_t workers, std::shared_ptr<WorkBudget> budget = nullptr)
+      : executor_(executor), free_(workers), budget_(std::move(budget)) {}
 
   // Runs `work` on a worker, and then `done` on the loop.
   [[nodiscard]] BackgroundJob Run(Closure work, Closure done);
+  // Does the same for another account than that of the upkeep. An `urgent` job does not pause.
+  [[nodiscard]] BackgroundJob Run(Closure work, Closure done, WorkAccount account,
+                                  bool urgent = false);
 
  private:
   void StartWaiting();
+  void Start(const std::shared_ptr<BackgroundJob::State>& state);
+  void StartWaitingAfter(Duration pause);
 
   Executor& executor_;
   size_t free_;
   std::deque<std::shared_ptr<BackgroundJob::State>> waiting_;
+  const std::shared_ptr<WorkBudget> budget_;
+  TimerId timer_;  // It is set while the waiting jobs pause.
 };
 
 }  // namespace quadraft::store

@@ -17,6 +17,7 @@
 #include "store/kv/counting_cache.h"
 #include "store/kv/leveldb_env.h"
 #include "store/kv/torn_tail.h"
+#include "store/kv/work_budget.h"
 #include "store/log/durable_directory.h"
 
 namespace quadraft::store {
@@ -25,6 +26,8 @@ namespace kv_internal {
 // What a key costs in a memtable beside its bytes, at most.
 constexpr size_t kMemtableBytesPerKey = 64;
 constexpr int kLevel0FilesLag = 6;  // LevelDB merges them from four on.
+constexpr int kLevel0FilesDue = 4;
+constexpr WorkAccount kCompactions{.kind = WorkKind::kCompaction};
 
 // LevelDB lets a table take one read for each so many bytes, and 100 at least, that has to go on to another level (db/version_set.cc,
 // Builder::Apply). Then it merges it into the next one.
@@ -95,6 +98,11 @@ struct Core {
 
   // One piece of LevelDB's background work that no worker has begun; false: there is none.
   bool RunOne() { return adapter->RunOne(); }
+  // Returns how long a worker should leave that work alone. Writes depend on a flush and on level 0, so these never wait.
+  Duration PauseOfWork() const {
+    const Duration pause = budget->Pause(kCompactions);
+    return pause > Duration(0) && !adapter->memtable_waits() && Level0Files() < kLevel0FilesDue ? pause : Duration(0);
+  }
   void RunAll() {
     while (RunOne()) {
     }
@@ -151,6 +159,7 @@ struct Core {
 
   Env& env;
   KvOptions options;
+  const std::shared_ptr<WorkBudget> budget = std::make_shared<WorkBudget>(env.clock());
   std::unique_ptr<LevelDbEnv> adapter;
   CacheCounters cache_counters;
   std::shared_ptr<SharedCache> shared_cache;
@@ -186,13 +195,17 @@ void OffloadWork(Env& env, const std::shared_ptr<Background>& background) {
   env.executor().OffloadUrgent([&env, background] {
     std::lock_guard lock(background->mutex);
     if (background->core == nullptr) return;
-    if (!background->core->adapter->disk().waits()) {
-      background->core->RunOne();
+    Core& core = *background->core;
+    const bool lacks_space = core.adapter->disk().waits();
+    const Duration pause = lacks_space ? kLookForSpaceInterval : core.PauseOfWork();
+    if (pause == Duration(0)) {
+      const WorkBudget::Slice slice(*core.budget, kCompactions);
+      core.RunOne();
       return;
     }
-    SIM_SOMETIMES(true, "kv-work-waits-for-space");
-    env.executor().Post([&env, background] {
-      env.executor().RunAfter(kLookForSpaceInterval, [&env, background] { OffloadWork(env, background); });
+    SIM_SOMETIMES(lacks_space, "kv-work-waits-for-space");
+    env.executor().Post([&env, background, pause] {
+      env.executor().RunAfter(pause, [&env, background] { OffloadWork(env, background); });
     });
   });
 }
@@ -279,6 +292,7 @@ StatusOr<std::unique_ptr<KvStore>> KvStore::Open(Env& env, const std::string& di
 KvStore::~KvStore() = default;
 
 const std::shared_ptr<SharedCache>& KvStore::cache() const { return core_->shared_cache; }
+const std::shared_ptr<WorkBudget>& KvStore::budget() const { return core_->budget; }
 
 Status KvStore::Write(KvBatch* batch, bool sync) {
   QR_RETURN_IF_ERROR(WriteUncounted(batch, sync));
@@ -327,6 +341,15 @@ StatusOr<bool> KvStore::Get(std::string_view key, std::string* value) const {
 StatusOr<bool> KvSnapshot::Get(std::string_view key, std::string* value) const {
   return core_->Get(key, value, snapshot_);
 }
+
+// Only LevelDB knows where a key lies, so each Get goes as far as its first read.
+void KvSnapshot::Prefetch(std::span<const std::string> keys) const {
+  const OnlyHintReads hints;
+  std::string value;
+  for (const std::string& key : keys) Get(key, &value).IgnoreError();
+}
+
+bool KvSnapshot::ShouldPrefetch() { return TakeColdReadCredit(); }
 
 std::unique_ptr<KvIterator> KvStore::NewIterator(bool fill_cache) const {
   return std::unique_ptr<KvIterator>(

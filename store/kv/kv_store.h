@@ -20,6 +20,7 @@
 
 #include <array>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <typeindex>
@@ -84,6 +85,7 @@ struct KvStats {
 
 class KvIterator;
 class KvStore;
+class WorkBudget;
 namespace kv_internal {
 struct Core;
 }
@@ -96,6 +98,10 @@ class KvSnapshot {
   std::unique_ptr<KvIterator> NewIterator(bool fill_cache = true) const;
   uint64_t ApproximateBytes(std::string_view begin,
                             std::string_view end) const;  // Of the store as it is now.
+  // Has the disk begin to fetch the blocks of these keys, and does not wait for it. That costs about as much as a cached Get
+  // for each key, so callers first ask ShouldPrefetch, which is true a few times after their thread has waited for the disk.
+  void Prefetch(std::span<const std::string> keys) const;
+  static bool ShouldPrefetch();
 
  private:
   friend class KvStore;
@@ -157,6 +163,8 @@ class KvStore {
   const Options& options() const;
   // Returns the cache of KvOptions::block_cache_bytes, which decoded blocks share with LevelDB's.
   const std::shared_ptr<SharedCache>& cache() const;
+  // Returns the budget of the node's background work (work_budget.h).
+  const std::shared_ptr<WorkBudget>& budget() const;
 
   // --- Merging what lies on several of LevelDB's levels at one place, for who gives space back (store/runs/reclaimer.h) ---
   // LevelDB's CompactRange would wait for work that only we can begin. It also merges a table by itself once many reads had

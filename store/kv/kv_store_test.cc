@@ -34,6 +34,24 @@ std::map<std::string, std::string> Contents(const KvStore& kv) {
   return out;
 }
 
+TEST(KvStoreTest, PrefetchReadsNothingAndHarmsNothing) {
+  MemoryEnv env;
+  const auto kv = OpenKv(env);
+  ASSERT_TRUE(PutOne(*kv, "key", "value").ok());
+  ASSERT_TRUE(kv->BeginFlush().value_or(false));
+  env.RunUntilIdle();
+  const std::string keys[] = {"key", "missing"};
+  env.memory_disk().ClearFault();
+  kv->Snapshot()->Prefetch(keys);
+  EXPECT_EQ(env.memory_disk().calls(), 0u);
+  std::string value;
+  EXPECT_TRUE(kv->Get("key", &value).value_or(false));
+  EXPECT_GT(env.memory_disk().calls(), 0u);
+  EXPECT_EQ(value, "value");
+  EXPECT_TRUE(PutOne(*kv, "other", "value", /*sync=*/true).ok());
+  EXPECT_FALSE(KvSnapshot::ShouldPrefetch()) << "no read has taken any time";
+}
+
 TEST(KvStoreTest, FailedReadDoesNotKeepOldLogsForEver) {
   MemoryEnv env;
   const auto kv = OpenKv(env);

@@ -17,6 +17,7 @@
 #include "core/base/sim_points.h"
 #include "core/env/framed_disk.h"
 #include "core/env/read_file.h"
+#include "core/env/read_hint.h"
 #include "core/env/replace_file.h"
 
 namespace quadraft::store {
@@ -25,6 +26,15 @@ namespace {
 constexpr size_t kWriteBufferBytes = 64u << 10;
 constexpr uint64_t kDiskLeavesPart = 4;  // Of the reserve: the last quarter is for votes and for deletions in the log.
 constexpr size_t kQueueMax = 64;  // LevelDB queues one piece of work per database.
+// The page cache serves a read faster than this, with one more nanosecond for each byte.
+constexpr Duration kColdRead = microseconds(30);
+// Hinted reads seldom wait, so one cold read has to stand for several batches.
+constexpr int kCreditsOfColdRead = 4;
+
+// lint: allow determinism: it is set only within one call of the store
+thread_local bool only_hints_reads = false;
+// lint: allow determinism: it stays zero in the simulator, where a read takes no time
+thread_local int cold_read_credits = 0;
 
 class Adapter;
 
@@ -173,6 +183,7 @@ class Adapter : public LevelDbEnv, public leveldb::Env {
     return stopped_ ? leveldb::Status::IOError("the store is closing") : leveldb::Status::OK();
   }
   quadraft::Status SyncNames();
+  MonotonicTime Now() const { return env_.clock().Now(); }
   void Forget(Writer* writer) { log_.compare_exchange_strong(writer, nullptr); }
 
  private:
@@ -219,7 +230,13 @@ leveldb::Status SequentialReader::Read(size_t n, leveldb::Slice* result, char* s
 
 leveldb::Status RandomReader::Read(uint64_t offset, size_t n, leveldb::Slice* result,
                                    char* scratch) const {
+  if (only_hints_reads) {
+    HintRead(*file_, offset, n);
+    return leveldb::Status::IOError("hinted");
+  }
+  const MonotonicTime begun = adapter_->Now();
   auto bytes = file_->Read(offset, n);
+  if (adapter_->Now() - begun > kColdRead + Duration(n)) cold_read_credits = kCreditsOfColdRead;
   if (!bytes.ok()) return adapter_->MapHarmless(bytes.status());
   std::copy(bytes->begin(), bytes->end(), scratch);
   *result = leveldb::Slice(scratch, bytes->size());
@@ -451,6 +468,15 @@ leveldb::Status Adapter::RenameFile(const std::string& from, const std::string& 
 }
 
 }  // namespace
+
+OnlyHintReads::OnlyHintReads() { only_hints_reads = true; }
+OnlyHintReads::~OnlyHintReads() { only_hints_reads = false; }
+
+bool TakeColdReadCredit() {
+  if (cold_read_credits == 0) return false;
+  --cold_read_credits;
+  return true;
+}
 
 std::unique_ptr<LevelDbEnv> LevelDbEnv::New(Env& env, std::string directory) {
   return std::make_unique<Adapter>(env, std::move(directory));

@@ -89,6 +89,19 @@ class MissAllTables {
   MissAllTables& operator=(const MissAllTables&) = delete;
 };
 
+// While this object exists, the calling thread reads nothing from tables. It hints at each read
+// (core/env/read_hint.h), which then fails without any effect on the store.
+class OnlyHintReads {
+ public:
+  OnlyHintReads();
+  ~OnlyHintReads();
+  OnlyHintReads(const OnlyHintReads&) = delete;
+  OnlyHintReads& operator=(const OnlyHintReads&) = delete;
+};
+
+// Returns true for a few calls after this thread has waited for the disk in a read of a table.
+bool TakeColdReadCredit();
+
 // The order of LevelDB's own bytewise comparator, under its name, quicker for keys of ours: most of
 // them begin alike for longer than a byte, and are compared eight bytes at a time.
 const leveldb::Comparator* KeyOrder();

@@ -12,6 +12,16 @@ SharedCache::~SharedCache() = default;
 
 uint64_t SharedCache::NewOwner() { return cache_->NewId(); }
 
+uint64_t SharedCache::NewOwner(GroupId group) { return TaggedOwner(NewOwner(), group.value()); }
+
+uint64_t SharedCache::WithoutGroup(uint64_t owner) { return owner & kUntaggedOwnerMask; }
+
+void SharedCache::SetAside(const std::map<GroupId, uint64_t>& bytes) {
+  std::map<uint64_t, uint64_t> by_tag;
+  for (const auto& [group, size] : bytes) by_tag[group.value()] = size;
+  DivideStamped(*cache_, by_tag);
+}
+
 std::shared_ptr<const void> SharedCache::FindAny(uint64_t owner, uint64_t number) {
   return FindStamped(*cache_, {owner, number});
 }

@@ -5,14 +5,19 @@
 //   cache.Put(owner, number, block, bytes);
 //   std::shared_ptr<const TermBlock> found = cache.Find<TermBlock>(owner, number);
 //
+// A part of the cache can be set aside for the rows of a group. They then displace only each other,
+// and nothing else displaces them.
+//
 // It is thread-safe. An evicted value lives on for those who hold it.
 #ifndef QUADRAFT_STORE_KV_SHARED_CACHE_H_
 #define QUADRAFT_STORE_KV_SHARED_CACHE_H_
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 
+#include "core/base/ids.h"
 #include "store/kv/scan_admission.h"
 
 namespace leveldb {
@@ -28,6 +33,14 @@ class SharedCache {
 
   // Returns a number that no other user of this cache has. The owner knows each value's type.
   uint64_t NewOwner();
+  // Does the same for values that belong to `group`.
+  uint64_t NewOwner(GroupId group);
+  // Returns the part of `owner` that does not depend on its group.
+  static uint64_t WithoutGroup(uint64_t owner);
+
+  // Replaces the parts that are set aside, and evicts at once what no longer fits. Parts that would
+  // take more than three quarters of the cache are scaled down together. Call it on the loop.
+  void SetAside(const std::map<GroupId, uint64_t>& bytes);
 
   // Returns null if the value is not cached.
   template <typename T>

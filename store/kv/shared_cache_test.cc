@@ -60,5 +60,39 @@ TEST(SharedCacheTest, AHandleOfLevelDbOutlivesItsEntry) {
   }
 }
 
+// Puts so many values of the owner, and returns how many of them the cache has afterwards.
+size_t FillAndCount(SharedCache& cache, uint64_t owner, uint64_t put, uint64_t counted) {
+  for (uint64_t i = 0; i < put; ++i) cache.Put(owner, i, std::make_shared<int>(), kTestValueBytes);
+  size_t found = 0;
+  for (uint64_t i = 0; i < counted; ++i) found += cache.Find<int>(owner, i) != nullptr ? 1 : 0;
+  return found;
+}
+
+TEST(SharedCacheTest, APartThatIsSetAsideBoundsAndProtectsItsGroup) {
+  SharedCache cache(kTestCacheBytes);
+  const uint64_t own = cache.NewOwner(GroupId{3}), other = cache.NewOwner(GroupId{4});
+  cache.SetAside({{GroupId{3}, kTestCacheBytes / 4}});
+  const size_t kept = FillAndCount(cache, own, 5000, 5000);
+  EXPECT_NEAR(kept, 210, 15);
+  EXPECT_NEAR(FillAndCount(cache, other, 5000, 5000), 650, 15);
+  EXPECT_EQ(FillAndCount(cache, own, 0, 5000), kept);
+  EXPECT_LE(cache.leveldb_cache().TotalCharge(), kTestCacheBytes);
+}
+
+TEST(SharedCacheTest, PartsChangeAtOnceAndLeaveAQuarterToTheRest) {
+  SharedCache cache(kTestCacheBytes);
+  const uint64_t own = cache.NewOwner(GroupId{3}), other = cache.NewOwner();
+  FillAndCount(cache, other, 5000, 0);
+  cache.SetAside({{GroupId{3}, 100 * kTestCacheBytes}});
+  EXPECT_NEAR(FillAndCount(cache, other, 0, 5000), 210, 15);
+  EXPECT_NEAR(FillAndCount(cache, own, 5000, 5000), 650, 15);
+  // Each of many groups in turn gets the part that the last one has given up.
+  for (uint64_t group = 10; group < 100; ++group) cache.SetAside({{GroupId{group}, 1}});
+  EXPECT_LE(cache.leveldb_cache().TotalCharge(), kTestCacheBytes / 4);
+  EXPECT_LE(FillAndCount(cache, cache.NewOwner(GroupId{99}), 5000, 5000), 16u);
+  cache.SetAside({});
+  EXPECT_NEAR(FillAndCount(cache, own, 5000, 5000), 870, 15);
+}
+
 }  // namespace
 }  // namespace quadraft::store

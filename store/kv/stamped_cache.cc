@@ -23,6 +23,8 @@ constexpr size_t kLineBytes = 64, kPrefetchedLines = 5;
 // An eviction holds the lock, so it passes over at most so many entries that were used since they
 // were queued. It then takes the next one, even if that is not the least recently used.
 constexpr size_t kRequeuedEntriesMax = 1024;
+// The rest of the cache is for terms, LevelDB's blocks and all other groups.
+constexpr double kSetAsideMax = 0.75;
 
 // Holds the keys with some of the hashes, under a lock of its own.
 class alignas(kLineBytes) CacheStripe {
@@ -66,6 +68,11 @@ class alignas(kLineBytes) CacheStripe {
     while (!queue_.empty()) EvictOne();
   }
 
+  void ShrinkTo(size_t bytes_max) {
+    const std::lock_guard lock(mutex_);
+    while (bytes_ > bytes_max && !queue_.empty()) EvictOne();
+  }
+
   size_t bytes() const {
     const std::lock_guard lock(mutex_);
     return bytes_;
@@ -102,17 +109,77 @@ class alignas(kLineBytes) CacheStripe {
   std::priority_queue<Queued, std::vector<Queued>, std::greater<>> queue_;
 };
 
-class StampedCache final : public leveldb::Cache {
+// Holds the values of one tag, or those of all tags that have no part of their own.
+class CachePart {
  public:
-  explicit StampedCache(size_t bytes)
-      : stripe_bytes_((bytes + (size_t{1} << kStripeBits) - 1) >> kStripeBits) {}
+  void Resize(size_t bytes) {
+    const size_t each = (bytes + stripes_.size() - 1) >> kStripeBits;
+    if (stripe_bytes_.exchange(each) <= each) return;
+    for (CacheStripe& stripe : stripes_) stripe.ShrinkTo(each);
+  }
 
   CacheStripe& StripeOf(StampedKey key) {
     constexpr uint64_t kFactor = 0x9e3779b97f4a7c15u;
     return stripes_[(key.first * kFactor + key.second) * kFactor >> (64 - kStripeBits)];
   }
   void Put(StampedKey key, StampedValue value, size_t bytes) {
-    if (stripe_bytes_ > 0) StripeOf(key).Put(key, std::move(value), bytes, stripe_bytes_);
+    const size_t bytes_max = stripe_bytes_.load(std::memory_order_relaxed);
+    if (bytes_max > 0) StripeOf(key).Put(key, std::move(value), bytes, bytes_max);
+  }
+
+  void Clear() {
+    for (CacheStripe& stripe : stripes_) stripe.Clear();
+  }
+  size_t bytes() const {
+    size_t bytes = 0;
+    for (const CacheStripe& stripe : stripes_) bytes += stripe.bytes();
+    return bytes;
+  }
+
+ private:
+  std::atomic<size_t> stripe_bytes_ = 0;
+  std::array<CacheStripe, size_t{1} << kStripeBits> stripes_;
+};
+
+// A value may stay in its former part when the cache is divided anew. Nobody finds it there, and
+// it is evicted in time. A tag that returns may find it again, since values never change.
+class StampedCache final : public leveldb::Cache {
+ public:
+  explicit StampedCache(size_t bytes) : bytes_(bytes) { common_.Resize(bytes); }
+
+  // Also takes the tag off `key`.
+  CachePart& PartOf(StampedKey& key) {
+    const uint64_t tag = key.first >> kUntaggedOwnerBits;
+    key.first &= kUntaggedOwnerMask;
+    const size_t used = tag == 0 ? 0 : parts_used_.load(std::memory_order_acquire);
+    for (size_t i = 0; i < used; ++i) {
+      if (tags_[i].load(std::memory_order_relaxed) == tag) return *parts_[i];
+    }
+    return common_;
+  }
+  void Put(StampedKey key, StampedValue value, size_t bytes) {
+    CachePart& part = PartOf(key);
+    part.Put(key, std::move(value), bytes);
+  }
+
+  void Divide(const std::map<uint64_t, uint64_t>& bytes_by_tag) {
+    double wanted = 1;
+    for (const auto& [tag, bytes] : bytes_by_tag) wanted += static_cast<double>(bytes);
+    const double scale = std::min(1.0, kSetAsideMax * static_cast<double>(bytes_) / wanted);
+    for (size_t i = 0; i < parts_used_; ++i) {
+      if (tags_[i] == 0 || bytes_by_tag.contains(tags_[i])) continue;
+      tags_[i] = 0;
+      parts_[i]->Resize(0);
+    }
+    size_t left = bytes_;
+    for (const auto& [tag, bytes] : bytes_by_tag) {
+      CachePart* const part = tag == 0 ? nullptr : FindOrAddPart(tag);
+      if (part == nullptr) continue;
+      const auto size = static_cast<size_t>(scale * static_cast<double>(bytes));
+      part->Resize(size);
+      left -= size;
+    }
+    common_.Resize(left);
   }
 
   Handle* Insert(const leveldb::Slice& key, void* value, size_t charge,
@@ -132,11 +199,12 @@ class StampedCache final : public leveldb::Cache {
   void Erase(const leveldb::Slice& key) override { EraseStamped(*this, KeyOf(key)); }
   uint64_t NewId() override { return ++last_id_; }
   void Prune() override {
-    for (CacheStripe& stripe : stripes_) stripe.Clear();
+    common_.Clear();
+    for (size_t i = 0; i < parts_used_; ++i) parts_[i]->Clear();
   }
   size_t TotalCharge() const override {
-    size_t bytes = 0;
-    for (const CacheStripe& stripe : stripes_) bytes += stripe.bytes();
+    size_t bytes = common_.bytes();
+    for (size_t i = 0; i < parts_used_; ++i) bytes += parts_[i]->bytes();
     return bytes;
   }
 
@@ -152,9 +220,28 @@ class StampedCache final : public leveldb::Cache {
     return {hash.high, hash.low};
   }
 
-  const size_t stripe_bytes_;
+  // Returns null if all parts are taken.
+  CachePart* FindOrAddPart(uint64_t tag) {
+    const auto used = tags_.begin() + parts_used_;
+    auto found = std::find(tags_.begin(), used, tag);
+    if (found == used) found = std::find(tags_.begin(), used, 0);
+    if (found == tags_.end()) return nullptr;
+    std::unique_ptr<CachePart>& part = parts_[found - tags_.begin()];
+    *found = tag;
+    if (found == used) {
+      part = std::make_unique<CachePart>();
+      ++parts_used_;
+    }
+    return part.get();
+  }
+
+  const size_t bytes_;
   std::atomic<uint64_t> last_id_ = 0;
-  std::array<CacheStripe, size_t{1} << kStripeBits> stripes_;
+  // The first `parts_used_` parts exist, and live as long as the cache. A free one has the tag 0.
+  std::atomic<size_t> parts_used_ = 0;
+  std::array<std::atomic<uint64_t>, kCachePartsMax> tags_{};
+  std::array<std::unique_ptr<CachePart>, kCachePartsMax> parts_;
+  CachePart common_;
 };
 
 }  // namespace
@@ -164,7 +251,8 @@ std::unique_ptr<leveldb::Cache> NewStampedCache(size_t bytes) {
 }
 
 StampedValue FindStamped(leveldb::Cache& cache, StampedKey key) {
-  return static_cast<StampedCache&>(cache).StripeOf(key).Find(key);
+  CachePart& part = static_cast<StampedCache&>(cache).PartOf(key);
+  return part.StripeOf(key).Find(key);
 }
 
 void PutStamped(leveldb::Cache& cache, StampedKey key, StampedValue value, size_t bytes) {
@@ -172,7 +260,12 @@ void PutStamped(leveldb::Cache& cache, StampedKey key, StampedValue value, size_
 }
 
 void EraseStamped(leveldb::Cache& cache, StampedKey key) {
-  static_cast<StampedCache&>(cache).StripeOf(key).Erase(key);
+  CachePart& part = static_cast<StampedCache&>(cache).PartOf(key);
+  part.StripeOf(key).Erase(key);
+}
+
+void DivideStamped(leveldb::Cache& cache, const std::map<uint64_t, uint64_t>& bytes_by_tag) {
+  static_cast<StampedCache&>(cache).Divide(bytes_by_tag);
 }
 
 }  // namespace quadraft::store

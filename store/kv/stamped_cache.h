@@ -11,6 +11,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -26,15 +27,27 @@ using StampedKey = std::pair<uint64_t, uint64_t>;
 // This is the size of the cache's own record of a value, with the allocations around it.
 inline constexpr size_t kStampedEntryBytes = 192;
 
+// The upper bits of an owner are a tag, which may select a part of the cache with its own size.
+inline constexpr int kUntaggedOwnerBits = 40;
+inline constexpr uint64_t kUntaggedOwnerMask = (uint64_t{1} << kUntaggedOwnerBits) - 1;
+inline constexpr size_t kCachePartsMax = 32;
+
+// A tag that does not fit is left out.
+inline uint64_t TaggedOwner(uint64_t owner, uint64_t tag) {
+  return tag >> (64 - kUntaggedOwnerBits) == 0 ? tag << kUntaggedOwnerBits | owner : owner;
+}
+
 // A cache of zero bytes keeps nothing.
 std::unique_ptr<leveldb::Cache> NewStampedCache(size_t bytes);
 
-// These three take a result of NewStampedCache, and need none of LevelDB's handles.
+// These four take a result of NewStampedCache, and need none of LevelDB's handles.
 // FindStamped returns null if the key has no value.
 std::shared_ptr<const void> FindStamped(leveldb::Cache& cache, StampedKey key);
 void PutStamped(leveldb::Cache& cache, StampedKey key, std::shared_ptr<const void> value,
                 size_t bytes);
 void EraseStamped(leveldb::Cache& cache, StampedKey key);
+// Implements SharedCache::SetAside for the first kCachePartsMax tags. Only one thread may call it.
+void DivideStamped(leveldb::Cache& cache, const std::map<uint64_t, uint64_t>& bytes_by_tag);
 
 }  // namespace quadraft::store
 

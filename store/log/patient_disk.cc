@@ -7,6 +7,7 @@
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "core/env/disk_room.h"
+#include "core/env/read_hint.h"
 
 namespace quadraft::store {
 namespace {
@@ -15,7 +16,7 @@ constexpr size_t kWrittenAtOnce = 1u << 20;  // Of what waited, before the loop 
 
 }  // namespace
 
-class PatientFile : public File {
+class PatientFile : public File, public HintedFile {
  public:
   PatientFile(PatientDisk* disk, std::shared_ptr<PatientDisk::OpenFile> file)
       : disk_(disk), file_(std::move(file)) {}
@@ -33,6 +34,10 @@ class PatientFile : public File {
     const uint64_t next = offset + out.size() - begin;
     if (next < file_->waiting.size()) out.append(file_->waiting, next, length - out.size());
     return out;
+  }
+
+  void WillRead(uint64_t offset, size_t length) const override {
+    if (!file_->waits.load(std::memory_order_acquire)) HintRead(*file_->file, offset, length);
   }
 
   Status Append(std::string_view bytes) override { return disk_->Append(file_, bytes); }

@@ -107,7 +107,7 @@ StatusOr<std::shared_ptr<const ColumnBlock>> BlockCache::ReadColumns(const Store
     }
     if (state != nullptr && !too_shallow && state->stretch != number / kStretchBlocks) {
       state->stretch = number / kStretchBlocks;
-      state->admitted = cache_->scans().Admits(whole.cache_owner, KeyOfColumns(run, permutation, state->stretch));
+      state->admitted = cache_->scans().Admits(SharedCache::WithoutGroup(whole.cache_owner), KeyOfColumns(run, permutation, state->stretch));
     }
     if (state == nullptr || too_shallow || state->admitted) cache_->Put(whole.cache_owner, key, columns, columns->bytes());
   }

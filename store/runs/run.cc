@@ -195,11 +195,11 @@ std::optional<RunExtent> DecodeRunExtent(std::string_view bytes) {
 }
 
 StatusOr<std::shared_ptr<const StoredRun>> LoadRun(const KvStore& kv, SpaceId space, RunId id,
-                                                   std::string_view meta, const RunShape& shape) {
+                                                   std::string_view meta, const RunShape& shape, GroupId group) {
   auto run = std::make_shared<StoredRun>();
   run->space = space;
   run->id = id;
-  run->cache_owner = kv.cache()->NewOwner();
+  run->cache_owner = kv.cache()->NewOwner(group);
   QR_RETURN_IF_ERROR(DecodeRunMeta(meta, shape, run.get()));
   QR_RETURN_IF_ERROR(LoadFences(kv, shape, run.get()));
   if (run->packed) {
@@ -212,7 +212,7 @@ StatusOr<std::shared_ptr<const StoredRun>> LoadRun(const KvStore& kv, SpaceId sp
 }
 
 StatusOr<std::vector<std::shared_ptr<const StoredRun>>> LoadRuns(const KvStore& kv, SpaceId space,
-                                                                 const RunShape& shape, char kind, SharedRuns* shared) {
+                                                                 const RunShape& shape, char kind, SharedRuns* shared, GroupId group) {
   std::vector<std::shared_ptr<const StoredRun>> runs;
   const std::string prefix = SpacePrefix(kind, space);
   const auto it = kv.NewIterator();
@@ -222,7 +222,7 @@ StatusOr<std::vector<std::shared_ptr<const StoredRun>>> LoadRuns(const KvStore& 
     const RunId id = LoadBigEndian32(it->key().data() + prefix.size());
     const bool is_share = shared != nullptr && IsShareMeta(it->value());
     QR_ASSIGN_OR_RETURN(auto run, is_share ? shared->Load(kv, {space, id}, it->value(), shape)
-                                           : LoadRun(kv, space, id, it->value(), shape));
+                                           : LoadRun(kv, space, id, it->value(), shape, group));
     runs.push_back(std::move(run));
   }
   QR_RETURN_IF_ERROR(it->status());

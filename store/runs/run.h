@@ -167,12 +167,12 @@ std::optional<RunExtent> DecodeRunExtent(std::string_view bytes);  // None: it n
 Status DecodeRunMeta(std::string_view bytes, const RunShape& shape, StoredRun* run);
 // Loads one ordinary run, whose key 'u' has the value `meta`. It fails as LoadRuns does.
 StatusOr<std::shared_ptr<const StoredRun>> LoadRun(const KvStore& kv, SpaceId space, RunId id,
-                                                   std::string_view meta, const RunShape& shape);
+                                                   std::string_view meta, const RunShape& shape, GroupId group = {});
 // All stored runs of a space, whole but for lazy filters; `kind`: kRunKind or kStagedRunKind. DataLoss when one of their keys is
-// missing or malformed. Without `shared`, a share counts as malformed.
+// missing or malformed. Without `shared`, a share counts as malformed. The blocks of ordinary runs are cached as those of `group`.
 StatusOr<std::vector<std::shared_ptr<const StoredRun>>> LoadRuns(const KvStore& kv, SpaceId space,
                                                                  const RunShape& shape, char kind = kRunKind,
-                                                                 SharedRuns* shared = nullptr);
+                                                                 SharedRuns* shared = nullptr, GroupId group = {});
 
 }  // namespace quadraft::store
 

@@ -82,7 +82,7 @@ StatusOr<std::unique_ptr<RunStore>> RunStore::Open(KvStore& kv, GroupId group, S
   store->next_run_ = beside == nullptr ? std::make_shared<RunId>(1) : beside->next_run_;
   RunId& next_run = *store->next_run_;
   QR_ASSIGN_OR_RETURN(store->stored_,
-                      LoadRuns(kv, space, options.shape, options.staged ? kStagedRunKind : kRunKind, options.shared_runs.get()));
+                      LoadRuns(kv, space, options.shape, options.staged ? kStagedRunKind : kRunKind, options.shared_runs.get(), group));
   QR_ASSIGN_OR_RETURN(const RunId never_shared, ReadNextRun(kv, space));
   next_run = std::max(next_run, never_shared);
   QR_ASSIGN_OR_RETURN(store->horizon_, ReadHorizon(kv, space));
@@ -417,12 +417,17 @@ void RunStore::OffloadSlice() {
     failed_ = FinishMerge();
     return ScheduleMerge();
   }
-  const size_t rows_max = SIM_MAYBE("short-merge-slice") ? 16 : SliceRows() * kOffloadedSlices;
+  // With half of the allowed debt the merges stop pausing, because a writer would soon have to merge on the loop.
+  const bool behind = 2 * rows_owed_ >= rows_owed_max_;
+  const WorkAccount account{WorkKind::kMerge, group_};
+  const size_t wanted = SIM_MAYBE("short-merge-slice") ? 16 : SliceRows() * kOffloadedSlices;
+  const size_t rows_max = behind ? wanted : kv_.budget()->Portion(account, wanted);
   task.job = background_->Run([&task, rows_max] { task.copied = task.copier.CopySome(rows_max); },
                               [this, &task] {
                                 failed_.Update(Collect(task));
                                 ScheduleMerge();
-                              });
+                              },
+                              account, behind);
 }
 
 Status RunStore::Collect(MergeTask& task) {
@@ -434,6 +439,7 @@ Status RunStore::Collect(MergeTask& task) {
 
 // Does a slice on the loop, because the workers do not keep up.
 Status RunStore::MergeSlice() {
+  const WorkBudget::Slice slice(*kv_.budget(), {WorkKind::kMerge, group_});
   MergeTask& task = *merges_.front();
   task.job.Cancel();
   QR_RETURN_IF_ERROR(Collect(task));

@@ -37,7 +37,7 @@ RunWriter::RunWriter(KvStore& kv, const Place& place, const RunShape& shape, uin
   run_->block_rows = block_rows;
   run_->filter_first = shape.filter_first;
   run_->packed = shape.packed;
-  run_->cache_owner = kv.cache()->NewOwner();
+  run_->cache_owner = kv.cache()->NewOwner(place.group);
   run_->filter_whole = shape.filter_whole;
   uint64_t keys = rows_max * (shape.filter_whole && shape.filter_first ? 2 : 1);
   if (shape.packed) {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "core/env/read_hint.h"
 #include "store/seal/folder_files.h"
 
 namespace quadraft::seal {
@@ -11,7 +12,7 @@ namespace {
 // No other process reads a temporary file, so its key needs no id of its own.
 constexpr KeyId kTemporaryKeyId = 1;
 
-class SealedHandle : public File {
+class SealedHandle : public File, public HintedFile {
  public:
   SealedHandle(std::shared_ptr<SharedFile> file, Executor& executor, std::string_view path,
                OpenMode mode, BadFrames bad_frames)
@@ -24,6 +25,7 @@ class SealedHandle : public File {
   StatusOr<std::string> Read(uint64_t offset, size_t length) const override {
     return file_->Read(offset, length, bad_frames_);
   }
+  void WillRead(uint64_t offset, size_t length) const override { file_->WillRead(offset, length); }
   Status Append(std::string_view bytes) override {
     if (mode_ == OpenMode::kRead) return FailedPrecondition(path_, " was opened to be read");
     return file_->Append(bytes);

@@ -1,5 +1,7 @@
 #include "store/seal/shared_file.h"
 
+#include "core/env/read_hint.h"
+
 namespace quadraft::seal {
 
 StatusOr<std::string> SharedFile::Read(uint64_t offset, size_t length, BadFrames bad_frames) {
@@ -7,6 +9,18 @@ StatusOr<std::string> SharedFile::Read(uint64_t offset, size_t length, BadFrames
   QR_ASSIGN_OR_RETURN(const PlannedRead read, stored_.PlanRead(offset, length));
   lock.unlock();
   return read.Run(bad_frames);
+}
+
+void SharedFile::WillRead(uint64_t offset, size_t length) {
+  std::unique_lock lock(mutex_);
+  const StatusOr<PlannedRead> read = stored_.PlanRead(offset, length);
+  lock.unlock();
+  if (!read.ok()) return;
+  if (read->plain) return HintRead(*read->file, offset, length);
+  if (read->places.empty()) return;
+  const FramePlace &first = read->places.front(), &last = read->places.back();
+  HintRead(*read->file, first.stored_at,
+           last.stored_at + last.frame.stored_bytes() - first.stored_at);
 }
 
 // The key is read under the lock, so a listing either sees it in this file or precedes its choice.

@@ -50,6 +50,8 @@ class SharedFile {
   void Sync(Executor& executor, absl::AnyInvocable<void(Status)> done);
   Status SyncNow();
   uint64_t size();
+  // Passes a hint on for the frames that hold these bytes (core/env/read_hint.h).
+  void WillRead(uint64_t offset, size_t length);
 
  private:
   friend class FileCopy;

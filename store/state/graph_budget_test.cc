@@ -50,5 +50,32 @@ TEST(BudgetTest, StoredBytesAddUpToTheStore) {
   EXPECT_GT(small.stored_bytes(), before) << "recent rows count";
 }
 
+TEST(BudgetTest, ASnapshotUnderCommitsPausesAndHasShorterChunksWithTheSameQuads) {
+  TestMachine sender({}), receiver({});
+  TestLog log;
+  log.Write({.inserts = NumberedQuads(0, 3000)});
+  ASSERT_TRUE(log.Result(*sender.state).ok());
+  const auto reader = *sender.state->OpenSnapshot(*receiver.state->SnapshotBase());
+  EXPECT_EQ(reader->Pause(), Duration(0));
+  WorkBudget& budget = *sender.kv->budget();
+  budget.SetLimits({.percent = 10});
+  budget.NoteCommit();
+  for (int i = 0; i < 3; ++i)
+    budget.Charge({WorkKind::kSnapshot, sender.state->group()}, milliseconds(10));
+  EXPECT_GT(reader->Pause(), Duration(0));
+  EXPECT_EQ((*sender.state->OpenBackup({}))->Pause(), Duration(0))
+      << "a backup has its own account";
+
+  const auto writer = *receiver.state->BeginSnapshot(reader->index(), reader->term(), {});
+  constexpr size_t kChunkBytes = 256u << 10;
+  for (std::string chunk; !(chunk = *reader->NextChunk(kChunkBytes)).empty();) {
+    EXPECT_LT(chunk.size(), kChunkBytes / 16);
+    ASSERT_TRUE(writer->AddChunk(chunk).ok());
+  }
+  EXPECT_TRUE(reader->shortens_chunks());
+  ASSERT_TRUE(writer->Commit().ok());
+  EXPECT_EQ(*ReadAll(*receiver.state->LatestView()), SetOfQuads(NumberedQuads(0, 3000)));
+}
+
 }  // namespace
 }  // namespace quadraft::store

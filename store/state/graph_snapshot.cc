@@ -35,6 +35,7 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
 
   Status AddChunk(std::string_view bytes) override {
     QR_RETURN_IF_ERROR(failed_);
+    const WorkBudget::Slice slice(*state_.work_budget(), {WorkKind::kSnapshot, state_.group_});
     failed_ = Add(bytes);
     if (failed_.ok()) state_.stats_->snapshot_bytes_staged += bytes.size();
     return failed_;

@@ -106,7 +106,8 @@ StatusOr<std::unique_ptr<replica::SnapshotReader>> GraphState::OpenSnapshot(std:
   QR_ASSIGN_OR_RETURN(BaseParts parts, UsableBase(*std::move(told), source));
   for (const BasePart& part : parts)
     source.since.push_back(part.version == LogIndex() ? OldestKept() : ChangesSince(part));
-  return ReadSnapshot(std::move(source), std::move(parts));
+  return ReadSnapshot(std::move(source), std::move(parts), work_budget(),
+                      {WorkKind::kSnapshot, group_});
 }
 
 StatusOr<std::unique_ptr<replica::SnapshotReader>> GraphState::OpenBackup(
@@ -119,11 +120,15 @@ StatusOr<std::unique_ptr<replica::SnapshotReader>> GraphState::ReadOut(
     std::string_view base, std::shared_ptr<StateStats> stats) const {
   QR_RETURN_IF_ERROR(failed_);
   SnapshotSource source = SourceNow(std::move(stats));
-  if (base.empty() && !options_.stamped) return ReadSnapshot(std::move(source), std::nullopt);
+  // A backup has statistics of its own.
+  const WorkAccount account{source.stats == stats_ ? WorkKind::kSnapshot : WorkKind::kBackup,
+                            group_};
+  if (base.empty() && !options_.stamped)
+    return ReadSnapshot(std::move(source), std::nullopt, work_budget(), account);
   // A base that this program does not understand counts for nothing.
   QR_ASSIGN_OR_RETURN(BaseParts parts,
                       UsableBase(DecodeSnapshotBase(base).value_or(NoBase()), source));
-  return ReadSnapshot(std::move(source), std::move(parts));
+  return ReadSnapshot(std::move(source), std::move(parts), work_budget(), account);
 }
 
 Timestamp GraphState::OldestKept() const { return retention_.oldest(); }

@@ -305,6 +305,9 @@ void GraphState::ScheduleFold() {
     if (alive.expired()) return;
     fold_scheduled_ = false;
     if (!fold_ || !failed_.ok()) return;
+    // A fold stops pausing once the next one is due.
+    const bool pauses = kv_.budget()->Pause({WorkKind::kFold, group_}) > Duration(0);
+    if (pauses && !WantsFold(*index_)) return ScheduleFold();
     if (const Status status = FoldSlice(); !status.ok()) {
       failed_ = Annotate(status, StrCat("group ", group_));
       return;
@@ -315,6 +318,7 @@ void GraphState::ScheduleFold() {
 
 // The terms first: what is in the store never uses one that is not.
 Status GraphState::FoldSlice() {
+  const WorkBudget::Slice slice(*kv_.budget(), {WorkKind::kFold, group_});
   if (!fold_->terms_stored) {
     fold_->terms_stored = QR_MUTANT("fold-forgets-terms");
     if (fold_->terms_stored) return OkStatus();

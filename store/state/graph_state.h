@@ -123,6 +123,9 @@ class GraphState : public replica::StateMachine, private CollectedState, private
   static StatusOr<std::unique_ptr<GraphState>> Open(KvStore& kv, GroupId group,
                                                     const Options& options);
   ~GraphState() override;
+
+  // Work that reads this state in the background is charged to this budget.
+  const std::shared_ptr<WorkBudget>& work_budget() const { return kv_.budget(); }
   // Returns the groups that have a state in `kv`, in ascending order. Cleared states are included.
   static StatusOr<std::vector<GroupId>> GroupsIn(const KvStore& kv);
 

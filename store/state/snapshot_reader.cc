@@ -18,8 +18,10 @@ constexpr uint64_t kSamplePoints = 32, kRowsPerSamplePoint = 128;
 
 class Reader : public replica::SnapshotReader {
  public:
-  Reader(SnapshotSource source, std::optional<BaseParts> base)
+  Reader(SnapshotSource source, std::optional<BaseParts> base, std::shared_ptr<WorkBudget> budget, WorkAccount account)
       : source_(std::move(source)),
+        budget_(std::move(budget)),
+        account_(account),
         for_older_(!base),
         parts_(base ? *std::move(base) : NoBase()),
         quads_(TermsOf(*source_.dictionary)),
@@ -30,7 +32,10 @@ class Reader : public replica::SnapshotReader {
   raft::AppliedConfiguration configuration() const override { return source_.meta.configuration; }
 
   StatusOr<std::string> NextChunk(size_t bytes_target) override {
-    StatusOr<std::string> chunk = Next(bytes_target);
+    std::optional<WorkBudget::Slice> slice;
+    if (budget_ != nullptr) slice.emplace(*budget_, account_);
+    work_per_chunk_ = Portion(source_.work_per_chunk);
+    StatusOr<std::string> chunk = Next(Portion(bytes_target));
     if (chunk.ok()) source_.stats->snapshot_bytes_read += chunk->size();
     return chunk;
   }
@@ -41,7 +46,15 @@ class Reader : public replica::SnapshotReader {
     return part_ + 1 == parts_.size() && reader_ ? reader_->share_read() : 0;
   }
 
+  Duration Pause() override { return budget_ == nullptr ? Duration(0) : budget_->Pause(account_); }
+  bool shortens_chunks() const override { return work_per_chunk_ < source_.work_per_chunk; }
+
  private:
+  // A backup is read by a worker and keeps its chunks, so only those of a snapshot are shortened.
+  uint64_t Portion(uint64_t wanted) const {
+    return budget_ != nullptr && account_.kind == WorkKind::kSnapshot ? budget_->Portion(account_, wanted) : wanted;
+  }
+
   StatusOr<std::string> Next(size_t bytes_target) {
     if (ended_) return std::string();
     if (!for_older_ && next_number_ == 0) return Encode(SnapshotStart{parts_, source_.timestamped});
@@ -64,7 +77,7 @@ class Reader : public replica::SnapshotReader {
   StatusOr<std::string> NextQuads(size_t bytes_target) {
     QuadChunk chunk{.number = next_number_};
     if (source_.timestamped) chunk.since = source_.since[part_];
-    ReadBudget budget(source_.work_per_chunk);
+    ReadBudget budget(work_per_chunk_);
     while (part_ < parts_.size()) {
       if (!reader_) reader_ = std::make_unique<PartReader>(source_, PartAtHand());
       QR_RETURN_IF_ERROR(reader_->Read(bytes_target, &budget, &quads_));
@@ -90,6 +103,9 @@ class Reader : public replica::SnapshotReader {
   }
 
   const SnapshotSource source_;
+  const std::shared_ptr<WorkBudget> budget_;  // It may be null.
+  const WorkAccount account_;
+  uint64_t work_per_chunk_ = source_.work_per_chunk;
   const bool for_older_;
   const BaseParts parts_;
   size_t part_ = 0;                // The one that is being read,
@@ -157,9 +173,14 @@ StatusOr<bool> MostHasChanged(const SnapshotSource& source, LogIndex since) {
 }
 
 std::unique_ptr<replica::SnapshotReader> ReadSnapshot(SnapshotSource source, std::optional<BaseParts> base) {
+  return ReadSnapshot(std::move(source), std::move(base), nullptr, WorkAccount());
+}
+
+std::unique_ptr<replica::SnapshotReader> ReadSnapshot(SnapshotSource source, std::optional<BaseParts> base,
+                                                      std::shared_ptr<WorkBudget> budget, WorkAccount account) {
   if (QR_MUTANT("session-outcome-not-in-snapshot")) source.sessions = txn::SessionTable();
   if (QR_MUTANT("move-drops-locks")) LeaveOutPrepared(&source);
-  return std::make_unique<Reader>(std::move(source), std::move(base));
+  return std::make_unique<Reader>(std::move(source), std::move(base), std::move(budget), account);
 }
 
 }  // namespace quadraft::store

@@ -11,6 +11,7 @@
 #include "core/txn/transaction_table.h"
 #include "store/dictionary/dictionary.h"
 #include "store/kv/kv_store.h"
+#include "store/kv/work_budget.h"
 #include "store/runs/run.h"
 #include "store/state/graph_meta.h"
 #include "store/state/keyed_table.h"
@@ -53,6 +54,9 @@ StatusOr<bool> MostHasChanged(const SnapshotSource& source, LogIndex since);
 // `base`: what the other one has, of which the source can tell what has changed (its horizon is not behind it).
 // nullopt: it knows nothing of that, and gets chunks of the older kinds.
 std::unique_ptr<replica::SnapshotReader> ReadSnapshot(SnapshotSource source, std::optional<BaseParts> base);
+// Returns a reader that charges its chunks to `account`, and follows the budget's pauses and portions.
+std::unique_ptr<replica::SnapshotReader> ReadSnapshot(SnapshotSource source, std::optional<BaseParts> base,
+                                                      std::shared_ptr<WorkBudget> budget, WorkAccount account);
 
 }  // namespace quadraft::store
 
