@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/env/read_hint.h"
 #include "net/env/disk_reserve.h"
 #include "net/env/sync_thread.h"
 
@@ -24,6 +25,9 @@ constexpr size_t kReadBytesMax = 1u << 30;  // Of one Read: a wild length must n
 // time. The reserve covers what is accepted in that time if another process takes all the space.
 constexpr uint64_t kPlentifulBytes = uint64_t{4} << 30;
 constexpr Duration kPlentifulSpaceAge = milliseconds(20);
+// LevelDB syncs many megabytes at once, and the log's syncs would queue behind them. So its files go to the disk in
+// steps of this size while they are written.
+constexpr uint64_t kWriteBackBytes = 256u << 10;
 
 Status CheckPath(std::string_view path) {
   const Status bad = InvalidArgument("bad path '", path, "'");
@@ -39,6 +43,10 @@ Status CheckPath(std::string_view path) {
 
 bool IsRoot(std::string_view directory) { return directory.empty() || directory == "."; }
 
+bool IsLogSegment(std::string_view path) { return path.starts_with("log/") && path.ends_with(".log"); }
+
+std::optional<uint64_t> UnpaddedSize(const OpenFile& file) { return file.padding ? file.padding->size() : std::nullopt; }
+
 StatusOr<Fd> OpenDirectory(int root, std::string_view directory) {
   if (directory.size() > 1 && directory.back() == '/') directory.remove_suffix(1);
   if (!IsRoot(directory)) QR_RETURN_IF_ERROR(CheckPath(directory));
@@ -48,21 +56,20 @@ StatusOr<Fd> OpenDirectory(int root, std::string_view directory) {
   return fd;
 }
 
-class FileOnDisk : public File {
+class FileOnDisk : public File, public HintedFile {
  public:
-  FileOnDisk(Fd fd, std::string path, OpenMode mode, std::shared_ptr<SyncThread> sync_thread,
+  FileOnDisk(std::shared_ptr<OpenFile> file, OpenMode mode, std::shared_ptr<SyncThread> sync_thread,
              std::shared_ptr<DiskReserve> reserve, const std::shared_ptr<DiskTraffic>& traffic)
-      : file_(std::make_shared<OpenFile>()),
+      : file_(std::move(file)),
         mode_(mode),
         sync_thread_(std::move(sync_thread)),
         reserve_(std::move(reserve)),
-        traffic_(traffic, &traffic->AreaOf(path)) {
-    file_->fd = std::move(fd);
-    file_->path = std::move(path);
-  }
+        traffic_(traffic, &traffic->AreaOf(file_->path)),
+        writes_back_(mode != OpenMode::kRead && file_->path.starts_with("state/")),
+        end_(writes_back_ ? FileOnDisk::size() : 0) {}
 
   StatusOr<std::string> Read(uint64_t offset, size_t length) const override {
-    if (length > kTrustedReadBytes) {  // Asks for the rest of the file, likely: how much is there?
+    if (length > kTrustedReadBytes || file_->padding) {  // Asks for the rest of the file, likely: how much is there?
       const uint64_t size = this->size();
       length = offset >= size ? 0 : std::min<uint64_t>(length, size - offset);
     }
@@ -83,12 +90,19 @@ class FileOnDisk : public File {
     return out;
   }
 
+  void WillRead(uint64_t offset, size_t length) const override {
+    if (length > 0) posix_fadvise(file_->fd.get(), static_cast<off_t>(offset), static_cast<off_t>(length), POSIX_FADV_WILLNEED);
+  }
+
   Status Append(std::string_view bytes) override {
     if (mode_ == OpenMode::kRead) return FailedPrecondition(file_->path, " was opened to be read");
     while (!bytes.empty()) {
-      const ssize_t n = reserve_->Use([&] { return write(file_->fd.get(), bytes.data(), bytes.size()); });
+      const ssize_t n = reserve_->Use([&] {
+        return file_->padding ? file_->padding->Append(bytes) : write(file_->fd.get(), bytes.data(), bytes.size());
+      });
       if (n >= 0) {
         bytes.remove_prefix(n);
+        if (writes_back_) WriteBack(n);
         traffic_->written_bytes.fetch_add(n, std::memory_order_relaxed);
       } else if (errno != EINTR) {
         return ErrnoStatus(errno, StrCat("append to ", file_->path));
@@ -100,19 +114,34 @@ class FileOnDisk : public File {
   void Sync(absl::AnyInvocable<void(Status)> done) override {
     sync_thread_->Sync(file_, std::move(done));
   }
-  Status SyncNow() override { return file_->SyncNow(); }
+  // The log calls this when a segment is complete. Cutting the zeros now saves EndPadding a sync of its own.
+  Status SyncNow() override {
+    if (file_->padding && file_->padding->Cut() < 0) return ErrnoStatus(errno, StrCat("truncate ", file_->path));
+    return file_->SyncNow();
+  }
 
   uint64_t size() const override {
+    if (const std::optional<uint64_t> size = UnpaddedSize(*file_)) return *size;
     struct stat info;
     return fstat(file_->fd.get(), &info) == 0 ? info.st_size : 0;
   }
 
  private:
+  // Begins to write the steps that an append has completed. This does not wait, so the next sync still reports any error.
+  void WriteBack(uint64_t appended) {
+    const uint64_t from = end_ - end_ % kWriteBackBytes;
+    end_ += appended;
+    const uint64_t length = end_ - end_ % kWriteBackBytes - from;
+    if (length > 0) sync_file_range(file_->fd.get(), static_cast<off_t>(from), static_cast<off_t>(length), SYNC_FILE_RANGE_WRITE);
+  }
+
   std::shared_ptr<OpenFile> file_;
   OpenMode mode_;
   std::shared_ptr<SyncThread> sync_thread_;
   std::shared_ptr<DiskReserve> reserve_;
   const std::shared_ptr<DiskTraffic::Area> traffic_;
+  const bool writes_back_;
+  uint64_t end_;  // A truncation makes it wrong, which costs only speed.
 };
 
 Status MakeDirectories(int root, const std::string& path) {
@@ -173,15 +202,44 @@ FileDisk::FileDisk(Fd root, Fd lock, Executor& executor)
       reserve_(std::make_shared<DiskReserve>(root_.get())),
       sync_thread_(std::make_shared<SyncThread>(executor)) {}
 
-FileDisk::~FileDisk() = default;
+// Zeros that stay are cut at the next start, as after a crash.
+FileDisk::~FileDisk() { EndPadding().IgnoreError(); }
+
+bool FileDisk::PreallocateLog() { return preallocates_ = PaddingPays(root_.get()); }
+
+std::shared_ptr<OpenFile> FileDisk::padded() {
+  const std::lock_guard lock(padded_mutex_);
+  return padded_;
+}
+
+Status FileDisk::EndPadding() {
+  const std::shared_ptr<OpenFile> file = padded();
+  if (file == nullptr) return OkStatus();
+  const int cut = file->padding->End();
+  // The caller must not wait for space and repeat its call, because the state of the file is unknown.
+  if (cut < 0) return Unavailable(Message(ErrnoStatus(errno, StrCat("truncate ", file->path))));
+  {
+    const std::lock_guard lock(padded_mutex_);
+    if (padded_ == file) padded_ = nullptr;
+  }
+  const Status synced = cut > 0 ? file->SyncNow() : OkStatus();
+  return synced.ok() ? synced : Unavailable(Message(synced));
+}
+
+Status FileDisk::EndPaddingOf(std::string_view path) {
+  const std::shared_ptr<OpenFile> file = padded();
+  return file != nullptr && file->path == path ? EndPadding() : OkStatus();
+}
 
 StatusOr<std::unique_ptr<File>> FileDisk::Open(std::string_view path, OpenMode mode) {
   QR_RETURN_IF_ERROR(CheckPath(path));
+  const bool pads = preallocates_ && mode != OpenMode::kRead && IsLogSegment(path);
+  QR_RETURN_IF_ERROR(pads ? EndPadding() : EndPaddingOf(path));
   int flags = O_CLOEXEC;
   if (mode == OpenMode::kRead) {
     flags |= O_RDONLY;
   } else {
-    flags |= O_RDWR | O_CREAT | O_APPEND | (mode == OpenMode::kCreate ? O_TRUNC : 0);
+    flags |= O_RDWR | O_CREAT | (pads ? 0 : O_APPEND) | (mode == OpenMode::kCreate ? O_TRUNC : 0);
   }
   std::string name(path);
   Fd fd(reserve_->Use([&] { return openat(root_.get(), name.c_str(), flags, 0644); }));
@@ -189,12 +247,20 @@ StatusOr<std::unique_ptr<File>> FileDisk::Open(std::string_view path, OpenMode m
   struct stat info;
   if (fstat(fd.get(), &info) != 0) return ErrnoStatus(errno, name);
   if (S_ISDIR(info.st_mode)) return InvalidArgument(name, " is a directory");
-  return std::unique_ptr<File>(
-      std::make_unique<FileOnDisk>(std::move(fd), std::move(name), mode, sync_thread_, reserve_, traffic_));
+  const auto file = std::make_shared<OpenFile>();
+  file->fd = std::move(fd);
+  file->path = std::move(name);
+  if (pads) {
+    file->padding.emplace(file->fd.get(), info.st_size);
+    const std::lock_guard lock(padded_mutex_);
+    padded_ = file;
+  }
+  return std::unique_ptr<File>(std::make_unique<FileOnDisk>(file, mode, sync_thread_, reserve_, traffic_));
 }
 
 Status FileDisk::Remove(std::string_view path) {
   QR_RETURN_IF_ERROR(CheckPath(path));
+  QR_RETURN_IF_ERROR(EndPaddingOf(path));
   const std::string name(path);
   if (unlinkat(root_.get(), name.c_str(), 0) == 0) return OkStatus();
   if (errno == EISDIR && unlinkat(root_.get(), name.c_str(), AT_REMOVEDIR) == 0) return OkStatus();
@@ -204,6 +270,8 @@ Status FileDisk::Remove(std::string_view path) {
 Status FileDisk::Rename(std::string_view from, std::string_view to) {
   QR_RETURN_IF_ERROR(CheckPath(from));
   QR_RETURN_IF_ERROR(CheckPath(to));
+  QR_RETURN_IF_ERROR(EndPaddingOf(from));
+  QR_RETURN_IF_ERROR(EndPaddingOf(to));
   const std::string source(from), target(to);
   const auto rename = [&] { return renameat(root_.get(), source.c_str(), root_.get(), target.c_str()); };
   if (reserve_->Use(rename) == 0) return OkStatus();
@@ -212,6 +280,7 @@ Status FileDisk::Rename(std::string_view from, std::string_view to) {
 
 Status FileDisk::Truncate(std::string_view path, uint64_t size) {
   QR_RETURN_IF_ERROR(CheckPath(path));
+  QR_RETURN_IF_ERROR(EndPaddingOf(path));
   const std::string name(path);
   Fd fd(openat(root_.get(), name.c_str(), O_WRONLY | O_CLOEXEC));
   struct stat info;
@@ -256,6 +325,9 @@ Status FileDisk::SyncDirectory(std::string_view directory) {
 
 StatusOr<uint64_t> FileDisk::FileSize(std::string_view path) {
   QR_RETURN_IF_ERROR(CheckPath(path));
+  if (const std::shared_ptr<OpenFile> file = padded(); file != nullptr && file->path == path) {
+    if (const std::optional<uint64_t> size = UnpaddedSize(*file)) return *size;
+  }
   const std::string name(path);
   struct stat info;
   if (fstatat(root_.get(), name.c_str(), &info, 0) != 0) return ErrnoStatus(errno, name);

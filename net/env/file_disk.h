@@ -5,6 +5,9 @@
 // Syncs run on one thread of their own, in the order of asking; those of one file that wait together are one fdatasync. After
 // a failed one the file's later syncs fail, too: what the kernel still holds of it is unknown ("fsyncgate", 2018).
 // The reserve is a file in the data directory (disk_reserve.h).
+//
+// After PreallocateLog, the segment of the log that was last opened for writing has zeros behind its end (disk_padding.h).
+// No caller sees them. They are durably gone before the next segment is opened, so a crash leaves them only in the newest.
 #ifndef QUADRAFT_NET_ENV_FILE_DISK_H_
 #define QUADRAFT_NET_ENV_FILE_DISK_H_
 
@@ -24,6 +27,7 @@ namespace quadraft::net {
 
 class DiskReserve;
 class SyncThread;
+struct OpenFile;
 
 class FileDisk : public SizedDisk {
  public:
@@ -43,10 +47,19 @@ class FileDisk : public SizedDisk {
   StatusOr<DiskSpace> Space() override;
   Status KeepReserve(uint64_t bytes) override;
 
+  // Applies to the segments that are opened from now on. Returns false, and changes nothing, on a file system where it
+  // would not pay.
+  bool PreallocateLog();
+
   const DiskTraffic& traffic() const { return *traffic_; }
 
  private:
   FileDisk(Fd root, Fd lock, Executor& executor);
+
+  // Removes the zeros for good. The second does so only if `path` is the padded segment.
+  Status EndPadding();
+  Status EndPaddingOf(std::string_view path);
+  std::shared_ptr<OpenFile> padded();
 
   Fd root_;
   Fd lock_;
@@ -56,6 +69,9 @@ class FileDisk : public SizedDisk {
   std::mutex space_mutex_;  // Guards the last reading of Space, which workers call too.
   DiskSpace space_;
   std::chrono::steady_clock::time_point space_read_at_;
+  bool preallocates_ = false;
+  std::mutex padded_mutex_;  // Guards the pointer below, because workers open files too.
+  std::shared_ptr<OpenFile> padded_;
 };
 
 // A Disk for programs without a data directory: every call fails with FailedPrecondition.

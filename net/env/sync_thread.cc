@@ -73,6 +73,7 @@ void SyncThread::Loop() {
     std::map<OpenFile*, Status> synced;
     for (Item& item : batch) {
       const auto [found, first] = synced.try_emplace(item.file.get());
+      if (first && item.file->padding) item.file->padding->Extend();
       if (first) found->second = item.file->SyncNow();
       item.status = found->second;
       executor_.Post([done = std::move(item.done), status = item.status]() mutable {

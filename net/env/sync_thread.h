@@ -5,12 +5,14 @@
 #include <condition_variable>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "core/base/status.h"
 #include "core/env/executor.h"
+#include "net/env/disk_padding.h"
 #include "net/env/fd.h"
 
 namespace quadraft::net {
@@ -21,6 +23,7 @@ struct OpenFile {
   std::string path;
   std::mutex mutex;
   Status sync_error;  // Under mutex. The first failed sync; it stays.
+  std::optional<Padding> padding;  // Only a preallocated segment of the log has one.
 
   Status SyncNow();   // fdatasync, or sync_error. Any thread.
 };

@@ -103,6 +103,21 @@ TEST_F(Damaged, AnUnsyncedTailIsCutEvenWhenSomethingValidStandsBehindTheHole) {
   EXPECT_EQ(env.memory_disk().MutableBytes(File(1))->size(), hole);
 }
 
+TEST_F(Damaged, TheZerosOfAPreallocatedSegmentAreCutWithoutAWarning) {
+  {
+    auto log = OpenLog(env);
+    ASSERT_TRUE(log->Append(kA, Entries(1, 2, 1)).ok());
+    ASSERT_TRUE(SyncAndWait(env, *log).ok());
+  }
+  const size_t size = env.memory_disk().MutableBytes(File(1))->size();
+  env.memory_disk().MutableBytes(File(1))->append(100'001, '\0');
+  auto log = OpenLog(env);
+  ASSERT_NE(log, nullptr);
+  EXPECT_EQ(log->TakeRecovered()[kA].entries, Entries(1, 2, 1));
+  EXPECT_NE(env.lines().back().find("100001 unused bytes"), std::string::npos) << env.lines().back();
+  EXPECT_EQ(env.memory_disk().MutableBytes(File(1))->size(), size);
+}
+
 TEST_F(Damaged, ASegmentWhoseCreationWasCutShortIsRemoved) {
   Fill(10);
   auto file = env.disk().Open(File(2), OpenMode::kCreate);

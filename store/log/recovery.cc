@@ -149,7 +149,7 @@ class Reader {
   // lost pages clean (fsyncgate).
   Status Repair() {
     Disk& disk = env_.disk();
-    if (torn_) env_.Log(LogLevel::kWarning, cut_);
+    if (torn_) env_.Log(only_zeros_cut_ ? LogLevel::kInfo : LogLevel::kWarning, cut_);
     for (const uint64_t number : given_up_) {
       QR_RETURN_IF_ERROR(disk.Remove(Path(number)));
       QR_RETURN_IF_ERROR(disk.SyncDirectory(directory_));
@@ -312,7 +312,10 @@ class Reader {
       remove_ = Path(numbers_[later]);
     }
     SIM_SOMETIMES(true, "torn-tail-cut");
-    cut_ = StrCat(where, "; never synced: ", bytes.size() - offset, " bytes cut");
+    // A preallocated segment ends like this after every crash.
+    only_zeros_cut_ = bytes.find_first_not_of('\0', offset) == std::string::npos;
+    cut_ = only_zeros_cut_ ? StrCat(path, ": ", bytes.size() - offset, " unused bytes cut from its end")
+                           : StrCat(where, "; never synced: ", bytes.size() - offset, " bytes cut");
     damage_ = where;
     torn_ = true;
     return OkStatus();
@@ -346,6 +349,7 @@ class Reader {
   Replay replay_;
   std::vector<uint64_t> given_up_;
   bool torn_ = false;
+  bool only_zeros_cut_ = false;
   std::string cut_;         // What is said of a tail that is cut ...
   std::string damage_;      // ... and why.
   std::string last_bytes_;  // Of the last segment.

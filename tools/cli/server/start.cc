@@ -192,6 +192,8 @@ int Running::Run(SignalWatch& signals) {
   if (!env.ok()) return Complain(env.status()), absl::IsInvalidArgument(env.status()) ? 2 : 1;
   env_ = *std::move(env);
   began_ = env_->clock().WallNow();
+  auto* const disk = dynamic_cast<net::FileDisk*>(&env_->disk());
+  if (disk != nullptr && settings_.at("preallocate-log").value.front() == "true") disk->PreallocateLog();
   if (SettingInForce& name = settings_.at("cluster-name"); name.value.front() != env_->cluster()) {
     name = {{env_->cluster()}, StrCat(data, "/", net::kClusterNameFile)};
     plan->node.settings = settings_;

@@ -86,6 +86,9 @@ def open_file(name: str, stored: bytes, keys: dict[int, bytes], nonces: set[byte
     content, at = bytearray(), 1024
     while at < len(stored):
         place = stored[at:at + 8]
+        # A crash leaves zeros at the end of a preallocated segment of the log.
+        if name.startswith("log/") and not any(place) and not any(stored[at:]):
+            break
         offset, length = int.from_bytes(place[:6], "little"), int.from_bytes(place[6:], "little")
         require(offset == len(content), f"{name} has a gap at {offset}")
         require(0 < length <= 4096 - offset % 4096, f"{name} has a frame of {length} at {offset}")
