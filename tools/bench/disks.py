@@ -1,0 +1,243 @@
+#!/usr/bin/python3
+"""Measures how nodes use their disks (docs/adr/0048-disks.md).
+
+    tools/bench/disks.py --quadraft bazel-bin/tools/quadraft log background cold
+
+log         Writes to one node, with and without preallocate-log.
+background  The p99 of steady writes beside moves, backups and merges, with and without a budget.
+cold        Queries that find nothing in the page cache. --baseline names a program to compare with.
+            If fio and strace are installed, the same reads are replayed with other system calls.
+"""
+
+import argparse
+import collections
+import concurrent.futures
+import contextlib
+import http.client
+import itertools
+import json
+import os
+import pathlib
+import re
+import shutil
+import statistics
+import subprocess
+import sys
+import time
+from collections.abc import Callable
+
+from real_cluster import (
+    HOST, UPDATE_HEADERS, Cluster, await_quiet, require, run_checks, say, write_random_texts
+)
+
+SHARDS = 4
+WRITES_PER_SECOND = 200
+SETTLE_SECONDS_MAX = 90
+TEXT_BYTES = 200
+# One subject in so many has the mark for which the scattered query asks.
+MARKED_ONE_IN = 2000
+COLD_QUERIES = {
+    "scattered": "SELECT ?s ?t { ?s <urn:mark> 1 ; <urn:text> ?t }",
+    "scan": "SELECT (SUM(STRLEN(?t)) AS ?n) { ?s <urn:text> ?t }",
+}
+FIO_ENGINES = {"pread": ["psync"], "io_uring": ["io_uring", "--iodepth=32"], "mmap": ["mmap"]}
+SUBJECTS = itertools.count()
+
+
+def measure_log(options: argparse.Namespace) -> None:
+    figures = collections.defaultdict(list)
+    for turn, on in itertools.product(range(options.turns), (0, 1)):
+        preallocates = on != turn % 2
+        with contextlib.ExitStack() as stack:
+            cluster = Cluster(stack, options.quadraft, 1)
+            cluster.found(1, f"--preallocate-log={str(preallocates).lower()}")
+            command = [options.bench_http, "--endpoints", cluster.endpoints(), "--only", "write"]
+            command += ["--clients", "1,64", "--seconds", str(options.seconds / 4)]
+            command += ["--warm-up", "0.1", "-o", "json"]
+            for row in json.loads(subprocess.check_output(command)):
+                require(row["errors"] == 0, f"writes failed: {row['error_kinds']}")
+                for figure in ("per_second", "p50_ms", "p99_ms"):
+                    figures[row["clients"], figure, preallocates].append(row[figure])
+    say("clients  figure       appended  preallocated  ratio")
+    for clients, figure in sorted({key[:2] for key in figures}):
+        off, on = (statistics.median(figures[clients, figure, side]) for side in (False, True))
+        say(f"{clients:7}  {figure:10} {off:10.3f} {on:13.3f} {on / off:6.2f}")
+
+
+def write_until(cluster: Cluster, ended: Callable[[], bool]) -> list[float]:
+    """Returns the milliseconds from when each write was due, so a stall counts for all it delays."""
+    latencies = []
+    connection = http.client.HTTPConnection(HOST, cluster.http_ports[1])
+    with contextlib.closing(connection):
+        due = time.monotonic()
+        while not ended():
+            due += 1 / WRITES_PER_SECOND
+            time.sleep(max(0, due - time.monotonic()))
+            update = f"INSERT DATA {{ <urn:w:{next(SUBJECTS)}> <urn:p> 1 }}"
+            connection.request("POST", "/sparql", update.encode(), UPDATE_HEADERS)
+            answer = connection.getresponse()
+            require(answer.read() is not None and answer.status < 300, f"a write: {answer.status}")
+            latencies.append(1000 * (time.monotonic() - due))
+    return latencies
+
+
+def move_a_shard(cluster: Cluster, shard: int) -> None:
+    """Moves the shard between nodes 3 and 4, which are in one zone."""
+
+    def voters() -> set[int]:
+        return set(cluster.get(1, "/shards")[shard - 1]["voters"])
+
+    source, target = (3, 4) if 3 in voters() else (4, 3)
+    path = f"/shards/{shard}/move?from={source}&to={target}"
+    cluster.wait_for("the move begins", lambda: cluster.text(1, "POST", path) is not None)
+    cluster.wait_for("the move ends", lambda: voters() == {1, 2, target})
+
+
+def write_beside(
+    cluster: Cluster, work: Callable[[], object], seconds: float
+) -> tuple[list[float], float]:
+    """Repeats the work for that long. Returns the writes' latencies and the work's mean time."""
+
+    def repeat() -> float:
+        begun, count = time.monotonic(), 0
+        while count == 0 or time.monotonic() < begun + seconds:
+            work()
+            count += 1
+        return (time.monotonic() - begun) / count
+
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        working = pool.submit(repeat)
+        return write_until(cluster, working.done), working.result()
+
+
+def measure_background(options: argparse.Namespace) -> None:
+    with contextlib.ExitStack() as stack:
+        cluster = Cluster(stack, options.quadraft, 4)
+        cluster.found(3, "--shards", str(SHARDS), "--replicas", "3")
+        cluster.text(1, "POST", "/balance/pause?kind=size&kind=load")
+        data = cluster.folder / "data.nt"
+        with open(data, "w", encoding="ascii") as file:
+            for n in range(options.quads):
+                file.write(f'<urn:s:{n // 8}> <urn:p:{n % 8}> "text {n * 7919 % 99991}" .\n')
+        cluster.load(data)
+        cluster.join(4, "--zone", "c")
+        # Both receivers of the measured moves also serve another shard.
+        move_a_shard(cluster, 2)
+        await_quiet(cluster.pids(), options.settle)
+        to = ("-e", cluster.endpoints())
+        works: dict[str, Callable[[], object]] = {
+            "calm": lambda: time.sleep(options.seconds),
+            "move": lambda: move_a_shard(cluster, 1),
+            "backup": lambda: cluster.run("backup", "create", f"{data}.backup", "--full", *to),
+            "merge": lambda: cluster.run("compact", *to),
+        }
+        latencies, times = collections.defaultdict(list), collections.defaultdict(list)
+        for _, percent in itertools.product(range(options.turns), options.percents):
+            if percent != "-":
+                cluster.run("config", "set", "background-percent", percent, *to)
+            for name, work in works.items():
+                more, seconds = write_beside(cluster, work, options.seconds)
+                latencies[percent, name] += more
+                times[percent, name].append(seconds)
+    p99 = {key: statistics.quantiles(values, n=100)[-1] for key, values in latencies.items()}
+    say("percent  beside  writes  p50 ms  p99 ms  over calm  seconds of the work")
+    for (percent, name), values in latencies.items():
+        row = f"{percent:>7}  {name:6} {len(values):7} {statistics.median(values):7.2f}"
+        row += f" {p99[percent, name]:7.2f} {p99[percent, name] / p99[percent, 'calm']:10.1f}"
+        say(f"{row} {statistics.median(times[percent, name]):8.1f}")
+
+
+def restart(cluster: Cluster, program: str, cold: bool) -> None:
+    """Empties the node's cache, and takes its tables out of the page cache or puts them in."""
+    cluster.stop(1)
+    cluster.program = program
+    cluster.start(1)
+    cluster.wait_until_ready()
+    for table in (cluster.data(1) / "state").glob("*.ldb"):
+        with contextlib.suppress(FileNotFoundError), open(table, "rb") as file:
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED) if cold else file.read()
+
+
+def replay_reads(cluster: Cluster, query: str, turns: int) -> None:
+    """Traces the reads of the query, and lets fio repeat them with no work in between."""
+    trace, log = cluster.folder / "trace", cluster.folder / "iolog"
+    command = ["strace", "-qq", "-f", "-y", "-s0", "-e", "pread64", "-o", str(trace)]
+    with subprocess.Popen([*command, "-p", str(cluster.pids()[0])]) as tracer:
+        time.sleep(0.5)
+        cluster.select(1, query)
+        tracer.terminate()
+    reads = re.findall(r'<(\S+\.ldb)>, "".*, (\d+), (\d+)\)', trace.read_text())
+    require(reads, "strace has seen no read of a table")
+    tables = sorted({table for table, _, _ in reads})
+    lines = [f"{table} {action}" for table in tables for action in ("add", "open")]
+    lines += [f"{table} read {offset} {length}" for table, length, offset in reads]
+    log.write_text("\n".join(["fio version 2 iolog", *lines, ""]))
+    for cold in (True, False):
+        row = f"  {len(reads)} reads replayed {'cold' if cold else 'warm'}:"
+        for name, (engine, *flags) in FIO_ENGINES.items():
+            command = ["fio", "--name=replay", f"--read_iolog={log}", f"--ioengine={engine}"]
+            command += [f"--invalidate={int(cold)}", "--fadvise_hint=0", "--readonly", *flags]
+            runs = [subprocess.check_output([*command, "--output-format=json"]) for _ in range(turns)]
+            times = [json.loads(run)["jobs"][0]["read"]["runtime"] for run in runs]
+            row += f" {name} {statistics.median(times):.0f} ms"
+        say(row)
+
+
+def measure_cold(options: argparse.Namespace) -> None:
+    programs = [program for program in (options.baseline, options.quadraft) if program]
+    with contextlib.ExitStack() as stack:
+        cluster = Cluster(stack, programs[0], 1)
+        cluster.found(1)
+        data = cluster.folder / "texts.nt"
+        write_random_texts(data, options.quads, TEXT_BYTES)
+        with open(data, "a", encoding="ascii") as file:
+            for n in range(0, options.quads, MARKED_ONE_IN):
+                file.write(f'<urn:s:{n}> <urn:mark> "1"^^<http://www.w3.org/2001/XMLSchema#integer> .\n')
+        cluster.load(data)
+        await_quiet(cluster.pids(), options.settle)
+        say(f"the store has {cluster.disk_bytes(1, 'state') >> 20} MB")
+        for name, query in COLD_QUERIES.items():
+            times, answers = collections.defaultdict(list), []
+            for _, cold, program in itertools.product(range(options.turns), (True, False), programs):
+                restart(cluster, program, cold)
+                begun = time.monotonic()
+                answers.append(sorted(cluster.select(1, query)))
+                times[program, cold].append(1000 * (time.monotonic() - begun))
+            require(answers[0] and answers.count(answers[0]) == len(answers), "the answers differ")
+            for program in programs:
+                cold_ms, warm_ms = (statistics.median(times[program, side]) for side in (True, False))
+                say(f"{name}: {cold_ms:.1f} ms cold and {warm_ms:.1f} ms warm with {program}")
+            if shutil.which("fio") and shutil.which("strace") and not options.no_replay:
+                restart(cluster, options.quadraft, cold=False)
+                replay_reads(cluster, query, options.turns)
+
+
+ROWS = {"log": measure_log, "background": measure_background, "cold": measure_cold}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    built = pathlib.Path(__file__).resolve().parents[2] / "bazel-bin/tools"
+    add = parser.add_argument
+    add("rows", nargs="+", choices=ROWS)
+    add("--quadraft", default=str(built / "quadraft"), help="the program")
+    add("--baseline", help="another program, for the row cold")
+    add("--bench-http", default=str(built / "bench/bench-http"), help="the load generator")
+    add("--quads", type=int, default=1_000_000, help="the size of the data (1000000)")
+    add("--turns", type=int, default=3, help="repetitions of each case (3)")
+    add("--seconds", type=float, default=4, help="the least time of each case (4)")
+    add("--percents", type=lambda text: text.split(","), default="0,25",
+        help="values of background-percent (0,25); - suits a program without that setting")
+    add("--settle", type=float, default=SETTLE_SECONDS_MAX, help="longest wait for idle nodes (90)")
+    add("--no-replay", action="store_true", help="use neither strace nor fio")
+    options = parser.parse_args()
+    if options.quads < 1 or options.turns < 1 or options.seconds < 0.4:
+        parser.error("--quads and --turns must be at least 1, and --seconds at least 0.4")
+    for row in options.rows:
+        ROWS[row](options)
+
+
+if __name__ == "__main__":
+    sys.exit(run_checks(main))
