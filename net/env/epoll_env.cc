@@ -13,6 +13,7 @@
 #include "core/env/read_file.h"
 #include "net/env/file_disk.h"
 #include "net/env/address.h"
+#include "net/env/io_threads.h"
 #include "net/env/tcp_network.h"
 
 namespace quadraft::net {
@@ -65,6 +66,9 @@ StatusOr<std::unique_ptr<EpollEnv>> EpollEnv::Create(EpollOptions options) {
   }
   QR_RETURN_IF_ERROR(env->FindClusterName());
   QR_RETURN_IF_ERROR(env->LoadCertificates());
+  if (said.io_threads > 0) {
+    QR_ASSIGN_OR_RETURN(env->io_threads_, IoThreads::Start(env->loop_, said.io_threads, said.loaded_for_testing));
+  }
   env->mesh_ = std::make_unique<PeerMesh>(
       *env, env->loop_,
       MeshOptions{env->options_.node, env->options_.cluster, env->options_.peers, env->options_.pin_peers, env->tls_peers_.get(), env->options_.tls.peers_strict});
@@ -138,21 +142,20 @@ void EpollEnv::FollowPeerSecrets() {
 TlsHandshakes EpollEnv::tls_handshakes() const {
   TlsHandshakes sum;
   for (const TlsContext* const context : {tls_server_.get(), tls_peers_.get(), tls_client_.get()}) {
-    if (context == nullptr) continue;
-    const TlsHandshakes& one = context->handshakes();
-    sum.done += one.done;
-    sum.failed += one.failed;
-    sum.busy_ns += one.busy_ns;
-    sum.post_quantum += one.post_quantum;
+    if (context != nullptr) sum += context->handshakes();
   }
   return sum;
 }
+
+size_t EpollEnv::connections_on_io_threads() const { return io_threads_ == nullptr ? 0 : io_threads_->connections(); }
 
 EpollEnv::~EpollEnv() {
   mesh_ = nullptr;   // No message any more,
   disk_ = nullptr;   // no sync's completion,
   loop_.Shutdown();  // and nothing that was posted or offloaded.
 }
+
+Executor& EpollEnv::executor() { return loop_; }
 
 void EpollEnv::Run() { loop_.Run(); }
 void EpollEnv::RunOnce(Duration max_wait) { loop_.RunOnce(max_wait); }
@@ -192,9 +195,9 @@ void EpollEnv::OnMessage(Channel channel, MessageHandler handler) {
 StatusOr<std::unique_ptr<Listener>> EpollEnv::Listen(std::string_view address,
                                                      AcceptHandler on_accept) {
   const StreamTuning tuning = {.descriptors = descriptors_};
-  if (!address.starts_with(kTlsScheme)) return TcpListen(loop_, address, std::move(on_accept), tuning);
+  if (!address.starts_with(kTlsScheme)) return TcpListen(loop_, address, std::move(on_accept), tuning, nullptr, io_threads_.get());
   if (tls_server_ == nullptr) return InvalidArgument("cannot listen on ", address, ": there is no certificate");
-  auto listener = TcpListen(loop_, address.substr(kTlsScheme.size()), std::move(on_accept), tuning, tls_server_.get());
+  auto listener = TcpListen(loop_, address.substr(kTlsScheme.size()), std::move(on_accept), tuning, tls_server_.get(), io_threads_.get());
   if (!listener.ok()) return Annotate(listener.status(), address);
   return std::unique_ptr<Listener>(std::make_unique<TlsListener>(*std::move(listener)));
 }

@@ -9,6 +9,7 @@
 #ifndef QUADRAFT_NET_ENV_EPOLL_ENV_H_
 #define QUADRAFT_NET_ENV_EPOLL_ENV_H_
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -26,6 +27,8 @@
 #include "net/tls/context.h"
 
 namespace quadraft::net {
+
+class IoThreads;
 
 struct TlsOptions {
   TlsFiles server;  // For Listen("tls://..."); no certificate: there is none.
@@ -58,6 +61,10 @@ struct EpollOptions {
   std::string log_first_line;  // Goes before all others.
   // Takes each line that passes log_level instead of stderr, without time and level.
   absl::AnyInvocable<void(LogLevel, std::string_view line)> log_sink;
+  // The threads that serve accepted streams while the loop is loaded (io_threads.h). With 0 the loop does it all.
+  int io_threads = 0;
+  // If this is set, it says when the loop counts as loaded.
+  std::function<bool()> loaded_for_testing;
 };
 
 class EpollEnv : public Env, private Network {
@@ -81,9 +88,10 @@ class EpollEnv : public Env, private Network {
   std::string peer_address() const { return mesh_->address(); }  // As bound.
   const MeshStats& mesh_stats() const { return mesh_->stats(); }
   TlsHandshakes tls_handshakes() const;  // With clients, other nodes and other servers.
+  size_t connections_on_io_threads() const;
 
   Clock& clock() override { return loop_.clock(); }
-  Executor& executor() override { return loop_; }
+  Executor& executor() override;
   Network& network() override { return *this; }
   Disk& disk() override { return *disk_; }
   Random& random(std::string_view name) override;
@@ -113,6 +121,7 @@ class EpollEnv : public Env, private Network {
   const uint64_t seed_;
   const DescriptorShares descriptors_ = ShareDescriptors();
   EventLoop loop_;
+  std::unique_ptr<IoThreads> io_threads_;  // Null without any.
   LogWriter log_;
   std::unique_ptr<Disk> disk_;
   std::map<std::string, Random, std::less<>> randoms_;

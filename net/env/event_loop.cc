@@ -73,11 +73,13 @@ class EventLoop::WatchImpl : public EventLoop::Watch {
   std::unique_ptr<Registration> registration_;
 };
 
-EventLoop::EventLoop(int offload_threads)
+EventLoop::EventLoop(int offload_threads) : EventLoop(offload_threads, 1) {}
+
+EventLoop::EventLoop(int offload_threads, int urgent_threads)
     : epoll_(epoll_create1(EPOLL_CLOEXEC)),
       wake_(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)),
       workers_(clock_, offload_threads),
-      urgent_workers_(clock_, 1) {
+      urgent_workers_(clock_, urgent_threads) {
   QR_CHECK(epoll_.valid() && wake_.valid()) << "epoll or eventfd: " << errno;
   epoll_event event = {};
   event.events = EPOLLIN;
@@ -176,6 +178,8 @@ void EventLoop::RunOnce(Duration max_wait) {
   epoll_event events[kEventsPerRound];
   const int count = epoll_wait(epoll_.get(), events, kEventsPerRound, wait_ms);
   QR_CHECK(count >= 0 || errno == EINTR) << "epoll_wait: " << errno;
+  ++round_;
+  const MonotonicTime began = clock_.Now();
   {
     std::lock_guard lock(mutex_);
     waiting_ = false;
@@ -193,6 +197,7 @@ void EventLoop::RunOnce(Duration max_wait) {
   std::exchange(dead_registrations_, {}).clear();
   RunTimers();
   RunPosted();
+  busy_ns_.fetch_add((clock_.Now() - began).count(), std::memory_order_relaxed);
 }
 
 void EventLoop::RunTimers() {
@@ -228,6 +233,7 @@ void EventLoop::RunPosted() {
 }
 
 void EventLoop::Shutdown() {
+  if (before_shutdown_) std::exchange(before_shutdown_, nullptr)();
   workers_.Stop();
   urgent_workers_.Stop();
   {

@@ -39,6 +39,9 @@ class EventLoop : public Executor {
   };
 
   explicit EventLoop(int offload_threads);
+  // Makes a loop that starts no threads. Nothing may be offloaded to it.
+  struct WithoutWorkers {};
+  explicit EventLoop(WithoutWorkers) : EventLoop(0, 0) {}
   ~EventLoop() override;
 
   void Post(Closure fn) override;
@@ -58,8 +61,14 @@ class EventLoop : public Executor {
 
   // No worker runs any more, no closure is kept, none is taken from here on. What they own is destroyed inside.
   void Shutdown();
+  // Shutdown calls `stop` first, to end other threads that post to this loop. There is one at most.
+  void BeforeShutdown(Closure stop) { before_shutdown_ = std::move(stop); }
 
   Clock& clock() { return clock_; }
+  // The number of the current round.
+  uint64_t round() const { return round_; }
+  // The time that the finished rounds took, without their waits. Any thread may ask.
+  Duration busy_time() const { return Duration(busy_ns_.load(std::memory_order_relaxed)); }
 
  private:
   struct Registration;
@@ -72,6 +81,7 @@ class EventLoop : public Executor {
     }
   };
 
+  EventLoop(int offload_threads, int urgent_threads);
   int WaitMs(Duration max_wait);
   void RunTimers();
   void RunPosted();
@@ -82,6 +92,9 @@ class EventLoop : public Executor {
   Fd epoll_;
   Fd wake_;
   std::atomic<bool> stop_{false};
+  uint64_t round_ = 0;
+  std::atomic<int64_t> busy_ns_{0};
+  Closure before_shutdown_;
 
   std::mutex mutex_;
   std::vector<Closure> posted_;  // Under mutex_.

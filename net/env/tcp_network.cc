@@ -13,6 +13,8 @@
 #include <vector>
 
 #include "net/env/address.h"
+#include "net/env/io_threads.h"
+#include "net/env/movable_stream.h"
 #include "net/env/tls_transport.h"
 #include "net/env/transport.h"
 
@@ -61,10 +63,26 @@ Fd NewSocket(int family) {
   return Fd(socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
 }
 
+// Runs a server's handshake on `thread`, and calls `done` on the node's loop. The context's counters belong to that loop,
+// so the handshake counts by itself.
+void ShakeHandsOn(IoThread& thread, Fd socket, const TlsContext& tls, TlsHandshakeDone done) {
+  auto counts = std::make_shared<TlsHandshakes>();
+  TlsHandshakeDone reply = [&thread, &tls, counts, done = std::move(done)](StatusOr<std::unique_ptr<Transport>> transport) mutable {
+    thread.Reply([&tls, counted = *counts, done = std::move(done), transport = std::move(transport)]() mutable {
+      tls.handshakes() += counted;
+      done(std::move(transport));
+    });
+  };
+  thread.Send([&thread, socket = std::move(socket), ssl = tls.Accept(), plain_too = tls.plain_too(), counts,
+               revocations = tls.revocations(), reply = std::move(reply)]() mutable {
+    ShakeHands(thread.loop(), std::move(socket), std::move(ssl), plain_too, *counts, std::move(revocations), std::move(reply));
+  });
+}
+
 class Acceptor : public std::enable_shared_from_this<Acceptor> {
  public:
-  Acceptor(EventLoop& loop, Fd socket, Network::AcceptHandler on_accept, StreamTuning tuning, const TlsContext* tls)
-      : loop_(loop), socket_(std::move(socket)), on_accept_(std::move(on_accept)), tuning_(tuning), tls_(tls) {}
+  Acceptor(EventLoop& loop, Fd socket, Network::AcceptHandler on_accept, StreamTuning tuning, const TlsContext* tls, IoThreads* threads)
+      : loop_(loop), socket_(std::move(socket)), on_accept_(std::move(on_accept)), tuning_(tuning), tls_(tls), threads_(threads) {}
 
   void Start() {
     watch_ = loop_.WatchFd(socket_.get(), EPOLLIN, [weak = weak_from_this()](uint32_t) {
@@ -104,17 +122,24 @@ class Acceptor : public std::enable_shared_from_this<Acceptor> {
   }
 
   void Admit(Fd fd, std::string peer) {
-    if (tls_ == nullptr) return on_accept_(MakeTcpStream(loop_, MakeTcpTransport(std::move(fd)), std::move(peer), tuning_));
+    if (threads_ != nullptr) threads_->NoteArrival();
+    if (tls_ == nullptr) return HandOver(MakeTcpTransport(std::move(fd)), std::move(peer));
     if (handshakes_ == kTlsHandshakesMax) return;
     ++handshakes_;
-    ShakeHands(loop_, std::move(fd), tls_->Accept(), tls_->plain_too(), tls_->handshakes(), tls_->revocations(),
-               [weak = weak_from_this(), peer = std::move(peer)](StatusOr<std::unique_ptr<Transport>> transport) {
-                 const auto self = weak.lock();
-                 if (self == nullptr) return;
-                 --self->handshakes_;
-                 if (!transport.ok() || self->watch_ == nullptr) return;
-                 self->on_accept_(MakeTcpStream(self->loop_, *std::move(transport), peer, self->tuning_));
-               });
+    TlsHandshakeDone done = [weak = weak_from_this(), peer = std::move(peer)](StatusOr<std::unique_ptr<Transport>> transport) {
+      const auto self = weak.lock();
+      if (self == nullptr) return;
+      --self->handshakes_;
+      if (!transport.ok() || self->watch_ == nullptr) return;
+      self->HandOver(*std::move(transport), peer);
+    };
+    if (threads_ != nullptr && threads_->loaded()) return ShakeHandsOn(threads_->Next(), std::move(fd), *tls_, std::move(done));
+    ShakeHands(loop_, std::move(fd), tls_->Accept(), tls_->plain_too(), tls_->handshakes(), tls_->revocations(), std::move(done));
+  }
+
+  void HandOver(std::unique_ptr<Transport> transport, std::string peer) {
+    if (threads_ != nullptr) return on_accept_(MakeMovableStream(*threads_, std::move(transport), std::move(peer), tuning_));
+    on_accept_(MakeTcpStream(loop_, std::move(transport), std::move(peer), tuning_));
   }
 
   EventLoop& loop_;
@@ -122,6 +147,7 @@ class Acceptor : public std::enable_shared_from_this<Acceptor> {
   Network::AcceptHandler on_accept_;
   const StreamTuning tuning_;
   const TlsContext* const tls_;
+  IoThreads* const threads_;
   size_t handshakes_ = 0;  // Under way.
   std::unique_ptr<EventLoop::Watch> watch_;
 };
@@ -255,7 +281,7 @@ class Connector : public std::enable_shared_from_this<Connector> {
 
 StatusOr<std::unique_ptr<Listener>> TcpListen(EventLoop& loop, std::string_view address,
                                               Network::AcceptHandler on_accept,
-                                              StreamTuning tuning, const TlsContext* tls) {
+                                              StreamTuning tuning, const TlsContext* tls, IoThreads* threads) {
   QR_ASSIGN_OR_RETURN(const HostPort host_port, ParseHostPort(address));
   const auto addresses = ResolveBlocking(host_port);
   if (!addresses.ok()) return InvalidArgument("cannot listen on '", address, "': ", addresses.status().message());
@@ -271,7 +297,7 @@ StatusOr<std::unique_ptr<Listener>> TcpListen(EventLoop& loop, std::string_view 
   }
   bound.length = sizeof(bound.storage);
   getsockname(fd.get(), bound.get(), &bound.length);
-  auto acceptor = std::make_shared<Acceptor>(loop, std::move(fd), std::move(on_accept), tuning, tls);
+  auto acceptor = std::make_shared<Acceptor>(loop, std::move(fd), std::move(on_accept), tuning, tls, threads);
   acceptor->Start();
   return std::unique_ptr<Listener>(
       std::make_unique<TcpListener>(std::move(acceptor), bound.ToString()));

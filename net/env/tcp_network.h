@@ -16,14 +16,18 @@
 
 namespace quadraft::net {
 
+class IoThreads;
+
 inline constexpr int kUserTimeoutMs = 10'000;  // StreamTuning::user_timeout_ms between nodes.
 inline constexpr Duration kConnectTimeout = seconds(5);  // With the TLS handshake.
 inline constexpr size_t kTlsHandshakesMax = 1024;        // Of one listener at a time; who comes then is closed.
 
 // As Network::Listen, and names are looked up before it returns. `tls`, which outlives the listener, decides whether it is by TLS.
+// With `threads`, the handshakes and the accepted streams use the I/O threads under load (movable_stream.h).
 StatusOr<std::unique_ptr<Listener>> TcpListen(EventLoop& loop, std::string_view address,
                                               Network::AcceptHandler on_accept,
-                                              StreamTuning tuning = {}, const TlsContext* tls = nullptr);
+                                              StreamTuning tuning = {}, const TlsContext* tls = nullptr,
+                                              IoThreads* threads = nullptr);
 
 // As Network::Connect, with `tls` as above. Names other than "localhost" are looked up by an Offload worker, each
 // time anew, and all their addresses are tried.

@@ -63,6 +63,14 @@ class Connection : public std::enable_shared_from_this<Connection> {
   X509* certificate() const { return transport_ == nullptr ? nullptr : transport_->certificate(); }
   Fd CopyOfSocket() const { return Fd(transport_ == nullptr ? -1 : fcntl(transport_->fd(), F_DUPFD_CLOEXEC, 0)); }
 
+  void OnFlushed(Closure flushed) { flushed_ = std::move(flushed); }
+
+  std::unique_ptr<Transport> ReleaseTransport() {
+    if (unsent_ > 0 || closing_ || read_ended_ || write_broken_) return nullptr;
+    watch_ = nullptr;
+    return std::move(transport_);
+  }
+
   // The handle is gone. `handlers_` may be running up the stack: they die with the connection, uncalled. What is queued
   // behind CloseWhenSent still goes out, for kLingerMax at most; anything else unsent is a break that the peer must see.
   void Abandon() {
@@ -212,6 +220,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
       above_mark_ = false;
       if (handlers_.on_drain) handlers_.on_drain();
     }
+    if (flushed_ && !abandoned_) flushed_();
   }
 
   void Consume(size_t count) {
@@ -244,6 +253,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   const std::string peer_;
   const StreamTuning tuning_;
   Stream::Handlers handlers_;
+  Closure flushed_;
   std::unique_ptr<EventLoop::Watch> watch_;  // Destroyed before transport_ (below Abandon, Close too).
   uint32_t events_ = 0;
   std::deque<std::string> queue_;
@@ -283,6 +293,7 @@ class TcpStream : public Stream {
   }
   X509* certificate() const { return connection_->certificate(); }
   Fd CopyOfSocket() const { return connection_->CopyOfSocket(); }
+  Connection& connection() { return *connection_; }
 
  private:
   std::shared_ptr<Connection> connection_;
@@ -299,5 +310,9 @@ std::unique_ptr<Stream> MakeTcpStream(EventLoop& loop, std::unique_ptr<Transport
 X509* CertificateOf(const Stream& made_here) { return static_cast<const TcpStream&>(made_here).certificate(); }
 
 Fd TakeSocket(std::unique_ptr<Stream> made_here) { return static_cast<const TcpStream&>(*made_here).CopyOfSocket(); }
+
+std::unique_ptr<Transport> ReleaseTransport(Stream& made_here) { return static_cast<TcpStream&>(made_here).connection().ReleaseTransport(); }
+
+void OnFlushed(Stream& made_here, Closure flushed) { static_cast<TcpStream&>(made_here).connection().OnFlushed(std::move(flushed)); }
 
 }  // namespace quadraft::net

@@ -32,6 +32,13 @@ X509* CertificateOf(const Stream& made_here);
 // Destroys such a stream and leaves its connection open. The result is not valid when the connection has ended.
 Fd TakeSocket(std::unique_ptr<Stream> made_here);
 
+// Takes the connection out of such a stream, which calls no handler afterwards. Another stream can go on with it, on any
+// loop. Returns null, and changes nothing, if bytes are unsent or either direction has begun to end.
+std::unique_ptr<Transport> ReleaseTransport(Stream& made_here);
+
+// Has such a stream call `flushed` whenever unsent_bytes() may have fallen, except when on_close is called.
+void OnFlushed(Stream& made_here, Closure flushed);
+
 }  // namespace quadraft::net
 
 #endif  // QUADRAFT_NET_ENV_TCP_STREAM_H_

@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <atomic>
 #include <optional>
 #include <string>
 #include <utility>
@@ -31,7 +32,7 @@ class TlsTransport : public Transport {
     if (revocations != nullptr) watched_.emplace(std::move(revocations), ssl_.get(), [this] { Revoke(); });
   }
   ~TlsTransport() override {
-    if (!reset_ && why_.empty()) SSL_shutdown(ssl_.get());
+    if (!reset_ && !revoked_ && why_.empty()) SSL_shutdown(ssl_.get());
     ERR_clear_error();
   }
 
@@ -72,14 +73,16 @@ class TlsTransport : public Transport {
     SetResetOnClose(socket_.get(), reset);
   }
   int fd() const override { return socket_.get(); }
-  std::string Explain(int error) const override { return why_.empty() ? Transport::Explain(error) : why_; }
+  std::string Explain(int error) const override {
+    if (revoked_) return "TLS: the other end's certificate has been revoked";
+    return why_.empty() ? Transport::Explain(error) : why_;
+  }
   X509* certificate() const override { return certificate_.get(); }
 
  private:
-  // The loop wakes those who wait for bytes. What came before is not read any more.
+  // The loop wakes those who wait for bytes. What came before is not read any more. The connection may be on another thread.
   void Revoke() {
     revoked_ = true;
-    why_ = "TLS: the other end's certificate has been revoked";
     shutdown(socket_.get(), SHUT_RDWR);
   }
 
@@ -96,7 +99,7 @@ class TlsTransport : public Transport {
         return Result::kBroken;
       default:
         *error = EPROTO;
-        if (!revoked_) why_ = StrCat("TLS: ", ExplainTls(ssl_.get()));
+        why_ = StrCat("TLS: ", ExplainTls(ssl_.get()));
         return Result::kBroken;
     }
   }
@@ -107,7 +110,7 @@ class TlsTransport : public Transport {
   std::string record_;
   bool retry_ = false;
   bool reset_ = false;
-  bool revoked_ = false;
+  std::atomic<bool> revoked_ = false;
   std::string why_;  // Of what broke it, if TLS knows.
   std::optional<Revocations::Connection> watched_;  // Destroyed before ssl_.
 };

@@ -18,7 +18,7 @@ TEST_P(ServerTest, AnswersWholeAndKeepsTheConnection) {
   client->Await("GET /y ");
   EXPECT_EQ(server->stats().requests, 2u);
   EXPECT_EQ(server->stats().connections_accepted, 1u);
-  EXPECT_EQ(requests[0].secure, GetParam() == World::kTls);
+  EXPECT_EQ(requests[0].secure, UsesTls(GetParam()));
 }
 
 TEST_P(ServerTest, PipelinedRequestsAreAnsweredInOrderOneAtATime) {

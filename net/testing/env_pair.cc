@@ -36,11 +36,11 @@ class SimPair : public EnvPair {
 
 class EpollPair : public EnvPair {
  public:
-  explicit EpollPair(bool tls) : tls_(tls) {
+  explicit EpollPair(World world) : tls_(UsesTls(world)) {
     directory_ = std::filesystem::path(testing::TempDir()) /
                  StrCat("envpair-", getpid(), "-", ++made_);
     TlsOptions files;
-    if (tls) {
+    if (tls_) {
       const auto issued = IssueCertificate((directory_ / "certs").string(), "both", {"127.0.0.1"}, 1);
       QR_CHECK(issued.ok()) << issued.status();
       files = {.server = *issued, .client = *issued, .peers = *issued};
@@ -51,7 +51,11 @@ class EpollPair : public EnvPair {
                                    .peers = {{node(1 - i), "127.0.0.1:1"}},
                                    .peer_listen = "127.0.0.1:0",
                                    .tls = files,
-                                   .log_sink = [](LogLevel, std::string_view) {}});
+                                   .log_sink = [](LogLevel, std::string_view) {},
+                                   .io_threads = world == World::kThreads || world == World::kMoving ? 2 : 0,
+                                   .loaded_for_testing = [this, world, i] {
+                                     return world == World::kThreads || envs_[i]->connections_on_io_threads() == 0;
+                                   }});
       QR_CHECK(env.ok()) << env.status();
       envs_[i] = *std::move(env);
     }
@@ -82,11 +86,14 @@ class EpollPair : public EnvPair {
 
 }  // namespace
 
-std::string NameOf(World world) { return world == World::kSimulated ? "Simulated" : world == World::kEpoll ? "Epoll" : "Tls"; }
+std::string NameOf(World world) {
+  constexpr const char* kNames[] = {"Simulated", "Epoll", "Tls", "Threads", "Moving"};
+  return kNames[static_cast<size_t>(world)];
+}
 
 std::unique_ptr<EnvPair> MakeEnvPair(World world) {
   if (world == World::kSimulated) return std::make_unique<SimPair>();
-  return std::make_unique<EpollPair>(world == World::kTls);
+  return std::make_unique<EpollPair>(world);
 }
 
 }  // namespace quadraft::net

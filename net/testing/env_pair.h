@@ -33,7 +33,10 @@ class EnvPair {
   virtual std::string FreshAddress(int index) = 0;
 };
 
-enum class World { kSimulated, kEpoll, kTls };  // kTls: epoll, all streams and messages by TLS.
+// kTls: epoll, all streams and messages by TLS. kThreads: as kTls, and accepted streams go to I/O threads at their first
+// bytes. kMoving: as kEpoll, and accepted streams move between the loop and the I/O threads whenever they can.
+enum class World { kSimulated, kEpoll, kTls, kThreads, kMoving };
+inline bool UsesTls(World world) { return world == World::kTls || world == World::kThreads; }
 std::unique_ptr<EnvPair> MakeEnvPair(World world);
 std::string NameOf(World world);
 
@@ -45,7 +48,8 @@ class EnvPairTest : public testing::TestWithParam<World> {
 };
 
 #define INSTANTIATE_ENV_PAIR_TEST(Suite)                                                            \
-  INSTANTIATE_TEST_SUITE_P(, Suite, testing::Values(World::kSimulated, World::kEpoll, World::kTls), \
+  INSTANTIATE_TEST_SUITE_P(, Suite, testing::Values(World::kSimulated, World::kEpoll, World::kTls,  \
+                                                    World::kThreads, World::kMoving),               \
                            [](const testing::TestParamInfo<World>& info) { return NameOf(info.param); })
 
 }  // namespace quadraft::net

@@ -121,6 +121,8 @@ StatusOr<bssl::UniquePtr<SSL_CTX>> TlsContext::Make(std::vector<std::string>* se
     SSL_CTX_set_verify(made.get(), SSL_VERIFY_PEER | needed, nullptr);
   }
   if (revocations_ != nullptr) revocations_->Guard(made.get());
+  // The first handshake would sort the authorities, perhaps on another thread while authorities_end() reads them.
+  sk_X509_OBJECT_sort(X509_STORE_get0_objects(SSL_CTX_get_cert_store(made.get())));
   return made;
 }
 

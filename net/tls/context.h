@@ -51,6 +51,14 @@ struct TlsHandshakes {
   int64_t busy_ns = 0;  // Spent on them, not waited for.
   // The completed handshakes that used CECPQ2.
   uint64_t post_quantum = 0;
+
+  TlsHandshakes& operator+=(const TlsHandshakes& other) {
+    done += other.done;
+    failed += other.failed;
+    busy_ns += other.busy_ns;
+    post_quantum += other.post_quantum;
+    return *this;
+  }
 };
 
 class TlsContext {

@@ -56,12 +56,19 @@ StatusOr<std::vector<bssl::UniquePtr<X509_CRL>>> Revocations::Load() const {
 Status Revocations::Read() {
   std::string stamps = StampsOf({path_, authorities_});
   if (stamps == stamps_) return OkStatus();
-  QR_ASSIGN_OR_RETURN(lists_, Load());
+  QR_ASSIGN_OR_RETURN(auto lists, Load());
   stamps_ = std::move(stamps);
+  const std::lock_guard lock(mutex_);
+  lists_ = std::move(lists);
   return OkStatus();
 }
 
 bool Revocations::Covers(const X509* certificate) const {
+  const std::lock_guard lock(mutex_);
+  return Lists(certificate);
+}
+
+bool Revocations::Lists(const X509* certificate) const {
   return std::any_of(lists_.begin(), lists_.end(), [certificate](const auto& list) {
     X509_REVOKED* found = nullptr;
     return X509_NAME_cmp(X509_CRL_get_issuer(list.get()), X509_get_issuer_name(certificate)) == 0 &&
@@ -70,6 +77,7 @@ bool Revocations::Covers(const X509* certificate) const {
 }
 
 std::string Revocations::Overdue() const {
+  const std::lock_guard lock(mutex_);
   std::string names;
   for (const auto& list : lists_) {
     const ASN1_TIME* const next = X509_CRL_get0_nextUpdate(list.get());
@@ -86,19 +94,26 @@ void Revocations::Guard(SSL_CTX* context) const {
 
 Revocations::Connection::Connection(std::shared_ptr<Revocations> revocations, const SSL* ssl,
                                     absl::AnyInvocable<void()> end)
-    : revocations_(std::move(revocations)), ssl_(ssl), end_(std::move(end)) {
+    : revocations_(std::move(revocations)), end_(std::move(end)) {
+  const STACK_OF(X509)* const shown = SSL_get_peer_full_cert_chain(ssl);
+  for (size_t i = 0; i < sk_X509_num(shown); ++i)
+    shown_.push_back(bssl::UpRef(sk_X509_value(shown, i)));
+  const std::lock_guard lock(revocations_->mutex_);
   std::list<Connection*>& open = revocations_->open_;
   place_ = open.insert(open.end(), this);
 }
 
-Revocations::Connection::~Connection() { revocations_->open_.erase(place_); }
+Revocations::Connection::~Connection() {
+  const std::lock_guard lock(revocations_->mutex_);
+  revocations_->open_.erase(place_);
+}
 
 size_t Revocations::EndRevoked() {
+  const std::lock_guard lock(mutex_);
   size_t ended = 0;
   for (Connection* const connection : open_) {
-    const STACK_OF(X509)* const shown = SSL_get_peer_full_cert_chain(connection->ssl_);
-    for (size_t i = 0; connection->end_ && i < sk_X509_num(shown); ++i) {
-      if (!Covers(sk_X509_value(shown, i))) continue;
+    for (const auto& certificate : connection->shown_) {
+      if (!connection->end_ || !Lists(certificate.get())) continue;
       std::exchange(connection->end_, nullptr)();
       ++ended;
     }

@@ -7,11 +7,14 @@
 //
 // A list counts until another one is read, even when its authority promised a new one for earlier:
 // to forget it would let everybody in again whom it keeps out.
+//
+// Read, Overdue and EndRevoked belong to one thread. Handshakes and connections may be on any.
 #ifndef QUADRAFT_NET_TLS_REVOCATIONS_H_
 #define QUADRAFT_NET_TLS_REVOCATIONS_H_
 
 #include <list>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <vector>
 
@@ -42,7 +45,8 @@ class Revocations : public std::enable_shared_from_this<Revocations> {
   void Guard(SSL_CTX* context) const;
 
   // A connection whose other end has shown `ssl`'s certificates. `end` is called once, by
-  // EndRevoked, when one of them is revoked; it must not destroy the Connection.
+  // EndRevoked, when one of them is revoked; it must not destroy the Connection. It runs on
+  // the thread of EndRevoked, and the destructor waits for it.
   class Connection {
    public:
     Connection(std::shared_ptr<Revocations> revocations, const SSL* ssl,
@@ -54,7 +58,8 @@ class Revocations : public std::enable_shared_from_this<Revocations> {
    private:
     friend class Revocations;
     const std::shared_ptr<Revocations> revocations_;
-    const SSL* const ssl_;
+    // These are references of its own, because another thread may be using the SSL object.
+    std::vector<bssl::UniquePtr<X509>> shown_;
     absl::AnyInvocable<void()> end_;  // Null once it was called.
     std::list<Connection*>::iterator place_;
   };
@@ -63,9 +68,13 @@ class Revocations : public std::enable_shared_from_this<Revocations> {
 
  private:
   StatusOr<std::vector<bssl::UniquePtr<X509_CRL>>> Load() const;
+  // The caller must hold `mutex_`.
+  bool Lists(const X509* certificate) const;
 
   const std::string path_, authorities_;
   std::string stamps_;
+  // The mutex guards the members below, and `end_` of every Connection.
+  mutable std::mutex mutex_;
   std::vector<bssl::UniquePtr<X509_CRL>> lists_;
   std::list<Connection*> open_;
 };
