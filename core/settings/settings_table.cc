@@ -163,6 +163,24 @@ constexpr Setting kResources[] = {
      .max = 256,
      .says = "Threads that one query may use at a time (0: as many as this machine or its control "
              "group has cores). All queries share the threads beyond their first."},
+    {.name = "io-threads",
+     .type = kNumber,
+     .standard = "0",
+     .max = 64,
+     .says = "Threads that serve the clients' sockets and TLS under load, the event loop included "
+             "(0: the loop alone below 4 cores, and otherwise the loop and half as many threads as "
+             "cores, up to 4); see threads.md."},
+    {.name = "cpus",
+     .says = "The CPUs that the node runs on, as a list such as 0-7,16-23, core:0-7, package:0 or "
+             "numa:1 (default: all that it is started with)."},
+    {.name = "loop-cpus",
+     .says = "The CPUs that the event loop has for itself, as a list like that of cpus. All other "
+             "threads keep off them."},
+    {.name = "numa-memory",
+     .standard = "default",
+     .choices = "default, local, interleave",
+     .says = "Where memory comes from: as the system decides, preferably from the NUMA nodes of "
+             "cpus, or from all of those in turn."},
     {.name = "query-memory-mb",
      .type = kNumber,
      .standard = "1024",

@@ -67,6 +67,8 @@ SystemCallFilter=@system-service
 SystemCallFilter=~@privileged @resources
 # A node lowers the priority of threads that do long work, so that short requests pass them.
 SystemCallFilter=setpriority
+# The settings cpus, loop-cpus and numa-memory need these.
+SystemCallFilter=sched_setaffinity set_mempolicy
 # A forbidden call fails and does not end the node.
 SystemCallErrorNumber=EPERM
 

@@ -76,4 +76,10 @@ uint64_t OffloadThreads(uint64_t cores) { return std::max<uint64_t>(cores, 2) - 
 
 uint64_t DefaultBackgroundWorkers(uint64_t cores) { return std::clamp<uint64_t>(cores / 2, 1, kDefaultBackgroundWorkersMax); }
 
+uint64_t DefaultIoThreads(uint64_t cores) {
+  // A smaller machine has no core to spare, and more threads than these would wait for the loop.
+  constexpr uint64_t kCoresMin = 4, kThreadsMax = 4;
+  return cores < kCoresMin ? 1 : 1 + std::min(cores / 2, kThreadsMax);
+}
+
 }  // namespace quadraft::cli

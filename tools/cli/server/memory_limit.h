@@ -21,6 +21,8 @@ uint64_t OffloadThreads(uint64_t cores);
 // These return the sizes that a node uses unless its settings name others.
 uint64_t DefaultCacheBytes(uint64_t memory_limit);
 uint64_t DefaultBackgroundWorkers(uint64_t cores);
+// The result includes the event loop, as the setting io-threads does.
+uint64_t DefaultIoThreads(uint64_t cores);
 
 // Bytes that this process has in memory now; 0: the system does not say.
 uint64_t ProcessMemory();

@@ -68,6 +68,9 @@ TEST(MemoryLimitTest, DefaultsGrowWithTheMachineUpToACap) {
   EXPECT_EQ(DefaultBackgroundWorkers(1), 1u);
   EXPECT_EQ(DefaultBackgroundWorkers(8), 4u);
   EXPECT_EQ(DefaultBackgroundWorkers(96), 8u);
+  EXPECT_EQ(DefaultIoThreads(3), 1u);
+  EXPECT_EQ(DefaultIoThreads(4), 3u);
+  EXPECT_EQ(DefaultIoThreads(96), 5u);
 }
 
 TEST(MemoryLimitTest, TheSharesLeaveRoomForTheRest) {

@@ -73,7 +73,7 @@ class Running {
   TaskScope tasks_;
   WallTime began_;
   const uint64_t memory_limit_ = MemoryLimit();
-  const uint64_t cores_ = CoreLimit();
+  uint64_t cores_ = 1;
   bool failed_ = false;
   bool stopping_ = false;
 };
@@ -186,6 +186,8 @@ int Running::Run(SignalWatch& signals) {
     return Complain(plan.status()), 2;
   }
   plan->warnings.insert(plan->warnings.end(), unknown.begin(), unknown.end());
+  if (const Status pinned = plan->pinning.Apply(); !pinned.ok()) return Complain(WithOrigin(pinned, settings_));
+  cores_ = plan->cores;
   const std::string data = plan->env.data_dir;
   if (const Status keys = SetMasterKeys(settings_, data, &plan->node); !keys.ok()) return Complain(keys), 2;
   auto env = net::EpollEnv::Create(std::move(plan->env));
@@ -197,6 +199,7 @@ int Running::Run(SignalWatch& signals) {
     plan->node.settings = settings_;
   }
   for (const std::string& warning : plan->warnings) env_->Log(LogLevel::kWarning, warning);
+  if (const std::string pins = plan->pinning.Describe(); !pins.empty()) env_->Log(LogLevel::kInfo, pins);
   if (settings_.at("data").origin == "default") env_->Log(LogLevel::kInfo, StrCat("a single node, with its data in ./", data));
   plan->node.on_fatal = [this](const Status&) {
     failed_ = true;

@@ -3,6 +3,7 @@
 #define QUADRAFT_TOOLS_CLI_SERVER_START_H_
 
 #include "net/env/epoll_env.h"
+#include "net/env/pinning.h"
 #include "node/node.h"
 #include "tools/cli/server/setting_sources.h"
 #include "tools/cli/server/start_options.h"
@@ -30,6 +31,9 @@ struct StartPlan {
   // are an error of PlanStart only if the data folder is new. Otherwise they stand here and among
   // the warnings.
   std::vector<Status> mistakes;
+  net::Pinning pinning;
+  // The cores that the node has once it is pinned.
+  uint64_t cores = 1;
 };
 StatusOr<StartPlan> PlanStart(const SettingsInForce& settings);
 

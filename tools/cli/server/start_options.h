@@ -24,7 +24,8 @@ struct StartOptions {
   bool peer_plain_too = false, peer_strict = false;
   uint64_t cache_mb = 0, query_memory_mb = 0, queries_memory_mb = 0, query_spill_mb = 0,
            spill_mb = 0;
-  uint64_t background_workers = 0, query_threads = 0;
+  uint64_t background_workers = 0, query_threads = 0, io_threads = 0;
+  std::string cpus, loop_cpus, numa_memory;
   uint64_t query_timeout = 0, slow_query = 0, scrub_days = 0, scrub_mb = 0, retention = 0;
   std::string founders;
   uint64_t shards = 0, priority = 0, clock_drift_ppm = 0, founding_witness = 0;

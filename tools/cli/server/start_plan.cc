@@ -254,12 +254,25 @@ void SetResources(const StartOptions& options, StartPlan* plan) {
   for (size_t* bound :
        {&node.replica.retained_bytes_max, &node.replica.retained_bytes_per_node_max})
     *bound = std::min<uint64_t>(*bound, shares.log_entries);
-  node.kv.background_workers = options.background_workers > 0
-                                   ? options.background_workers
-                                   : DefaultBackgroundWorkers(CoreLimit());
-  plan->env.offload_threads = static_cast<int>(OffloadThreads(CoreLimit()));
-  const uint64_t query_threads = options.query_threads > 0 ? options.query_threads : CoreLimit();
+}
+
+Status SetThreads(const StartOptions& options, StartPlan* plan) {
+  net::PinningOptions pins{.cpus = options.cpus, .loop_cpus = options.loop_cpus};
+  if (options.numa_memory == "local") pins.memory = net::NumaMemory::kLocal;
+  if (options.numa_memory == "interleave") pins.memory = net::NumaMemory::kInterleave;
+  QR_ASSIGN_OR_RETURN(plan->pinning, net::Pinning::Plan(pins));
+  const uint64_t cores = std::min(CoreLimit(), plan->pinning.cpu_count().value_or(SIZE_MAX));
+  plan->cores = cores;
+  node::NodeOptions& node = plan->node;
+  node.kv.background_workers =
+      options.background_workers > 0 ? options.background_workers : DefaultBackgroundWorkers(cores);
+  plan->env.offload_threads = static_cast<int>(OffloadThreads(cores));
+  // The setting counts the event loop too.
+  const uint64_t io_threads = options.io_threads > 0 ? options.io_threads : DefaultIoThreads(cores);
+  plan->env.io_threads = static_cast<int>(io_threads - 1);
+  const uint64_t query_threads = options.query_threads > 0 ? options.query_threads : cores;
   if (query_threads > 1) node.query_helpers = std::make_shared<net::HelperPool>(query_threads);
+  return OkStatus();
 }
 
 std::string HostName() {
@@ -418,6 +431,7 @@ StatusOr<StartPlan> AssemblePlan(const SettingsInForce& settings) {
   plan.node.formats_before_upgrade = replica::kWireVersionReleased;
   plan.node.conversion.enabled = options.convert_storage;
   SetResources(options, &plan);
+  QR_RETURN_IF_ERROR(SetThreads(options, &plan));
   SetRules(settings, &plan.node);
   WarnOfOpenDoors(options, &plan);
   QR_RETURN_IF_ERROR(SetLoginSources(options, &plan.node.logins));
