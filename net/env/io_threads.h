@@ -8,8 +8,8 @@
 //     thread.Send([&thread] { ...; thread.Reply([] { /* On `loop` again. */ }); });
 //   }
 //
-// All methods belong to the node's loop unless they say otherwise. The threads end when that loop is
-// shut down, and the object must outlive all streams that use it. Internal to net/env.
+// All methods belong to the node's loop unless they say otherwise. The threads end when that loop
+// is shut down, and the object must outlive all streams that use it. Internal to net/env.
 #ifndef QUADRAFT_NET_ENV_IO_THREADS_H_
 #define QUADRAFT_NET_ENV_IO_THREADS_H_
 
@@ -20,6 +20,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/status.h"
 #include "core/env/executor.h"
 #include "net/env/event_loop.h"
 #include "net/env/load_gauge.h"

@@ -35,6 +35,9 @@ class MovableConnection : public StreamLink::Receiver,
     ListenAtHome();
   }
 
+  void PrepareReads(PreparingStream::Prepare prepare) { options_.prepare = std::move(prepare); }
+  std::unique_ptr<PreparedRead> TakePrepared() { return std::move(prepared_); }
+
   void Write(std::string bytes) {
     if (closing_ || closed_ || bytes.empty()) return;
     Pass(std::move(bytes));
@@ -125,9 +128,12 @@ class MovableConnection : public StreamLink::Receiver,
     if (abandoned_) return;
     switch (event.kind) {
       case StreamEvent::Kind::kData:
-        // Held data may stem from a link that is gone. No new link is opened before it is delivered.
+        // Held data may stem from a link that is gone, but never from one before the current link.
         if (link_ != nullptr) link_->Credit(event);
-        return OnData(event.bytes);
+        prepared_ = std::move(event.prepared);
+        OnData(event.bytes);
+        prepared_ = nullptr;
+        return;
       case StreamEvent::Kind::kEnd:
         return handlers_.on_end();
       case StreamEvent::Kind::kClose:
@@ -206,6 +212,8 @@ class MovableConnection : public StreamLink::Receiver,
   Stream::Handlers handlers_;
   std::unique_ptr<Stream> home_;
   std::shared_ptr<StreamLink> link_;
+  // This is set only while the handler gets the bytes that it was made of.
+  std::unique_ptr<PreparedRead> prepared_;
   // The events that came from a link during a pause. The link's credit bounds them.
   std::deque<StreamEvent> held_;
   std::vector<std::string> deferred_;
@@ -220,13 +228,15 @@ class MovableConnection : public StreamLink::Receiver,
   bool abandoned_ = false;
 };
 
-class MovableStream : public Stream {
+class MovableStream : public PreparingStream {
  public:
   explicit MovableStream(std::shared_ptr<MovableConnection> connection)
       : connection_(std::move(connection)) {}
   ~MovableStream() override { connection_->Abandon(); }
 
   void SetHandlers(Handlers handlers) override { connection_->SetHandlers(std::move(handlers)); }
+  void PrepareReads(Prepare prepare) override { connection_->PrepareReads(std::move(prepare)); }
+  std::unique_ptr<PreparedRead> TakePrepared() override { return connection_->TakePrepared(); }
   void Write(std::string bytes) override { connection_->Write(std::move(bytes)); }
   size_t unsent_bytes() const override { return connection_->unsent_bytes(); }
   void CloseWhenSent() override { connection_->CloseWhenSent(); }

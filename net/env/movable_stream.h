@@ -1,7 +1,7 @@
 // A client's stream whose socket moves between the node's loop and the I/O threads with the load.
 // Its owner uses it on the loop like any other Stream, and cannot tell where the socket is.
 //
-//   std::unique_ptr<Stream> stream = MakeMovableStream(threads, std::move(transport), peer, tuning);
+//   auto stream = MakeMovableStream(threads, std::move(transport), peer, tuning);
 //
 // A connection moves when bytes arrive and none are unsent, which for HTTP is at the start of a
 // request. So a node with little load serves its clients without any hop, and an idle connection
@@ -19,7 +19,8 @@
 
 namespace quadraft::net {
 
-// The functions of tcp_stream.h do not accept the result.
+// The result is a PreparingStream, which prepares what an I/O thread reads. The functions of
+// tcp_stream.h do not accept it.
 std::unique_ptr<Stream> MakeMovableStream(IoThreads& threads, std::unique_ptr<Transport> transport,
                                           std::string peer, StreamTuning tuning);
 

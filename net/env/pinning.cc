@@ -40,7 +40,7 @@ std::string ListOf(const Bitmap& set) {
 std::string ErrorText(int error) { return std::generic_category().message(error); }
 
 StatusOr<Topology> LoadTopology() {
-  // The plugins only find devices, and they may bring OpenSSL, whose symbols clash with BoringSSL's.
+  // The plugins only find devices, and they may bring OpenSSL, which clashes with BoringSSL.
   constexpr const char* kPluginsPath = "HWLOC_PLUGINS_PATH";
   const bool named = getenv(kPluginsPath) != nullptr;
   if (!named) setenv(kPluginsPath, "", 1);
@@ -49,7 +49,7 @@ StatusOr<Topology> LoadTopology() {
   if (!named) unsetenv(kPluginsPath);
   if (error != 0) return Internal("cannot start hwloc: ", ErrorText(error));
   Topology topology(made, &hwloc_topology_destroy);
-  // The numbers of cores must not depend on the control group, and loading must not move the thread.
+  // The numbers of cores must not depend on the control group, and loading must not move threads.
   hwloc_topology_set_flags(
       made, HWLOC_TOPOLOGY_FLAG_INCLUDE_DISALLOWED | HWLOC_TOPOLOGY_FLAG_DONT_CHANGE_BINDING);
   if (hwloc_topology_load(made) == 0) return topology;
@@ -159,7 +159,8 @@ StatusOr<Bitmap> Resolve(hwloc_topology_t topology, std::string_view flag, std::
   return cpus;
 }
 
-// A new thread would inherit its creator's CPUs, and the loop creates most of them. Returns an errno.
+// A new thread would inherit its creator's CPUs, and the loop creates most of them.
+// Returns zero or an error number.
 int SetCpusOfNewThreads(hwloc_topology_t topology, const Bitmap& cpus) {
   std::array<cpu_set_t, kCpusMax / CPU_SETSIZE> set = {};
   hwloc_cpuset_to_glibc_sched_affinity(topology, cpus.get(), set.data(), sizeof(set));

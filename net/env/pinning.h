@@ -1,10 +1,10 @@
 // Pins a node's threads to CPUs and its memory to NUMA nodes, with hwloc.
 //
-//   QR_ASSIGN_OR_RETURN(const Pinning pinning, Pinning::Plan({.cpus = "numa:1", .loop_cpus = "16"}));
+//   QR_ASSIGN_OR_RETURN(auto pinning, Pinning::Plan({.cpus = "numa:1", .loop_cpus = "16"}));
 //   QR_RETURN_IF_ERROR(pinning.Apply());  // On the thread that will run the event loop.
 //
-// A list has items that are separated by commas. An item is a CPU or a range of CPUs, numbered as in
-// taskset(1), or such numbers behind `core:`, `package:` or `numa:`, numbered as in lscpu(1).
+// A list has items that are separated by commas. An item is a CPU or a range of CPUs, numbered as
+// in taskset(1), or such numbers behind `core:`, `package:` or `numa:`, numbered as in lscpu(1).
 #ifndef QUADRAFT_NET_ENV_PINNING_H_
 #define QUADRAFT_NET_ENV_PINNING_H_
 

@@ -1,4 +1,4 @@
-// Lists of CPUs, on a machine that hwloc makes up. tools/e2e/threads_test.py pins a real node.
+// Lists of CPUs, on a machine that hwloc makes up. tools/e2e/threads_test.sh pins a real node.
 #include "net/env/pinning.h"
 
 #include <cstdlib>

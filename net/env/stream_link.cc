@@ -66,6 +66,7 @@ void StreamLink::Close() {
 
 void StreamLink::Attach(std::unique_ptr<Transport> transport, const Options& options) {
   stream_ = MakeTcpStream(thread_.loop(), std::move(transport), options.peer, options.tuning);
+  prepare_ = options.prepare;
   OnFlushed(*stream_, [this] { NoteProgress(); });
   Stream::Handlers handlers;
   handlers.on_data = [this](std::string_view bytes) { OnData(bytes); };
@@ -79,6 +80,7 @@ void StreamLink::Attach(std::unique_ptr<Transport> transport, const Options& opt
 
 void StreamLink::OnData(std::string_view bytes) {
   StreamEvent event = {.bytes = std::string(bytes)};
+  if (prepare_) event.prepared = prepare_(bytes);
   const size_t before = undelivered_.fetch_add(event.charge(), std::memory_order_relaxed);
   if (before + event.charge() > kUndeliveredBytesMax) stream_->PauseReading(true);
   Report(std::move(event));

@@ -26,6 +26,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "core/env/network.h"
+#include "core/env/preparing_stream.h"
 #include "net/env/io_threads.h"
 #include "net/env/tcp_stream.h"
 #include "net/env/transport.h"
@@ -38,8 +39,11 @@ inline constexpr size_t kUndeliveredBytesMax = 64u << 10;
 struct StreamEvent {
   enum class Kind { kData, kEnd, kClose };
   Kind kind = Kind::kData;
-  std::string bytes;  // For kData.
-  Status status;      // For kClose.
+  // These two are for kData.
+  std::string bytes;
+  std::unique_ptr<PreparedRead> prepared;
+  // This is for kClose.
+  Status status;
 
   // Returns what a data event counts towards kUndeliveredBytesMax. The fixed part bounds the memory
   // of a client that sends many tiny pieces.
@@ -62,6 +66,8 @@ class StreamLink : public std::enable_shared_from_this<StreamLink> {
     StreamTuning tuning;
     // Whether the stream's owner has set Handlers::on_end.
     bool reports_end = false;
+    // This may be null.
+    PreparingStream::Prepare prepare;
   };
 
   static std::shared_ptr<StreamLink> Open(IoThread& thread, std::unique_ptr<Transport> transport,
@@ -106,6 +112,7 @@ class StreamLink : public std::enable_shared_from_this<StreamLink> {
 
   // These belong to the I/O thread.
   std::unique_ptr<Stream> stream_;
+  PreparingStream::Prepare prepare_;
   uint64_t queued_ = 0;
   std::optional<size_t> drained_at_;
 };

@@ -24,6 +24,7 @@ Connection::Connection(ConnectionHost& host, uint64_t id, std::unique_ptr<Stream
     : host_(host),
       id_(id),
       stream_(std::move(stream)),
+      preparing_(dynamic_cast<PreparingStream*>(stream_.get())),
       parser_(MessageParser::kRequest, LimitsOf(host.options())),
       alive_(std::make_shared<Connection*>(this)) {
   parser_.set_stop_after_head(true);
@@ -37,6 +38,9 @@ Connection::~Connection() {
 }
 
 void Connection::Start() {
+  if (preparing_ != nullptr) {
+    preparing_->PrepareReads([limits = LimitsOf(host_.options())](std::string_view bytes) { return ParseWholeRequest(bytes, limits); });
+  }
   stream_->SetHandlers({.on_data = [this](std::string_view bytes) { OnData(bytes); },
                         .on_close = [this](Status) { OnClose(); },
                         .on_drain = [this] { OnDrain(); },
@@ -75,12 +79,20 @@ void Connection::OnData(std::string_view bytes) {
     }
     return;
   }
-  Parse(bytes);
+  // Within a request, bytes that look like one are a part of it.
+  const std::unique_ptr<PreparedRead> prepared = preparing_ == nullptr || parser_.started() ? nullptr : preparing_->TakePrepared();
+  Parse(bytes, static_cast<WholeRequest*>(prepared.get()));
 }
 
-void Connection::Parse(std::string_view bytes) {
+void Connection::Parse(std::string_view bytes, WholeRequest* whole) {
   parsing_ = true;
   bool more = true;
+  if (whole != nullptr && host_.ReserveBodyBytes(whole->request.body.size())) {
+    body_reserved_ += whole->request.body.size();
+    Dispatch(std::move(*whole));
+    bytes = {};
+    more = false;
+  }
   while (more && phase_ != Phase::kLingering && phase_ != Phase::kDead && phase_ != Phase::kBusy) {
     bytes.remove_prefix(parser_.Feed(bytes));
     if (parser_.failed()) {
@@ -90,7 +102,7 @@ void Connection::Parse(std::string_view bytes) {
     }
     const bool head_just_seen = !head_seen_ && parser_.state() != MessageParser::State::kHead;
     if (!AccountBody() || (head_just_seen && !AnswerExpectation())) break;
-    if (parser_.complete()) Dispatch();
+    if (parser_.complete()) Dispatch(WholeRequest(parser_));
     more = !bytes.empty() || head_just_seen;
   }
   parsing_ = false;
@@ -141,17 +153,17 @@ bool Connection::AnswerExpectation() {
   return true;
 }
 
-void Connection::Dispatch() {
+void Connection::Dispatch(WholeRequest whole) {
   phase_ = Phase::kBusy;
   head_seen_ = false;
   ++host_.stats().requests;
   exchange_ = std::make_shared<Exchange>(host_.env().executor());
   exchange_->connection = this;
-  exchange_->head_only = parser_.message().method == "HEAD";
-  exchange_->http_1_0 = parser_.http_1_0();
-  exchange_->keep_alive = parser_.keep_alive();
+  exchange_->head_only = whole.request.method == "HEAD";
+  exchange_->http_1_0 = whole.http_1_0;
+  exchange_->keep_alive = whole.keep_alive;
   exchange_->peer = stream_->peer();
-  Request request = std::move(parser_.message());
+  Request& request = whole.request;
   request.secure = host_.secure();
   request.client = exchange_->peer;
   if (request.secure) request.certificate_names = stream_->certificate_names();

@@ -15,6 +15,7 @@
 #include "net/http/exchange.h"
 #include "net/http/parser.h"
 #include "net/http/server.h"
+#include "net/http/whole_request.h"
 
 namespace quadraft::http::server_internal {
 
@@ -66,11 +67,11 @@ class Connection final : public Outlet {
   void OnClose();
   void EndAfterClient();                // The client has said all, and what it said is answered.
   bool NothingMoreComes() const;
-  void Parse(std::string_view bytes);
+  void Parse(std::string_view bytes, WholeRequest* whole = nullptr);  // `whole`: the same bytes, parsed already.
   void ParsePending();
   bool AccountBody();                   // False: rejected.
   bool AnswerExpectation();             // False: rejected.
-  void Dispatch();
+  void Dispatch(WholeRequest whole);
   void Reject(int status, std::string_view reason);
   void Linger();
   void Die();
@@ -86,6 +87,7 @@ class Connection final : public Outlet {
   ConnectionHost& host_;
   const uint64_t id_;
   std::unique_ptr<Stream> stream_;
+  PreparingStream* const preparing_;    // The same stream, if it can parse on another thread.
   MessageParser parser_;
   Phase phase_ = Phase::kIdle;
   std::shared_ptr<Exchange> exchange_;
