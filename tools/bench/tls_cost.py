@@ -23,7 +23,7 @@ import ssl
 import statistics
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from real_cluster import (
     HOST,
@@ -53,13 +53,19 @@ class TlsCluster(Cluster):
     """A running cluster. `group` is the key exchange between its nodes, or None for no TLS."""
 
     def __init__(
-        self, stack: contextlib.ExitStack, program: str, https: bool, group: str | None
+        self,
+        stack: contextlib.ExitStack,
+        program: str,
+        https: bool,
+        group: str | None,
+        size: int = NODES,
+        more_flags: Iterable[str] = (),
     ) -> None:
-        super().__init__(stack, program, NODES)
+        super().__init__(stack, program, size)
         self.https = https
         self.authority = str(self.folder / "ca.crt")
         self.secrets = [secrets.token_hex(32), secrets.token_hex(32)]
-        flags = []
+        flags = list(more_flags)
         if https:
             self.run("cert", str(self.folder), "server", HOST)
             flags += ["--tls-cert", str(self.folder / "server.crt")]
@@ -67,7 +73,7 @@ class TlsCluster(Cluster):
         if group:
             self.swap_secrets()
             flags += ["--peer-secret", str(self.folder / "secret"), "--peer-groups", group]
-        self.found(NODES, *flags)
+        self.found(size, *flags)
 
     def swap_secrets(self) -> None:
         self.secrets.reverse()

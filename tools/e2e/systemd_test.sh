@@ -23,6 +23,8 @@ QUADRAFT_ENDPOINT=$(url 1)
 cat >"$folder/quadraft.toml" <<TOML
 auth = "required"
 audit = "all"
+io-threads = 2
+cpus = "$(sed -n 's/^Cpus_allowed_list:\s*//p' /proc/self/status)"
 discover = ["exec:echo $(peer 1)", "dns:localhost:${peer_ports[1]}"]
 TOML
 start_under() { # UNIT NODE
