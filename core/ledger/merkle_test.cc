@@ -11,6 +11,7 @@ namespace {
 
 std::vector<Digest> NumberedLeaves(uint64_t size) {
   std::vector<Digest> hashes;
+  hashes.reserve(size);
   for (uint64_t i = 0; i < size; ++i) hashes.push_back(LeafHash(StrCat(i)));
   return hashes;
 }

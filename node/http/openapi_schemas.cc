@@ -110,7 +110,8 @@ constexpr Schema kSchemas[] = {
      "commit_index:integer applied_index:integer last_index:integer shards:integer quads?:integer "
      "digest?:string groups:RaftGroup[] version:string commit?:string cluster?:string "
      "different_settings:DifferentSettings[] sessions?:SessionCounts local?:Holdings "
-     "history?:HistoryMarks sagas?:SagaStatus ledgers?:LedgerStatus interactive_transactions:integer "
+     "history?:HistoryMarks sagas?:SagaStatus ledgers?:LedgerStatus "
+     "interactive_transactions:integer "
      "encryption?:string encryption_state?:string encryption_stalled?:boolean "
      "privacy?:PrivacyStatus merges?:MergesStatus feed_consumers?:integer named_feeds?:integer "
      "indexes_building?:IndexInProgress[]"},

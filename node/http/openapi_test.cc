@@ -424,17 +424,20 @@ class OpenApiTest : public testing::Test {
       more.update(graph);
       Send("POST", StrCat("/merges/", name), status, kJsonType, more.dump());
     };
-    const json policies = {{"last", json::array({"urn:name"})}, {"sum", json::array({"urn:count"})}};
+    const json policies = {{"last", json::array({"urn:name"})},
+                           {"sum", json::array({"urn:count"})}};
     for (const int status : {201, 200}) post("create", status, policies);
     post("create", 409);
     post("join", 502, {{"peer", "http://receiver"}});
     post("join", 200, {{"peer", ship.url()}, {"every_seconds", 600}});
-    Send("POST", "/update", 200, kUpdateType, StrCat("INSERT DATA { GRAPH <", kStock, "> { <urn:a> <urn:name> 1 } }"));
+    Send("POST", "/update", 200, kUpdateType,
+         StrCat("INSERT DATA { GRAPH <", kStock, "> { <urn:a> <urn:name> 1 } }"));
     for (const char* name : {"sync", "differences"}) post(name, 200);
     Get(StrCat("/merges/conflicts?limit=1&graph=", kStock));
     for (const char* target : {"/merges?digest=true", "/status"}) Get(target);
     // This is the greeting of another site.
-    Send("POST", "/merges/round", 200, "application/x-protobuf", StrCat("\x08\x01\x10\x01\x1a\x18", kStock));
+    Send("POST", "/merges/round", 200, "application/x-protobuf",
+         StrCat("\x08\x01\x10\x01\x1a\x18", kStock));
     for (const char* name : {"rejoin", "leave"}) post(name, 200);
     post("leave", 404);
   }
@@ -461,13 +464,17 @@ class OpenApiTest : public testing::Test {
     const std::string books = "/ledgers/books", scope = R"({"graph_prefixes": ["urn:books"]})";
     for (const int status : {201, 200}) Send("PUT", books, status, kJsonType, scope);
     Send("PUT", books, 409, kJsonType, R"({"all_graphs": true})");
-    Send("POST", "/update", 200, kUpdateType, "INSERT DATA { GRAPH <urn:books> { <urn:s> <urn:p> 1 } }");
-    Send("POST", books + "/proof?at=now", 200, "application/n-quads", "<urn:s> <urn:p> 1 <urn:books>");
-    const std::string note = Get(books + "/checkpoint").body, origin = note.substr(0, note.find('\n'));
+    Send("POST", "/update", 200, kUpdateType,
+         "INSERT DATA { GRAPH <urn:books> { <urn:s> <urn:p> 1 } }");
+    Send("POST", books + "/proof?at=now", 200, "application/n-quads",
+         "<urn:s> <urn:p> 1 <urn:books>");
+    const std::string note = Get(books + "/checkpoint").body,
+                      origin = note.substr(0, note.find('\n'));
     Send("POST", "/cosigner/origins", 204, kJsonType,
          json{{"key", Member(Get(books), "key")}, {"origin", origin}}.dump());
     const std::string extension = Get(books + "/extension?old=0").body;
-    const std::string cosigned = Send("POST", "/cosigner/checkpoints", 200, kPlainType, extension).body;
+    const std::string cosigned =
+        Send("POST", "/cosigner/checkpoints", 200, kPlainType, extension).body;
     Send("POST", "/cosigner/checkpoints", 409, kPlainType, extension);
     Send("POST", books + "/cosigned", 204, kJsonType,
          json{{"key", Member(Get("/cosigner"), "key")}, {"checkpoint", cosigned}}.dump());

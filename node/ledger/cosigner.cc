@@ -118,7 +118,7 @@ Task<Status> Cosigner::Introduce(ledger::PublicKey key, std::string origin) {
 Task<StatusOr<ledger::Note>> Cosigner::Cosign(ledger::Extension extension) {
   const ledger::Checkpoint& checkpoint = extension.note.checkpoint;
   const std::string record = StrCat(kCosignedRecords, checkpoint.origin);
-  const Status unknown = NotFound(
+  Status unknown = NotFound(
       "nothing was signed: this cluster does not know the origin ", checkpoint.origin,
       ", because the ledger is new or was restored or recovered; an admin of this cluster can "
       "introduce it with `quadraft ledger cosign --introduce`");

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cmath>
 
 #include "core/auth/grants.h"
 #include "core/rdf/portable_labels.h"
@@ -18,7 +19,7 @@ void AddFlag(std::string_view key, bool value, JsonObject* to) {
 }
 
 void AddSeconds(std::string_view key, double seconds, JsonObject* to) {
-  const auto ms = static_cast<uint64_t>(seconds * 1000 + 0.5);
+  const auto ms = static_cast<uint64_t>(std::llround(seconds * 1000));
   to->AddRaw(key, StrCat(ms / 1000, ".", ms / 100 % 10, ms / 10 % 10, ms % 10));
 }
 

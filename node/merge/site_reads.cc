@@ -22,7 +22,7 @@ Surveys::Wish WishOf(const SiteStore& store, const proto::MergeRequest& request)
 }
 
 StatusOr<std::vector<uint32_t>> NodesIn(const proto::MergeRequest& request, uint32_t depth) {
-  const std::vector<uint32_t> nodes(request.nodes().begin(), request.nodes().end());
+  std::vector<uint32_t> nodes(request.nodes().begin(), request.nodes().end());
   const bool ascend = std::ranges::adjacent_find(nodes, std::greater_equal<>()) == nodes.end();
   if (!nodes.empty() && nodes.size() <= kNodesPerRequestMax && ascend &&
       nodes.back() < merge::NodesAt(depth))

@@ -67,7 +67,7 @@ class LedgerBed : public PrivacyBed {
 
   // Returns the kind of each leaf with the number of its quads, as in "state:0 change:2 gap".
   std::string Leaves() {
-    const std::string lines = Ask("GET", "/ledgers/books/leaves").body;
+    std::string lines = Ask("GET", "/ledgers/books/leaves").body;
     std::string_view rest = lines;
     std::string summary;
     while (const auto line = ledger::TakeUntil('\n', &rest)) {

@@ -197,6 +197,7 @@ Status SiteWorld::StartFrom(Site site, const SiteFolder& folder, Descent descent
   ChangeAllLinks(site, &SimNetwork::Heal);
   node::Shards& shards = node(id)->shards();
   std::vector<GroupId> groups;
+  groups.reserve(shards.size());
   for (size_t i = 0; i < shards.size(); ++i) groups.push_back(shards[i].group());
   life.history = std::make_unique<ShardHistory>(Rafts(), groups);
   oracle::Dataset internal;
