@@ -15,6 +15,7 @@ std::string NumberedSubject(size_t number) {
 
 std::vector<SubjectTable::Entry> NumberedEntries(size_t count, uint32_t groups) {
   std::vector<SubjectTable::Entry> entries;
+  entries.reserve(count);
   for (size_t i = 0; i < count; ++i)
     entries.push_back({SubjectTable::KeyOf(NumberedSubject(i)), static_cast<uint32_t>(i % groups)});
   return entries;

@@ -9,6 +9,8 @@ queries. All answers must equal those under the first partitioner.
 
 import argparse
 import contextlib
+import hashlib
+import re
 import sys
 
 from lib.six_nodes import ASKED_NODE, found_without_moves
@@ -21,15 +23,27 @@ JOINS = ("Q2", "Q7", "Q8", "Q9", "Q12", "Q13")
 SECONDS_PER_QUERY = 0.3
 
 
+def with_random_iris(text: str) -> str:
+    """Replaces the IRIs of LUBM's universities, and of all within them, by their digests."""
+    return re.sub(
+        r"<http://www\.(?:Department|University)[^>]*>",
+        lambda iri: f"<urn:id:{hashlib.md5(iri[0].encode()).hexdigest()}>",
+        text,
+    )
+
+
 def compare(options: argparse.Namespace, outer: contextlib.ExitStack) -> None:
     folder = temporary_folder(outer)
     data, plan = folder / "data.nt", folder / "plan.json"
     generate(options, "lubm", "--out", str(data))
     queries = queries_of(options, "lubm")
+    if options.random_iris:
+        data.write_text(with_random_iris(data.read_text(encoding="utf-8")), encoding="utf-8")
+        queries = {name: with_random_iris(query) for name, query in queries.items()}
     for name, query in queries.items():
         (folder / f"{name}.rq").write_text(query, encoding="utf-8")
     log = [str(folder / f"{name}.rq") for name in queries]
-    say(f"{'kB moved':10}" + "".join(f"{name:>9}" for name in (*JOINS, "all", "ms", "balance")))
+    say(f"{'kB moved':12}" + "".join(f"{name:>9}" for name in (*JOINS, "all", "ms", "balance")))
     for kind in options.partitioners:
         with contextlib.ExitStack() as stack:
             cluster = Cluster(stack, options.quadraft)
@@ -49,7 +63,7 @@ def compare(options: argparse.Namespace, outer: contextlib.ExitStack) -> None:
             moved = [cost.kilobytes for cost in costs]
             cells = (*moved, sum(moved), sum(cost.milliseconds for cost in costs))
             balance = max(sizes) * len(sizes) / sum(sizes)
-            say(f"{kind:10}" + "".join(f"{cell:9.1f}" for cell in cells) + f"{balance:9.2f}")
+            say(f"{kind:12}" + "".join(f"{cell:9.1f}" for cell in cells) + f"{balance:9.2f}")
 
 
 def main() -> None:
@@ -57,7 +71,8 @@ def main() -> None:
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
     add = parser.add_argument
-    add("partitioners", nargs="+", choices=["hash", "prefix", "range", "locality", "predicate", "hybrid"])
+    add("partitioners", nargs="+", help="values of `partition plan --by`")
+    add("--random-iris", action="store_true", help="hide what the subjects' IRIs have in common")
     add("--quadraft", required=True, help="the program")
     add("--generate", required=True, help="the program //tools/bench:generate")
     add("--triples", type=int, default=1_000_000, help="the size of the data (1,000,000)")

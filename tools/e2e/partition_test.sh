@@ -23,6 +23,29 @@ check_rights() { # URL
   [ "$(curl -sS -o /dev/null -w '%{http_code}' -u 'none:correct horse' "$1/partitioner")" = 403 ] || fail "a user without rights gets the plan"
 }
 
+# The old cluster plans for the new one from its own counts and quads.
+plan_from_cluster() {
+  "$quadraft" partition plan -e "$all" --shards 3 --read-quads 3000 >"$folder/out"
+  grep -q '^The shards have sent 41.7 % of their subjects' "$folder/out" || fail "no sample: $(cat "$folder/out")"
+  grep -q '^There is no communities plan.*--read-quads' "$folder/out" || fail "a table from a sample: $(cat "$folder/out")"
+  "$quadraft" partition plan -e "$all" --shards 3 --by communities -o "$folder/plan.json" >"$folder/out"
+  grep -q 'rest on 7200 of 7200 quads and on 1 queries' "$folder/out" || fail "the basis: $(cat "$folder/out")"
+  grep -Eq '^communities .* 0\.[0-9] % +0\.0 %$' "$folder/out" || fail "links are cut: $(cat "$folder/out")"
+  if "$quadraft" partition plan "$folder/data.nt" -e "$all" 2>"$folder/error"; then fail "-e was ignored"; fi
+  grep -q 'either files or --endpoint' "$folder/error" || fail "the refusal: $(cat "$folder/error")"
+}
+
+# The loader must sort by the table as the nodes do, and an erasure has nothing to remove from it.
+check_table() {
+  grep -v '^_:' "$folder/data.nt" | sed 's/ \.$/ <urn:copy> ./' >"$folder/copy.nq"
+  "$quadraft" load "$folder/copy.nq" --batch-bytes 65536 -e "$all" --quiet
+  answer=$("$quadraft" query -e "$all" "${query/\{/FROM <urn:copy> \{}")
+  grep -qw 2400 <<<"$answer" || fail "the loaded copy answers $answer"
+  "$quadraft" update -e "$all" 'DROP GRAPH <urn:copy>' >/dev/null
+  "$quadraft" compact --erase -e "$all" >"$folder/out" || fail "the erasure: $(cat "$folder/out")"
+  [ "$(curl -sS "http://$(http 3)/partitioner" | field '')" = "$(field '' <"$folder/plan.json")" ] || fail "the plan has changed"
+}
+
 python3 - >"$folder/data.nt" <<'PY'
 for site in range(24):
     for page in range(100):
@@ -40,8 +63,8 @@ grep -q 'needs --replicas' "$folder/error" || fail "the refusal: $(cat "$folder/
 if "$quadraft" partition plan "$folder/data.nt" -o "$folder/data.nt"; then fail "the plan has replaced its input"; fi
 
 last=
-for kind in hybrid locality predicate prefix range hash; do
-  "$quadraft" partition plan "$folder/data.nt" --shards 3 --by $kind --queries "$folder/query.rq" -o "$folder/plan.json"
+for kind in hybrid locality predicate prefix range hash subjects; do
+  [ $kind = subjects ] || "$quadraft" partition plan "$folder/data.nt" --shards 3 --by $kind --queries "$folder/query.rq" -o "$folder/plan.json"
   found_cluster 3 --partitioner "$folder/plan.json"
   [ "$(curl -sS "http://$(http 2)/partitioner" | field '["by"]')" = $kind ] || fail "the cluster lacks the $kind partitioner"
   if [ -z "$last" ]; then
@@ -52,6 +75,8 @@ for kind in hybrid locality predicate prefix range hash; do
   "$quadraft" shard split 2 -e "$all" >/dev/null
   answer=$("$quadraft" query -e "$all" "$query")
   grep -qw 2400 <<<"$answer" || fail "$kind answers $answer"
+  [ $kind != hash ] || plan_from_cluster
+  [ $kind != subjects ] || check_table
   "$quadraft" backup create "$folder/$kind" -e "$all" >/dev/null
   [ -z "$last" ] || [ "$(digest "$folder/$kind")" = "$(digest "$last")" ] || fail "$kind has other data"
   last=$folder/$kind

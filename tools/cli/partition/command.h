@@ -1,4 +1,5 @@
-// `quadraft partition plan` compares the partitioners on some files, and writes the plan of one.
+// `quadraft partition plan` compares the partitioners on some files or on a running cluster, and
+// writes the plan of one.
 #ifndef QUADRAFT_TOOLS_CLI_PARTITION_COMMAND_H_
 #define QUADRAFT_TOOLS_CLI_PARTITION_COMMAND_H_
 
@@ -7,8 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "tools/cli/common/commands.h"
 #include "tools/cli/common/inputs.h"
-#include "tools/cli/partition/data_sample.h"
+#include "tools/cli/partition/planner.h"
 
 namespace quadraft::cli {
 
@@ -22,6 +24,11 @@ struct PartitionOptions {
   std::optional<uint32_t> segments;
   size_t sample = DataSample::kQuadsByDefault;
   std::string plan_file;
+  // Without files, the data and the counts of queries come from this cluster.
+  ClientCommon common;
+  uint64_t read_quads = 20'000'000;
+  size_t subjects = SubjectGraph::kPlacedByDefault;
+  std::vector<std::string> classes;
 };
 
 // Returns the exit code.

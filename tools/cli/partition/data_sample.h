@@ -35,11 +35,13 @@ class DataSample {
   explicit DataSample(size_t quads_max = kQuadsByDefault);
 
   void Add(const rdf::Quad& quad);
+  // Call this before Finish if the stream was itself only a sample of the data.
+  void MarkPartial() { is_partial_ = true; }
   // Call this once after the last quad. It sorts the sample by subject.
   void Finish();
 
   const std::vector<Quad>& quads() const { return quads_; }
-  bool is_complete() const { return seen_ == quads_.size(); }
+  bool is_complete() const { return !is_partial_ && seen_ == quads_.size(); }
   uint64_t seen() const { return seen_; }
 
  private:
@@ -47,6 +49,7 @@ class DataSample {
   Random random_{1, "partition/sample"};
   std::vector<Quad> quads_;
   uint64_t seen_ = 0;
+  bool is_partial_ = false;
   std::string last_subject_, last_predicate_;
   // This is a Bloom filter of all subjects.
   std::vector<bool> subjects_;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "tools/cli/partition/locality_plan.h"
+#include "tools/cli/partition/subject_plans.h"
 
 namespace quadraft::cli {
 namespace {
@@ -17,6 +18,9 @@ constexpr uint32_t kTriedSegmentsMax = 3;
 // A shard can be halved five times before a split divides a range.
 constexpr size_t kRangesPerShard = 32, kRangesMax = 4096;
 constexpr size_t kSplitterBytesMax = 200;
+// Hashing stays balanced whatever data comes later, so another kind must cut this much less. A
+// table knows only today's subjects, so it must gain as much again over every other plan.
+constexpr double kGainOverSimplerMin = 0.1;
 
 // The share of a total weight that is cut.
 class CutShare {
@@ -123,6 +127,30 @@ StatusOr<PartitionPlan> HybridPlan(const PlanningInput& input) {
   return WithSizedFamilies(input, std::move(plan));
 }
 
+// The largest family, and those with less than an even share of the most families, are not named.
+StatusOr<PartitionPlan> FamiliesPlan(const PlanningInput& input) {
+  if (input.predicates == nullptr) return FailedPrecondition("no predicates were read");
+  std::map<std::string_view, size_t> quads;
+  for (const DataSample::Quad& quad : input.sample.quads()) ++quads[quad.predicate];
+  std::multimap<size_t, PartitionPlan::Family, std::greater<>> by_size;
+  for (const std::vector<std::string>& predicates : input.predicates->Families(input.workload)) {
+    PartitionPlan::Family family;
+    size_t size = 0;
+    for (const std::string& predicate : predicates) {
+      family.predicates.emplace_back(IriOfEncoded(predicate));
+      size += quads[predicate];
+    }
+    if (size * PartitionPlan::kFamiliesMax >= input.sample.quads().size())
+      by_size.emplace(size, std::move(family));
+  }
+  if (by_size.size() < 2)
+    return FailedPrecondition("the subjects and the queries do not divide the predicates");
+  PartitionPlan plan{.kind = PartitionerKind::kHybrid};
+  for (auto& [size, family] : by_size) plan.families.push_back(std::move(family));
+  plan.families.front().predicates.clear();
+  return WithSizedFamilies(input, std::move(plan));
+}
+
 StatusOr<PartitionPlan> PlanOfKind(const PlanningInput& input, PartitionerKind kind,
                                    uint32_t segments) {
   PartitionPlan plan{.kind = kind, .segments = segments};
@@ -136,16 +164,40 @@ StatusOr<PartitionPlan> PlanOfKind(const PlanningInput& input, PartitionerKind k
       return WithSizedFamilies(input, std::move(plan));
     case PartitionerKind::kHybrid:
       return HybridPlan(input);
+    case PartitionerKind::kSubjects:
+      return CommunitiesPlan(input);
     default:
       return plan;
   }
 }
 
+StatusOr<PlannedPartitioner> PredictPlan(const PlanningInput& input,
+                                         const StatusOr<PartitionPlan>& plan) {
+  QR_RETURN_IF_ERROR(plan.status());
+  QR_ASSIGN_OR_RETURN(const Partitioner partitioner,
+                      Partitioner::Parse(EncodePartitionPlan(*plan)));
+  return PredictPartitioner(input, partitioner);
+}
+
 StatusOr<PlannedPartitioner> PlanWithSegments(const PlanningInput& input, PartitionerKind kind,
                                               uint32_t segments) {
-  QR_ASSIGN_OR_RETURN(const PartitionPlan plan, PlanOfKind(input, kind, segments));
-  QR_ASSIGN_OR_RETURN(const Partitioner partitioner, Partitioner::Parse(EncodePartitionPlan(plan)));
-  return PredictPartitioner(input, partitioner);
+  return PredictPlan(input, PlanOfKind(input, kind, segments));
+}
+
+StatusOr<PlannedPartitioner> PlanAndPredict(const PlanningInput& input, std::string_view method) {
+  if (method == "families") return PredictPlan(input, FamiliesPlan(input));
+  if (method == "communities") return PlanPartitioner(input, PartitionerKind::kSubjects);
+  if (method == "similarity") return PredictPlan(input, SimilarityPlan(input));
+  if (method == "classes") {
+    std::string notes;
+    QR_ASSIGN_OR_RETURN(PlannedPartitioner planned, PredictPlan(input, ClassesPlan(input, &notes)));
+    planned.notes = std::move(notes);
+    return planned;
+  }
+  const auto* const name = std::ranges::find(PartitionPlan::kKindNames, method);
+  if (name == std::end(PartitionPlan::kKindNames))
+    return InvalidArgument("there is no way to plan that is called ", method);
+  return PlanPartitioner(input, static_cast<PartitionerKind>(name - PartitionPlan::kKindNames));
 }
 
 }  // namespace
@@ -161,10 +213,12 @@ PlannedPartitioner PredictPartitioner(const PlanningInput& input, const Partitio
     shard_of.resize(EvenBucketRange(shard, input.shards).end, shard);
   std::vector<double> in_bucket(kShardBucketCount), in_shard(input.shards);
   CutShare links;
+  size_t listed = 0;
   const bool only_held_out =
       partitioner.plan().kind == PartitionerKind::kLocality && !input.sample.is_complete();
   for (const DataSample::Quad& quad : input.sample.quads()) {
     const uint32_t bucket = partitioner.BucketOfEncoded(quad.subject, quad.predicate);
+    listed += partitioner.plan().prefixes.count(IriOfEncoded(quad.subject));
     ++in_bucket[bucket];
     ++in_shard[shard_of[bucket]];
     if (quad.target.empty() || (only_held_out && !quad.held_out)) continue;
@@ -182,7 +236,8 @@ PlannedPartitioner PredictPartitioner(const PlanningInput& input, const Partitio
           .balance = std::ranges::max(in_shard) * input.shards / all,
           .largest_bucket = std::ranges::max(in_bucket) / all,
           .link_cut = links.value(),
-          .star_cut = StarCut(input, partitioner)};
+          .star_cut = StarCut(input, partitioner),
+          .lists_subjects = 2 * listed > input.sample.quads().size()};
 }
 
 StatusOr<PlannedPartitioner> PlanPartitioner(const PlanningInput& input, PartitionerKind kind) {
@@ -194,6 +249,27 @@ StatusOr<PlannedPartitioner> PlanPartitioner(const PlanningInput& input, Partiti
     if (other.ok() && (!best.ok() || other->Cost() < best->Cost())) best = std::move(other);
   }
   return best;
+}
+
+StatusOr<PlannedPartitioner> PlanByMethod(const PlanningInput& input, std::string_view method) {
+  QR_ASSIGN_OR_RETURN(PlannedPartitioner planned, PlanAndPredict(input, method));
+  planned.method = method;
+  return planned;
+}
+
+const PlannedPartitioner& BestPlan(std::span<const PlannedPartitioner> plans) {
+  const PlannedPartitioner* best = &plans.front();
+  for (const bool with_table : {false, true}) {
+    const double cost_max = best->Cost() - kGainOverSimplerMin;
+    for (const PlannedPartitioner& plan : plans) {
+      const bool has_table = plan.partitioner.plan().kind == PartitionerKind::kSubjects;
+      if (has_table != with_table || plan.lists_subjects) continue;
+      if (plan.balance <= PlannedPartitioner::kBalanceMax && plan.Cost() <= cost_max &&
+          plan.Cost() < best->Cost())
+        best = &plan;
+    }
+  }
+  return *best;
 }
 
 }  // namespace quadraft::cli

@@ -4,9 +4,14 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
+#include <string>
+#include <string_view>
 
 #include "core/shard/partitioner.h"
 #include "tools/cli/partition/data_sample.h"
+#include "tools/cli/partition/predicate_sets.h"
+#include "tools/cli/partition/subject_graph.h"
 #include "tools/cli/partition/workload.h"
 
 namespace quadraft::cli {
@@ -19,7 +24,16 @@ struct PlanningInput {
   uint32_t shards = 0;
   // Without a number of segments, the planner tries several.
   std::optional<uint32_t> segments;
+  // The plans that need one of these fail without it.
+  const SubjectGraph* subjects = nullptr;
+  const PredicateSets* predicates = nullptr;
 };
+
+// These are the ways to make a plan. The first six are the kinds of partitioners in their order.
+// `families` makes a hybrid partitioner, and the last three make a table of subjects.
+inline constexpr std::string_view kPlanMethods[] = {
+    "hash",   "prefix",   "range",       "locality",   "predicate",
+    "hybrid", "families", "communities", "similarity", "classes"};
 
 struct PlannedPartitioner {
   // A plan counts as balanced up to this value of `balance`.
@@ -36,12 +50,24 @@ struct PlannedPartitioner {
   // These are the shares of joins that cross shards: from an object to its own quads, and between
   // two predicates of one subject.
   double link_cut = 0, star_cut = 0;
+  // This is true for a locality plan whose prefixes are whole subjects for most quads. A table of
+  // subjects does the same in less space, and without IRIs.
+  bool lists_subjects = false;
+  // PlanByMethod sets this.
+  std::string method;
+  // These lines tell the user what the plan does not show.
+  std::string notes;
 };
 
 PlannedPartitioner PredictPartitioner(const PlanningInput& input, const Partitioner& partitioner);
 
 // Returns FailedPrecondition if the data gives this kind nothing to work with.
 StatusOr<PlannedPartitioner> PlanPartitioner(const PlanningInput& input, PartitionPlan::Kind kind);
+// Does the same for one of kPlanMethods.
+StatusOr<PlannedPartitioner> PlanByMethod(const PlanningInput& input, std::string_view method);
+
+// Returns the plan to recommend. The first of `plans` must be that of the hash partitioner.
+const PlannedPartitioner& BestPlan(std::span<const PlannedPartitioner> plans);
 
 }  // namespace quadraft::cli
 

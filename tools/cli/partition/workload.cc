@@ -4,6 +4,7 @@
 #include <cctype>
 #include <iterator>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <vector>
 
 #include "core/rdf/jsonld/json.h"
@@ -64,7 +65,46 @@ class QueryEdges {
   std::vector<Edge> edges_;
 };
 
+void AddJoins(const sparql::Query& query, double uses, Workload* workload) {
+  const QueryEdges found(query);
+  const auto& edges = found.edges();
+  for (auto edge = edges.begin(); edge != edges.end(); ++edge) {
+    if (edge->predicate.empty()) continue;
+    const auto sibling =
+        std::ranges::find(edge + 1, edges.end(), edge->from, &QueryEdges::Edge::from);
+    if (sibling != edges.end() && !sibling->predicate.empty())
+      workload->stars[{edge->predicate, sibling->predicate}] += uses;
+    const auto next = std::ranges::find(edges, edge->to, &QueryEdges::Edge::from);
+    if (next == edges.end()) continue;
+    Workload::Link& link = workload->links[edge->predicate];
+    link.uses += uses;
+    link.next = next->predicate.empty() ? edge->predicate : next->predicate;
+  }
+}
+
+uint64_t CountOfShape(const nlohmann::json& shape, const char* name) {
+  if (!shape.contains("counts") || !shape["counts"].contains(name)) return 0;
+  const nlohmann::json& count = shape["counts"][name];
+  return count.is_number_unsigned() ? count.get<uint64_t>() : 0;
+}
+
+// The patterns of a shape are SPARQL, except that `_` stands for a constant.
+StatusOr<sparql::Query> QueryOfShape(const nlohmann::json& shape) {
+  if (!shape.contains("patterns")) return InvalidArgument("no node has sent the shape");
+  std::string text = "ASK {";
+  for (const nlohmann::json& pattern : shape["patterns"]) {
+    for (const char* const position : {"subject", "predicate", "object"}) {
+      if (!pattern.contains(position) || !pattern[position].is_string())
+        return InvalidArgument("a pattern has no ", position);
+      StrAppend(&text, " ", pattern[position] == "_" ? "[]" : pattern[position].get<std::string>());
+    }
+    text += " .";
+  }
+  return sparql::ParseQuery(text + " }", {});
+}
+
 void AddLoggedQuery(const nlohmann::json& entry, Workload* workload) {
+  if (entry.contains("shapes")) return workload->AddShapes(entry["shapes"]);
   for (const char* const field : {"query", "text"}) {
     if (entry.contains(field) && entry[field].is_string())
       return workload->AddQuery(entry[field].get<std::string>()).IgnoreError();
@@ -94,7 +134,11 @@ Status Workload::Read(std::istream& in) {
   std::string text = TakeLeadingSpace(in);
   const int first = in.peek();
   if (first == '{') {
-    for (std::string line; std::getline(in >> std::ws, line);) AddLoggedQuery(parse(line), this);
+    for (std::string line; std::getline(in >> std::ws, line);) {
+      // `queries shapes -o json` indents its one object.
+      if (line == "{" || line == "{\r") line.append(std::istreambuf_iterator<char>(in), {});
+      AddLoggedQuery(parse(line), this);
+    }
   } else if (in.good()) {
     text.append(std::istreambuf_iterator<char>(in), {});
     if (first != '[') return AddQuery(text);
@@ -113,21 +157,40 @@ Status Workload::AddQuery(std::string_view text) {
   const StatusOr<sparql::Query> query = sparql::ParseQuery(text, {});
   ++(query.ok() ? queries : skipped);
   QR_RETURN_IF_ERROR(query.status());
-  const QueryEdges found(*query);
-  const auto& edges = found.edges();
-  for (auto edge = edges.begin(); edge != edges.end(); ++edge) {
-    if (edge->predicate.empty()) continue;
-    const auto sibling =
-        std::ranges::find(edge + 1, edges.end(), edge->from, &QueryEdges::Edge::from);
-    if (sibling != edges.end() && !sibling->predicate.empty())
-      ++stars[{edge->predicate, sibling->predicate}];
-    const auto next = std::ranges::find(edges, edge->to, &QueryEdges::Edge::from);
-    if (next == edges.end()) continue;
-    Link& link = links[edge->predicate];
-    ++link.uses;
-    link.next = next->predicate.empty() ? edge->predicate : next->predicate;
-  }
+  AddJoins(*query, 1, this);
   return OkStatus();
+}
+
+// Calls alone would miss a rare join that moves most bytes. Bytes alone would miss the joins that
+// the present partitioner already keeps within shards.
+void Workload::AddShapes(const nlohmann::json& shapes) {
+  struct Joining {
+    sparql::Query query;
+    double calls = 0, bytes = 0;
+  };
+  std::set<std::string> ids;
+  std::vector<Joining> joining;
+  double all_calls = 0, all_bytes = 0;
+  for (const nlohmann::json& shape : shapes) {
+    if (!shape.contains("id") || !shape["id"].is_string()) continue;
+    if (!ids.insert(shape["id"].get<std::string>()).second) continue;
+    const uint64_t calls = CountOfShape(shape, "calls");
+    StatusOr<sparql::Query> query = QueryOfShape(shape);
+    if (!query.ok()) {
+      skipped += calls;
+      continue;
+    }
+    Workload joins;
+    AddJoins(*query, 1, &joins);
+    if (joins.stars.empty() && joins.links.empty()) continue;
+    queries += calls;
+    joining.push_back({*std::move(query), static_cast<double>(calls),
+                       static_cast<double>(CountOfShape(shape, "moved_bytes"))});
+    all_calls += joining.back().calls;
+    all_bytes += joining.back().bytes;
+  }
+  for (const auto& [query, calls, bytes] : joining)
+    AddJoins(query, all_bytes == 0 ? calls : (calls + all_calls * bytes / all_bytes) / 2, this);
 }
 
 double Workload::WeightOfLink(const std::string& predicate) const {
