@@ -143,7 +143,7 @@ class Model {
   void Offer(Change change, const Words&... words) {
     event_ = {.next = *now_};
     change(event_.next);
-    if (with_text_) event_.text = StrCat(words...);
+    if (with_text_) StrAppend(&event_.text, words...);
     FinishEvent();
   }
   void FinishEvent();
