@@ -51,8 +51,11 @@ class Endpoint {
   // Asks for the site's name and policies. This comes before any other request.
   Task<StatusOr<merge::Policies>> Greet(std::string graph, bool only_looks);
   void SetCaller(merge::SiteName caller, const merge::Policies& policies);
-  // Later requests read at this timestamp.
-  void SetTimestamp(uint64_t at) { common_.set_at(at); }
+  // Later requests read the state that this answer to SEND, RECEIVE or LOOK names.
+  void ReadAt(const proto::MergeAnswer& opened) {
+    common_.set_at(opened.at());
+    common_.set_state(opened.state());
+  }
   // Adds what all requests have, and repeats the request while the answer is pending. The answer is
   // expected to have about `answer_bytes`.
   Task<StatusOr<proto::MergeAnswer>> Ask(proto::MergeRequest request, uint64_t answer_bytes = 0);

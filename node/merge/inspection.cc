@@ -199,7 +199,7 @@ Task<Status> AppendDifferences(const SiteStore& store, Endpoint& own, Endpoint& 
   for (Endpoint* const site : std::array{&own, &peer}) {
     QR_CO_ASSIGN_OR_RETURN(const proto::MergeAnswer looked,
                            co_await site->Ask(StepOf(proto::MergeRequest::LOOK)));
-    site->SetTimestamp(looked.at());
+    site->ReadAt(looked);
   }
   QR_CO_ASSIGN_OR_RETURN(const privacy::ErasureList erasures,
                          co_await ErasuresOfOnlyOne(own, peer));

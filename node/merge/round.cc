@@ -38,7 +38,7 @@ Task<Status> Round::OpenSender() {
   StatusOr<merge::VersionVector> vector = merge::VersionVector::Decode(sent.vector());
   if (!vector.ok()) co_return sender_.Malformed(Message(vector.status()));
   vector_ = *std::move(vector);
-  sender_.SetTimestamp(sent.at());
+  sender_.ReadAt(sent);
   sender_erasures_ = sent.erasures();
   co_return OkStatus();
 }
@@ -48,7 +48,7 @@ Task<StatusOr<bool>> Round::OpenReceiver() {
   AddTags(vector_.TagsOf(receiver_.site()), receive.mutable_tags());
   QR_CO_ASSIGN_OR_RETURN(const proto::MergeAnswer received,
                          co_await receiver_.Ask(std::move(receive)));
-  receiver_.SetTimestamp(received.at());
+  receiver_.ReadAt(received);
   revision_ = received.revision();
   receiver_erasures_ = received.erasures();
   const std::vector<merge::Tag> own = vector_.TagsOf(sender_.site());

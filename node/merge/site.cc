@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/cleanup/cleanup.h"
+#include "core/base/hash.h"
 #include "core/base/mutant.h"
 #include "core/merge/limits.h"
 #include "node/merge/site_reads.h"
@@ -37,6 +38,25 @@ Status CheckRangeOfMerge(const Request& request) {
       return InvalidArgument("a subject lies outside the range of leaves");
   }
   return OkStatus();
+}
+
+// The result is never zero, which stands for a comparison that merges nothing.
+uint64_t FingerprintOf(const SiteState& state) {
+  return Fingerprint64(state.vector.Encode(), state.head.tag.random + state.revision) | 1;
+}
+
+// Two copies of a folder have the same name and may reach the same timestamps. If one of them gave
+// the vector and the other the dots, the round would delete the writes of third sites.
+Task<Status> CheckSameState(const SiteStore& store, const Request& request, Timestamp now) {
+  // Reading at a later timestamp would close it, and push the site's writes ahead of its oracle.
+  if (Timestamp(request.at()) > now)
+    co_return InvalidArgument("the round's timestamp lies in this site's future");
+  if (request.state() == 0 || QR_MUTANT("round-spans-two-copies")) co_return OkStatus();
+  QR_CO_ASSIGN_OR_RETURN(const SiteState state, co_await store.ReadState(Timestamp(request.at())));
+  if (FingerprintOf(state) == request.state()) co_return OkStatus();
+  co_return Aborted("the round began with another copy of the folder of site ",
+                    merge::HexOf(store.graph()->site()),
+                    "; check that only one copy runs at that address, and begin a new round");
 }
 
 // Returns the leaves whose entries the transaction raises.
@@ -161,10 +181,8 @@ Task<Site::Answer> Site::WithErasures(const Call& call, proto::MergeAnswer answe
 }
 
 Task<Site::Answer> Site::Read(Call& call) {
-  // Reading at a later timestamp would close it, and push the site's writes ahead of its oracle.
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await call.store.Now());
-  if (Timestamp(call.request.at()) > now)
-    co_return InvalidArgument("the round's timestamp lies in this site's future");
+  QR_CO_RETURN_IF_ERROR(co_await CheckSameState(call.store, call.request, now));
   QR_CO_ASSIGN_OR_RETURN(proto::MergeAnswer answer,
                          co_await AnswerRead(call.store, surveys_, call.request));
   // A shard that was recovered during the read may lack dots that the sent vector covers.
@@ -200,8 +218,9 @@ Task<Site::Answer> Site::Send(const Call& call) {
     }
   }
   if (QR_MUTANT("export-without-closing")) state.head.at = Timestamp(at.value() + merge::kChildren);
-  QR_CO_RETURN_IF_ERROR(state.vector.Raise(own, state.head));
   proto::MergeAnswer answer;
+  answer.set_state(FingerprintOf(state));
+  QR_CO_RETURN_IF_ERROR(state.vector.Raise(own, state.head));
   answer.set_at(at.value());
   answer.set_vector(state.vector.Encode());
   co_return co_await WithErasures(call, std::move(answer));
@@ -258,6 +277,7 @@ Task<Site::Answer> Site::Receive(const Call& call) {
   proto::MergeAnswer answer;
   answer.set_at(at.value());
   answer.set_revision(state.revision);
+  answer.set_state(FingerprintOf(state));
   AddTags(state.vector.TagsOf(call.request.caller()), answer.mutable_tags());
   co_return co_await WithErasures(call, std::move(answer));
 }
@@ -270,6 +290,7 @@ Task<Site::Answer> Site::Merge(Call& call) {
   QR_CO_ASSIGN_OR_RETURN(const merge::VersionVector sent,
                          merge::VersionVector::Decode(request.vector()));
   QR_CO_ASSIGN_OR_RETURN(const Timestamp at, co_await store.Now());
+  QR_CO_RETURN_IF_ERROR(co_await CheckSameState(store, request, at));
   QR_CO_ASSIGN_OR_RETURN(const SiteState state, co_await store.ReadState(at));
   proto::MergeAnswer answer;
   answer.set_revision(state.revision);

@@ -294,6 +294,29 @@ TEST(MergeMutantTest, ASiteThatWasSetBack) {
                  "stopped sites: a site that must stop has merged");
 }
 
+// The first site has sent a vector that covers a quad of the third. While the receiver waits for
+// its turn, the first site is set back to a folder without that quad.
+TEST(MergeMutantTest, ASenderThatIsSetBackDuringARound) {
+  const auto race = [](ThreeSites& bed, Duration pause_at) {
+    QR_RETURN_IF_ERROR(bed.Pull(kC, kA));
+    QR_RETURN_IF_ERROR(bed.Pull(kB, kA));
+    QR_ASSIGN_OR_RETURN(const SiteFolder folder, bed.sites.CopyFolder(kA));
+    QR_RETURN_IF_ERROR(bed.users.Write(kC, {Insert("urn:x")}));
+    QR_RETURN_IF_ERROR(bed.Pull(kA, kC));
+    QR_RETURN_IF_ERROR(bed.Pull(kB, kC));
+    return bed.PullAround({kB, kC}, pause_at, [&] {
+      bed.users.BeginSync({kB, kA}, [](bool) {});
+      QR_RETURN_IF_ERROR(bed.sites.RunFor(milliseconds(200)));
+      QR_RETURN_IF_ERROR(bed.sites.StartFrom(kA, folder, Descent::kTwin));
+      // The site's timestamps pass that of the round again.
+      for (int i = 0; i < 10; ++i)
+        bed.users.BeginUpdate(kA, {Update::Kind::kOrdinary}, /*in_session=*/true, [](bool) {});
+      return bed.sites.RunFor(milliseconds(500));
+    });
+  };
+  ExpectRace("round-spans-two-copies", race, "convergence: a quad is missing");
+}
+
 TEST(MergeMutantTest, ASiteThatWasRecovered) {
   ExpectMergeBug("sync-after-recovery", LoseAWrite(Recover),
                  "stopped sites: a site that must stop has merged");

@@ -236,7 +236,7 @@ class SitesRun {
     const Site peer = NeighbourOf(original);
     const Link link = site == original ? LinkOf(original) : Link{site, peer};
     // The clone may reach the peer at another node than the original does.
-    if (site != original) QR_RETURN_IF_ERROR(users_.Join(link));
+    if (site != original) QR_RETURN_IF_ERROR(JoinUnlessStopped(link));
     QR_RETURN_IF_ERROR(Work(5, 15));
     if (noticed) QR_RETURN_IF_ERROR(AwaitStop(site, link));
     if (!noticed && site != original) QR_RETURN_IF_ERROR(AwaitStopOfTwin(original, link));
@@ -244,6 +244,14 @@ class SitesRun {
     if (!noticed && site != original) QR_RETURN_IF_ERROR(RejoinSite(original, peer));
     load_.Confine({});
     return site == original ? OkStatus() : LeaveAndGiveUp(site);
+  }
+
+  // A scheduled round that the clone has inherited may stop it before it joins.
+  Status JoinUnlessStopped(const Link& link) {
+    const Status joined = users_.Join(link);
+    if (joined.ok()) return joined;
+    QR_ASSIGN_OR_RETURN(const size_t stopped, users_.CountIn(link.site, "stopped"));
+    return stopped > 0 ? OkStatus() : joined;
   }
 
   // Syncs over the link until that succeeds, or until one of `watched` has stopped that many
