@@ -81,11 +81,12 @@ def check_return_to_release(program: str, released: str) -> None:
 def misses_of_a_repeated_scan(cluster: Cluster) -> float:
     query = "SELECT (SUM(?o) AS ?n) { ?s ?p ?o FILTER(?s != <urn:none>) }"
     misses = []
-    for _ in range(2):
+    for _ in range(3):
         total = CACHED_QUADS * (CACHED_QUADS - 1) // 2
         require(cluster.select(1, query) == [[str(total)]], "the sum is wrong")
-        misses.append(cluster.metric(1, "quadraft_cache_misses_total"))
-    return misses[1] - misses[0]
+        page = cluster.text(1, "GET", "/metrics")
+        misses.append(float(page.partition('quadraft_cache_misses_total{cache="quads"}')[2].split()[0]))
+    return misses[-1] - misses[-2]
 
 
 def check_budgets(program: str) -> None:
