@@ -58,8 +58,9 @@ struct FastPaths {
   bool early_answers = true;       // ASK and LIMIT prefer work that gives a first row early.
   // Tests set this, so that a few rows take the paths that pay only for many.
   bool eager = false;
+  bool direct_lookups = true;  // One pattern with a given subject is read without a plan.
 
-  static constexpr FastPaths None() { return {false, false, false, false, false, false, false}; }
+  static constexpr FastPaths None() { return {false, false, false, false, false, false, false, false, false}; }
 };
 
 // Where the quads of a subject lie.

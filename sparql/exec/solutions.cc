@@ -6,6 +6,7 @@
 #include "sparql/algebra/clone.h"
 #include "sparql/algebra/search_vocabulary.h"
 #include "sparql/exec/builder.h"
+#include "sparql/exec/direct_lookup.h"
 #include "sparql/exec/operator_times.h"
 #include "sparql/exec/query_learner.h"
 #include "sparql/exec/supported.h"
@@ -85,6 +86,11 @@ class PatternSolutions : public Solutions {
     QR_ASSIGN_OR_RETURN(dataset_, ResolvedDataset::Resolve(dataset, &context_));
     pattern_ = &pattern;
     for_any_ = for_any;
+    const QueryLimits& limits = context_.limits();
+    if (limits.fast_paths.direct_lookups && !limits.measure && limits.plan_memory == nullptr && !context_.view().is_gathered()) {
+      direct_ = DirectLookup::Of(pattern, dataset, columns_);
+      if (direct_) return direct_->Open(context_.view());
+    }
     if (context_.limits().plan_memory != nullptr && !context_.view().is_gathered()) {
       const auto trial = [this](ExecContext* context, const RowCorrections* corrections) {
         Planner planner(context, variables_.size(), dataset_);
@@ -97,17 +103,22 @@ class PatternSolutions : public Solutions {
     return OkStatus();
   }
 
-  StatusOr<size_t> Next(Batch* batch) override { return learner_ == nullptr ? Pull(batch) : PullAndLearn(batch); }
+  StatusOr<size_t> Next(Batch* batch) override {
+    if (!direct_) return learner_ == nullptr ? Pull(batch) : PullAndLearn(batch);
+    QR_RETURN_IF_ERROR(context_.CheckInterrupted());
+    return direct_->Next(batch);
+  }
 
   ExecContext& context() override { return context_; }
   void Rest() override {
-    run_->env().DropCaches();
+    if (run_) run_->env().DropCaches();
     context_.DropCaches();
   }
   // The planner counts no rows where there is only one way to go.
-  double cost() const override { return std::max(plan_->cost, ScannedRows(*plan_, context_.view())); }
-  std::string Explain() const override { return PrintPlan(*plan_, variables_); }
+  double cost() const override { return direct_ ? 1 : std::max(plan_->cost, ScannedRows(*plan_, context_.view())); }
+  std::string Explain() const override { return direct_ ? "direct lookup\n" : PrintPlan(*plan_, variables_); }
   std::string Report(ExplainForm form) override {
+    if (!HasPlan()) return {};
     ReportedOperator parent;
     Describe(&parent);
     ReportedOperator& root = parent.children[0];
@@ -117,12 +128,18 @@ class PatternSolutions : public Solutions {
     root.own_time += replaced_time_;
     return FormatPlan(root, form);
   }
-  void Describe(ReportedOperator* parent) override { DescribePlan(*plan_, variables_, measures_, &context_, parent); }
+  void Describe(ReportedOperator* parent) override {
+    if (HasPlan()) DescribePlan(*plan_, variables_, measures_, &context_, parent);
+  }
   std::string PlanText(const std::function<std::string(std::string_view)>& edit) override {
+    if (!HasPlan()) return {};
     return PlanForLog(*plan_, variables_, measured_ ? &measures_ : nullptr, &context_, edit);
   }
 
  private:
+  // A direct lookup gets its plan only if that is to be shown.
+  bool HasPlan() { return plan_ != nullptr || PlanAndBuild().ok(); }
+
   StatusOr<PlanPtr> Choose(Planner* planner, const RowCorrections* corrections) const {
     if (for_any_) planner->ExpectFirstRows(*pattern_, 1);
     planner->set_corrections(corrections);
@@ -231,6 +248,7 @@ class PatternSolutions : public Solutions {
   const Pattern* pattern_ = nullptr;
   ResolvedDataset dataset_;
   bool for_any_ = false;
+  std::optional<DirectLookup> direct_;
   std::unique_ptr<QueryLearner> learner_;  // It is null if the query does not learn.
   std::optional<Planner> planner_;
   std::optional<QueryRun> run_;

@@ -28,12 +28,13 @@ std::optional<std::string> GeneralWriteSet(std::string_view text) {
 constexpr std::string_view kPlainUpdates[] = {
     "INSERT DATA { <urn:a> <urn:b> <urn:c> }",
     "insert data { graph <urn:g> { <urn:a> a 'x' , \"y\" @EN-gb , 'z\\n' @ar--rtl . } . } ;",
-    "PREFIX : <urn:x:> PREFIX e: <http://e/> DELETE DATA { :a e:p 1 , -2.5 , 1e3 , TRUE ; e:q "
-    "false ; . e: :b\\.c e:%41 }",
-    "PREFIX x: <http://www.w3.org/2001/XMLSchema#> INSERT DATA { <urn:a> <urn:b> '1' ^^ x:integer "
-    ", 's' ^^ x:string , '\\u00e9\\t' ^^ <urn:t> GRAPH <urn:g> { } <urn:c> <urn:b> <urn:\\u0061> }",
-    "INSERT DATA { <urn:a> <urn:b> 1 GRAPH <urn:g> { <urn:a> <urn:b> 1 } GRAPH <urn:h> { <urn:g> "
-    "<urn:b> 2 } } ; PREFIX p: <urn:p> DELETE DATA { p:a p:b '\xc3\xa9' . <urn:a> <urn:b> 2 } #c",
+    ("PREFIX : <urn:x:> PREFIX e: <http://e/> DELETE DATA { :a e:p 1 , -2.5 , 1e3 , TRUE ; e:q "
+     "false ; . e: :b\\.c e:%41 }"),
+    ("PREFIX x: <http://www.w3.org/2001/XMLSchema#> INSERT DATA { <urn:a> <urn:b> '1' ^^ x:integer "
+     ", 's' ^^ x:string , '\\u00e9\\t' ^^ <urn:t> GRAPH <urn:g> { } <urn:c> <urn:b> <urn:\\u0061> "
+     "}"),
+    ("INSERT DATA { <urn:a> <urn:b> 1 GRAPH <urn:g> { <urn:a> <urn:b> 1 } GRAPH <urn:h> { <urn:g> "
+     "<urn:b> 2 } } ; PREFIX p: <urn:p> DELETE DATA { p:a p:b '\xc3\xa9' . <urn:a> <urn:b> 2 } #c"),
 };
 
 TEST(PlainDataTest, GivesTheBytesOfTheGeneralPath) {
@@ -57,8 +58,8 @@ TEST(PlainDataTest, DeclinesWhatItCannotDecide) {
            "INSERT DATA { <urn:a> <urn:b> 1 <urn:c> <urn:b> 1 }",
            "INSERT DATA { <urn:a> <urn:b> 1 } ; DELETE DATA { <urn:a> <urn:b> 1 }",
            "INSERT DATA { <urn:a> <urn:b> 1 } ; CLEAR ALL",
-           "INSERT DATA { <urn:a> <urn:b> "
-           "'x'^^<http://www.w3.org/1999/02/22-rdf-syntax-ns#langString> }",
+           ("INSERT DATA { <urn:a> <urn:b> "
+            "'x'^^<http://www.w3.org/1999/02/22-rdf-syntax-ns#langString> }"),
            "BASE <urn:x> INSERT DATA { <urn:a> <urn:b> 1 }",
        }) {
     EXPECT_EQ(WriteSetOfPlainData(text), std::nullopt) << text;

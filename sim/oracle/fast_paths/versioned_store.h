@@ -93,7 +93,7 @@ inline constexpr std::array kFastPathSwitches = {
     &sparql::FastPaths::column_scans,  &sparql::FastPaths::column_expressions,
     &sparql::FastPaths::ordered_plans, &sparql::FastPaths::semi_joins,
     &sparql::FastPaths::pruning,       &sparql::FastPaths::dense_keys,
-    &sparql::FastPaths::early_answers};
+    &sparql::FastPaths::early_answers, &sparql::FastPaths::direct_lookups};
 
 }  // namespace quadraft::sim::oracle
 
