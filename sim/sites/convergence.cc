@@ -4,6 +4,7 @@
 #include <chrono>
 #include <iterator>
 #include <optional>
+#include <span>
 #include <tuple>
 #include <utility>
 
@@ -20,6 +21,33 @@ const VectorEntries& EntriesAt(const StoredVector& vector, uint32_t leaf) {
 uint64_t EntryOf(const VectorEntries& entries, uint64_t site) {
   const auto found = entries.find(site);
   return found == entries.end() ? 0 : found->second;
+}
+
+bool MustStop(const CopyHistory& copy) {
+  return copy.descent == Descent::kStopped || copy.descent == Descent::kOutdated;
+}
+
+// Returns true if `vector` has the name `site` above `since`, or covers a state that has.
+bool TellsOfLaterWrite(const StoredVector& vector, uint64_t site, uint64_t since,
+                       std::span<const CopyHistory> copies) {
+  for (const auto& [leaf, entries] : vector) {
+    if (EntryOf(entries, site) > since) return true;
+    for (const CopyHistory& other : copies) {
+      for (const CopyState& state : other.states) {
+        if (other.name == site || state.timestamp > EntryOf(entries, other.name)) break;
+        if (EntryOf(EntriesAt(state.vector, leaf), site) > since) return true;
+      }
+    }
+  }
+  return false;
+}
+
+// Returns the timestamp before the first write of `copy` after that state, or zero without one.
+uint64_t BeforeFirstWriteAfter(const CopyHistory& copy, size_t state) {
+  for (size_t i = state + 1; i < copy.states.size(); ++i) {
+    if (!copy.states[i].edits.empty()) return copy.states[i].timestamp - 1;
+  }
+  return 0;
 }
 
 bool KnownBy(const std::map<size_t, size_t>& since, size_t insert, size_t state) {
@@ -81,7 +109,7 @@ std::string ConvergenceChecker::Place(CopyPosition at) const {
 Status ConvergenceChecker::CheckNames() {
   for (size_t i = 0; i < copies_.size(); ++i) {
     const CopyHistory& copy = copies_[i];
-    if (copy.descent == Descent::kStopped || copy.descent == Descent::kTwin) continue;
+    if (MustStop(copy) || copy.descent == Descent::kTwin) continue;
     if (const auto [owner, fresh] = owners_.emplace(copy.name, i); !fresh) {
       return Internal("site names: a name is used twice: ", copy.label, " has that of ",
                       copies_[owner->second].label);
@@ -141,7 +169,13 @@ void ConvergenceChecker::Inherit(size_t copy, CopyPosition origin) {
 Status ConvergenceChecker::CheckVector(CopyPosition at, const CopyState& before) const {
   const StoredVector& vector = StateAt(at).vector;
   if (vector == before.vector) return OkStatus();
-  if (copies_[at.copy].descent == Descent::kStopped)
+  const CopyHistory& copy = copies_[at.copy];
+  const bool is_old_round =
+      copy.descent == Descent::kOutdated && copy.origin &&
+      !TellsOfLaterWrite(vector, copy.name,
+                         BeforeFirstWriteAfter(copies_[copy.origin->copy], copy.origin->state),
+                         copies_);
+  if (MustStop(copy) && !is_old_round)
     return Internal("stopped sites: a site that must stop has merged: ", Place(at));
   if (whole_rounds_ && vector.size() > 1)
     return Internal("convergence: a small round is not one transaction: ", Place(at));
@@ -293,7 +327,7 @@ void ConvergenceChecker::Add(CopyPosition at, const Fact& fact, uint64_t wall_us
   knowledge_[at.copy].heard.emplace(inserts_.size(), at.state);
   inserts_.push_back({{fact, copy.name, StateAt(at).timestamp, wall_us},
                       merge::LeafOf(rdf::Term::Iri(fact.property.subject)),
-                      copy.descent != Descent::kStopped,
+                      !MustStop(copy),
                       at});
 }
 

@@ -42,9 +42,12 @@ struct CopyState {
 enum class Descent : uint8_t {
   kEmpty,
   kRestored,
-  // It has a folder of another site or of its own past, and must stop before any dot moves. That is
-  // so after a recovery, and after a copy if every other site has since heard from the original.
+  // It has a folder of another site or of its own past, and must stop before any dot moves, as
+  // after a recovery.
   kStopped,
+  // It has such a folder, and every other site has since heard of a later write of the original.
+  // It must stop too, but a round that was read before that write was known may still reach it.
+  kOutdated,
   // It has such a folder, and may exchange dots before any site notices.
   kTwin,
 };

@@ -232,7 +232,7 @@ class SitesRun {
     QR_RETURN_IF_ERROR(Work(5, 15));
     Note(StrCat(site == original ? "set-back" : "clone", noticed ? "" : "-unnoticed"), original);
     QR_RETURN_IF_ERROR(
-        sites_.StartFrom(site, folder, noticed ? Descent::kStopped : Descent::kTwin));
+        sites_.StartFrom(site, folder, noticed ? Descent::kOutdated : Descent::kTwin));
     const Site peer = NeighbourOf(original);
     const Link link = site == original ? LinkOf(original) : Link{site, peer};
     // The clone may reach the peer at another node than the original does.
@@ -248,7 +248,7 @@ class SitesRun {
 
   // A scheduled round that the clone has inherited may stop it before it joins.
   Status JoinUnlessStopped(const Link& link) {
-    const Status joined = users_.Join(link);
+    Status joined = users_.Join(link);
     if (joined.ok()) return joined;
     QR_ASSIGN_OR_RETURN(const size_t stopped, users_.CountIn(link.site, "stopped"));
     return stopped > 0 ? OkStatus() : joined;
