@@ -23,6 +23,8 @@ std::optional<Timestamp> Node::HeldFrom() {
   // Nothing may be dropped before the marks have been read.
   if (history_ == nullptr) return Timestamp();
   std::optional<Timestamp> oldest = holds_ == nullptr ? std::nullopt : holds_->Oldest();
+  if (const auto held = placement_ == nullptr ? std::nullopt : placement_->HeldFrom())
+    oldest = std::min(*held, oldest.value_or(*held));
   for (const auto& service : services_) {
     if (const std::optional<Timestamp> held = service->HeldFrom())
       oldest = std::min(*held, oldest.value_or(*held));
@@ -35,6 +37,10 @@ Task<StatusOr<bool>> Node::BeforeErasure(ErasureRequest request) {
   const Duration allowed = deadline - env_.clock().Now();
   const Shard& system = shards_->system();
   QR_CO_ASSIGN_OR_RETURN(bool found, co_await RedactRecoveryReports(system, *metadata_, deadline));
+  // The copy would keep the erased rows, and its plan may name them.
+  QR_CO_ASSIGN_OR_RETURN(const bool copied,
+                         co_await placement_->EndRepartition("an erasure has begun", deadline));
+  found |= copied;
   QR_CO_ASSIGN_OR_RETURN(const bool plan,
                          co_await RedactPartitionPlan(system, *metadata_, deadline));
   found |= plan;

@@ -109,10 +109,11 @@ Status Node::MakePlacement() {
 void Node::FollowDirectory() {
   const store::GraphState& system = shards_->system().state();
   if (const auto asked = std::exchange(options_.placement.partitioner, std::nullopt);
-      asked && !asked->PlacesLike(shards_->partitioner())) {
+      asked && shards_->partitioner().generation() == 0 &&
+      !asked->PlacesLike(shards_->partitioner())) {
     env_.Log(LogLevel::kWarning,
              "--partitioner has no effect, because the cluster was founded with another one: "
-             "restore a backup into a new cluster to change it");
+             "`quadraft partition apply` changes it");
   }
   // Log indexes were the timestamps of a cluster with one shard, and the numbers of all sessions.
   const LogIndex grown_at = system.growth().value_or(store::GraphState::Growth()).index;

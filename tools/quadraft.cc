@@ -66,13 +66,15 @@ void AddInputs(CLI::App* command, quadraft::cli::InputOptions* input) {
 }
 
 void AddPartition(CLI::App* app, quadraft::cli::PartitionOptions* options) {
-  CLI::App* command = app->add_subcommand("partition", "Compare the partitioners on RDF files or on a running cluster, and write a plan for a new cluster");
-  command->add_option("verb", options->verb, "plan")->required()->check(CLI::IsMember({"plan"}));
+  CLI::App* command = app->add_subcommand("partition", "Compare the partitioners on RDF files or on a running cluster, and change the partitioner of a cluster while it serves");
+  command->add_option("verb", options->verb, "plan [FILES]; apply [PLAN] (a file, hash, prefix:SEGMENTS or predicate:FAMILIES; without one, the best plan if it gains enough); status; cancel")
+      ->required()->check(CLI::IsMember({"plan", "apply", "status", "cancel"}));
   AddInputs(command, &options->input);
   command->get_option("files")->required(false)->description("Files, folders (read recursively), or - for standard input (default: the quads of the cluster at --endpoint)");
   AddCommon(command, &options->common);
   command->add_option("--queries", options->queries, "Files with one SPARQL query each, or logs of queries as JSON (default for a cluster: its counts of queries)");
-  command->add_option("--shards", options->shards, "The number of shards that the cluster begins with")->capture_default_str()->check(CLI::Range(2, 1024));
+  command->add_option("--shards", options->shards, "The number of shards that the cluster begins with; apply keeps the present number by default")
+      ->capture_default_str()->check(CLI::Range(1, 1024))->each([options](const std::string&) { options->has_shards = true; });
   command->add_option("--by", options->by, "Plan this partitioner (default: compare all, and choose the best)")
       ->check(CLI::IsMember(std::vector<std::string>(std::begin(quadraft::cli::kPlanMethods), std::end(quadraft::cli::kPlanMethods))));
   command->add_option("--class", options->classes, "The IRI of a class whose subjects get shards of their own; may be repeated")->take_all()->expected(1);
@@ -80,7 +82,16 @@ void AddPartition(CLI::App* app, quadraft::cli::PartitionOptions* options) {
   command->add_option("--read-quads", options->read_quads, "A cluster with more quads than this sends a sample of its subjects")->capture_default_str()->check(CLI::Range(uint64_t{1000}, uint64_t{1'000'000'000'000}));
   command->add_option("--segments", options->segments, "The segments of a prefix after the host (default: the best of 0 to 3)")->check(CLI::Range(0, 16));
   command->add_option("--sample", options->sample, "The number of quads to keep in memory")->capture_default_str()->check(CLI::Range(1000, 100'000'000));
-  command->add_option("--out,-o", options->plan_file, "Write the plan to this file, for `start --partitioner`");
+  command->add_option("--out,-o", options->plan_file, "Write the plan to this file, for `start --partitioner` or `partition apply`");
+  command->add_option("--every", options->every, "apply: keep running, and plan again after this time, such as 12h; `balance pause load` suspends that");
+  command->add_flag("--dry-run", options->dry_run, "apply: only say what would happen");
+  AddWait(command, "apply, cancel", &options->wait);
+  command->add_option("--output", options->output, "apply, status, cancel: table or json")->capture_default_str()->check(CLI::IsMember({"table", "json"}));
+  command->final_callback([options] {
+    // In all other commands, -o chooses the output.
+    if (options->verb != "plan" && (options->plan_file == "json" || options->plan_file == "table")) options->output = std::exchange(options->plan_file, {});
+    if (const std::string mistake = quadraft::cli::MistakeIn(*options); !mistake.empty()) throw CLI::ValidationError(mistake);
+  });
 }
 
 void AddConvert(CLI::App* app, quadraft::cli::ConvertOptions* options) {

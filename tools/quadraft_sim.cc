@@ -67,7 +67,7 @@ constexpr std::string_view kUsage = R"(usage: quadraft-sim COMMAND [FLAGS]
   scale LOAD[:RATE]...  measures an elastic cluster with one core per node, and prints a line for each load (docs/scaling.md)
            LOAD: idle, read, write, long-write, two-shards, sessions or sessions-in-one-shard
            RATE: requests a second for each data node; without it the clients saturate the cluster
-           --nodes N (12): data nodes, a multiple of 3   --shards-per-node N (1)   --no-relays   --seed N (1)
+           --nodes N (12): data nodes, a multiple of 3   --shards-per-node N (1)   --no-relays   --logins   --seed N (1)
            --costs FILE (sim/scale/costs.txt)   --warm-up-ms N (200)   --measure-ms N (2000)
   serve    serves a web page that controls a small cluster: run, kill nodes, cut links, query, undo steps, share the run
            --port N (8090)   --seed N (1)   --nodes N (3)   --mutant NAME ...
@@ -75,6 +75,7 @@ constexpr std::string_view kUsage = R"(usage: quadraft-sim COMMAND [FLAGS]
 of all: --scenario NAME (default: register for run, each bug's own for mutants, otherwise any, which uses log for every second seed)   --seed N   --nodes N
         --seconds S (how long faults are injected)   --mutant NAME ...   --fault NAME ...   --set SETTING=NUMBER ...: overrides the random choice
         --scenario cuts: the seeds take all workloads in turn, on elastic clusters whose shards split, merge and move
+        --scenario repartitions: the same with changes of the partitioner, and also with the workloads of applications
         --scenario recovery: a shard loses its majority under load, and an operator recovers it
         --scenario sites: four sites merge graphs under faults, restores and clones, and must converge
         --scenario slips: an operator adds a node of another cluster, restores an older folder, and changes flags
@@ -299,7 +300,7 @@ int RunCommand(const Flags& flags, RunOptions options) {
 // An elastic cluster chooses the members of its groups itself.
 bool AppliesTo(const FaultRow& row, bool elastic) {
   const bool classic = row.name == "membership-change" || row.name == "contested-change";
-  return elastic ? !classic : !row.elastic();
+  return elastic ? !classic && !row.on_request() : !row.elastic();
 }
 
 // Kinds that began nowhere, or took no effect: what was not tried has not been survived.

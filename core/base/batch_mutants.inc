@@ -1,4 +1,4 @@
-// The planted bugs of batches of updates, in order of name.
+// The planted bugs of batches of updates and of timestamps, in order of name.
 // These are rows of the table in mutant_table.cc, which describes the columns.
 {"batch-counts-guessed",
  "each member of a batch is told that all of its quads were changes",
@@ -12,3 +12,6 @@
 {"batch-repeated-although-unknown",
  "the members of a batch whose outcome is unknown are sent again alone",
  "batches"},
+{"grant-vouches-for-accounts",
+ "a node that lacks the entries which a grant names takes its accounts for fresh",
+ "elastic-rights", "slow-disk"},

@@ -662,6 +662,7 @@ constexpr Planted kPlanted[] = {
 #include "core/base/ledger_mutants.inc"
 #include "core/base/merge_mutants.inc"
 #include "core/base/privacy_mutants.inc"
+#include "core/base/repartition_mutants.inc"
 #include "core/base/saga_mutants.inc"
 #include "core/base/sealing_mutants.inc"
 #include "core/base/search_mutants.inc"

@@ -200,6 +200,10 @@ constexpr std::string_view kSometimesNames[] = {
     // node
     "another-window-reserved",
     "relay-shared-timestamp",
+    "partitioner-changed",
+    "repartition-attempt-abandoned",
+    "prepare-of-other-generation",
+    "changes-read-in-new-generation",
     "detour-given-up",
     "detour-taken",
     "handed-over-without-timestamps",

@@ -13,6 +13,10 @@ StatusOr<ShardRow*> IdleRow(ShardId shard, Directory* directory) {
   const auto row = std::ranges::find(directory->shards, shard, &ShardRow::id);
   if (row == directory->shards.end())
     return NotFound("there is no shard ", shard, ": `quadraft shard list` shows the shards");
+  if (directory->repartition) {
+    return FailedPrecondition("the partitioner is being changed, which replaces shard ", shard,
+                              ": retry when `quadraft partition status` shows that it has ended");
+  }
   if (!row->cut && !row->move) return &*row;
   const std::string work = row->cut ? DescribeCut(*row) : StrCat("move ", row->move->id);
   return FailedPrecondition("shard ", shard, " is busy with ", work,

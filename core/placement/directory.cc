@@ -9,6 +9,8 @@ namespace {
 
 constexpr std::string_view kShardRecords = "placement/shard/", kNodeRecords = "placement/node/",
                            kBalancerRecord = "placement/balancer";
+constexpr std::string_view kTargetRecords = "placement/target/",
+                           kGenerationRecord = "placement/generation";
 constexpr uint64_t kFormat = 1;
 constexpr auto kLastReason = static_cast<uint64_t>(Reason::kMerge);
 constexpr uint64_t kSourcesMax = 2;
@@ -91,8 +93,10 @@ std::string EncodeShard(const ShardRow& row) {
   const Move move = row.move.value_or(Move());
   PutNumbers(&out, {move.id, move.from.value(), move.to.value(), static_cast<uint64_t>(move.reason),
                     move.cancelled, static_cast<uint64_t>(move.begun_unix_s)});
-  if (row.cut || row.origin)
+  const bool filled = row.filled_at != LogIndex();
+  if (row.cut || row.origin || filled)
     PutCutAndOrigin(&out, row.cut.value_or(Cut()), row.origin.value_or(Origin()));
+  if (filled) PutVarint(&out, row.filled_at.value());
   return out;
 }
 
@@ -113,6 +117,7 @@ ShardRow DecodeShard(Fields& in) {
                   .begun_unix_s = static_cast<int64_t>(in.Number())};
   if (move.id != 0) row.move = move;
   if (in.more()) GetCutAndOrigin(in, &row);
+  if (in.more()) row.filled_at = LogIndex(in.Number());
   return row;
 }
 
@@ -149,6 +154,43 @@ void DecodeBalancer(Fields& in, Directory* directory) {
   if (in.more()) directory->next_shard = in.Number();
 }
 
+std::string EncodeGeneration(const Directory& directory) {
+  std::string out;
+  PutNumbers(&out, {kFormat, directory.generation, directory.generation_after.value(),
+                    directory.next_group});
+  const Repartition change = directory.repartition.value_or(Repartition());
+  PutNumbers(&out, {change.id, change.base.has_value(), change.base.value_or(Timestamp()).value(),
+                    change.attempt, change.thawing, change.cancelled,
+                    static_cast<uint64_t>(change.begun_unix_s)});
+  PutLengthPrefixed(&out, change.error);
+  const EndedRepartition last = directory.last_repartition.value_or(EndedRepartition());
+  PutNumbers(&out, {last.id, last.done, static_cast<uint64_t>(last.begun_unix_s),
+                    static_cast<uint64_t>(last.ended_unix_s)});
+  PutLengthPrefixed(&out, last.error);
+  return out;
+}
+
+void DecodeGeneration(Fields& in, Directory* directory) {
+  directory->generation = in.Number();
+  directory->generation_after = Timestamp(in.Number());
+  directory->next_group = in.Number();
+  Repartition change{.id = in.Number()};
+  const bool has_base = in.Number(1) != 0;
+  if (const Timestamp base(in.Number()); has_base) change.base = base;
+  change.attempt = in.Number();
+  change.thawing = in.Number(1) != 0;
+  change.cancelled = in.Number(1) != 0;
+  change.begun_unix_s = static_cast<int64_t>(in.Number());
+  change.error = in.Text();
+  if (change.id != 0) directory->repartition = std::move(change);
+  EndedRepartition last{.id = in.Number(),
+                        .done = in.Number(1) != 0,
+                        .begun_unix_s = static_cast<int64_t>(in.Number()),
+                        .ended_unix_s = static_cast<int64_t>(in.Number())};
+  last.error = in.Text();
+  if (last.id != 0) directory->last_repartition = std::move(last);
+}
+
 Status CheckRanges(const std::vector<ShardRow>& shards) {
   uint32_t next = 0;
   for (const ShardRow& row : shards) {
@@ -169,7 +211,7 @@ ShardId Directory::NextShard() const {
 }
 
 GroupId Directory::NextGroup() const {
-  uint64_t next = 0;
+  uint64_t next = next_group;
   for (const ShardRow& row : shards) next = std::max(next, row.group.value() + 1);
   return GroupId(next);
 }
@@ -177,11 +219,13 @@ GroupId Directory::NextGroup() const {
 bool Directory::IsEmptied(NodeId node) const {
   const auto row = nodes.find(node);
   const auto needs = [node](const ShardRow& shard) { return shard.NeedsReplicaOn(node); };
-  return row != nodes.end() && row->second.decommissioning && std::ranges::none_of(shards, needs);
+  return row != nodes.end() && row->second.decommissioning && std::ranges::none_of(shards, needs) &&
+         std::ranges::none_of(Targets(), needs);
 }
 
 StatusOr<Directory> ReadDirectory(const txn::RecordTable& records) {
   Directory directory;
+  std::vector<ShardRow> targets;
   const txn::RecordTable::Records& all = records.records();
   for (auto it = all.lower_bound(kRecordPrefix);
        it != all.end() && it->first.starts_with(kRecordPrefix); ++it) {
@@ -192,6 +236,10 @@ StatusOr<Directory> ReadDirectory(const txn::RecordTable& records) {
       DecodeNode(in, &directory);
     } else if (it->first == kBalancerRecord) {
       DecodeBalancer(in, &directory);
+    } else if (it->first.starts_with(kTargetRecords)) {
+      targets.push_back(DecodeShard(in));
+    } else if (it->first == kGenerationRecord) {
+      DecodeGeneration(in, &directory);
     } else {
       continue;
     }
@@ -200,13 +248,18 @@ StatusOr<Directory> ReadDirectory(const txn::RecordTable& records) {
   std::sort(directory.shards.begin(), directory.shards.end(),
             [](const ShardRow& a, const ShardRow& b) { return a.buckets < b.buckets; });
   QR_RETURN_IF_ERROR(CheckRanges(directory.shards));
+  std::ranges::sort(targets, {}, &ShardRow::buckets);
+  QR_RETURN_IF_ERROR(CheckRanges(targets));
+  if (targets.empty() == directory.repartition.has_value())
+    return DataLoss("the directory's change of the partitioner does not fit its new shards");
+  if (directory.repartition) directory.repartition->targets = std::move(targets);
   return directory;
 }
 
 std::vector<txn::RecordChange> ChangesTo(const Directory& wanted, const txn::RecordTable& records) {
   std::map<std::string, std::optional<std::string>> values;
   const txn::RecordTable::Records& all = records.records();
-  for (const std::string_view prefix : {kShardRecords, kNodeRecords}) {
+  for (const std::string_view prefix : {kShardRecords, kNodeRecords, kTargetRecords}) {
     for (auto it = all.lower_bound(prefix); it != all.end() && it->first.starts_with(prefix); ++it)
       values[it->first] = std::nullopt;
   }
@@ -215,6 +268,9 @@ std::vector<txn::RecordChange> ChangesTo(const Directory& wanted, const txn::Rec
   for (const auto& [node, row] : wanted.nodes)
     values[StrCat(kNodeRecords, node)] = EncodeNode(node, row);
   values[std::string(kBalancerRecord)] = EncodeBalancer(wanted);
+  for (const ShardRow& row : wanted.Targets())
+    values[StrCat(kTargetRecords, row.id)] = EncodeShard(row);
+  if (wanted.next_group != 0) values[std::string(kGenerationRecord)] = EncodeGeneration(wanted);
 
   std::vector<txn::RecordChange> changes;
   for (auto& [name, value] : values) {

@@ -11,6 +11,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -126,6 +127,9 @@ struct ShardRow {
   // A shard with a cut moves only to let a merge happen, or after the cut was cancelled.
   std::optional<Cut> cut;
   std::optional<Origin> origin;
+  // A change of the partitioner has filled the group up to this index, so a replica that has
+  // applied less lacks quads. It is zero for all other groups.
+  LogIndex filled_at;
 
   bool HasVoter(NodeId node) const {
     return std::find(voters.begin(), voters.end(), node) != voters.end();
@@ -139,6 +143,36 @@ struct ShardRow {
   friend bool operator==(const ShardRow&, const ShardRow&) = default;
 };
 
+// A change of the partitioner that is not decided yet (repartitions.h). Its sources are all shards
+// of the directory.
+struct Repartition {
+  // Moves, cuts and these changes share their numbers.
+  uint64_t id = 0;
+  // The shards of the new generation, in the order of their buckets. Their groups ascend.
+  std::vector<ShardRow> targets;
+  // The targets get all versions from this timestamp on. It is absent until the driver chooses it.
+  std::optional<Timestamp> base;
+  // These three are as in Cut.
+  uint64_t attempt = 0;
+  bool thawing = false;
+  bool cancelled = false;
+  // Why the cluster has cancelled the change. It is empty if an operator has done so.
+  std::string error;
+  int64_t begun_unix_s = 0;
+
+  uint64_t generation() const { return targets.front().group.value(); }
+  friend bool operator==(const Repartition&, const Repartition&) = default;
+};
+
+struct EndedRepartition {
+  uint64_t id = 0;
+  bool done = false;
+  // This is Repartition::error.
+  std::string error;
+  int64_t begun_unix_s = 0, ended_unix_s = 0;
+  friend bool operator==(const EndedRepartition&, const EndedRepartition&) = default;
+};
+
 struct Directory {
   // In the order of their buckets, without gaps. It is empty in a cluster that is not elastic.
   std::vector<ShardRow> shards;
@@ -149,7 +183,21 @@ struct Directory {
   // No shard that a merge has removed had this id or a higher one.
   uint64_t next_shard = 0;
 
-  // These return numbers that were never used. The newest group always has a row.
+  // The shards follow the partitioner of this generation (Partitioner::generation).
+  uint64_t generation = 0;
+  // The shards of earlier generations have closed no higher timestamp than this.
+  Timestamp generation_after;
+  // No target of a change of the partitioner had this group or a higher one.
+  uint64_t next_group = 0;
+  std::optional<Repartition> repartition;
+  std::optional<EndedRepartition> last_repartition;
+
+  // Returns the targets of the change of the partitioner, or none.
+  std::span<const ShardRow> Targets() const {
+    return repartition ? std::span(repartition->targets) : std::span<const ShardRow>();
+  }
+
+  // These return numbers that were never used.
   ShardId NextShard() const;
   GroupId NextGroup() const;
 

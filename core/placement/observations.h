@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <utility>
 #include <vector>
 
 #include "core/base/ids.h"
@@ -66,6 +67,8 @@ struct ShardState {
 struct Observations {
   std::map<NodeId, NodeState> nodes;
   std::map<ShardId, ShardState> shards;
+  // The queries per second that name two shards together. The lower id is first.
+  std::map<std::pair<ShardId, ShardId>, double> joins;
 
   NodeState Of(NodeId node) const {
     const auto found = nodes.find(node);
@@ -98,6 +101,8 @@ struct Policy {
   uint64_t tiny_bytes = uint64_t{1} << 20;
   // Differences in load below so many requests per second do not matter.
   double quiet_load = 100;
+  // Two shards that fewer queries per second name together need not share their nodes.
+  double joined_load = 20;
 
   // A shard with more quads is split.
   uint64_t shard_quads = 10'000'000;

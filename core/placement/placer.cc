@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/placement/cut_planner.h"
+#include "core/placement/joined_shards.h"
 #include "core/placement/layout.h"
 #include "core/placement/leaders.h"
 
@@ -26,6 +27,9 @@ constexpr size_t kLoadTargetsMax = 16;
 // whatever that does to the sizes. The gap keeps noise from moving a shard to and fro.
 constexpr double kDensityKeptForLoad = 2, kDensityMovedForLoad = 4;
 
+// A replica joins its partner only on a node that then has at most so many times the mean load. It
+// leaves its partner for load only from kLoadRatio times that mean.
+constexpr double kJoinedLoadRatio = 1.5;
 constexpr std::string_view kNoTarget =
     "every live node has a copy already, takes no shards, or lacks the room: add a node";
 
@@ -64,11 +68,14 @@ class Planner {
 
  private:
   void Balance() {
-    cuts_.SplitForSize();
-    cuts_.SplitForLoad();
+    // A change of the partitioner replaces all shards.
+    const bool may_cut = !directory_.repartition;
+    if (may_cut) cuts_.SplitForSize();
+    if (may_cut) cuts_.SplitForLoad();
     BalanceSizes();
     BalanceLoad();
-    cuts_.MergeSmallNeighbours();
+    if (may_cut) cuts_.MergeSmallNeighbours();
+    if (may_cut && !directory_.paused.contains(Reason::kLoad)) BringPartnersTogether();
   }
 
   bool IsFree(size_t shard) const {
@@ -270,6 +277,20 @@ class Planner {
     return order;
   }
 
+  bool HoldsPartner(size_t node, size_t shard) const {
+    return partners_[shard] != kNone && layout_.Holds(node, partners_[shard]);
+  }
+
+  // Returns the load that the node would have if all nodes had their shares.
+  double FairLoadOf(size_t node) const {
+    double load = 0, weight = 0;
+    for (const Layout::Node& other : nodes_) {
+      load += other.load;
+      if (other.accepts()) weight += other.weight;
+    }
+    return load * nodes_[node].weight / weight;
+  }
+
   // Returns true if the shard's share of the load exceeds `density` times its share of the data.
   bool IsDenser(size_t shard, double density) const {
     const Layout::Shard& it = shards_[shard];
@@ -289,10 +310,10 @@ class Planner {
   // Returns the shard whose move would best narrow the gap between two nodes, or kNone.
   size_t ShardForGap(size_t from, size_t to) const {
     size_t best = kNone;
-    std::tuple<bool, bool, double> best_rank;
+    std::tuple<bool, bool, bool, double> best_rank;
     for (const size_t shard : nodes_[from].shards) {
       if (!MayMoveForSize(shard, from, to, kDensityKeptForLoad) || !Fits(shard, from, to)) continue;
-      const std::tuple rank(!layout_.IsBusy(shards_[shard].sender),
+      const std::tuple rank(!HoldsPartner(from, shard), !layout_.IsBusy(shards_[shard].sender),
                             !layout_.AddsPartners(to, shard, from), shards_[shard].size);
       if (best != kNone && rank <= best_rank) continue;
       best = shard;
@@ -378,6 +399,7 @@ class Planner {
         const bool helps =
             (source.load - moved) / source.weight > (target.load + moved) / target.weight;
         if (!helps || !Fits(shard, from, to) || cuts_.AwaitsSplitForLoad(shard)) continue;
+        if (HoldsPartner(from, shard) && source.load < kLoadRatio * FairLoadOf(from)) continue;
         if (!IsDenser(shard, kDensityMovedForLoad) && UpsetsSizes(shard, from, to, order)) continue;
         Try(shard, from, to, Reason::kLoad);
         return true;
@@ -386,16 +408,43 @@ class Planner {
     return false;
   }
 
+  bool IsAtRest() const {
+    return std::ranges::none_of(shards_,
+                                [](const auto& it) { return it.moving || it.state.measuring; });
+  }
+
   // Load is measured anew after each move, so this plans one, and only when all else is at rest.
   void BalanceLoad() {
-    if (std::ranges::any_of(shards_,
-                            [](const auto& it) { return it.moving || it.state.measuring; }))
-      return;
+    if (!IsAtRest()) return;
     const std::vector<size_t> order =
         Accepting([](const Layout::Node& node) { return node.load / node.weight; });
     // The busiest node may have nothing to give but one hot bucket, which must not stop the others.
     for (size_t i = 0; i < std::min(order.size(), kLoadTargetsMax); ++i) {
       if (Unload(order[order.size() - 1 - i], order)) return;
+    }
+  }
+
+  // Tries to move a copy of `shard` to a node that has its partner. Returns whether it did.
+  bool Approach(size_t shard, const std::vector<size_t>& others) {
+    for (const size_t to : std::vector(shards_[partners_[shard]].voters)) {
+      const double load = nodes_[to].load + shards_[shard].state.load;
+      if (!nodes_[to].accepts() || load > kJoinedLoadRatio * FairLoadOf(to) + policy_.quiet_load)
+        continue;
+      for (const size_t from : std::vector(shards_[shard].voters)) {
+        if (HoldsPartner(from, shard) || !Fits(shard, from, to)) continue;
+        if (!UpsetsSizes(shard, from, to, others)) return Try(shard, from, to, Reason::kLoad);
+      }
+    }
+    return false;
+  }
+
+  // No other rule undoes such a move, so each brings the cluster closer to its rest.
+  void BringPartnersTogether() {
+    if (observations_.joins.empty() || !IsAtRest()) return;
+    const std::vector<size_t> others = Accepting([](const Layout::Node& node) { return node.id; });
+    for (size_t shard = 0; shard < shards_.size(); ++shard) {
+      const size_t partner = partners_[shard];
+      if (partner != kNone && IsHealthy(partner) && Approach(shard, others)) return;
     }
   }
 
@@ -406,6 +455,7 @@ class Planner {
   const std::vector<Layout::Node>& nodes_;
   const std::vector<Layout::Shard>& shards_;
   const std::vector<size_t> racks_ = OneOfEachRack();
+  const std::vector<size_t> partners_ = PairJoinedShards(layout_, observations_, policy_);
   // The sums over one copy of each shard.
   double total_size_ = 0, total_load_ = 0;
   Plan plan_;

@@ -99,6 +99,52 @@ struct Model {
   Observations seen;
 };
 
+// Returns how many copies of the first twelve shards lie beside a copy of the shard twelve above.
+size_t CopiesBesidePartners(Model& model) {
+  size_t copies = 0;
+  for (uint64_t shard = 1; shard <= 12; ++shard) {
+    for (const NodeId node : model.Row(ShardId(shard)).voters)
+      copies += model.Row(ShardId(shard + 12)).HasVoter(node) ? 1 : 0;
+  }
+  return copies;
+}
+
+TEST(PlacerTest, ShardsThatAreOftenJoinedComeToShareTheirNodes) {
+  Model model(9, 24, 3);
+  std::map<std::pair<ShardId, ShardId>, double> joins;
+  // The first placement repeats its sets of nodes, so the rows are mixed.
+  for (size_t i = 13; i < 24; ++i)
+    std::swap(model.directory.shards[12].voters, model.directory.shards[i].voters);
+  for (ShardRow& row : model.directory.shards)
+    model.seen.shards[row.id] = {.load = 300, .leader = row.voters.front()};
+  for (uint64_t shard = 1; shard <= 12; ++shard) joins[{ShardId(shard), ShardId(shard + 12)}] = 5;
+  model.seen.joins = joins;
+  model.Settle();
+  ASSERT_LE(CopiesBesidePartners(model), 18);
+  EXPECT_EQ(model.moves, 0);
+
+  for (auto& [pair, rate] : model.seen.joins) rate = 200;
+  model.directory.paused.insert(Reason::kLoad);
+  EXPECT_TRUE(model.Look().moves.empty());
+  model.directory.paused.clear();
+  model.Settle();
+  EXPECT_GE(CopiesBesidePartners(model), 33);
+  for (const ShardRow& row : model.directory.shards) EXPECT_EQ(model.ZonesOf(row.voters), 3);
+
+  // New nodes still get their share.
+  for (int i = 0; i < 3; ++i) model.Join();
+  model.Settle();
+  for (uint64_t node = 1; node <= 12; ++node) EXPECT_GE(model.Count(NodeId(node)), 4);
+}
+
+TEST(PlacerTest, AShardThatIsJoinedWithAllOthersHasNoPartner) {
+  Model model(9, 24, 3);
+  for (uint64_t shard = 2; shard <= 24; ++shard)
+    model.seen.joins[{ShardId(1), ShardId(shard)}] = 200;
+  model.Settle();
+  EXPECT_EQ(model.moves, 0);
+}
+
 TEST(PlacerTest, NodesThatJoinAnEmptyClusterGetTheirShareWithFewMoves) {
   Model model(3, 12);
   for (int i = 0; i < 3; ++i) model.Join();

@@ -68,6 +68,12 @@ Partitioner Partitioner::WithFingerprint(FingerprintOf fingerprint) const {
   return changed;
 }
 
+Partitioner Partitioner::WithGeneration(uint64_t generation) const {
+  Partitioner changed = *this;
+  changed.generation_ = generation;
+  return changed;
+}
+
 Partitioner Partitioner::Redacted() const {
   if (is_hash() || plan().redacted || (plan().prefixes.empty() && rules_->named.empty()))
     return *this;
@@ -79,7 +85,7 @@ Partitioner Partitioner::Redacted() const {
   for (PartitionPlan::Family& family : redacted.families) {
     for (std::string& predicate : family.predicates) predicate = DigestOfPlanKey(predicate);
   }
-  return Parse(EncodePartitionPlan(redacted)).value();
+  return Parse(EncodePartitionPlan(redacted)).value().WithGeneration(generation_);
 }
 
 std::string_view Partitioner::encoded() const {

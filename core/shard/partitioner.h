@@ -1,5 +1,5 @@
-// Gives each quad its bucket. A cluster has one partitioner for its whole life
-// (docs/adr/0029-partitioners.md).
+// Gives each quad its bucket (docs/adr/0029-partitioners.md). A Raft group follows one partitioner
+// for its whole life, so a new one needs a new generation of shards.
 //
 //   QR_ASSIGN_OR_RETURN(const Partitioner partitioner, Partitioner::Parse("prefix:1"));
 //   const uint32_t bucket = partitioner.BucketOf(quad.subject, quad.predicate);
@@ -42,6 +42,11 @@ class Partitioner {
   bool PlacesLike(const Partitioner& other) const {
     return *this == other || Redacted() == other.Redacted();
   }
+
+  // The generation is the lowest Raft group that follows this partitioner, or zero for the one with
+  // which the cluster was founded (docs/adr/0050-repartitioning.md). Comparisons ignore it.
+  uint64_t generation() const { return generation_; }
+  Partitioner WithGeneration(uint64_t generation) const;
 
   // Returns JSON, or the empty text for the hash partitioner.
   std::string_view encoded() const;
@@ -94,6 +99,7 @@ class Partitioner {
   std::shared_ptr<const Rules> rules_;
   FingerprintOf fingerprint_ = &Fingerprint;
   uint32_t family_count_ = 1;
+  uint64_t generation_ = 0;
 };
 
 // Returns the ascending numbers of the shards that overlap some ascending ranges.

@@ -58,17 +58,22 @@ StatusOr<TransactionTable> Unite(const TransactionTable& lower, const Transactio
   QR_RETURN_IF_ERROR(CheckNothingPrepared(upper));
   TransactionTable united;
   for (const auto& [id, record] : lower.records()) united.Adopt(id, record);
-  for (const auto& [id, record] : upper.records()) {
-    if (QR_MUTANT("merge-drops-outcomes")) break;
-    const auto other = lower.records().find(id);
-    if (other == lower.records().end() || RankOf(*record) > RankOf(*other->second))
-      united.Adopt(id, record);
-  }
-  const Timestamp upper_oldest =
-      QR_MUTANT("merge-keeps-left-oldest-grant") ? Timestamp{} : upper.summary().oldest_grant;
-  united.SetTimes(std::max(lower.summary().last, upper.summary().last),
-                  std::max(lower.summary().oldest_grant, upper_oldest));
+  united.SetTimes(lower.summary().last, lower.summary().oldest_grant);
+  AddOutcomes(upper, &united);
   return united;
+}
+
+void AddOutcomes(const TransactionTable& more, TransactionTable* table) {
+  for (const auto& [id, record] : more.records()) {
+    if (QR_MUTANT("merge-drops-outcomes")) break;
+    const auto other = table->records().find(id);
+    if (other == table->records().end() || RankOf(*record) > RankOf(*other->second))
+      table->Adopt(id, record);
+  }
+  const Timestamp oldest =
+      QR_MUTANT("merge-keeps-left-oldest-grant") ? Timestamp{} : more.summary().oldest_grant;
+  table->SetTimes(std::max(table->summary().last, more.summary().last),
+                  std::max(table->summary().oldest_grant, oldest));
 }
 
 StatusOr<SessionTable> PartOf(const SessionTable& source, BucketRange half, LogIndex grown_at) {

@@ -45,6 +45,9 @@ StatusOr<TransactionTable> PartOf(const TransactionTable& source, BucketRange ha
 // and `oldest_grant`. Returns FailedPrecondition if a transaction is prepared.
 StatusOr<TransactionTable> Unite(const TransactionTable& lower, const TransactionTable& upper);
 
+// Adds the outcomes and the times of `more` to `table`, by the rules of Unite.
+void AddOutcomes(const TransactionTable& more, TransactionTable* table);
+
 // Returns the sessions whose home is in `half`, with their outcomes and their remaining time.
 StatusOr<SessionTable> PartOf(const SessionTable& source, BucketRange half, LogIndex grown_at);
 

@@ -74,6 +74,10 @@ Status SessionTable::Merge(const SessionTable& other) {
   return OkStatus();
 }
 
+void SessionTable::Clear() {
+  for (const LogIndex number : Numbers()) Remove(number);
+}
+
 SessionTable SessionTable::Select(const std::function<bool(const SessionId&)>& wanted) const {
   SessionTable selected;
   selected.SetClock(summary_.clock_ms);

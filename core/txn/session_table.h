@@ -75,6 +75,8 @@ class SessionTable {
   std::string Encode(LogIndex number) const;  // Empty: there is none.
   // DataLoss: malformed, or there already. Sessions may come in any order; then SetClock. They count as changed.
   Status Restore(std::string_view encoded);
+  // Removes all sessions, which then count as changed.
+  void Clear();
   void SetClock(uint64_t clock_ms) { summary_.clock_ms = clock_ms; }
   void InheritCounters(const SessionTable& other) { counters_ = other.counters_; }
   static StatusOr<LogIndex> NumberOf(std::string_view encoded);

@@ -22,19 +22,23 @@ bool GetTimestamp(std::string_view* in, Timestamp* timestamp) {
   return true;
 }
 
-constexpr uint8_t kCommitFlag = 1, kMayRefuseFlag = 2, kPrepareFlag = 4, kExpectsChangesFlag = 8;
+constexpr uint8_t kCommitFlag = 1, kMayRefuseFlag = 2, kPrepareFlag = 4, kExpectsChangesFlag = 8,
+                  kGenerationFlag = 16, kAllFlags = 31;
 
 }  // namespace
 
 std::string EncodeShardRequest(const ShardRequest& request) {
   std::string out(1, static_cast<char>(request.kind));
   const bool expects_changes = request.prepare != nullptr && request.prepare->expects_changes;
+  const uint64_t generation = request.prepare != nullptr ? request.prepare->generation : 0;
   out.push_back(static_cast<char>(
-      (request.commit ? kCommitFlag : 0) | (expects_changes ? kExpectsChangesFlag : 0) |
-      (request.may_refuse ? kMayRefuseFlag : 0) | (request.prepare != nullptr ? kPrepareFlag : 0)));
+      (generation != 0 ? kGenerationFlag : 0) | (request.commit ? kCommitFlag : 0) |
+      (expects_changes ? kExpectsChangesFlag : 0) | (request.may_refuse ? kMayRefuseFlag : 0) |
+      (request.prepare != nullptr ? kPrepareFlag : 0)));
   PutBucketRange(&out, request.to);
   PutTransactionId(&out, request.id);
   PutVarint(&out, request.timestamp.value());
+  if (generation != 0) PutVarint(&out, generation);
   if (request.prepare != nullptr) PutPrepare(&out, *request.prepare);
   return out;
 }
@@ -42,10 +46,11 @@ std::string EncodeShardRequest(const ShardRequest& request) {
 StatusOr<ShardRequest> DecodeShardRequest(std::string_view in) {
   ShardRequest request;
   uint8_t kind = 0, flags = 0;
+  uint64_t generation = 0;
   if (!GetByte(&in, static_cast<uint8_t>(ShardRequest::Kind::kSettle), &kind) || kind == 0 ||
-      !GetByte(&in, kCommitFlag | kMayRefuseFlag | kPrepareFlag | kExpectsChangesFlag, &flags) ||
-      !GetBucketRange(&in, &request.to) || !GetTransactionId(&in, &request.id) ||
-      !GetTimestamp(&in, &request.timestamp)) {
+      !GetByte(&in, kAllFlags, &flags) || !GetBucketRange(&in, &request.to) ||
+      !GetTransactionId(&in, &request.id) || !GetTimestamp(&in, &request.timestamp) ||
+      ((flags & kGenerationFlag) != 0 && (!GetVarint(&in, &generation) || generation == 0))) {
     return DataLoss("request to a shard: malformed");
   }
   request.kind = static_cast<ShardRequest::Kind>(kind);
@@ -54,13 +59,15 @@ StatusOr<ShardRequest> DecodeShardRequest(std::string_view in) {
   const bool needs_prepare =
       request.kind == ShardRequest::Kind::kPrepare || request.kind == ShardRequest::Kind::kConfirm;
   const bool expects_changes = (flags & kExpectsChangesFlag) != 0;
-  if (needs_prepare != ((flags & kPrepareFlag) != 0) || (expects_changes && !needs_prepare))
+  if (needs_prepare != ((flags & kPrepareFlag) != 0) ||
+      ((expects_changes || generation != 0) && !needs_prepare))
     return DataLoss("request to a shard: its prepare does not fit its kind");
   if (needs_prepare) {
     auto prepare = std::make_shared<Prepare>();
     const bool logged = request.kind == ShardRequest::Kind::kPrepare;
     QR_RETURN_IF_ERROR(GetPrepare(&in, prepare.get(), logged));
     prepare->expects_changes = expects_changes;
+    prepare->generation = generation;
     request.prepare = std::move(prepare);
   }
   if (!in.empty()) return DataLoss("request to a shard: ", in.size(), " bytes too many");

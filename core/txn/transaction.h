@@ -94,6 +94,9 @@ struct Prepare {
   // The coordinator has not read the shard, and counts on every written quad being a change. The
   // leader turns the prepare away if one is not. This travels in requests, and is not logged.
   bool expects_changes = false;
+  // The generation of the partitioner by which the coordinator has divided the transaction. Shards
+  // of two generations may have the same range. This is not logged either.
+  uint64_t generation = 0;
   bool OfAnchor() const { return range == head.anchor; }
   // Returns DataLoss if `writes` or `session` is malformed.
   Status SetLocks();

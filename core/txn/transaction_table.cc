@@ -228,6 +228,10 @@ void TransactionTable::Adopt(const TransactionId& id, std::shared_ptr<const Reco
   records_.emplace_hint(records_.end(), id, std::move(record));
 }
 
+void TransactionTable::Clear() {
+  while (!records_.empty()) Remove(TransactionId(records_.begin()->first));
+}
+
 void TransactionTable::SetTimes(Timestamp last, Timestamp oldest_grant) {
   summary_.last = last;
   summary_.oldest_grant = oldest_grant;

@@ -105,6 +105,8 @@ class TransactionTable {
   // Adds a record of another table, and shares it with that table if it is an outcome. It replaces
   // any record of the same transaction, and counts as changed. Ascending ids are the fastest.
   void Adopt(const TransactionId& id, std::shared_ptr<const Record> record);
+  // Removes all records, which then count as changed. The times stay.
+  void Clear();
   void SetTimes(Timestamp last, Timestamp oldest_grant);
   // Returns the transactions that were changed, added or removed since the last call.
   std::set<TransactionId> TakeChanged() { return std::exchange(changed_, {}); }

@@ -155,7 +155,10 @@ EpollEnv::~EpollEnv() {
   loop_.Shutdown();  // and nothing that was posted or offloaded.
 }
 
-Executor& EpollEnv::executor() { return loop_; }
+Executor& EpollEnv::executor() {
+  if (io_threads_ != nullptr) return *io_threads_;
+  return loop_;
+}
 
 void EpollEnv::Run() { loop_.Run(); }
 void EpollEnv::RunOnce(Duration max_wait) { loop_.RunOnce(max_wait); }

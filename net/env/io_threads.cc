@@ -42,6 +42,14 @@ StatusOr<std::unique_ptr<IoThreads>> IoThreads::Start(EventLoop& loop, int count
   return made;
 }
 
+void IoThreads::Spread(Closure work, Closure done) {
+  IoThread& thread = Next();
+  thread.Send([&thread, work = std::move(work), done = std::move(done)]() mutable {
+    std::exchange(work, nullptr)();
+    thread.Reply(std::move(done));
+  });
+}
+
 void IoThreads::NoteArrival() {
   gauge_.NoteArrival(loop_.round());
   if (!measuring_) BeginWindow();

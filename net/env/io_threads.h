@@ -22,6 +22,7 @@
 
 #include "core/base/status.h"
 #include "core/env/executor.h"
+#include "core/env/spreading_executor.h"
 #include "net/env/event_loop.h"
 #include "net/env/load_gauge.h"
 #include "net/env/mailbox.h"
@@ -57,7 +58,8 @@ class IoThread {
   std::thread thread_;
 };
 
-class IoThreads {
+// As an Executor, this is the node's loop with the ability to spread brief work over the threads.
+class IoThreads final : public SpreadingExecutor {
  public:
   // Tests may pass `loaded`, which then decides in place of the gauge. Returns ResourceExhausted if
   // the system refuses a thread.
@@ -67,7 +69,18 @@ class IoThreads {
   // Notes that a client has connected or sent bytes, at most once in a round for each connection.
   void NoteArrival();
   // Returns true while work should go to the threads.
-  bool loaded() const { return loaded_ ? loaded_() : gauge_.loaded(); }
+  bool loaded() const override { return loaded_ ? loaded_() : gauge_.loaded(); }
+  void Spread(Closure work, Closure done) override;
+
+  void Post(Closure fn) override { loop_.Post(std::move(fn)); }
+  TimerId RunAfter(Duration delay, Closure fn) override {
+    return loop_.RunAfter(delay, std::move(fn));
+  }
+  bool Cancel(TimerId timer) override { return loop_.Cancel(timer); }
+  void Offload(Closure work, Closure done) override {
+    loop_.Offload(std::move(work), std::move(done));
+  }
+  void OffloadUrgent(Closure work) override { loop_.OffloadUrgent(std::move(work)); }
 
   // Returns the threads in turn, for work that ends soon.
   IoThread& Next();

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -217,6 +218,24 @@ TEST_F(IoThreadsTest, ShutdownSendsWhatWasWrittenAndLeavesStreamsUsable) {
   server_.stream->CloseWhenSent();
   server_.stream = nullptr;
   EXPECT_TRUE(RunUntil([this] { return client_.got == "last words"; }));
+}
+
+TEST_F(IoThreadsTest, SpreadWorkRunsOnTheThreadsAndEndsOnTheLoop) {
+  auto* const spreading = dynamic_cast<SpreadingExecutor*>(&node_->executor());
+  ASSERT_NE(spreading, nullptr);
+  EXPECT_EQ(dynamic_cast<SpreadingExecutor*>(&outside_->executor()), nullptr);
+  std::vector<std::thread::id> places(100);
+  size_t ended = 0;
+  for (std::thread::id& place : places) {
+    spreading->Spread([&place] { place = std::this_thread::get_id(); },
+                      [&place, &ended, loop = std::this_thread::get_id()] {
+                        EXPECT_EQ(std::this_thread::get_id(), loop);
+                        EXPECT_THAT(place, testing::Not(testing::AnyOf(loop, std::thread::id())));
+                        ++ended;
+                      });
+  }
+  ASSERT_TRUE(RunUntil([&] { return ended == places.size(); }));
+  EXPECT_NE(places[0], places[1]);
 }
 
 TEST(IoThreadTest, TheClosuresOfARoundTravelInFewBatchesAndInOrder) {

@@ -26,6 +26,10 @@ proto::RangeRead BackupRead(uint32_t bucket, Timestamp since, Timestamp until) {
   return read;
 }
 
+Status PartitionerChangedDuringBackup() {
+  return NotFound("the partitioner was changed while this backup ran, so it must begin anew");
+}
+
 // The client of a backup begins anew after NotFound.
 Status AsBackupError(uint32_t bucket, const Status& status) {
   if (!RangeService::LacksVersions(status)) return status;
@@ -79,6 +83,7 @@ class Increments::Reader : public BackupSource {
     while (!walk_.done()) {
       co_await KeepHold();
       RangeWalk::Answer answer = co_await walk_.Next(bytes);
+      if (!answer.ok() && walk_.outdated()) co_return PartitionerChangedDuringBackup();
       if (!answer.ok()) co_return AsBackupError(walk_.bucket(), answer.status());
       if (!answer->chunk().empty()) co_return std::move(*answer->mutable_chunk());
     }
@@ -142,6 +147,8 @@ Task<StatusOr<Increments::Stream>> Increments::Open(Request request) {
   const Timestamp recovered = LastRecoveryIn(shards_.system().state().records());
   if (request.until != Timestamp() && request.until <= recovered)
     co_return NotFound("a shard was recovered while this backup ran, so it must begin anew");
+  if (request.until != Timestamp() && request.until <= shards_.directory().generation_after)
+    co_return PartitionerChangedDuringBackup();
   if (request.until != Timestamp())
     co_return Stream{.chunks = std::make_shared<Reader>(*this, request)};
   request.until = now;

@@ -110,7 +110,9 @@ std::string_view TextOf(const http::Request& request, const http::FormFields& fi
                         std::string* storage) {
   std::optional<std::string> found;
   // The bodies of a restore hold data, password hashes and keys, and its URLs say what it does.
-  const bool in_url = request.body.empty() || IsRead(request.method) || request.path == "/restore";
+  // A partition plan has IRIs of the data, which an erasure could not remove from the log.
+  const bool in_url = request.body.empty() || IsRead(request.method) ||
+                      request.path == "/restore" || request.path == "/partitioner/change";
   if (HasSecrets(request.path)) {
     found = WithoutSecrets(request.body);  // The URL may have a one-time code.
   } else if (in_url) {

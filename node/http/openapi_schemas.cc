@@ -205,6 +205,16 @@ constexpr Schema kSchemas[] = {
      "A node that holds `replicas` shards of `bytes` in all. `blockers` says what keeps it from "
      "being emptied. Once it has left the cluster, `GET /nodes` no longer lists it.",
      "node:integer decommissioning:boolean replicas:integer bytes:integer blockers:string[]"},
+    {"Repartition", "The present partitioner, and its changes.",
+     "by:string shards:integer running?:RunningRepartition last?:EndedRepartition"},
+    {"RunningRepartition",
+     "A change of the partitioner into `shards` new shards. It has copied the `share` of the data "
+     "from 0 to 1, and `waits_for` says why its last step failed. Times are in Unix seconds.",
+     "id:integer shards:integer started:integer "
+     "stage:'starting'|'copying'|'switching'|'thawing'|'cancelling' share:number "
+     "abandoned_attempts:integer waits_for?:string"},
+    {"EndedRepartition", "A change of the partitioner that has ended. Times are in Unix seconds.",
+     "id:integer started:integer ended:integer outcome:'done'|'cancelled'|'failed' error?:string"},
     {"MoveBegun", "The id under which `GET /balance` lists the move.", "id:integer"},
     {"Balance",
      "The state of the placement. It is `balanced` if nothing runs or waits, and no node is "

@@ -668,6 +668,17 @@ class OpenApiTest : public testing::Test {
     Send("POST", "/cluster/grow?replicas=2", 200);
   }
 
+  void ChangePartitioner() {
+    const char* const plan = R"({"by": "prefix", "segments": 1})";
+    Send("POST", "/partitioner/change", 400);
+    Send("DELETE", "/partitioner/change", 404);
+    Send("POST", "/partitioner/change?dry-run=true", 200, kJsonType, plan);
+    Send("POST", "/partitioner/change?shards=2", 200, kJsonType, plan);
+    Send("DELETE", "/partitioner/change", 200);
+    cluster_.world().RunFor(seconds(5));
+    Get("/partitioner/change");
+  }
+
   void UsePlacement() {
     KeepTwoCopies();
     cluster_.world().RunFor(seconds(20));  // Each shard drops its third copy.
@@ -694,6 +705,7 @@ class OpenApiTest : public testing::Test {
     Send("POST", "/shards/1/merge?with=99", 404);
     Send("POST", "/shards/1/merge?with=" + upper, 200);
     cluster_.world().RunFor(seconds(5));
+    ChangePartitioner();
     Send("POST", "/nodes/9/decommission?dry-run=true", 404);
     Send("POST", "/nodes/3/decommission?with=2", 412);
     Send("POST", "/nodes/3/decommission", 200);

@@ -145,6 +145,15 @@ constexpr Path kPaths[] = {
           .Returns("Recovery 400 404 412").See("recovery.md"),
       OnPost("Continues the shard from its best surviving replica. Updates may be lost.")
           .With("dry-run.recover empty").Returns("Recovery 400 404 @commit").See("recovery.md")}},
+    {"/partitioner/change", "GET, POST, DELETE", kSee, kOperate, Call<&PlacementHandler::Command>,
+     "Changes the partitioner of an elastic cluster while it serves.", kPlain,
+     {OnGet("Describes the change that is under way, and the last one that has ended.")
+          .Returns("Repartition 400 412").See("partitioning.md"),
+      OnPost("Begins to copy the data into new shards that follow the plan.")
+          .With("shards.new dry-run.change").Takes("Plan").Returns("Repartition 400 @commit")
+          .See("partitioning.md"),
+      OnDelete("Cancels the change, unless the new shards have taken over.")
+          .Returns("Repartition 400 404 @commit").See("partitioning.md")}},
     {"/balance", "GET", kSee, kSee, Call<&PlacementHandler::Command>,
      "Shows the moves, splits and merges of an elastic cluster, and what waits and why.", kPlain,
      {OnGet().Returns("Balance 400 412")}},

@@ -4,7 +4,9 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "core/proto/placement.pb.h"
+#include "core/shard/partitioner.h"
 #include "node/base/errors.h"
 #include "node/http/parameters.h"
 #include "node/http/responses.h"
@@ -20,8 +22,23 @@ using proto::PlacementCommand;
 PlacementCommand::Kind DryRunKindOf(PlacementCommand::Kind kind) {
   if (kind == PlacementCommand::GROW) return PlacementCommand::CHECK_GROW;
   if (kind == PlacementCommand::MOVE) return PlacementCommand::CHECK_MOVE;
+  if (kind == PlacementCommand::REPARTITION) return PlacementCommand::CHECK_REPARTITION;
   if (kind == PlacementCommand::SPLIT) return PlacementCommand::CHECK_SPLIT;
   return kind == PlacementCommand::MERGE ? PlacementCommand::CHECK_MERGE : kind;
+}
+
+Status DecodeRepartition(const http::Request& request, PlacementCommand* command) {
+  if (request.method != "POST") {
+    command->set_kind(request.method == "DELETE" ? PlacementCommand::CANCEL_REPARTITION
+                                                 : PlacementCommand::REPARTITION_STATUS);
+    return OkStatus();
+  }
+  if (absl::StripAsciiWhitespace(request.body).empty())
+    return InvalidArgument(R"(the body has no plan: send one as JSON, such as {"by": "hash"})");
+  QR_ASSIGN_OR_RETURN(const Partitioner partitioner, Partitioner::Parse(request.body));
+  command->set_kind(PlacementCommand::REPARTITION);
+  command->set_plan(std::string(partitioner.encoded()));
+  return OkStatus();
 }
 
 // Sets the kind and the id. The path table has matched the path and the method.
@@ -52,6 +69,7 @@ Status DecodePlacementPath(const http::Request& request, PlacementCommand* comma
     command->set_kind(PlacementCommand::CANCEL);
     return read_id("/balance/moves/", "move");
   }
+  if (path == "/partitioner/change") return DecodeRepartition(request, command);
   if (path == "/cluster/grow") command->set_kind(PlacementCommand::GROW);
   if (path == "/nodes") command->set_kind(PlacementCommand::NODES);
   if (path == "/balance") command->set_kind(PlacementCommand::BALANCE);
@@ -79,6 +97,9 @@ Status DecodePlacementField(const std::string& name, const std::string& value,
   } else if ((name == "from" || name == "to") && kind == PlacementCommand::MOVE) {
     QR_ASSIGN_OR_RETURN(const uint64_t node, ParsePositive(name, value));
     name == "from" ? command->set_from(node) : command->set_to(node);
+  } else if (name == "shards" && kind == PlacementCommand::REPARTITION) {
+    QR_ASSIGN_OR_RETURN(const uint64_t shards, ParsePositive(name, value));
+    command->set_shards(shards);
   } else if (name == "at" && kind == PlacementCommand::SPLIT) {
     QR_ASSIGN_OR_RETURN(const uint64_t bucket, ParsePositive(name, value));
     command->set_at(bucket);

@@ -23,7 +23,8 @@ class PlacementHandler {
   };
   explicit PlacementHandler(Parts parts) : parts_(parts) {}
 
-  // Serves /cluster/grow, /nodes and /balance, and the paths below them and below /shards.
+  // Serves /cluster/grow, /partitioner/change, /nodes and /balance, and the paths below them and
+  // below /shards.
   void Command(http::Request request, http::ResponseWriter writer);
 
  private:

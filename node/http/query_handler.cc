@@ -36,7 +36,7 @@ void QueryHandler::Query(sparql::ProtocolRequest request, std::string base, bool
   options.base = std::move(base);
   options.dataset = std::move(request.dataset);
   const MonotonicTime began = parts_.env.clock().Now();
-  auto query = sparql::ParseQuery(request.text, options);
+  auto query = lookups_.Parse(request.text, options);
   parts_.queries.metrics().SecondsOf(QueryPhase::kParse).Observe(parts_.env.clock().Now() - began);
   request.dialect.union_default_graph =
       request.options.union_default_graph.value_or(parts_.settings.Now().union_default_graph);

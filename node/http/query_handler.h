@@ -13,6 +13,7 @@
 #include "node/cluster/live_settings.h"
 #include "node/http/system_graph.h"
 #include "node/query/queries.h"
+#include "sparql/parser/lookup_cache.h"
 #include "sparql/protocol/protocol.h"
 
 namespace quadraft::node {
@@ -53,6 +54,7 @@ class QueryHandler {
 
   const Parts parts_;
   LiveQueries live_;
+  sparql::LookupCache lookups_;
 };
 
 }  // namespace quadraft::node

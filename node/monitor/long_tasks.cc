@@ -65,6 +65,11 @@ void AddLongTasks(const LongTaskSources& sources, proto::NodeReport* report) {
     Add(local.erases() ? "erase" : "compact", status.step(), status.unit(), report, done, total,
         started(local.since()));
   }
+  const auto& change = sources.shards.directory().repartition;
+  if (change && sources.shards.system().leads()) {
+    Add("repartition", "changes the partitioner, as `quadraft partition status` shows", "shards",
+        report, std::nullopt, change->targets.size(), change->begun_unix_s);
+  }
   uint64_t owed = 0;
   for (const Shards::Part& part : sources.shards.all()) {
     if (part.shard->is_local()) owed += part.shard->state().stats().rows_owed;

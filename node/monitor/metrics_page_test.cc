@@ -185,6 +185,13 @@ void MetricsPageTest::Load() {
   for (int i = 0; i < 6; ++i)
     requests.emplace_back(kNodes[i % 3], SimCluster::QueryRequest("SELECT * { ?s ?p ?o }", i % 2 ? "consistency=local" : "", "text/csv"));
   Together(requests);
+  // Those have shared their proposals. These are too long for a batch.
+  requests.clear();
+  for (int i = 0; i < 60; ++i) {
+    const std::string quad = StrCat("<http://e/n> <http://e/q> '", i, std::string(5000, 'x'), "'");
+    requests.emplace_back(kNodes[i % 3], SimCluster::UpdateRequest(StrCat("INSERT DATA { ", quad, " }")));
+  }
+  Together(requests);
   for (int i = 0; i < 2; ++i)
     cluster.Call(kNodes[1], SimCluster::QueryRequest("ASK {}", "max-staleness=60000", "text/csv")).IgnoreError();
   http::Request dry_run = SimCluster::UpdateRequest(std::string(kIncrement));

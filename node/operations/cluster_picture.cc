@@ -68,6 +68,16 @@ void AddShardChanges(const placement::Directory& before, const placement::Direct
                      ClusterChanges* out) {
   if (before.shards.empty() && !after.shards.empty())
     return out->push_back({"shard", "The cluster is elastic from now on."});
+  if (before.generation != after.generation && !after.shards.empty()) {
+    return out->push_back(
+        {"shard", StrCat("The partitioner has been changed, and the first of the new shards is ",
+                         after.shards.front().id, ".")});
+  }
+  if (before.repartition.has_value() != after.repartition.has_value()) {
+    out->push_back({"shard", after.repartition
+                                 ? "A change of the partitioner has begun."
+                                 : "A change of the partitioner has been cancelled."});
+  }
   auto was = before.shards.begin();
   for (const placement::ShardRow& row : after.shards) {
     while (was != before.shards.end() && was->buckets.end <= row.buckets.begin) ++was;

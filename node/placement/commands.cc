@@ -8,6 +8,7 @@
 #include "core/env/executor.h"
 #include "core/placement/cuts.h"
 #include "core/placement/placer.h"
+#include "core/placement/repartitions.h"
 #include "node/base/json.h"
 #include "node/placement/dry_runs.h"
 #include "node/placement/retired_nodes.h"
@@ -115,6 +116,8 @@ Task<StatusOr<std::string>> PlacementCommands::Run(proto::PlacementCommand comma
   if (kind == Command::GROW) co_return co_await Grow(command.replicas());
   if (kind == Command::CHECK_GROW) co_return co_await CheckGrow(command.replicas());
   if (!context_.shards.elastic()) co_return NotElasticError();
+  if (RepartitionCommands::Handles(command))
+    co_return co_await repartitions_.Run(std::move(command));
   if (kind == Command::MEMBERS) co_return co_await RunForwarded(command.query());
   // The periodic reports are up to an interval old, and a new leader or a cluster that has just
   // grown has none of the shards yet.
@@ -336,6 +339,8 @@ Task<StatusOr<std::string>> PlacementCommands::Cut(proto::PlacementCommand comma
 
 Task<Status> PlacementCommands::Cancel(uint64_t id) {
   return context_.Edit([id](placement::Directory& directory) -> Status {
+    if (directory.repartition && directory.repartition->id == id)
+      return placement::CancelRepartition("", &directory);
     for (placement::ShardRow& row : directory.shards) {
       if (row.cut && row.cut->id == id) return placement::CancelCut(id, &directory);
       if (!row.move || row.move->id != id) continue;

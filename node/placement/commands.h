@@ -10,6 +10,7 @@
 #include "node/placement/context.h"
 #include "node/placement/grower.h"
 #include "node/placement/pages.h"
+#include "node/placement/repartition_commands.h"
 #include "node/placement/reporter.h"
 #include "node/placement/reports.h"
 
@@ -21,8 +22,14 @@ class PlacementCommands {
   static constexpr Duration kGrowTimeout = seconds(20);
 
   PlacementCommands(PlacementContext& context, PlacementReports& reports,
-                    PlacementReporter& reporter, Grower& grower, const PlacementPages& pages)
-      : context_(context), reports_(reports), reporter_(reporter), grower_(grower), pages_(pages) {}
+                    PlacementReporter& reporter, Grower& grower, const PlacementPages& pages,
+                    RepartitionCommands& repartitions)
+      : context_(context),
+        reports_(reports),
+        reporter_(reporter),
+        grower_(grower),
+        pages_(pages),
+        repartitions_(repartitions) {}
 
   // Returns JSON, or Unavailable if this node does not lead and nothing was done.
   Task<StatusOr<std::string>> Run(proto::PlacementCommand command);
@@ -62,6 +69,7 @@ class PlacementCommands {
   PlacementReporter& reporter_;
   Grower& grower_;
   const PlacementPages& pages_;
+  RepartitionCommands& repartitions_;
   Members* members_ = nullptr;
 };
 

@@ -11,6 +11,7 @@
 #include "node/placement/grower.h"
 #include "node/placement/mover.h"
 #include "node/placement/pages.h"
+#include "node/placement/repartition_commands.h"
 #include "node/placement/replica_steps.h"
 #include "node/placement/reporter.h"
 #include "node/placement/reports.h"
@@ -27,6 +28,7 @@ bool OnlyReads(const proto::PlacementCommand& command) {
   const Command::Kind kind = command.kind();
   return kind == Command::NODES || kind == Command::SHARDS || kind == Command::BALANCE ||
          kind == Command::CHECK_GROW || IsCheckOfShardChange(kind) ||
+         kind == Command::CHECK_REPARTITION || kind == Command::REPARTITION_STATUS ||
          (kind == Command::DECOMMISSION && command.dry_run());
 }
 
@@ -47,13 +49,17 @@ struct PlacementController::Components {
   ReplicaSteps steps{context};
   Mover mover{context, reports, steps};
   Cutter cutter{context, reports, steps};
+  Repartitioner repartitioner{context, reports, steps};
+  RepartitionCommands repartitions{context, reports, reporter, repartitioner};
   Grower grower{context, reports};
-  Balancer balancer{context, reports, steps, mover, cutter, grower, totals};
+  Balancer balancer{context, reports, steps, mover, cutter, repartitioner, grower, totals};
   PlacementPages pages{context, reports, mover, cutter};
-  PlacementCommands commands{context, reports, reporter, grower, pages};
+  PlacementCommands commands{context, reports, reporter, grower, pages, repartitions};
   TransactionJournal journal{context, reporter.summary()};
   ShardRecovery recovery{context, reports, journal};
   bool started = false, running = false;
+  // This is Directory::next_group as of the last call of EndRepartition.
+  uint64_t next_group_seen = 0;
 };
 
 PlacementController::PlacementController(Parts parts)
@@ -123,6 +129,30 @@ void PlacementController::OnRecordsChanged() {
   all.context.tasks.Spawn(all.reporter.Run());
   all.context.tasks.Spawn(all.balancer.Run());
   all.context.tasks.Spawn(all.journal.Run());
+}
+
+std::optional<Timestamp> PlacementController::HeldFrom() const {
+  const auto& change = components_->context.shards.directory().repartition;
+  return change ? std::optional(change->base.value_or(Timestamp())) : std::nullopt;
+}
+
+Task<StatusOr<bool>> PlacementController::EndRepartition(std::string why, MonotonicTime deadline) {
+  PlacementContext& context = components_->context;
+  proto::PlacementCommand command;
+  command.set_kind(proto::PlacementCommand::CANCEL_REPARTITION);
+  command.set_why(std::move(why));
+  // A witness cannot pass a read barrier, and its cluster has no directory.
+  if (context.shards.system().is_witness()) co_return false;
+  QR_CO_RETURN_IF_ERROR(co_await context.shards.system().Freshen(deadline));
+  while (context.shards.directory().repartition) {
+    const StatusOr<std::string> answer = co_await Run(command, deadline);
+    if (!absl::IsNotFound(answer.status())) QR_CO_RETURN_IF_ERROR(answer.status());
+    if (context.Now() >= deadline)
+      co_return Unavailable("the change of the partitioner has not ended in time");
+    co_await Sleep(context.env.executor(), PlacementContext::kRetryDelay);
+  }
+  const uint64_t next_group = context.shards.directory().next_group;
+  co_return std::exchange(components_->next_group_seen, next_group) != next_group;
 }
 
 void PlacementController::ForgetJournaledWrites() { components_->journal.ForgetWrites(); }

@@ -95,6 +95,12 @@ class PlacementController {
   // cheap, and it is how a node of a classic cluster learns that the cluster grows.
   void OnRecordsChanged();
 
+  // Returns the oldest timestamp whose versions a change of the partitioner needs.
+  std::optional<Timestamp> HeldFrom() const;
+  // Cancels the change of the partitioner, and waits until it has ended.
+  // Returns true if any change has begun since the last call.
+  Task<StatusOr<bool>> EndRepartition(std::string why, MonotonicTime deadline);
+
   // Drops the terms that the transaction journal holds, for an erasure.
   void ForgetJournaledWrites();
 

@@ -54,7 +54,7 @@ Status LocalReplicas::Follow() {
   QR_ASSIGN_OR_RETURN(placement::Directory directory, placement::ReadDirectory(system.records()));
   if (directory.shards.empty()) return DataLoss("the cluster is elastic and has no directory");
   if (directory == parts_.shards.directory()) return OkStatus();
-  if (!parts_.shards.elastic())
+  if (!parts_.shards.elastic() || directory.generation != parts_.shards.directory().generation)
     QR_RETURN_IF_ERROR(AdoptPartitionPlan(parts_.storage, parts_.shards));
   parts_.shards.Follow(std::move(directory), parts_.make_shard);
   parts_.followed();
@@ -98,6 +98,11 @@ Status LocalReplicas::Reconcile() {
     parts_.env.Log(LogLevel::kInfo, StrCat("shard ", row.id, " has left this node"));
     shard.Detach();
     parts_.tasks.Spawn(Delete(row.group, row.configuration_index));
+  }
+  for (const placement::ShardRow& row : parts_.shards.directory().Targets()) {
+    Shard& target = *parts_.shards.OfGroup(row.group);
+    if (row.NeedsReplicaOn(parts_.self) && !target.is_local())
+      QR_RETURN_IF_ERROR(Open(row, target));
   }
   // The system group allocates the timestamps now.
   if (barrier_passed_ && parts_.replicas.HasGroup(kMetaGroup))
@@ -184,6 +189,7 @@ Status LocalReplicas::DeleteRetired() {
     if (const auto recovery = PendingRecovery(parts_.shards.system().state().records(), row))
       lost.emplace(recovery->source());
   }
+  for (const placement::ShardRow& row : directory.Targets()) named.insert(row.group);
   // A higher group is one that this node's copy of the directory does not have yet.
   const GroupId next = directory.NextGroup();
   for (const GroupId group : parts_.storage.HeldGroups()) {
@@ -192,6 +198,10 @@ Status LocalReplicas::DeleteRetired() {
     Shard* const shard = parts_.shards.OfGroup(group);
     if (shard != nullptr && shard->is_local()) shard->Detach();
     if (lost.contains(group)) continue;
+    // The store keeps the order of its writes, so no crash brings back a directory that names the
+    // deleted source or target of a change of the partitioner.
+    store::GraphState& system = parts_.shards.system().state();
+    if (directory.next_group != 0) QR_RETURN_IF_ERROR(system.Store(system.applied_index()));
     const LogIndex last = parts_.replicas.HasGroup(group) ? parts_.replicas.last_index(group)
                                                           : state->applied_index();
     parts_.tasks.Spawn(Delete(group, last.Next()));

@@ -13,6 +13,9 @@
 // sources, and then deletes the sources (docs/adr/0025-cuts.md). A retired group never returns, so
 // that needs no barrier. The node's copy of the directory is made durable first.
 //
+// The targets of a change of the partitioner are founded empty, and are deleted like sources if the
+// change is cancelled (docs/adr/0050-repartitioning.md).
+//
 // In a classic cluster this only waits for the entry that makes the cluster elastic.
 #ifndef QUADRAFT_NODE_PLACEMENT_LOCAL_REPLICAS_H_
 #define QUADRAFT_NODE_PLACEMENT_LOCAL_REPLICAS_H_

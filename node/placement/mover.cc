@@ -121,7 +121,11 @@ Task<StatusOr<bool>> Mover::Advance(ShardId shard, uint64_t id, RaftTerm term) {
                                   .learners = NodesOf(seen.members().learners()),
                                   .caught_up = NodesOf(seen.caught_up())};
   const proto::ReplicaReport* const target = reports_.Of(move->to, group);
-  const placement::Step step = NextStep(*move, view, target != nullptr && target->move() == id);
+  placement::Move wanted = *move;
+  // A row may have listed a voter that its group lacked, so that the surplus does not exist.
+  wanted.cancelled |= move->to == NodeId() && move->reason == placement::Reason::kCopies &&
+                      view.voters.size() <= reports_.policy().replicas;
+  const placement::Step step = NextStep(wanted, view, target != nullptr && target->move() == id);
   driven_[id].stage = StageOf(step.kind);
   if (step.kind == StepKind::kAwaitReplica || step.kind == StepKind::kAwaitCatchUp) co_return false;
 

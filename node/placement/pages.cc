@@ -264,6 +264,14 @@ std::string PlacementPages::Balance() const {
     out.Add("why", wait.why);
     waits.push_back(out.Text());
   }
+  if (directory.repartition) {
+    JsonObject out;
+    out.Add("kind", placement::NameOf(placement::Reason::kOperator));
+    out.Add("why",
+            StrCat("change ", directory.repartition->id, " of the partitioner is under way, ",
+                   "and splits and merges wait for it: see `quadraft partition status`"));
+    waits.push_back(out.Text());
+  }
   for (const placement::Reason reason : directory.paused)
     paused.emplace_back(placement::NameOf(reason));
   for (const auto& hot : placement::FindHotBuckets(directory, seen, reports_.policy())) {

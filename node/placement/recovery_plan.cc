@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/placement/cuts.h"
+#include "core/placement/repartitions.h"
 #include "core/raft/configuration.h"
 #include "node/base/json.h"
 #include "node/placement/context.h"
@@ -166,6 +167,8 @@ proto::RecoveryRecord ApplyRecovery(const proto::RecoveryReport& report, GroupId
   placement::ShardRow& row = *FindRow(*directory, ShardId(report.shard()));
   // The row keeps a cancelled cut, so that the cutter thaws the other shard of a merge.
   if (row.cut) placement::CancelCut(row.cut->id, directory).IgnoreError();
+  // The targets may have rows that the shard has lost.
+  placement::CancelRepartition(StrCat("shard ", row.id, " was recovered"), directory).IgnoreError();
   row = {.id = row.id,
          .group = GroupId(recovery.group()),
          .buckets = row.buckets,

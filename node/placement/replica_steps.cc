@@ -1,5 +1,6 @@
 #include "node/placement/replica_steps.h"
 
+#include <algorithm>
 #include <deque>
 #include <utility>
 
@@ -14,7 +15,14 @@ bool IsStepOfCut(const proto::ReplicaStep& step) {
 
 // A step of a cut names its attempt, so it cannot come too late.
 bool OutlastsTimeout(const proto::ReplicaStep& step) {
-  return step.kind() == proto::ReplicaStep::INSPECT || IsStepOfCut(step);
+  return step.kind() == proto::ReplicaStep::INSPECT || step.kind() == proto::ReplicaStep::IMPORT ||
+         IsStepOfCut(step);
+}
+
+const placement::ShardRow* FindShardOrTarget(const placement::Directory& directory, ShardId shard) {
+  const auto targets = directory.Targets();
+  const auto target = std::ranges::find(targets, shard, &placement::ShardRow::id);
+  return target == targets.end() ? FindRow(directory, shard) : &*target;
 }
 
 }  // namespace
@@ -35,16 +43,19 @@ ReplicaSteps::ReplicaSteps(PlacementContext& context) : context_(context) {
 }
 
 Task<StatusOr<proto::ReplicaStepReply>> ReplicaSteps::Send(ShardId shard, proto::ReplicaStep step) {
-  const placement::ShardRow* const row = FindRow(context_.shards.directory(), shard);
+  const placement::ShardRow* const row = FindShardOrTarget(context_.shards.directory(), shard);
   if (row == nullptr) co_return NotFound("there is no shard ", shard);
   const GroupId group = row->group;
   if (step.group() != 0 && step.group() != group.value())
     co_return Aborted("shard ", shard, " was split or merged meanwhile");
   step.set_group(group.value());
-  if (leaders_.size() > 2 * context_.shards.size()) leaders_.clear();
+  if (leaders_.size() > 2 * (context_.shards.size() + context_.shards.directory().Targets().size()))
+    leaders_.clear();
   std::deque<NodeId> candidates(row->voters.begin(), row->voters.end());
   if (row->move && row->move->to != NodeId()) candidates.push_back(row->move->to);
-  if (const auto known = leaders_.extract(group)) candidates.push_front(known.mapped());
+  // The copies of several shards send to one target at once, so the hint stays during a step.
+  if (const auto known = leaders_.find(group); known != leaders_.end())
+    candidates.push_front(known->second);
 
   std::map<NodeId, int> asked;
   while (!candidates.empty()) {
@@ -53,6 +64,8 @@ Task<StatusOr<proto::ReplicaStepReply>> ReplicaSteps::Send(ShardId shard, proto:
     if (++asked[node] > 2) continue;
     StatusOr<proto::ReplicaStepReply> answer = co_await SendTo(node, step);
     if (absl::IsDeadlineExceeded(answer.status())) {
+      if (const auto known = leaders_.find(group); known != leaders_.end() && known->second == node)
+        leaders_.erase(known);
       // After so long, the reasons for a change of the members may have passed.
       if (!OutlastsTimeout(step)) co_return answer.status();
       asked[node] = 2;
@@ -86,8 +99,13 @@ Task<StatusOr<std::string>> ReplicaSteps::Serve(std::string request) {
   Status done;
   if (step.kind() == proto::ReplicaStep::FOLD || step.kind() == proto::ReplicaStep::AWAIT_FROZEN) {
     done = co_await cut_steps_.RunAsVoter(step);
+  } else if (step.kind() == proto::ReplicaStep::OLDEST_KEPT ||
+             step.kind() == proto::ReplicaStep::COPY) {
+    done = co_await copier_.RunAtSource(step, &reply);
   } else if (!context_.replicas.is_leader(group)) {
     co_return reply.SerializeAsString();
+  } else if (step.kind() == proto::ReplicaStep::IMPORT) {
+    done = co_await copier_.RunAtTarget(step, &reply);
   } else if (IsStepOfCut(step)) {
     done = co_await cut_steps_.RunAsLeader(step, &reply);
   } else if (step.kind() == proto::ReplicaStep::INSPECT) {

@@ -1,4 +1,4 @@
-// Carries single steps of a move or a cut from the leader of the system group to a shard's
+// Carries single steps of a move, a cut or a copy from the leader of the system group to a shard's
 // replicas, and runs them there. A change of the configuration is a compare-and-set: it is refused
 // unless the group's configuration is committed, is not joint, and has the expected index. So a
 // step that arrives late or twice does nothing.
@@ -9,6 +9,7 @@
 #include <string>
 
 #include "node/placement/context.h"
+#include "node/placement/copier.h"
 #include "node/placement/cut_steps.h"
 
 namespace quadraft::node {
@@ -34,6 +35,7 @@ class ReplicaSteps {
 
   PlacementContext& context_;
   CutSteps cut_steps_{context_};
+  Copier copier_{context_, *this};
   // The node that last answered as each group's leader.
   std::map<GroupId, NodeId> leaders_;
 };

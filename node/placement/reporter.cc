@@ -17,6 +17,8 @@ constexpr double kRateWindowSeconds = 10;
 constexpr double kRateSecondsMin = 0.5;
 // A report divides the accesses of a replica into one part for each access a second, up to this.
 constexpr double kAccessPartsMax = 32;
+// A report names at most this many pairs of shards that queries have joined.
+constexpr size_t kJoinsMax = 32;
 // A failed report is repeated after a delay that doubles up to this.
 constexpr Duration kReportRetryDelayMax = milliseconds(160);
 // An emptied node reports this often, since only the answer tells it that it has been removed.
@@ -112,6 +114,22 @@ void PlacementReporter::DescribeLoad(Shard& shard, proto::ReplicaReport* out) {
     EncodeBucketRate({span.buckets, span.count / measured_s}, out->add_accesses());
 }
 
+void PlacementReporter::DescribeJoins(proto::PlacementReport* report) {
+  const MonotonicTime now = context_.Now();
+  const double elapsed_s =
+      std::chrono::duration<double>(now - std::exchange(join_rates_.at, now)).count();
+  const double decay = kRateWindowSeconds / (kRateWindowSeconds + elapsed_s);
+  join_rates_.recent_s = (join_rates_.recent_s + elapsed_s) * decay;
+  context_.shards.joins().Decay(decay);
+  for (const JoinCounts::Pair& pair : context_.shards.joins().Highest(kJoinsMax)) {
+    proto::JoinRate* const rate = report->add_joins();
+    rate->set_lower(pair.lower.value());
+    rate->set_upper(pair.upper.value());
+    rate->set_per_second(
+        static_cast<float>(pair.count / std::max(join_rates_.recent_s, kRateSecondsMin)));
+  }
+}
+
 proto::PlacementReport PlacementReporter::Describe() {
   proto::PlacementReport report;
   const placement::Locality& locality = context_.options.locality;
@@ -129,6 +147,7 @@ proto::PlacementReport PlacementReporter::Describe() {
   report.set_disk_free_bytes(context_.disk_guard.usable_bytes());
   if (!context_.shards.elastic()) return report;
   if (node_report_ && context_.shards.has_many_nodes()) report.set_node_report(node_report_());
+  DescribeJoins(&report);
   std::map<GroupId, uint64_t> incoming;
   for (const placement::ShardRow& row : context_.shards.directory().shards) {
     if (row.move && row.move->to == context_.self) incoming[row.group] = row.move->id;

@@ -54,6 +54,7 @@ class PlacementReporter {
 
   void DescribeReplica(const Shard& shard, proto::ReplicaReport* out);
   void DescribeLoad(Shard& shard, proto::ReplicaReport* out);
+  void DescribeJoins(proto::PlacementReport* report);
   // Returns the moves to this node whose replica exists, or with `created` false is still missing.
   std::set<uint64_t> IncomingMoves(bool created) const;
   Task<Status> Send();
@@ -71,6 +72,8 @@ class PlacementReporter {
   std::function<std::string()> node_report_;
   Signal wake_;
   std::map<GroupId, Rates> rates_;
+  // This measures the time of Shards::joins.
+  Rates join_rates_{context_.Now()};
   PlacementSummary summary_;
   // When a leader last answered with its totals.
   MonotonicTime summarized_;

@@ -155,6 +155,22 @@ void PlacementReports::AddAccesses(const placement::ShardRow& row,
   }
 }
 
+void PlacementReports::AddJoins(placement::Observations* seen) const {
+  std::map<GroupId, ShardId> shards;
+  for (const placement::ShardRow& row : context_.shards.directory().shards)
+    shards[row.group] = row.id;
+  for (const auto& [node, received] : received_) {
+    if (IsOverdue(node)) continue;
+    for (const proto::JoinRate& rate : received.report.joins()) {
+      const auto lower = shards.find(GroupId(rate.lower())),
+                 upper = shards.find(GroupId(rate.upper()));
+      if (lower == shards.end() || upper == shards.end() || lower == upper) continue;
+      if (std::isfinite(rate.per_second()) && rate.per_second() > 0)
+        seen->joins[std::minmax(lower->second, upper->second)] += rate.per_second();
+    }
+  }
+}
+
 placement::Observations PlacementReports::Observe() const {
   placement::Observations seen;
   const placement::Directory& directory = context_.shards.directory();
@@ -189,6 +205,7 @@ placement::Observations PlacementReports::Observe() const {
              .quads = measures[i].quads};
     AddAccesses(row, &state);
   }
+  AddJoins(&seen);
   history_.Annotate(directory, policy(), context_.Now(), &seen);
   return seen;
 }

@@ -69,6 +69,7 @@ class PlacementReports {
     proto::PlacementReport report;
   };
   ShardMeasures MeasuresOf(const placement::ShardRow& row, const ShardFacts& facts) const;
+  void AddJoins(placement::Observations* seen) const;
   void AddAccesses(const placement::ShardRow& row, placement::ShardState* state) const;
   Duration SilenceLimit() const { return kMissedReportsMax * context_.options.report_interval; }
 

@@ -5,6 +5,7 @@
 
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "core/env/spreading_executor.h"
 #include "node/auth/graph_use.h"
 #include "node/base/errors.h"
 #include "node/base/traces.h"
@@ -235,7 +236,7 @@ Task<StatusOr<DatasetView>> Queries::ReadFor(PrincipalPtr by, Freshness freshnes
     co_return Status(absl::StatusCode::kUnauthenticated, "this request needs a login");  // This node had not heard of it.
   }
   if (by == nullptr) co_return std::move(snapshot->dataset);
-  QR_CO_RETURN_IF_ERROR(co_await snapshots_.AwaitAccounts(request(std::vector<txn::ReadPattern>())));
+  QR_CO_RETURN_IF_ERROR(co_await snapshots_.AwaitAccounts(request(std::vector<txn::ReadPattern>()), snapshot->at));
   co_return resources_.access->Restrict(std::move(snapshot->dataset), by);
 }
 
@@ -285,6 +286,7 @@ Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_
     } else {
       std::vector<txn::ReadPattern> read_set;
       if (snapshots_.uses_read_set()) read_set = ReadSetOf(query, snapshots_.shard_count());
+      if (!lookup) snapshots_.CountJoin(snapshots_.has_families() ? PatternsReadBy(query) : read_set);
       QR_CO_ASSIGN_OR_RETURN(content, co_await ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(read_set), opens_all, !opens_all));
     }
     if (a.writer.notes().audited) a.writer.notes().read = GraphsReadBy(query, content.rights.get());
@@ -310,8 +312,20 @@ Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_
     if (!begun.ok()) a.step->piece = std::move(begun);
   } else if (lookup && !SIM_MAYBE("lookup-off-loop")) {
     // A lookup begins on the loop, because it costs less than two switches between threads.
-    a.step->Open(std::move(query), std::move(content.view), a.request, a.limits);
-    a.step->Append(std::min(*piece_bytes, kLookupBytes));
+    // Under load many lookups share those switches.
+    const size_t bytes = std::min(*piece_bytes, kLookupBytes);
+    auto* const spreading = dynamic_cast<SpreadingExecutor*>(&env_.executor());
+    if (spreading != nullptr && spreading->loaded()) {
+      Closure look_up = [step = a.step, query = std::move(query), view = std::move(content.view), format = a.request.format, limits = a.limits,
+                         bytes]() mutable {
+        step->Open(std::move(query), std::move(view), {.format = format}, limits);
+        step->Append(bytes);
+      };
+      co_await RunSpread(*spreading, std::move(look_up));
+    } else {
+      a.step->Open(std::move(query), std::move(content.view), a.request, a.limits);
+      a.step->Append(bytes);
+    }
     const bool needs_worker = a.step->piece.ok() && (!a.step->done || a.step->encoder.Compresses(a.step->piece->size()));
     if (needs_worker) co_await AppendOffLoop(*piece_bytes, a);
   } else {

@@ -7,6 +7,7 @@
 
 #include "core/base/hash.h"
 #include "core/base/strings.h"
+#include "core/placement/repartitions.h"
 #include "node/placement/context.h"
 
 namespace quadraft::node {
@@ -152,6 +153,10 @@ void EndWorkUnderWay(const std::set<GroupId>& frozen, placement::Directory* dire
   directory->next_move += kMoveIdsSkipped;
   // A Thaw of this attempt ends every attempt that the lost nodes may have begun.
   const uint64_t attempt = directory->next_move++;
+  if (directory->repartition) {
+    directory->repartition->attempt = attempt;
+    placement::CancelRepartition("the system group was recovered", directory).IgnoreError();
+  }
   for (placement::ShardRow& row : directory->shards) {
     if (row.move) row.move->cancelled = true;
     // A cut that the directory has missed is described as a split, which needs no other shard.

@@ -1,5 +1,6 @@
 #include "node/shard/content_tag.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/rdf/term.h"
@@ -47,6 +48,27 @@ StatusOr<std::optional<Hash128>> DigestOf(const store::ReadView& view, const rdf
   }
 }
 
+// Returns a tag without a text. If the graph exists, that depends on the quads of one subject.
+StatusOr<ContentTag> ExistenceOf(const store::ReadView& view, const rdf::Term& graph) {
+  ContentTag tag{.text = {}, .exists = false, .depends = {.graph = graph}};
+  std::optional<TermId> id = store::InlineId(graph);
+  if (!id) {
+    QR_ASSIGN_OR_RETURN(id, view.Find(graph));
+  }
+  if (!id) return tag;
+  const auto scan = view.Scan({.permutation = store::Permutation::kGspo,
+                               .prefix = {*id},
+                               .first_rows = 1,
+                               .need = store::ScanNeed::kAnyRows});
+  store::ColumnBatch batch;
+  QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
+  tag.exists = rows > 0;
+  if (tag.exists) {
+    QR_ASSIGN_OR_RETURN(tag.depends.subject, view.Lookup(batch.columns[0][0]));
+  }
+  return tag;
+}
+
 }  // namespace
 
 StatusOr<ContentTag> TagOf(const DatasetView& content, const std::optional<rdf::Term>& graph) {
@@ -91,6 +113,12 @@ proto::Condition ConditionOf(const sparql::Preconditions& conditions,
   return condition;
 }
 
+bool NeedsDigest(const proto::Condition& condition) {
+  const auto is_tag = [](const std::string& tag) { return tag != sparql::kAnyTag; };
+  return condition.whole_dataset() || std::ranges::any_of(condition.match(), is_tag) ||
+         std::ranges::any_of(condition.none_match(), is_tag);
+}
+
 Status CheckCondition(const proto::Condition& condition, const DatasetView& content,
                       std::vector<txn::ReadPattern>* reads) {
   if (condition.match().empty() && condition.none_match().empty()) return OkStatus();
@@ -99,7 +127,9 @@ Status CheckCondition(const proto::Condition& condition, const DatasetView& cont
     graph =
         condition.graph().empty() ? rdf::Term::DefaultGraph() : rdf::Term::Iri(condition.graph());
   }
-  QR_ASSIGN_OR_RETURN(const ContentTag now, TagOf(content, graph));
+  const bool asks_existence = graph && !NeedsDigest(condition);
+  QR_ASSIGN_OR_RETURN(const ContentTag now,
+                      asks_existence ? ExistenceOf(*content.view, *graph) : TagOf(content, graph));
   reads->push_back(now.depends);
   const std::string_view what = !graph                      ? "the dataset"
                                 : graph->is_default_graph() ? "the default graph"

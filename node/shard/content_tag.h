@@ -115,6 +115,9 @@ uint64_t FingerprintOf(const sparql::Preconditions& conditions);
 proto::Condition ConditionOf(const sparql::Preconditions& conditions,
                              const std::optional<rdf::Term>& graph);
 
+// Returns true if the condition may need the digest or the count of the whole dataset. One that
+// only asks whether a graph exists does not, and a single quad of that graph decides it.
+bool NeedsDigest(const proto::Condition& condition);
 // Returns FailedPrecondition if the condition does not hold. `*reads` gets the patterns of the
 // quads that decided the result. An empty condition always holds.
 Status CheckCondition(const proto::Condition& condition, const DatasetView& content,

@@ -97,6 +97,7 @@ void Shard::Detach() {
 
 void Shard::SetPlacement(const placement::ShardRow& row) {
   placed_ = true;
+  filled_at_ = std::max(row.filled_at, LogIndex(1));
   retired_at_.reset();
   settled_ = row.HasVoter(self_) && !(row.move && row.move->from == self_);
   std::vector<NodeId> holders = row.voters;

@@ -62,10 +62,10 @@ class Shard {
   // Returns false for a remote shard, and for the system shard of an elastic cluster.
   bool holds_data() const { return is_local() && !state_->growth(); }
   // Returns true if the local replica is a full member that is not about to leave, so that it will
-  // get every entry soon. An empty replica of an elastic cluster may still await its first state.
+  // get every entry soon. A replica of an elastic cluster may still await its first state.
   bool is_current() const {
     if (!holds_data() || retired()) return false;
-    return (settled_ || leads()) && (!placed_ || state_->applied_index() != LogIndex{});
+    return (settled_ || leads()) && state_->applied_index() >= filled_at_;
   }
   // Returns true if this node has a replica that stays, or is about to open one.
   bool belongs_here() const { return settled_; }
@@ -241,6 +241,8 @@ class Shard {
   bool settled_ = true;
   // The shard has a row in the directory of an elastic cluster, or had one.
   bool placed_ = false;
+  // A replica that has applied less does not have the shard's first state yet.
+  LogIndex filled_at_;
   bool gathers_unless_leading_ = false;
   bool refuses_proposals_ = false;
   BucketRange buckets_{0, kShardBucketCount};

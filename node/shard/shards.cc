@@ -78,6 +78,7 @@ void Shards::Follow(placement::Directory directory, const MakeShard& make_shard)
   };
   if (!elastic() || !std::ranges::equal(parts_, rows, same)) Regroup(rows, make_shard);
   for (size_t i = 0; i < rows.size(); ++i) parts_[i].shard->SetPlacement(rows[i]);
+  FollowTargets(directory.Targets(), make_shard);
   // All nodes of a large cluster would ask the same replicas at once, mostly without need.
   if (has_many_nodes()) changed.clear();
   for (const Shard* const shard : changed) shard->DoubtLeader();
@@ -98,6 +99,8 @@ void Shards::Regroup(const std::vector<placement::ShardRow>& rows, const MakeSha
     std::unique_ptr<Shard> shard;
     if (auto kept = former.extract(row.group)) {
       shard = std::move(kept.mapped());
+    } else if (auto decided = targets_.extract(row.group)) {
+      shard = std::move(decided.mapped());
     } else if (const auto back = std::ranges::find(retired_, row.group, &Shard::group);
                back != retired_.end()) {
       // Only a system group that was recovered from an older copy names a retired group again.
@@ -114,13 +117,41 @@ void Shards::Regroup(const std::vector<placement::ShardRow>& rows, const MakeSha
     shard->Retire();
     retired_.push_back(std::move(shard));
   }
-  map_ = ShardMap(BeginsOf(parts_), system_->state().partitioner());
+  map_ = ShardMap(BeginsOf(parts_), system_->state().PartitionerOf(rows.front().group));
   Index();
   ++generation_;
 }
 
+void Shards::FollowTargets(std::span<const placement::ShardRow> rows, const MakeShard& make_shard) {
+  std::map<GroupId, std::unique_ptr<Shard>> former = std::exchange(targets_, {});
+  for (const placement::ShardRow& row : rows) {
+    auto kept = former.extract(row.group);
+    std::unique_ptr<Shard>& shard = targets_[row.group];
+    shard = kept ? std::move(kept.mapped()) : make_shard(row.group);
+    shard->SetBuckets(row.buckets);
+    shard->SetPlacement(row);
+  }
+  for (auto& [group, shard] : former) {
+    shard->Retire();
+    retired_.push_back(std::move(shard));
+  }
+}
+
+void Shards::CountJoin(const std::vector<txn::ReadPattern>& patterns) {
+  if (size() <= 2 || (patterns.size() < 2 && !partitioner().has_families())) return;
+  std::set<GroupId> groups;
+  for (const txn::ReadPattern& pattern : patterns) {
+    for (const size_t position : map_.PositionsOf(pattern)) {
+      groups.insert(parts_[position].shard->group());
+      // A request that reads every shard says nothing about which of them belong together.
+      if (groups.size() > JoinCounts::kShardsMax || groups.size() == size()) return;
+    }
+  }
+  joins_.Count(groups);
+}
+
 void Shards::FollowPartitioner() {
-  const Partitioner& stored = system_->state().partitioner();
+  const Partitioner& stored = system_->state().PartitionerOf(parts_.front().shard->group());
   if (stored != partitioner() && stored.PlacesLike(partitioner()))
     map_ = ShardMap(BeginsOf(parts_), stored);
 }
@@ -138,6 +169,8 @@ Shard* Shards::OfGroup(GroupId group) const {
   if (group == system_->group()) return system_;
   if (const auto found = group_positions_.find(group); found != group_positions_.end())
     return parts_[found->second].shard.get();
+  if (const auto target = targets_.find(group); target != targets_.end())
+    return target->second.get();
   const auto retired = std::ranges::find(retired_, group, &Shard::group);
   return retired == retired_.end() ? nullptr : retired->get();
 }
@@ -209,6 +242,11 @@ StatusOr<Shard*> Shards::Find(ShardRef ref) const {
     return Unavailable("this node has no shard ", ref.id, " at epoch ", ref.epoch);
   }
   return parts_[found->second].shard.get();
+}
+
+Status Shards::CheckGeneration(uint64_t generation) const {
+  if (generation == partitioner().generation()) return OkStatus();
+  return Unavailable("the partitioner of the cluster has changed during the request");
 }
 
 uint64_t Shards::WireNumberOf(const Shard& shard) const {

@@ -30,6 +30,7 @@
 #include "core/rdf/term.h"
 #include "core/shard/partitioner.h"
 #include "node/base/signal.h"
+#include "node/shard/join_counts.h"
 #include "node/shard/shard.h"
 
 namespace quadraft::node {
@@ -113,7 +114,8 @@ class Shards {
   void Follow(placement::Directory directory, const MakeShard& make_shard);
   // Takes the redacted plan from the store, so that answers and backups have that one too.
   void FollowPartitioner();
-  // Returns the object of a present or a retired group, or null.
+  // Returns the object of a present or a retired group, or of a target of a change of the
+  // partitioner. Returns null for any other group.
   Shard* OfGroup(GroupId group) const;
   // Returns the retired shards that are not freed yet, the oldest first.
   std::vector<Shard*> Retired() const;
@@ -188,6 +190,9 @@ class Shards {
   // Returns Unavailable if no shard has that id and epoch now. The caller routes again.
   StatusOr<Shard*> Find(ShardRef ref) const;
 
+  // Returns Unavailable unless the shards follow that generation of the partitioner. The same
+  // buckets have other quads in another one.
+  Status CheckGeneration(uint64_t generation) const;
   // `ref` must be current.
   BucketRange BucketsOf(ShardRef ref) const { return parts_[positions_.at(ref.id)].buckets; }
 
@@ -212,6 +217,10 @@ class Shards {
   const Part& part(size_t position) const { return parts_[position]; }
   // The shard must exist.
   size_t PositionOf(ShardId shard) const { return positions_.at(shard); }
+  // Counts a request that reads these patterns, if they name a few of the shards.
+  void CountJoin(const std::vector<txn::ReadPattern>& patterns);
+  JoinCounts& joins() { return joins_; }
+
   // The released name of system().
   Shard& first() const { return system(); }
 
@@ -232,6 +241,7 @@ class Shards {
  private:
   void Index();
   void Regroup(const std::vector<placement::ShardRow>& rows, const MakeShard& make_shard);
+  void FollowTargets(std::span<const placement::ShardRow> rows, const MakeShard& make_shard);
   void FreeRetired();
 
   std::vector<Part> parts_;
@@ -239,6 +249,8 @@ class Shards {
   Shard* const system_;
   std::map<ShardId, size_t> positions_;
   std::map<GroupId, size_t> group_positions_;
+  // The targets of a change of the partitioner, which become parts when it is decided.
+  std::map<GroupId, std::unique_ptr<Shard>> targets_;
   // The oldest is first.
   std::deque<std::unique_ptr<Shard>> retired_;
   uint64_t generation_ = 0;
@@ -249,6 +261,7 @@ class Shards {
   bool awaits_directory_ = false;
   std::set<ShardId> without_majority_;
   bool has_left_ = false;
+  JoinCounts joins_;
 };
 
 // Returns true once this node has had everything that the cluster had committed when the node

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/mutant.h"
+#include "core/base/sim_points.h"
 #include "core/txn/read_patterns.h"
 #include "node/base/parallel_steps.h"
 #include "node/txn/change_sorter.h"
@@ -58,12 +59,13 @@ Batch DecodeChunk(std::string_view bytes, Timestamp until, bool net) {
 class RangeOfChanges {
  public:
   RangeOfChanges(RangeService& ranges, const ChangesRequest& request, BucketRange buckets,
-                 const std::vector<txn::ReadPattern>& patterns)
+                 const std::vector<txn::ReadPattern>& patterns, uint64_t generation)
       : executor_(ranges.parts().env.executor()),
         walk_(ranges, ReadOf(request, buckets, patterns),
               {.end = buckets.end,
                .shard_timeout = request.shard_timeout,
-               .wait_for_versions = std::min(kWaitForVersions, request.shard_timeout)}),
+               .wait_for_versions = std::min(kWaitForVersions, request.shard_timeout),
+               .generation = generation}),
         until_(request.until),
         net_(request.order == ChangeOrder::kNet) {}
 
@@ -150,9 +152,9 @@ class RangeOfChanges {
 class UnsortedStream : public ChangeStream {
  public:
   UnsortedStream(RangeService& ranges, ChangesRequest request)
-      : ranges_(ranges), request_(std::move(request)) {
+      : ranges_(ranges), shards_(ranges.parts().shards), request_(std::move(request)) {
     const Timestamp since = request_.from_nothing ? Timestamp() : request_.since;
-    if (since < request_.until) Divide(ranges.parts().shards.map());
+    if (since < request_.until) Divide(shards_.map());
   }
 
   Task<Batch> Next() override {
@@ -162,19 +164,51 @@ class UnsortedStream : public ChangeStream {
            waiting_.pop_front()) {
         const auto& [buckets, patterns] = waiting_.front();
         open_.push_back(std::make_shared<RangeOfChanges>(
-            ranges_, request_, buckets, patterns.empty() ? request_.patterns : patterns));
+            ranges_, request_, buckets, patterns.empty() ? request_.patterns : patterns,
+            generation_));
       }
       co_await StepAll();
+      if (!WorstError().ok() && BeginsAnew()) continue;
       QR_CO_RETURN_IF_ERROR(WorstError());
       for (const auto& range : open_) Append(*std::move(range->result()), &toggles);
       std::erase_if(open_, [](const auto& range) { return range->done(); });
+      DropReturned(&toggles);
     }
     co_return toggles;
   }
 
  private:
+  // Reads all buckets again if the cluster has got another partitioner. Returns false if that is
+  // not so, or if the stream could not tell which quads it has returned.
+  bool BeginsAnew() {
+    if (shards_.CheckGeneration(generation_).ok() || has_forgotten_ || request_.end_bucket != 0)
+      return false;
+    SIM_SOMETIMES(true, "changes-read-in-new-generation");
+    std::ranges::sort(returned_);
+    repeated_ = std::ssize(returned_);
+    open_.clear();
+    waiting_.clear();
+    Divide(shards_.map());
+    return true;
+  }
+
+  // All toggles of a quad come together. The stream remembers quads only while it may need them.
+  void DropReturned(std::vector<Toggle>* toggles) {
+    const auto is_repeated = [this](const Toggle& toggle) {
+      return std::binary_search(returned_.begin(), returned_.begin() + repeated_,
+                                rdf::QuadFingerprint(toggle.quad));
+    };
+    if (repeated_ > 0) std::erase_if(*toggles, is_repeated);
+    if (toggles->empty() || (open_.empty() && waiting_.empty())) return;
+    has_forgotten_ |= !shards_.directory().repartition ||
+                      returned_.size() + toggles->size() > ChangeReader::kRememberedQuadsMax;
+    if (has_forgotten_) return;
+    for (const Toggle& toggle : *toggles) returned_.push_back(rdf::QuadFingerprint(toggle.quad));
+  }
+
   // If all patterns name a subject, each range gets only its own. Otherwise its list stays empty.
   void Divide(const ShardMap& map) {
+    generation_ = map.partitioner().generation();
     const auto has_subject = [](const txn::ReadPattern& one) { return one.subject.has_value(); };
     const bool by_subject = std::ranges::all_of(request_.patterns, has_subject);
     std::map<size_t, std::vector<txn::ReadPattern>> of_shards;
@@ -217,7 +251,14 @@ class UnsortedStream : public ChangeStream {
   }
 
   RangeService& ranges_;
+  const Shards& shards_;
   const ChangesRequest request_;
+  uint64_t generation_ = 0;
+  // This has all returned quads, unless `has_forgotten_` is set. The first `repeated_` are sorted,
+  // and were read under an earlier partitioner.
+  std::vector<Hash128> returned_;
+  ptrdiff_t repeated_ = 0;
+  bool has_forgotten_ = false;
   std::deque<std::pair<BucketRange, std::vector<txn::ReadPattern>>> waiting_;
   std::vector<std::shared_ptr<RangeOfChanges>> open_;
 };

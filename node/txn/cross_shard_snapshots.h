@@ -109,6 +109,7 @@ class CrossShardSnapshots {
 
   // Returns how many calls of TakeRecent were answered without asking another node.
   uint64_t reused() const { return reused_; }
+  const Oracle& oracle() const { return oracle_; }
 
  private:
   // A timestamp up to which this node has applied every write of every shard.

@@ -12,6 +12,8 @@ namespace quadraft::node {
 namespace {
 
 constexpr GroupId kMetaGroup = meta::MetaData::kMetaGroup;
+// All nodes can read TimestampGrant::commit once the cluster writes these formats.
+constexpr uint32_t kFormatsWithCommitInGrants = 16;
 
 Timestamp TimestampInRecord(const txn::RecordTable& records, std::string_view name) {
   const std::string* const text = records.Find(name);
@@ -35,7 +37,9 @@ Oracle::Oracle(Env& env, NodeId self, replica::ReplicaHost& replicas, const meta
       tasks_(tasks),
       relay_(env, self, rpc, tasks,
              {.ask = [this](Duration timeout) { return AskLeader(timeout); },
-              .epoch = [this] { return StrCat(group_, " ", LastRecovery()); }}) {
+              .epoch = [this] { return StrCat(group_, " ", LastRecovery()); },
+              .commit_at = [this](Timestamp granted) { return CommitAt(granted); },
+              .note = [this](const TimestampGrant& grant) { NoteGrant(grant); }}) {
   rpc_.Handle(RpcMethod::kGrant, [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
     tasks_.Spawn(ReplyWith(GrantTo(std::string(bytes)), std::move(reply)));
   });
@@ -63,9 +67,22 @@ void Oracle::OnRequestOfFollower(NodeId from, std::string_view bytes, RpcEndpoin
 Task<void> Oracle::ReplyWith(Task<StatusOr<Timestamp>> work, RpcEndpoint::Reply reply) {
   const StatusOr<Timestamp> timestamp = co_await std::move(work);
   if (!timestamp.ok()) co_return reply(timestamp.status());
-  std::string bytes;
-  PutVarint(&bytes, timestamp->value());
-  reply(std::move(bytes));
+  reply(EncodeTimestampGrant({*timestamp, CommitAt(*timestamp)}));
+}
+
+void Oracle::NoteGrant(const TimestampGrant& grant) {
+  if (grant.commit != LogIndex() && grant.at > newest_.at) newest_ = grant;
+}
+
+// The index of a later timestamp is at least as high.
+LogIndex Oracle::CommitAt(Timestamp granted) const {
+  return granted != Timestamp() && granted <= newest_.at ? newest_.commit : LogIndex();
+}
+
+bool Oracle::HasAppliedAsOf(Timestamp granted) const {
+  const LogIndex commit = CommitAt(granted);
+  if (commit == LogIndex() || records_ == nullptr) return false;
+  return replicas_.applied_index(group_) >= commit || QR_MUTANT("grant-vouches-for-accounts");
 }
 
 void Oracle::MoveTo(GroupId system, const txn::RecordTable& records, Timestamp floor) {
@@ -252,11 +269,10 @@ Task<StatusOr<Timestamp>> Oracle::AskNode(NodeId node, RpcMethod method, Duratio
   const auto answer = co_await Callback<StatusOr<std::string>>(
       [&](auto done) { rpc_.Call(node, method, head + LastRecovery(), timeout, std::move(done)); });
   if (!answer.ok()) co_return Unavailable("node ", node, ": ", answer.status().message());
-  std::string_view bytes = *answer;
-  uint64_t value = 0;
-  if (!GetVarint(&bytes, &value) || !bytes.empty())
-    co_return Unavailable("node ", node, " sent a timestamp that could not be decoded");
-  co_return Timestamp(value);
+  const std::optional<TimestampGrant> grant = DecodeTimestampGrant(*answer);
+  if (!grant) co_return Unavailable("node ", node, " sent a timestamp that could not be decoded");
+  NoteGrant(*grant);
+  co_return grant->at;
 }
 
 bool Oracle::LeadsIn(GroupId group, RaftTerm term) const {
@@ -286,7 +302,10 @@ Task<StatusOr<Timestamp>> Oracle::GrantHere(bool confirmed) {
     QR_CO_RETURN_IF_ERROR(co_await std::move(reserve));
   }
   if (!LeadsIn(group, term)) co_return lost();
-  co_return Timestamp(window_.next++);
+  const Timestamp granted(window_.next++);
+  if (records_ != nullptr && replicas_.formats() >= kFormatsWithCommitInGrants)
+    NoteGrant({granted, replicas_.raft(group).commit()});
+  co_return granted;
 }
 
 std::string Oracle::LastRecovery() const {

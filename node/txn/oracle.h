@@ -90,6 +90,11 @@ class Oracle {
   // The released name of AllocateTimestamp.
   Task<StatusOr<Timestamp>> Grant(MonotonicTime deadline) { return AllocateTimestamp(deadline); }
 
+  // Returns true if this node has applied every entry that the system group had committed when
+  // `granted` was allocated. Grants name that index, so a request with a login needs no read
+  // barrier of its own to be judged by accounts that are as new as its timestamp.
+  bool HasAppliedAsOf(Timestamp granted) const;
+
   // Makes each new window begin above `written`, the highest timestamp in the data. That is so by
   // itself, unless an older program without --shards has led and used log indexes as timestamps.
   void StayAbove(std::function<Timestamp()> written) { written_ = std::move(written); }
@@ -141,6 +146,9 @@ class Oracle {
   Task<StatusOr<Timestamp>> GrantTo(std::string last_recovery, bool confirmed = false);
   void OnRequestOfFollower(NodeId from, std::string_view bytes, RpcEndpoint::Reply reply);
   std::string LastRecovery() const;
+  // Returns TimestampGrant::commit for a timestamp that this node has got.
+  LogIndex CommitAt(Timestamp granted) const;
+  void NoteGrant(const TimestampGrant& grant);
   Task<Status> Reserve(RaftTerm term);
   Task<Status> ReserveInRecord(RaftTerm term);
   Timestamp ReservedInRecord() const;
@@ -170,6 +178,8 @@ class Oracle {
   // AskSoon will take the waiting callers.
   bool collecting_ = false;
   Window window_;
+  // The highest timestamp whose grant has named an index, and that index.
+  TimestampGrant newest_;
   // These may be null.
   std::function<Timestamp()> written_;
   std::function<bool()> has_left_;

@@ -10,6 +10,20 @@
 
 namespace quadraft::node {
 
+std::string EncodeTimestampGrant(const TimestampGrant& grant) {
+  std::string bytes;
+  PutVarint(&bytes, grant.at.value());
+  if (grant.commit != LogIndex()) PutVarint(&bytes, grant.commit.value());
+  return bytes;
+}
+
+std::optional<TimestampGrant> DecodeTimestampGrant(std::string_view bytes) {
+  uint64_t at = 0, commit = 0;
+  if (!GetVarint(&bytes, &at) || (!bytes.empty() && !GetVarint(&bytes, &commit)) || !bytes.empty())
+    return std::nullopt;
+  return TimestampGrant{Timestamp(at), LogIndex(commit)};
+}
+
 OracleRelay::OracleRelay(Env& env, NodeId self, RpcEndpoint& rpc, TaskScope& tasks,
                          Upstream upstream)
     : env_(env), self_(self), rpc_(rpc), tasks_(tasks), upstream_(std::move(upstream)) {
@@ -57,11 +71,10 @@ Task<StatusOr<Timestamp>> OracleRelay::Ask(NodeId relay, Duration timeout) {
     failed_[relay] = env_.clock().Now() + kProbeInterval;
     co_return Unavailable("relay ", relay, ": ", answer.status().message());
   }
-  std::string_view bytes = *answer;
-  uint64_t value = 0;
-  if (!GetVarint(&bytes, &value) || !bytes.empty())
-    co_return Unavailable("relay ", relay, " sent a timestamp that could not be decoded");
-  co_return Timestamp(value);
+  const std::optional<TimestampGrant> grant = DecodeTimestampGrant(*answer);
+  if (!grant) co_return Unavailable("relay ", relay, " sent a timestamp that could not be decoded");
+  if (upstream_.note != nullptr) upstream_.note(*grant);
+  co_return grant->at;
 }
 
 void OracleRelay::Enqueue(std::string_view epoch, RpcEndpoint::Reply reply) {
@@ -85,8 +98,9 @@ Task<void> OracleRelay::ServeWaiting() {
       co_await Sleep(env_.executor(), kTurn);
       std::ranges::move(std::exchange(waiting_, {}), std::back_inserter(batch));
     }
-    std::string bytes;
-    if (granted.ok()) PutVarint(&bytes, granted->value());
+    TimestampGrant grant{.at = granted.value_or(Timestamp())};
+    if (upstream_.commit_at != nullptr) grant.commit = upstream_.commit_at(grant.at);
+    const std::string bytes = EncodeTimestampGrant(grant);
     // The leader has checked only this node's epoch.
     const bool unchanged = epoch == upstream_.epoch();
     for (Request& request : batch) {

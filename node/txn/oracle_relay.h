@@ -28,6 +28,16 @@
 
 namespace quadraft::node {
 
+// The answer to a request for a timestamp.
+struct TimestampGrant {
+  Timestamp at;
+  // The system group had committed no further when `at` was allocated. Zero says nothing. Older
+  // programs refuse an answer that has this index.
+  LogIndex commit;
+};
+std::string EncodeTimestampGrant(const TimestampGrant& grant);
+std::optional<TimestampGrant> DecodeTimestampGrant(std::string_view bytes);
+
 class OracleRelay {
  public:
   // An elastic cluster uses relays from this many members on.
@@ -49,6 +59,10 @@ class OracleRelay {
     std::function<Task<StatusOr<Timestamp>>(Duration timeout)> ask;
     // Returns what two nodes must agree on to share a timestamp. A former value never returns.
     std::function<std::string()> epoch;
+    // These may be null. One returns TimestampGrant::commit for a timestamp that `ask` has just
+    // returned, and the other gets each answer of a relay.
+    std::function<LogIndex(Timestamp)> commit_at;
+    std::function<void(const TimestampGrant&)> note;
   };
 
   // The references must outlive this object, and `tasks` must be destroyed before it.

@@ -25,6 +25,7 @@ std::string SignedTextOfRange(const proto::RangeRead& read) {
                             read.since(), " ", read.until(), " ", read.sum_only() ? 1 : 0);
   if (IsOfChanges(read))
     StrAppend(&text, " ", read.end_bucket(), read.from_nothing() ? " all " : " ", read.patterns());
+  if (read.generation() != 0) text = StrCat("generation ", read.generation(), " ", text);
   return text;
 }
 
@@ -159,6 +160,8 @@ Task<StatusOr<proto::RangeReadAnswer>> RangeService::Answer(NodeId from, proto::
     co_return co_await Continue(key, found->state, read.chunk_bytes());
   }
   QR_CO_ASSIGN_OR_RETURN(store::RangeReader::Request request, RequestOf(read));
+  if (!QR_MUTANT("walk-resumes-in-new-generation"))
+    QR_CO_RETURN_IF_ERROR(parts_.shards.CheckGeneration(read.generation()));
   const Shards::Part& part = parts_.shards.OfBucket(read.bucket());
   const ShardRef ref = part.ref();
   request.buckets = part.buckets;

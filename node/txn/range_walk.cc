@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "node/txn/changes.h"
 
@@ -18,7 +19,9 @@ constexpr int kBreaksMax = 16;
 }  // namespace
 
 RangeWalk::RangeWalk(RangeService& ranges, proto::RangeRead read, const Options& options)
-    : ranges_(ranges), parts_(ranges.parts()), options_(options), read_(std::move(read)) {}
+    : ranges_(ranges), parts_(ranges.parts()), options_(options), read_(std::move(read)) {
+  read_.set_generation(options.generation.value_or(parts_.shards.partitioner().generation()));
+}
 
 Task<RangeWalk::Answer> RangeWalk::Next(size_t chunk_bytes) {
   QR_CO_ASSIGN_OR_RETURN(proto::RangeReadAnswer answer, co_await NextAnswer(chunk_bytes));
@@ -55,7 +58,10 @@ Task<RangeWalk::Answer> RangeWalk::AskAny(proto::RangeRead read) {
   const Clock& clock = parts_.env.clock();
   const MonotonicTime begun = clock.Now();
   Status last = Unavailable("no node holds it");
+  read.set_generation(read_.generation());
   while (true) {
+    if (!QR_MUTANT("walk-resumes-in-new-generation"))
+      QR_CO_RETURN_IF_ERROR(parts_.shards.CheckGeneration(read.generation()));
     const uint64_t reroutes = parts_.shards.reroutes();
     const std::vector<NodeId> nodes = ReplicasOf(read.bucket());
     Status too_old;

@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "node/txn/range_service.h"
@@ -31,6 +32,8 @@ class RangeWalk {
     Duration wait_for_versions{0};
     // If this is true, a shard whose toggles are gone sends all its quads instead.
     bool copies_without_versions = false;
+    // The buckets are those of this generation of the partitioner, or else of the present one.
+    std::optional<uint64_t> generation = std::nullopt;
   };
   // `read` has the first bucket, the timestamps and the patterns. `ranges` must outlive the walk.
   RangeWalk(RangeService& ranges, proto::RangeRead read, const Options& options);
@@ -44,6 +47,9 @@ class RangeWalk {
   // All lower buckets are complete.
   uint32_t bucket() const { return read_.bucket(); }
   bool done() const { return bucket() >= options_.end; }
+  // Returns true if the cluster has got another partitioner. The walk then fails, because its
+  // complete buckets say nothing about those of the new shards.
+  bool outdated() const { return !parts_.shards.CheckGeneration(read_.generation()).ok(); }
   // Returns true if a reading broke off during the last Next, so that the quads of one bucket may
   // come again.
   bool resumed() const { return resumed_; }

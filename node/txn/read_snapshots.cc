@@ -147,12 +147,15 @@ Task<StatusOr<ReadSnapshot>> ReadSnapshots::TakeStamped(ReadRequest& request) {
   co_return co_await cross_shard_->Take(std::move(reads), until, request.opens_all);
 }
 
-Task<Status> ReadSnapshots::AwaitAccounts(ReadRequest request) {
+Task<Status> ReadSnapshots::AwaitAccounts(ReadRequest request, Timestamp taken_at) {
   // With one shard, accounts and quads are applied together.
   if (!shards_.stamped() || request.freshness.consistency == sparql::Consistency::kLocal ||
       QR_MUTANT("rights-older-than-grant") || KeepsOldRights(request.freshness)) {
     co_return OkStatus();
   }
+  const bool fresh = request.freshness.consistency == sparql::Consistency::kLinearizable &&
+                     !request.freshness.at && !request.freshness.at_time;
+  if (fresh && HasAccountsAsOf(taken_at)) co_return OkStatus();
   request.freshness = Freshness();
   co_return co_await AwaitSystemShard(request);
 }

@@ -75,14 +75,22 @@ class ReadSnapshots {
   // (changes.h) for one that it no longer keeps.
   Task<StatusOr<ReadSnapshot>> Take(ReadRequest request);
   // Waits until this node's accounts are no older than the data of a snapshot that Take has
-  // returned for a request with the same freshness.
-  Task<Status> AwaitAccounts(ReadRequest request);
+  // returned for a request with the same freshness. That snapshot's timestamp may spare the wait.
+  Task<Status> AwaitAccounts(ReadRequest request, Timestamp taken_at = Timestamp());
+  // Returns true if this node has applied all that the system group had committed when `fresh` was
+  // allocated.
+  bool HasAccountsAsOf(Timestamp fresh) const {
+    return cross_shard_->oracle().HasAppliedAsOf(fresh);
+  }
   // The same for a reader without a login, who only needs to know whether logins are required.
   Task<Status> AwaitOpenAccess(Freshness freshness, MonotonicTime deadline);
 
   // Returns false if a caller need not compute the read set, and may pass an empty one.
   bool uses_read_set() const { return shards_.stamped() || shards_.awaits_directory(); }
   size_t shard_count() const { return shards_.size(); }
+  bool has_families() const { return shards_.partitioner().has_families(); }
+  // Tells the placer which shards a query reads together.
+  void CountJoin(const std::vector<txn::ReadPattern>& patterns) { shards_.CountJoin(patterns); }
   bool has_data() const { return !shards_.system().is_witness(); }
   // Returns how many bounded reads of several shards asked no other node.
   uint64_t reused() const { return cross_shard_->reused(); }

@@ -320,6 +320,7 @@ Task<RemoteShards::Answer> RemoteShards::Ask(RemoteReadPtr reading, Addressee to
   read.set_reading(reading->number);
   to.Set(&read);
   read.set_timestamp(reading->at.value());
+  read.set_generation((reading->map ? *reading->map : shards_.map()).partitioner().generation());
   if (const auto named = reading->subjects.find(ref.id); named != reading->subjects.end())
     read.mutable_subjects()->Add(named->second.begin(), named->second.end());
   Status last = Unavailable("no node holds all of it");
@@ -327,6 +328,9 @@ Task<RemoteShards::Answer> RemoteShards::Ask(RemoteReadPtr reading, Addressee to
   while (true) {
     if (read.kind() != proto::ShardRead::QUESTION)
       QR_CO_RETURN_IF_ERROR(shards_.Find(ref).status());
+    // Only a node that has the view open can still serve a shard of an earlier partitioner.
+    if (!reading->served_by.contains(ref.id) && !QR_MUTANT("read-ignores-generation"))
+      QR_CO_RETURN_IF_ERROR(shards_.CheckGeneration(read.generation()));
     const uint64_t reroutes = shards_.reroutes();
     const std::vector<NodeId> nodes = ReplicasToAsk(*reading, to);
     for (const NodeId node : nodes) ProbeIfAvoided(node);

@@ -85,6 +85,7 @@ class RemoteShards::Source : public sparql::ShardSource {
     read.set_reading(reading_->number);
     read.set_timestamp(reading_->at.value());
     read.set_join(site.join);
+    read.set_generation(map_.partitioner().generation());
     read.set_body(question);
     for (const size_t shard : site.shards) AddresseeOf(shard).Set(read.add_parts());
     remote_.tasks_.Spawn(

@@ -125,6 +125,7 @@ std::string SignedTextOf(const proto::ShardRead& read) {
     for (const proto::ShardRead& part : read.parts())
       StrAppend(&text, part.shard(), " ", part.first_bucket(), " ", part.end_bucket(), " ");
   }
+  if (read.generation() != 0) StrAppend(&text, "generation ", read.generation(), " ");
   return text += Fingerprint(read.body()).ToHex();
 }
 
@@ -295,10 +296,12 @@ Task<StatusOr<ShardReadService::OpenShardPtr>> ShardReadService::OpenSite(
     part.set_kind(proto::ShardRead::QUESTION);
     part.set_reading(read.reading());
     part.set_timestamp(read.timestamp());
+    part.set_generation(read.generation());
     tasks_.Spawn(OpenPart(from, std::move(part), opening, number++));
   }
   co_await opening->openings.Wait();
   QR_CO_RETURN_IF_ERROR(opening->openings.status());
+  QR_CO_RETURN_IF_ERROR(shards_.CheckGeneration(read.generation()));
   OpenShardPtr& site = readings_.Open(reading).state[key];
   if (serves(site)) co_return site;
   if (site != nullptr) Close(std::move(site));
@@ -349,10 +352,13 @@ Task<StatusOr<ShardView>> ShardReadService::ViewFor(const proto::ShardRead& read
       !gone.ok()) {
     // Summaries and sessions are those of a whole shard.
     if (read.kind() != proto::ShardRead::QUESTION) co_return gone;
+    if (!QR_MUTANT("read-ignores-generation"))
+      QR_CO_RETURN_IF_ERROR(shards_.CheckGeneration(read.generation()));
     const Timestamp at(read.timestamp());
     if (at != Timestamp{} && at < LastRecoveryIn(shards_.system().state().records()))
       co_return FailedPrecondition("a shard was recovered, and may lack updates that the read saw");
   }
+  const Partitioner partitioner = shards_.partitioner();
   std::vector<ShardRef> asked;
   std::vector<RangePart> parts;
   ShardViews views;
@@ -385,7 +391,7 @@ Task<StatusOr<ShardView>> ShardReadService::ViewFor(const proto::ShardRead& read
     written = std::max(written, one.summary.written);
     parts[i].view = std::move(one.view);
   }
-  co_return ShardView{.view = ViewOfRange(std::move(parts), buckets, shards_.partitioner()),
+  co_return ShardView{.view = ViewOfRange(std::move(parts), buckets, partitioner),
                       .summary = {.exact = false, .written = written}};
 }
 

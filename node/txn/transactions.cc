@@ -272,6 +272,12 @@ Task<StatusOr<txn::ShardAnswer>> Transactions::AnswerHere(txn::ShardRequest requ
       request.id.snapshot < LastRecoveryIn(shards_.system().state().records())) {
     return AnswerWithConflict(std::move(request));
   }
+  if (request.prepare != nullptr &&
+      request.prepare->generation != shards_.partitioner().generation() &&
+      !QR_MUTANT("prepare-ignores-generation")) {
+    SIM_SOMETIMES(true, "prepare-of-other-generation");
+    return AnswerWithConflict(std::move(request));
+  }
   ShardLeader& addressed = leader(shards_.OfBucket(request.to.begin).id);
   return addressed.Answer(std::move(request), env_.clock().Now() + kRequestTimeout);
 }

@@ -82,7 +82,7 @@ Task<StatusOr<DatasetView>> CrossShardUpdate::Begin() {
   turn_.NoteFollowers();
   ReadRequest read{.read_set = blind_ ? std::vector<txn::ReadPattern>() : update_.read_set,
                    .deadline = update_.read_deadline(),
-                   .opens_all = update_.request->has_condition()};
+                   .opens_all = NeedsDigest(update_.request->condition())};
   auto taken = co_await parts_.snapshots.Take(std::move(read));
   if (!taken.ok()) co_return Unavailable(taken.status().message());
   snapshot_ = *std::move(taken);
@@ -93,8 +93,10 @@ Task<StatusOr<DatasetView>> CrossShardUpdate::Begin() {
         known_, co_await parts_.remote_shards.KnownAnswer(std::move(command), snapshot_->at));
   }
   // The accounts may have changed after the data of the snapshot were written.
-  QR_CO_RETURN_IF_ERROR(
-      co_await parts_.shards.system().FreshenAccounts(update_.request->has_by(), update_.deadline));
+  if (!update_.request->has_by() || !parts_.snapshots.HasAccountsAsOf(snapshot_->at)) {
+    QR_CO_RETURN_IF_ERROR(co_await parts_.shards.system().FreshenAccounts(update_.request->has_by(),
+                                                                          update_.deadline));
+  }
   co_return snapshot_->dataset;
 }
 
@@ -140,6 +142,7 @@ Task<txn::TransactionPlan> CrossShardUpdate::PlanOf(TouchedParts cut, txn::Trans
     bytes += part.writes.size();
     txn::Prepare& prepare = all->emplace_back();
     prepare.range = range;
+    prepare.generation = map_.partitioner().generation();
     prepare.reads = std::move(part.reads);
     prepare.writes = std::move(part.writes);
     prepare.expects_changes = blind_ && !prepare.writes.empty();

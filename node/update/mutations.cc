@@ -184,6 +184,7 @@ Task<Status> Mutations::Route(PendingUpdate& update) {
   const auto range = std::make_shared<std::optional<BucketRange>>();
   std::optional<ShardMap> map;
   if (IsPlainWriteSet(*update.request)) map = parts_.shards.map();
+  const uint64_t generation = parts_.shards.partitioner().generation();
   Closure find = [read_set, range, change, map = std::move(map), families = parts_.shards.partitioner().has_families(),
                   shards = parts_.shards.size()] {
     *read_set = ReadSetOf(*change, families, shards);
@@ -194,7 +195,7 @@ Task<Status> Mutations::Route(PendingUpdate& update) {
                             std::move(find));
   update.read_set = std::move(*read_set);
   std::optional<ShardRef> only = OnlyShardOf(*change, update.read_set, parts_.shards);
-  if (const std::optional<BucketRange> found = *range) {
+  if (const std::optional<BucketRange> found = *range; found && generation == parts_.shards.partitioner().generation()) {
     // That shard may have been split during the wait.
     const std::span<const Shards::Part> present = parts_.shards.Overlapping(*found);
     if (present.size() == 1) only = present.front().ref();

@@ -138,7 +138,7 @@ TEST(UpdateBatcherRightsTest, TheAuditLogHasTheGraphsOfEachMember) {
   EXPECT_LT(TimestampsIn(SendBurst(bed.cluster, bed.node, BurstOf(text, bed.root))),
             kBurstSize / 2);
   bed.cluster.world().RunFor(seconds(2));
-  EXPECT_EQ(ComplianceBed::UsesIn(bed.Report("urn:d")), "root write 6\n");
+  EXPECT_EQ(ComplianceBed::UsesIn(bed.Report("urn:d")), "root changed 6\n");
 }
 
 // The lost shard shares no node with the two healthy ones.

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/placement/partitioner_records.h"
+#include "node/placement/repartitioner.h"
 #include "sim/checkers/inheritance.h"
 
 namespace quadraft::sim {
@@ -69,6 +71,9 @@ Status CutChecker::FollowDirectory(node::Node& node) {
   const StatusOr<placement::Directory> directory = placement::ReadDirectory(system.records());
   QR_RETURN_IF_ERROR(Annotate(directory.status(), "ranges"));
 
+  repartition_ = directory->repartition;
+  if (repartition_ && repartition_->error.starts_with(node::kCopyDiffers))
+    return Internal("inheritance: ", repartition_->error);
   std::vector<GroupId> retired;
   for (auto& [id, group] : groups_) {
     const auto row = std::ranges::find(directory->shards, id, &placement::ShardRow::group);
@@ -87,7 +92,15 @@ Status CutChecker::FollowDirectory(node::Node& node) {
   const bool first = groups_.empty();
   for (const placement::ShardRow& row : directory->shards) {
     if (first) groups_[row.group].row = row;
-    if (!groups_.contains(row.group)) QR_RETURN_IF_ERROR(Found(row, retired, node.shards().map()));
+    if (groups_.contains(row.group)) continue;
+    if (row.filled_at == LogIndex()) {
+      QR_RETURN_IF_ERROR(Found(row, retired, node.shards().map()));
+      continue;
+    }
+    // The node may not have adopted the new partitioner yet.
+    QR_ASSIGN_OR_RETURN(const Partitioner plan, placement::ReadPartitioner(system.records()));
+    const node::ShardMap map({0}, plan.WithFingerprint(cluster_.term_fingerprint()));
+    QR_RETURN_IF_ERROR(Activate(row, retired, map));
   }
   return OkStatus();
 }
@@ -138,6 +151,37 @@ Status CutChecker::Found(const placement::ShardRow& row, const std::vector<Group
   return OkStatus();
 }
 
+// No node has known the decision before this event, so no target has served a client.
+Status CutChecker::Activate(const placement::ShardRow& row, const std::vector<GroupId>& retired,
+                            const node::ShardMap& map) {
+  Estate estate{.versions = OldDigestsIn(history_, map, row.buckets)};
+  estate.digest = DigestIn(history_.data(), map, row.buckets, &estate.quads);
+  estate.internal_digest = DigestIn(history_.internal_data(), map, row.buckets);
+  // A target has rows of all sources, and the tables of those with the same numbers of buckets.
+  txn::TransactionTable times;
+  times.Wrote(Timestamp(1));
+  for (const GroupId id : retired) {
+    const Group& source = groups_.at(id);
+    if (!source.frozen) continue;
+    times.Wrote(source.frozen->transactions.summary().last);
+    if (!source.row.buckets.Overlaps(row.buckets)) continue;
+    estate.sessions.push_back(source.frozen->sessions);
+    estate.transactions.push_back(source.frozen->transactions);
+  }
+  estate.transactions.push_back(std::move(times));
+  Group& target = groups_[row.group];
+  target.row = row;
+  target.members = raft::Configuration(row.voters);
+  for (const NodeId voter : row.voters) {
+    const store::GraphState* const state = cluster_.StateOf(voter, row.group);
+    if (state == nullptr || !state->failed().ok() || state->applied_index() < row.filled_at)
+      continue;
+    QR_RETURN_IF_ERROR(Annotate(CheckEstate(voter, target, estate, *state),
+                                StrCat("inheritance: group ", row.group, " on node ", voter)));
+  }
+  return OkStatus();
+}
+
 Status CutChecker::Look(NodeId node, Group& group, const store::GraphState& state) {
   const LogIndex applied = state.applied_index();
   const std::pair now{cluster_.process(node).incarnation(), applied};
@@ -174,7 +218,10 @@ Status CutChecker::Look(NodeId node, Group& group, const store::GraphState& stat
 
 Status CutChecker::CheckThaw(NodeId node, const Group& group, uint64_t attempt) const {
   const std::optional<placement::Cut>& cut = group.row.cut;
-  if (!group.retired && (!cut || cut->attempt != attempt || cut->thawing)) return OkStatus();
+  const auto is_open = [attempt](const auto& change) {
+    return change && change->attempt == attempt && !change->thawing;
+  };
+  if (!group.retired && !is_open(cut) && !is_open(repartition_)) return OkStatus();
   return Internal("thaws: group ", group.row.group, " thaws on node ", node, ", and attempt ",
                   attempt, group.retired ? " was decided" : " may still be decided");
 }
@@ -213,20 +260,24 @@ Status CutChecker::CheckInheritance(NodeId node, const Group& target, const Esta
     const bool waits = members.voters().empty();
     if (!waits && (members.voters() != estate.voters || !members.state().learners.empty()))
       return Internal("it begins with ", raft::Describe(members), ", which its sources lacked");
-    if (state.quad_count() != estate.quads || state.content_digest() != estate.digest) {
-      return Internal("its ", state.quad_count(), " quads are not the ", estate.quads,
-                      " that the committed entries leave in its range");
-    }
-    if (state.internal_content().digest != estate.internal_digest)
-      return Internal("its internal quads are not those that the committed entries leave there");
-    const BucketRange buckets = target.row.buckets;
-    QR_RETURN_IF_ERROR(
-        CheckInheritedSessions(state.sessions(), buckets, estate.sessions, grown_at_));
-    QR_RETURN_IF_ERROR(
-        CheckInheritedTransactions(state.transactions(), buckets, estate.transactions));
-    return CheckVersions(node, target, estate, state);
+    return CheckEstate(node, target, estate, state);
   };
   return Annotate(check(), StrCat("inheritance: group ", target.row.group, " on node ", node));
+}
+
+Status CutChecker::CheckEstate(NodeId node, const Group& target, const Estate& estate,
+                               const store::GraphState& state) const {
+  if (state.quad_count() != estate.quads || state.content_digest() != estate.digest) {
+    return Internal("its ", state.quad_count(), " quads are not the ", estate.quads,
+                    " that the committed entries leave in its range");
+  }
+  if (state.internal_content().digest != estate.internal_digest)
+    return Internal("its internal quads are not those that the committed entries leave there");
+  const BucketRange buckets = target.row.buckets;
+  QR_RETURN_IF_ERROR(CheckInheritedSessions(state.sessions(), buckets, estate.sessions, grown_at_));
+  QR_RETURN_IF_ERROR(
+      CheckInheritedTransactions(state.transactions(), buckets, estate.transactions));
+  return CheckVersions(node, target, estate, state);
 }
 
 // A version that a disk fault hides is passed over.

@@ -1,5 +1,6 @@
-// Checks the splits and merges of an elastic cluster: the rows "ranges", "frozen states", "thaws",
-// "decisions", "durable targets" and "inheritance" of invariants.cc.
+// Checks the splits, merges and changes of the partitioner of an elastic cluster: the rows
+// "ranges", "frozen states", "thaws", "decisions", "durable targets" and "inheritance" of
+// invariants.cc.
 //
 // It follows the newest directory that any node has applied. A group that leaves the directory is a
 // source, and the new groups that overlap it are its targets. The checker does not rely on what the
@@ -76,11 +77,16 @@ class CutChecker : public Checker {
   Status Retire(Group& source, const placement::Directory& directory);
   Status Found(const placement::ShardRow& row, const std::vector<GroupId>& retired,
                const node::ShardMap& map);
+  // Does the same for a shard of a new partitioner, whose replicas exist already.
+  Status Activate(const placement::ShardRow& row, const std::vector<GroupId>& retired,
+                  const node::ShardMap& map);
   Status Look(NodeId node, Group& group, const store::GraphState& state);
   Status CheckThaw(NodeId node, const Group& group, uint64_t attempt) const;
   Status CheckAwaited(NodeId node, Group& target, const Estate& estate);
   Status CheckInheritance(NodeId node, const Group& target, const Estate& estate,
                           const store::GraphState& state) const;
+  Status CheckEstate(NodeId node, const Group& target, const Estate& estate,
+                     const store::GraphState& state) const;
   Status CheckVersions(NodeId node, const Group& target, const Estate& estate,
                        const store::GraphState& state) const;
   // Returns true if the node may have lost a state that it had made durable.
@@ -92,6 +98,7 @@ class CutChecker : public Checker {
   LogIndex directory_index_;
   txn::RecordSummary directory_records_;
   LogIndex grown_at_;
+  std::optional<placement::Repartition> repartition_;
   // Every group that a directory has named.
   std::map<GroupId, Group> groups_;
   // The targets that await a voter.

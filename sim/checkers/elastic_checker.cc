@@ -87,6 +87,10 @@ Status ElasticChecker::AfterEvent(const EventRecord& event) {
     for (const placement::Origin::Source& source : row.origin->sources)
       of_cuts_.insert(source.group);
   }
+  if (const placement::Directory& directory = node.shards().directory(); directory.repartition) {
+    for (const placement::ShardRow& row : directory.shards) of_cuts_.insert(row.group);
+    for (const placement::ShardRow& row : directory.Targets()) of_cuts_.insert(row.group);
+  }
   QR_RETURN_IF_ERROR(CheckOwners(event.node, node, of_cuts_));
   if (!node.shards().elastic()) return OkStatus();
   for (const node::Shards::Part& part : node.shards().all())

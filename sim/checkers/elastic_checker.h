@@ -68,7 +68,7 @@ class ElasticChecker : public Checker {
   const Cluster& cluster_;
   const History* const committed_;
   std::map<GroupId, Shard> shards_;
-  // The sources and targets of all cuts so far.
+  // The sources and targets of all cuts and changes of the partitioner so far.
   std::set<GroupId> of_cuts_;
 };
 

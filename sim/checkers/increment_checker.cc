@@ -98,6 +98,7 @@ class IncrementChecker::Client : public Program {
     store::IncrementMaker maker(NextOptions());
     std::string body;
     const int status = co_await Get(std::move(address), "/backup/ranges", maker.Query(), &body);
+    if (status == 404) open_ = Link();
     if (status != 200) co_return status;
     const Status fed = maker.Feed(body);
     if (absl::IsDataLoss(fed) || absl::IsAborted(fed)) owner_.violation_ = fed;
@@ -160,9 +161,17 @@ Status IncrementChecker::CheckRestore(const History& history, size_t last, Times
   store::MomentFinder finder(previous, wanted);
   QR_RETURN_IF_ERROR(ForEachRecord(
       links_[last].records, [&](const store::BackupRecord& record) { return finder.Add(record); }));
-  QR_ASSIGN_OR_RETURN(const store::RestoredMoment moment, finder.Result());
+  QR_ASSIGN_OR_RETURN(store::RestoredMoment moment, finder.Result());
   std::vector<std::vector<BucketRange>> copied;
-  for (size_t link = 0; link <= last; ++link) copied.push_back(links_[link].progress.copied);
+  for (size_t link = 0; link <= last; ++link) {
+    copied.push_back(links_[link].progress.copied);
+    const auto note = [&](const store::BackupRecord& record) -> Status {
+      QR_ASSIGN_OR_RETURN(const auto partitioner, store::PartitionerOfHead(record));
+      if (partitioner) moment.link_partitioners[link] = *partitioner;
+      return OkStatus();
+    };
+    QR_RETURN_IF_ERROR(ForEachRecord(links_[link].records, note));
+  }
   store::ChainReader reader(moment, copied, options_.fingerprint);
 
   ScratchEnv env(at.value());

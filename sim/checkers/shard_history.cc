@@ -11,6 +11,7 @@
 #include "sim/checkers/inheritance.h"
 #include "store/state/cut_record.h"
 #include "store/state/graph_state.h"
+#include "store/state/import.h"
 
 namespace quadraft::sim {
 
@@ -27,7 +28,7 @@ class ShardHistory::Group : public GroupLog {
  private:
   Status Take(const raft::Entry& entry) override {
     const std::optional<std::string> payload = PayloadOf(entry);
-    if (!payload || payload->empty()) return OkStatus();
+    if (!payload || payload->empty() || store::IsImport(*payload)) return OkStatus();
     if (this == history_.groups_.front().get())
       return history_.OnSystemEntry(entry.index, *payload, has_open_pieces());
     if (txn::IsRecordChanges(*payload)) return TakeRecords(*payload);
@@ -126,12 +127,18 @@ Status ShardHistory::FollowCuts(std::string_view payload) {
     StatusOr<txn::TransactionTable> outcomes = OutcomesOf(sources);
     QR_RETURN_IF_ERROR(Annotate(outcomes.status(), "decisions"));
     Group& target = AddGroup(row.group);
-    target.SkipThrough(LogIndex{1});
+    if (row.filled_at == LogIndex()) target.SkipThrough(LogIndex{1});
     target.table() = *std::move(outcomes);
   }
+  std::set<GroupId> filling;
+  for (const placement::ShardRow& row : directory->Targets())
+    filling.insert(AddGroup(row.group).id());
   std::erase_if(groups_, [&](const auto& group) {
-    return ranges_.contains(group->id()) && !ranges.contains(group->id());
+    const GroupId id = group->id();
+    return (ranges_.contains(id) || filling_.contains(id)) && !ranges.contains(id) &&
+           !filling.contains(id);
   });
+  filling_ = std::move(filling);
   ranges_ = std::move(ranges);
   return OkStatus();
 }

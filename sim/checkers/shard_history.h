@@ -18,6 +18,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -83,6 +84,8 @@ class ShardHistory : public Checker, public History {
   std::vector<std::unique_ptr<Group>> groups_;
   // The groups that the directory names.
   std::map<GroupId, BucketRange> ranges_;
+  // The targets of a change of the partitioner, whose imports change nothing.
+  std::set<GroupId> filling_;
   // These model the system group. The second counts only until it grows, and if it is alone.
   txn::RecordTable records_;
   SessionModel sessions_;

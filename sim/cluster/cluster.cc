@@ -83,6 +83,8 @@ Status CheckCutsEndedOn(NodeId id, node::Node& node) {
     present.insert(row.group);
     if (row.cut) return Internal("cut ", row.cut->id, " of shard ", row.id, " is under way");
   }
+  if (const auto& change = node.shards().directory().repartition)
+    return Internal("change ", change->id, " of the partitioner is under way");
   for (const node::Shards::Part& part : node.shards().all()) {
     if (part.shard->is_local() && part.shard->state().frozen())
       return Internal("shard ", part.id, " stays frozen on node ", id);
@@ -90,7 +92,7 @@ Status CheckCutsEndedOn(NodeId id, node::Node& node) {
     if (part.shard->leads() && leader != nullptr && leader->closed())
       return Internal("shard ", part.id, " stays closed on node ", id);
   }
-  for (GroupId group{1}; group < *present.rbegin(); group = group.Next()) {
+  for (GroupId group{1}; group < node.shards().directory().NextGroup(); group = group.Next()) {
     if (!present.contains(group) && (node.replicas().HasGroup(group) || node.storage().Holds(group)))
       return Internal("node ", id, " keeps its replica of group ", group, ", which a cut has retired");
   }

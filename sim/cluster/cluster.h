@@ -98,6 +98,7 @@ class Cluster {
   // From now on the cluster is the classic one with `shards` shards in the folder of `founder`, and up to
   // `joiners` spare servers should be its members, too. No server may run.
   void Refound(NodeId founder, int joiners, uint32_t shards);
+  Partitioner::FingerprintOf term_fingerprint() const { return options_.state.dictionary.fingerprint; }
   // Ends the colliding fingerprints of ClusterOptions::state, for folders written without them.
   void UsePlainFingerprints() { options_.state.dictionary.fingerprint = store::Dictionary::Options().fingerprint; }
 

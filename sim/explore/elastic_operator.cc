@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
+#include "core/shard/testing.h"
 
 namespace quadraft::sim {
 namespace {
@@ -147,6 +148,14 @@ void ElasticOperator::Merge(uint32_t shard, uint32_t neighbour) {
   Ask(RequestOf("POST", StrCat("/shards/", RowOf(shard).id, "/merge"),
                 StrCat("with=", RowOf(neighbour).id)));
 }
+
+void ElasticOperator::Repartition(uint64_t choice, size_t shards) {
+  http::Request request = RequestOf("POST", "/partitioner/change", StrCat("shards=", shards));
+  request.body = EncodePartitionPlan(ExamplePartitioner(choice % kPartitionerKinds).plan());
+  Ask(std::move(request));
+}
+
+void ElasticOperator::CancelRepartition() { Ask(RequestOf("DELETE", "/partitioner/change")); }
 
 void ElasticOperator::Admit(NodeId node) {
   joining_.insert(node);
@@ -292,6 +301,10 @@ std::string ElasticOperator::Describe() {
     if (row.cut) StrAppend(&out, " cut ", row.cut->id, row.cut->thawing ? " thawing" : "");
     out += "\n";
     DescribeReplicas(row.group, &out);
+  }
+  if (const auto& change = directory_.repartition) {
+    StrAppend(&out, "repartition ", change->id, " attempt ", change->attempt,
+              change->thawing ? " thawing" : "", change->cancelled ? " cancelled\n" : "\n");
   }
   for (const GroupId group : RetiredGroups()) {
     StrAppend(&out, "group ", group, " has no shard\n");

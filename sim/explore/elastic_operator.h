@@ -65,6 +65,10 @@ class ElasticOperator : public Placement {
   void Cancel(uint32_t shard) override;
   void Split(uint32_t shard, std::optional<uint32_t> at) override;
   void Merge(uint32_t shard, uint32_t neighbour) override;
+  void Repartition(uint64_t choice, size_t shards) override;
+  void CancelRepartition() override;
+  bool IsRepartitioning() override { return directory().repartition.has_value(); }
+  uint64_t Generation() override { return directory().generation; }
   NodeId Join() override;
   NodeId Decommission(Random& random) override;
   void Recommission(NodeId node) override { leaving_.erase(node); }

@@ -49,11 +49,16 @@ void AddCutsAndMoves(const RunOptions& options, Duration from, Tape* tape) {
     const Duration at = from + Duration(random.Between(0, half.count()));
     if (Allows(options, kind)) tape->faults.push_back({at, half, kind, random.Next()});
   }
+  if (tape->settings["elastic.repartitions"] != 0 && Allows(options, "repartition"))
+    tape->faults.push_back({from, 2 * half, "repartition", random.Next()});
 }
 
 // The seeds of kCutsScenario take these in turn.
 constexpr std::string_view kScenariosOfCuts[] = {"register", "elastic", "sparql",  "bank",    "set",  "elastic-rights",
                                                  "graphs",   "append",  "restore", "passing", "heavy"};
+
+// Half of the seeds of kRepartitionsScenario take these in turn instead.
+constexpr std::string_view kScenariosOfApplications[] = {"backups", "past", "interactive", "feed", "saga", "erase", "proofs", "batches"};
 
 constexpr uint64_t kCalmOneIn = 10;
 
@@ -80,6 +85,20 @@ void ChooseRunWithCuts(RunOptions* options) {
   options->settings.emplace("shards.one-leader", 0);
 }
 
+void ChooseRunWithRepartitions(RunOptions* options) {
+  const uint64_t seed = options->seed;
+  if (seed % 2 == 1) {
+    ChooseRunWithCuts(options);
+  } else {
+    options->scenario = kScenariosOfApplications[seed / 2 % std::size(kScenariosOfApplications)];
+    if (options->nodes == 0) options->settings.emplace("nodes", 4);
+    options->settings.emplace("replicas", 3);
+    options->settings.emplace("elastic.cuts", 1);
+    options->settings.emplace("state.terms-collide", 0);
+  }
+  options->settings.emplace("elastic.repartitions", 1);
+}
+
 // These faults last long enough for a move or two. Half of the clusters that grow crash meanwhile.
 void AddElasticFaults(const RunOptions& options, Tape* tape) {
   Random random(options.seed, "sim/elastic-faults");
@@ -89,7 +108,7 @@ void AddElasticFaults(const RunOptions& options, Tape* tape) {
                      .length_max = seconds(4),
                      .at_once_max = static_cast<int>(random.Between(1, 3))};
   for (const FaultRow& row : FaultTable()) {
-    if (!row.elastic() || !Allows(options, row.name)) continue;
+    if (!row.elastic() || !Allows(options, row.name) || (row.on_request() && options.faults.empty())) continue;
     if (!options.faults.empty() || random.OneIn(2)) mix.kinds.push_back(&row);
   }
   const Duration growth = milliseconds(tape->settings["elastic.grow-ms"]);
@@ -173,6 +192,7 @@ RunOptions ForSeed(RunOptions options, uint64_t seed) {
   options.seed = seed;
   if (options.scenario == kAnyScenario) options.scenario = seed % 2 == 0 ? "log" : "register";
   if (options.scenario == kCutsScenario) ChooseRunWithCuts(&options);
+  if (options.scenario == kRepartitionsScenario) ChooseRunWithRepartitions(&options);
   return options;
 }
 

@@ -79,6 +79,8 @@ inline constexpr std::string_view kAnyScenario = "any";
 // Every seed runs an elastic cluster with splits, merges and moves among its faults. The seeds take
 // the workloads in turn.
 inline constexpr std::string_view kCutsScenario = "cuts";
+// This is the same with changes of the partitioner, and takes the scenarios of applications too.
+inline constexpr std::string_view kRepartitionsScenario = "repartitions";
 // A shard loses its majority and is recovered (recovery_run.h). Such a run has no tape.
 inline constexpr std::string_view kRecoveryScenario = "recovery";
 // Links stay broken, or a shard stays lost (links_run.h). Such a run has no tape either.

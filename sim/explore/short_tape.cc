@@ -76,7 +76,7 @@ NemesisOptions DrawPace(Duration election, Random& random) {
 std::vector<const FaultRow*> KindsNamed(const std::vector<std::string>& names) {
   std::vector<const FaultRow*> rows;
   for (const FaultRow& row : FaultTable()) {
-    if (names.empty() || std::find(names.begin(), names.end(), row.name) != names.end())
+    if ((names.empty() && !row.on_request()) || std::find(names.begin(), names.end(), row.name) != names.end())
       rows.push_back(&row);
   }
   return rows;

@@ -129,6 +129,8 @@ enum FaultTrait : uint8_t {
   kReplaced = 4,
   // Needs an elastic cluster. Such kinds are drawn apart from the others, so that both overlap.
   kElastic = 8,
+  // It is drawn only if the caller names it, or by the setting `elastic.repartitions`.
+  kOnRequest = 16,
 };
 
 struct FaultRow {
@@ -142,6 +144,7 @@ struct FaultRow {
   bool breaks() const { return (traits & kBreaks) != 0; }
   bool replaced() const { return (traits & kReplaced) != 0; }
   bool elastic() const { return (traits & kElastic) != 0; }
+  bool on_request() const { return (traits & kOnRequest) != 0; }
   bool counts_itself() const { return (traits & kCountsItself) != 0; }
 };
 
@@ -217,6 +220,7 @@ Closure BeginPhantomWrite(FaultContext& context);
 Closure BeginPowerFailure(FaultContext& context);
 Closure BeginReorder(FaultContext& context);
 Closure BeginReorderedNames(FaultContext& context);
+Closure BeginRepartition(FaultContext& context);
 Closure BeginRingPartition(FaultContext& context);
 Closure BeginRollingRestart(FaultContext& context);
 Closure BeginShatter(FaultContext& context);

@@ -105,6 +105,8 @@ constexpr FaultRow kRows[] = {
     {"reordered-names",
      "a node loses power; of the names that were not synced, later ones may outlive earlier ones",
      BeginReorderedNames, false, kCountsItself},
+    {"repartition", "the cluster changes its partitioner, and some changes are cancelled",
+     BeginRepartition, false, kElastic | kOnRequest},
     {"ring-partition", "each node hears another majority than the next one", BeginRingPartition},
     {"rolling-restart", "all nodes are restarted, one after the other", BeginRollingRestart},
     {"shatter", "no node hears any other one", BeginShatter, /*beyond_tolerance=*/true},

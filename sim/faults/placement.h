@@ -65,6 +65,13 @@ class Placement {
   virtual void Split(uint32_t shard, std::optional<uint32_t> at) = 0;
   virtual void Merge(uint32_t shard, uint32_t neighbour) = 0;
 
+  // Asks once for one of the example partitioners, which `choice` selects.
+  virtual void Repartition(uint64_t choice, size_t shards) {}
+  virtual void CancelRepartition() {}
+  virtual bool IsRepartitioning() { return false; }
+  // Returns a number that changes with the partitioner.
+  virtual uint64_t Generation() { return 0; }
+
   // These three are asked until they are done. The first two return the node, or zero if there is
   // no node to add or none to spare.
   virtual NodeId Join() = 0;

@@ -4,6 +4,7 @@
 #include <numeric>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_split.h"
 
 namespace quadraft::sim {
@@ -61,6 +62,7 @@ void EvenLoad::Send(Client& client, http::Request request, OnAnswer on_answer) {
   client.free.pop_back();
   ++unanswered_;
   cluster_.CountRequest(client.node);
+  if (!authorization_.empty()) request.headers.emplace_back("authorization", authorization_);
   auto done = [this, &client, connection,
                on_answer = std::move(on_answer)](StatusOr<http::Response> response) {
     client.free.push_back(connection);
@@ -78,8 +80,32 @@ Status EvenLoad::AwaitAnswers() {
   return failure_;
 }
 
+// The first user must be an admin. The clients then use a token of that user.
+Status EvenLoad::LogIn() {
+  std::string answer;
+  const auto put = [this, &answer](std::string path, std::string body) {
+    Send(clients_.front(), {.method = "PUT", .path = std::move(path), .body = std::move(body)},
+         [this, &answer](const StatusOr<std::string>& got) {
+           failure_.Update(got.status());
+           answer = got.value_or("");
+         });
+    return AwaitAnswers();
+  };
+  authorization_ = StrCat("Bearer ", MeteredCluster::kFirstAdminToken);
+  QR_RETURN_IF_ERROR(put("/users/root", R"({"password": "correct horse", "role": "admin"})"));
+  authorization_ = "Basic " + absl::Base64Escape("root:correct horse");
+  QR_RETURN_IF_ERROR(put("/tokens/load", R"({"user": "root", "role": "writer"})"));
+  const std::vector<std::string> pieces = absl::StrSplit(answer, '"');
+  const auto name = std::ranges::find(pieces, "token");
+  if (pieces.end() - name < 3) return Internal("answers: there is no token in ", answer);
+  authorization_ = "Bearer " + name[2];
+  world_.RunFor(seconds(1));
+  return OkStatus();
+}
+
 Status EvenLoad::Populate() {
   static_assert(MeteredCluster::kShardsPerNodeMax <= kConnectionsPerNode);
+  if (cluster_.has_logins()) QR_RETURN_IF_ERROR(LogIn());
   for (uint64_t number = 0, full = 0; full < subjects_.size(); ++number) {
     std::vector<uint64_t>& subjects = subjects_[cluster_.ShardOfSubject(SubjectIri(number))];
     if (subjects.size() == kSubjectsPerShard) continue;

@@ -78,6 +78,7 @@ class EvenLoad {
 
   void Send(Client& client, http::Request request, OnAnswer on_answer);
   Status AwaitAnswers();
+  Status LogIn();
   Status RegisterSessions(bool in_one_shard);
   void ScheduleRequest(Client& client, Duration slot);
   void SendNext(Client& client);
@@ -99,6 +100,8 @@ class EvenLoad {
   size_t unanswered_ = 0;
   uint64_t written_ = 0;
   Status failure_;
+  // All requests have this value of `Authorization`, unless it is empty.
+  std::string authorization_;
   std::vector<Client> clients_;
   // Destroying a connection answers its request, so these go first.
   std::vector<std::unique_ptr<http::HttpClient>> connections_;

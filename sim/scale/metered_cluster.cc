@@ -54,6 +54,8 @@ void MeteredCluster::StartNode(NodeId id) {
       options.replica.raft.priority = raft::kPriorityMax;
     }
     if (!shape_.relays) options.transactions.relays_from_nodes = SIZE_MAX;
+    options.auth_required = shape_.logins;
+    if (shape_.logins) options.logins.first_admin_token = kFirstAdminToken;
     options.on_fatal = [this](const Status& status) { failure_.Update(status); };
     auto program = std::make_unique<ProgramOf<node::Node>>(env, std::move(options));
     failure_.Update(program->value.Start());

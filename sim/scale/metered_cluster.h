@@ -28,6 +28,7 @@ namespace quadraft::sim {
 class MeteredCluster {
  public:
   static constexpr uint64_t kReplicas = 3, kDataNodesMax = 1023, kShardsPerNodeMax = 16;
+  static constexpr std::string_view kFirstAdminToken = "qr_first-admin_0123";
 
   struct Shape {
     uint64_t seed = 1;
@@ -35,6 +36,8 @@ class MeteredCluster {
     uint64_t data_nodes = 12;
     uint64_t shards_per_node = 1;
     bool relays = true;
+    // The cluster requires a login, and every request has the token of a user.
+    bool logins = false;
   };
 
   MeteredCluster(const Shape& shape, const CostTable& costs)
@@ -48,6 +51,7 @@ class MeteredCluster {
   World& world() { return world_; }
   const CostTable& costs() const { return costs_; }
   size_t data_nodes() const { return shape_.data_nodes; }
+  bool has_logins() const { return shape_.logins; }
   size_t shards() const { return shape_.data_nodes * shape_.shards_per_node; }
   NodeId system_leader() const { return NodeId(shape_.data_nodes + 1); }
   static std::string AddressOf(NodeId node) { return StrCat("node", node, ":8000"); }

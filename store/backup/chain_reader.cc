@@ -40,7 +40,20 @@ Status VisitQuadsOf(const QuadChunk& chunk, Timestamp at, const Visit& visit) {
   return encoded.empty() ? OkStatus() : DataLoss("backup: a chunk has too many timestamps");
 }
 
+StatusOr<Partitioner> ParsePartitionerOf(const IncrementHead& head) {
+  StatusOr<Partitioner> partitioner = Partitioner::Parse(head.partitioner);
+  if (partitioner.ok()) return partitioner;
+  return DataLoss("backup: its partitioner is malformed: ", partitioner.status().message());
+}
+
 }  // namespace
+
+StatusOr<std::optional<Partitioner>> PartitionerOfHead(const BackupRecord& record) {
+  if (record.kind != BackupRecordKind::kIncrement) return std::optional<Partitioner>();
+  QR_ASSIGN_OR_RETURN(const IncrementHead head, DecodeIncrementHead(record.bytes));
+  QR_ASSIGN_OR_RETURN(Partitioner partitioner, ParsePartitionerOf(head));
+  return std::optional(std::move(partitioner));
+}
 
 Timestamp MomentFinder::at() const {
   const bool by_index = wanted_.index != kNewest.index && !at_end_;
@@ -112,30 +125,31 @@ StatusOr<RestoredMoment> MomentFinder::Result() const {
   ContentSum content{head_->digest, head_->quads}, later = added_;
   later.Subtract(removed_);
   content.Subtract(later);
-  const StatusOr<Partitioner> partitioner = Partitioner::Parse(head_->partitioner);
-  if (!partitioner.ok())
-    return DataLoss("backup: its partitioner is malformed: ", partitioner.status().message());
+  QR_ASSIGN_OR_RETURN(const Partitioner partitioner, ParsePartitionerOf(*head_));
   const bool is_rough = chosen_.index.value() < at().value() && following_.index != kNewest.index &&
                         following_.unix_ms - kUncertainAfterMs > chosen_.unix_ms;
   return RestoredMoment{.at = at(),
                         .unix_ms = chosen_.unix_ms,
                         .content = content,
-                        .partitioner = *partitioner,
+                        .partitioner = partitioner,
                         .before_unix_ms = is_rough ? following_.unix_ms : 0};
 }
 
 ChainReader::ChainReader(const RestoredMoment& moment,
                          const std::vector<std::vector<BucketRange>>& copied,
                          FingerprintOf fingerprint, KeyedTableKinds keyed_tables)
-    : moment_(moment),
-      partitioner_(moment.partitioner.WithFingerprint(fingerprint)),
-      copied_by_(kShardBucketCount),
-      tables_(keyed_tables) {
+    : moment_(moment), tables_(keyed_tables) {
   for (size_t link = 0; link < copied.size(); ++link) {
-    for (const BucketRange& range : copied[link]) {
-      std::fill(copied_by_.begin() + range.begin, copied_by_.begin() + range.end, link);
-      last_copying_ = link;
-    }
+    if (copied[link].empty()) continue;
+    const auto own = moment.link_partitioners.find(link);
+    const Partitioner& partitioner =
+        own == moment.link_partitioners.end() ? moment.partitioner : own->second;
+    if (copies_.empty() || copies_.back().partitioner != partitioner)
+      copies_.push_back({partitioner.WithFingerprint(fingerprint)});
+    const auto first = copies_.back().by_link.begin();
+    for (const BucketRange& range : copied[link])
+      std::fill(first + range.begin, first + range.end, link);
+    last_copying_ = link;
   }
 }
 
@@ -164,8 +178,10 @@ StatusOr<std::string> ChainReader::AddQuads(size_t link, const QuadChunk& chunk)
   if (!passes_moment_ && !may_be_replaced) return EncodeQuadChunk(plain);
   txn::WriteSetBuilder builder;
   const auto add = [&](const QuadTerms& terms, bool there, std::span<const uint64_t> later) {
-    if (may_be_replaced && copied_by_[partitioner_.BucketOfEncoded(terms[0], terms[1])] > link)
-      return;
+    const auto replaces = [&](const Copies& copies) {
+      return copies.by_link[copies.partitioner.BucketOfEncoded(terms[0], terms[1])] > link;
+    };
+    if (may_be_replaced && std::ranges::any_of(copies_, replaces)) return;
     txn::WriteSetBuilder::Numbers numbers;
     for (size_t i = 0; i < terms.size(); ++i) numbers[i] = builder.AddEncodedTerm(terms[i]);
     if (there == (later.size() % 2 == 0)) {

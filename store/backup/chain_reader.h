@@ -47,7 +47,13 @@ struct RestoredMoment {
   int64_t before_unix_ms = 0;
   // The system group's tables come from the stream that passes the moment, which is nearer to it.
   bool takes_later_metadata = false;
+  // The links that were made under another partitioner than the one above, with theirs. Only a link
+  // with copied buckets needs an entry.
+  std::map<size_t, Partitioner> link_partitioners = {};
 };
+
+// Returns the partitioner in the head of an increment, or nullopt for any other record.
+StatusOr<std::optional<Partitioner>> PartitionerOfHead(const BackupRecord& record);
 
 class MomentFinder {
  public:
@@ -107,9 +113,13 @@ class ChainReader {
   Status AddTable(std::string_view chunk);
 
   const RestoredMoment moment_;
-  const Partitioner partitioner_;
-  // For each bucket, the last link that has copied it, or zero. The second is the highest of them.
-  std::vector<size_t> copied_by_;
+  // For each bucket of one partitioner, the last link that has copied it, or zero.
+  struct Copies {
+    Partitioner partitioner;
+    std::vector<size_t> by_link = std::vector<size_t>(kShardBucketCount);
+  };
+  std::vector<Copies> copies_;
+  // The last link that has copied any bucket.
   size_t last_copying_ = 0;
   uint64_t next_number_ = 0;
   // The stream at hand ends after the moment.

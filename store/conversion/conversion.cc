@@ -209,8 +209,9 @@ Status Conversion::Work::ConvertGroup() {
   if (group_ == nullptr) {
     QuadIndex::Options index = options_.index;
     index.shared_runs = std::make_shared<SharedRuns>(
-        [&bucketed = terms_->bucketed()](TermId subject, TermId predicate) {
-          return bucketed.BucketOfQuad(subject, predicate);
+        [&bucketed = terms_->bucketed(), partitioner = terms_->bucketed().PartitionerOf(old.id)](
+            TermId subject, TermId predicate) {
+          return bucketed.BucketOfQuad(partitioner, subject, predicate);
         });
     QR_ASSIGN_OR_RETURN(group_, GroupConversion::Begin(kv_, old.id, old.meta, std::move(index),
                                                        terms_->dense(), sweepers_.at(old.id)));

@@ -10,6 +10,7 @@
 #define QUADRAFT_STORE_DICTIONARY_DICTIONARY_H_
 
 #include <atomic>  // lint: allow determinism: Offload workers read the dictionary, too
+#include <map>
 #include <memory>
 #include <mutex>  // lint: allow determinism: Offload workers read the dictionary, too
 #include <optional>
@@ -63,6 +64,17 @@ class Dictionary {
   // Stores the partitioner, because shared runs are read before a restarted node knows its cluster. Call it on the event loop,
   // before the store gets any quad. Later it only replaces the plan by its redacted form, and returns DataLoss for another one.
   Status SetPartitioner(const Partitioner& partitioner);
+
+  // The methods above concern the partitioner of generation zero. These do the same for any generation, and workers may call them.
+  StatusOr<QuadBucket> BucketOfQuad(const Partitioner& partitioner, TermId subject, TermId predicate) const;
+  StatusOr<uint32_t> BucketOfQuad(const Partitioner& partitioner, const IdQuad& quad, BucketMemo* memo) const {
+    return memo->Of(quad[0], quad[1], [&](TermId subject, TermId predicate) { return BucketOfQuad(partitioner, subject, predicate); });
+  }
+  // Returns the partitioner of the newest generation that does not begin above `group`. Call it on the event loop.
+  const Partitioner& PartitionerOf(GroupId group) const;
+  // Stores the partitioner of a later generation, or its redacted form. Those of earlier generations are redacted, or forgotten if
+  // none of the `stored` groups follows them. Call it on the event loop.
+  Status AddGeneration(const Partitioner& partitioner, std::span<const GroupId> stored);
 
   Layout layout() const { return layout_; }
   CacheCounts cache_counts() const { return {.hits = block_hits_, .misses = block_misses_}; }
@@ -129,6 +141,8 @@ class Dictionary {
   // Workers read these, so each is written once, before its flag is set.
   Partitioner partitioner_, redacted_;
   std::atomic<bool> is_partitioned_ = false, is_redacted_ = false;
+  // The partitioners of later generations. Only the loop uses this map.
+  std::map<uint64_t, Partitioner> generations_;
   const uint64_t blocks_from_;
   const Layout layout_;
   const int block_bits_;

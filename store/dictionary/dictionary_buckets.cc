@@ -1,5 +1,8 @@
 // The part of Dictionary that finds buckets. It caches them for whole blocks of terms.
+#include <algorithm>
 #include <array>
+#include <iterator>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -13,6 +16,29 @@ namespace {
 constexpr std::string_view kPartitionerKey(&kPartitionerKind, 1);
 // The cache keeps the places under the store's partitioner apart from the hashed ones by this bit.
 constexpr uint64_t kPartitionedBlock = uint64_t{1} << 63;
+// The bits between that one and the number of the block hold the generation.
+constexpr int kGenerationShift = 40;
+
+// A value that begins with this byte lists the plans of several generations (store/FORMAT.md).
+constexpr char kGenerationsFormat = 1;
+
+std::string EncodePartitioners(const Partitioner& first,
+                               const std::map<uint64_t, Partitioner>& later) {
+  if (later.empty()) return std::string(first.encoded());
+  std::string out(1, kGenerationsFormat);
+  PutLengthPrefixed(&out, first.encoded());
+  for (const auto& [generation, partitioner] : later) {
+    PutVarint(&out, generation);
+    PutLengthPrefixed(&out, partitioner.encoded());
+  }
+  return out;
+}
+
+StatusOr<Partitioner> ParseStoredPlan(std::string_view plan) {
+  StatusOr<Partitioner> stored = Partitioner::Parse(plan);
+  if (stored.ok()) return stored;
+  return DataLoss("dictionary: the partitioner is malformed: ", stored.status().message());
+}
 
 bool MayBeSubject(IdTag tag) { return tag == IdTag::kIri || tag == IdTag::kBlank; }
 
@@ -27,12 +53,46 @@ Status Dictionary::LoadPartitioner() {
   std::string text;
   QR_ASSIGN_OR_RETURN(const bool found, kv_->Get(kPartitionerKey, &text));
   if (!found) return OkStatus();
-  StatusOr<Partitioner> stored = Partitioner::Parse(text);
-  if (!stored.ok())
-    return DataLoss("dictionary: the partitioner is malformed: ", stored.status().message());
-  partitioner_ = *std::move(stored);
-  is_partitioned_ = true;
-  return OkStatus();
+  std::string_view plan = text, rest;
+  bool whole = true;
+  if (text.starts_with(kGenerationsFormat)) {
+    rest = plan.substr(1);
+    whole = GetLengthPrefixed(&rest, &plan);
+  }
+  QR_ASSIGN_OR_RETURN(partitioner_, ParseStoredPlan(plan));
+  is_partitioned_ = !partitioner_.is_hash();
+  for (uint64_t generation = 0; whole && !rest.empty();) {
+    whole = GetVarint(&rest, &generation) && GetLengthPrefixed(&rest, &plan);
+    QR_ASSIGN_OR_RETURN(const Partitioner later, ParseStoredPlan(plan));
+    generations_[generation] =
+        later.WithFingerprint(options_.fingerprint).WithGeneration(generation);
+  }
+  return whole ? OkStatus() : DataLoss("dictionary: the list of partitioners is malformed");
+}
+
+const Partitioner& Dictionary::PartitionerOf(GroupId group) const {
+  const auto above = generations_.upper_bound(group.value());
+  return above == generations_.begin() ? partitioner() : std::prev(above)->second;
+}
+
+Status Dictionary::AddGeneration(const Partitioner& partitioner, std::span<const GroupId> stored) {
+  const std::map<uint64_t, Partitioner> before = generations_;
+  const auto [added, is_new] = generations_.try_emplace(partitioner.generation());
+  // After a crash, the node replays records from before a redaction.
+  if (is_new || partitioner.plan().redacted)
+    added->second = partitioner.WithFingerprint(options_.fingerprint);
+  for (auto old = generations_.begin(); old != added;) {
+    const auto follows = [&old](GroupId group) {
+      return group.value() >= old->first && group.value() < std::next(old)->first;
+    };
+    old->second = old->second.Redacted();
+    old = std::ranges::any_of(stored, follows) ? std::next(old) : generations_.erase(old);
+  }
+  if (generations_ == before) return OkStatus();
+  QR_RETURN_IF_ERROR(SetPartitioner(this->partitioner().Redacted()));
+  KvBatch batch;
+  batch.Put(kPartitionerKey, EncodePartitioners(this->partitioner(), generations_));
+  return kv_->Write(&batch, /*sync=*/false);
 }
 
 // The store keeps its writes in order, so no quad can become durable before this one.
@@ -43,7 +103,7 @@ Status Dictionary::SetPartitioner(const Partitioner& partitioner) {
   // After a crash, the node replays records from before the redaction.
   if (is_partitioned_ && !partitioner.plan().redacted) return OkStatus();
   KvBatch batch;
-  batch.Put(kPartitionerKey, partitioner.encoded());
+  batch.Put(kPartitionerKey, EncodePartitioners(partitioner, generations_));
   QR_RETURN_IF_ERROR(kv_->Write(&batch, /*sync=*/false));
   if (is_partitioned_) {
     redacted_ = partitioner;
@@ -67,7 +127,8 @@ StatusOr<Dictionary::TermPlace> Dictionary::PlaceOfTerm(TermId id,
     QR_ASSIGN_OR_RETURN(const rdf::Term term, Lookup(id));
     return place_of(rdf::EncodeTerm(term));
   }
-  const uint64_t key = BlockOf(sequence) | (partitioner.is_hash() ? 0 : kPartitionedBlock);
+  const uint64_t placed = kPartitionedBlock | partitioner.generation() << kGenerationShift;
+  const uint64_t key = BlockOf(sequence) | (partitioner.is_hash() ? 0 : placed);
   const size_t slot = SlotOf(sequence);
   const auto known = cache().Find<BlockPlaces>(buckets_owner_, key);
   if (known != nullptr && slot < known->count) return known->places[slot];
@@ -89,14 +150,19 @@ StatusOr<uint32_t> Dictionary::BucketOf(TermId id) const {
 }
 
 StatusOr<QuadBucket> Dictionary::BucketOfQuad(TermId subject, TermId predicate) const {
-  if (!is_partitioned_) {
+  return BucketOfQuad(is_partitioned_ ? partitioner_ : hashing_, subject, predicate);
+}
+
+StatusOr<QuadBucket> Dictionary::BucketOfQuad(const Partitioner& partitioner, TermId subject,
+                                              TermId predicate) const {
+  if (partitioner.is_hash()) {
     QR_ASSIGN_OR_RETURN(const uint32_t bucket, BucketOf(subject));
     return QuadBucket{bucket};
   }
-  QR_ASSIGN_OR_RETURN(const TermPlace of_subject, PlaceOfTerm(subject, partitioner_));
-  if (!partitioner_.has_families()) return QuadBucket{of_subject.position};
-  QR_ASSIGN_OR_RETURN(const TermPlace of_predicate, PlaceOfTerm(predicate, partitioner_));
-  return QuadBucket{.bucket = partitioner_.BucketAt(of_subject.position, of_predicate.family),
+  QR_ASSIGN_OR_RETURN(const TermPlace of_subject, PlaceOfTerm(subject, partitioner));
+  if (!partitioner.has_families()) return QuadBucket{of_subject.position};
+  QR_ASSIGN_OR_RETURN(const TermPlace of_predicate, PlaceOfTerm(predicate, partitioner));
+  return QuadBucket{.bucket = partitioner.BucketAt(of_subject.position, of_predicate.family),
                     .depends_on_predicate = true};
 }
 

@@ -43,6 +43,13 @@ class DictionaryWriter {
   BucketFunction bucket_function() const {
     return [dictionary = dictionary_](TermId subject, TermId predicate) { return dictionary->BucketOfQuad(subject, predicate); };
   }
+  // The same for the partitioner that `group` follows now.
+  BucketFunction bucket_function(GroupId group) const {
+    if (dictionary_->PartitionerOf(group).generation() == 0) return bucket_function();
+    return [dictionary = dictionary_, partitioner = dictionary_->PartitionerOf(group)](TermId subject, TermId predicate) {
+      return dictionary->BucketOfQuad(partitioner, subject, predicate);
+    };
+  }
   // Posts `done` once all copies of dictionary() that exist now are gone.
   void WhenHoldersEnd(Closure done);
   // The term's id, a new one if need be.

@@ -136,9 +136,9 @@ Status ShareChanges::SetHeld(RunName whole, RunName share, bool held) {
 }
 
 void SharedRuns::Remember(const StoredRun& run) {
-  std::erase_if(loaded_, [](const auto& entry) { return entry.second.expired(); });
+  std::erase_if(*loaded_, [](const auto& entry) { return entry.second.expired(); });
   const StoredRun& whole = run.whole();
-  loaded_[{whole.space, whole.id}] = whole.weak_from_this();
+  (*loaded_)[{whole.space, whole.id}] = whole.weak_from_this();
 }
 
 StatusOr<std::shared_ptr<const StoredRun>> SharedRuns::Load(const KvStore& kv, RunName share,
@@ -148,7 +148,7 @@ StatusOr<std::shared_ptr<const StoredRun>> SharedRuns::Load(const KvStore& kv, R
   const std::string where = StrCat("run ", share.run, " of space ", share.space);
   if (!decoded.ok()) return Annotate(decoded.status(), where);
   const RunName name = decoded->whole;
-  std::shared_ptr<const StoredRun> whole = loaded_[name].lock();
+  std::shared_ptr<const StoredRun> whole = (*loaded_)[name].lock();
   if (whole == nullptr) {
     QR_ASSIGN_OR_RETURN(whole, LoadRun(kv, name.space, name.run, decoded->whole_meta, shape));
     Remember(*whole);

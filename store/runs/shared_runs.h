@@ -89,6 +89,9 @@ class ShareChanges {
 class SharedRuns {
  public:
   explicit SharedRuns(BucketFunction bucket_of) : bucket_of_(std::move(bucket_of)) {}
+  // The shares of the new object have other buckets, and use the runs that `others` has in memory.
+  SharedRuns(BucketFunction bucket_of, const SharedRuns& others)
+      : bucket_of_(std::move(bucket_of)), loaded_(others.loaded_) {}
 
   // Lets Load use the run that `run` is or shares, for as long as that stays in memory.
   void Remember(const StoredRun& run);
@@ -104,7 +107,8 @@ class SharedRuns {
 
  private:
   const BucketFunction bucket_of_;
-  std::map<RunName, std::weak_ptr<const StoredRun>> loaded_;
+  using Loaded = std::map<RunName, std::weak_ptr<const StoredRun>>;
+  const std::shared_ptr<Loaded> loaded_ = std::make_shared<Loaded>();
 };
 
 }  // namespace quadraft::store

@@ -80,7 +80,7 @@ struct GraphState::Ahead {
         writer(state.kv_, *state.terms_, fresh == nullptr ? *state.index_ : *fresh, &meta),
         applier(writing.encoded) {
     if (index == LogIndex{}) writer.BeginEarly();
-    if (!state.counters_.empty()) writer.ReportTo(&changes.emplace());
+    if (!state.counters_.empty()) writer.ReportTo(&changes.emplace(state.partitioner()));
     if (fresh != nullptr) {
       applier.MoveTheRestFrom(state.LatestView(), state.quad_count(), state.index_->runs(), state.kv_.Snapshot());
     } else if (applier.clear()) {
@@ -207,7 +207,7 @@ StatusOr<bool> GraphState::WorkEarly(const raft::Entry& entry) {
   if (early_ == nullptr) {
     std::string_view writes = *entry.payload;
     const Timestamp at = TakeTimestamp(entry, &writes);
-    if (txn::IsTransactionEntry(writes) || txn::IsRecordChanges(writes) || txn::IsSessionImport(writes) || IsTableEntry(writes)) return true;
+    if (txn::IsTransactionEntry(writes) || txn::IsRecordChanges(writes) || txn::IsSessionImport(writes) || IsTableEntry(writes) || IsImport(writes)) return true;
     if (txn::IsSessionCommand(writes) && !txn::DecodeSessionCommand(writes, &writes).ok()) return true;
     if (writes.empty() || txn::IsClear(writes) || early_begun_ == kEarlyBegunMax) return true;  // Worked out in its turn.
     ++early_begun_;
@@ -252,7 +252,7 @@ std::optional<GraphState::Writing> GraphState::WritingOf(const raft::Entry& entr
   }
   Writing writing{.at = {}, .encoded = *entry.payload, .owner = nullptr};
   writing.at = TakeTimestamp(entry, &writing.encoded);
-  if (txn::IsRecordChanges(writing.encoded) || txn::IsSessionImport(writing.encoded) || IsTableEntry(writing.encoded)) return std::nullopt;
+  if (txn::IsRecordChanges(writing.encoded) || txn::IsSessionImport(writing.encoded) || IsTableEntry(writing.encoded) || IsImport(writing.encoded)) return std::nullopt;
   if (!txn::IsSessionCommand(writing.encoded)) return writing;
   const auto command = txn::DecodeSessionCommand(writing.encoded, &writing.encoded);
   if (!command.ok() || writing.encoded.empty() || tables_.sessions().KnownAnswer(*command, meta_.applied_index)) return std::nullopt;
@@ -332,7 +332,7 @@ StatusOr<ApplyResult> GraphState::ApplyWrites(const raft::Entry& entry, const Wr
     whole.See(ViewToClear(*this));
   }
   std::optional<BucketChanges> changes;
-  if (!counters_.empty()) writer->ReportTo(&changes.emplace());
+  if (!counters_.empty()) writer->ReportTo(&changes.emplace(partitioner()));
   *fatal = applier.Step(known ? &ahead_->writer : writer, writing.at, SIZE_MAX);
   writer->ReportTo(nullptr);
   if (changes) ReportToCounters(*changes, /*from_empty=*/false);

@@ -57,6 +57,9 @@ StatusOr<BaseParts> GraphState::UsableBase(BaseParts base, const SnapshotSource&
     }
     if (index == LogIndex()) continue;
     if (!can_tell) return NoBase();
+    // An import writes rows below the timestamps that the receiver takes for complete.
+    if (index < hand_over_.imports().last_index && !QR_MUTANT("snapshot-misses-imports"))
+      return NoBase();
     if (ChangesSince(part) >= horizon()) continue;
     SIM_SOMETIMES(true, "snapshot-base-too-old");
     return NoBase();
@@ -140,7 +143,8 @@ StatusOr<VersionSource> GraphState::VersionsBetween(Timestamp from, Timestamp to
                        .latest = {meta_.digest, meta_.quad_count},
                        .sort = now.sort,
                        .work_per_chunk = now.work_per_chunk,
-                       .cache = kv_.cache()};
+                       .cache = kv_.cache(),
+                       .partitioner = partitioner()};
   if (const Timestamp oldest = OldestKept(); from < oldest) {
     return FailedPrecondition("timestamp ", from, " is older than what is kept, from ", oldest,
                               " on");

@@ -89,7 +89,8 @@ StatusOr<std::unique_ptr<GraphState>> GraphState::Open(KvStore& kv, GroupId grou
   QR_ASSIGN_OR_RETURN(auto terms, DictionaryWriter::Of(kv, options.dictionary));
   std::unique_ptr<GraphState> state(new GraphState(kv, group, options, std::move(terms)));
   const auto share_runs = [&state] { return std::make_shared<SharedRuns>(state->terms_->bucket_function()); };
-  QR_ASSIGN_OR_RETURN(state->shared_runs_, kv.Shared<SharedRuns>(share_runs));
+  QR_ASSIGN_OR_RETURN(state->store_runs_, kv.Shared<SharedRuns>(share_runs));
+  state->shared_runs_ = std::make_shared<SharedRuns>(state->terms_->bucket_function(group), *state->store_runs_);
   QR_ASSIGN_OR_RETURN(std::optional<GraphMeta> stored, ReadGraphMeta(kv, group));
   if (stored) {
     // This comes before anything of the group is swept or written.
@@ -121,6 +122,12 @@ StatusOr<std::unique_ptr<GraphState>> GraphState::Open(KvStore& kv, GroupId grou
   QR_RETURN_IF_ERROR(state->TakeBequest());
   state->reclaimer_.Look();
   return state;
+}
+
+Status GraphState::SetPartitioner(const Partitioner& partitioner) {
+  if (partitioner.generation() == 0) return terms_->dictionary()->SetPartitioner(partitioner);
+  QR_ASSIGN_OR_RETURN(const std::vector<GroupId> stored, GroupsIn(kv_));
+  return terms_->dictionary()->AddGeneration(partitioner, stored);
 }
 
 StatusOr<std::unique_ptr<QuadIndex>> GraphState::OpenIndex(SpaceId space) {
@@ -186,6 +193,8 @@ StatusOr<std::string> GraphState::ApplyOne(const raft::Entry& entry, LogIndex fi
   if (txn::IsRecordChanges(writing.encoded)) return ApplyRecords(entry, writing.encoded, fatal);
   if (hand_over_.RefusesWrites()) return hand_over_.RefusalOfWrites();
   newest_before_entry_ = tables_.transactions().summary().last;
+  if (IsImport(writing.encoded)) return ApplyImport(entry, writer, fatal);
+  if (hand_over_.imports().is_open()) QR_RETURN_IF_ERROR(*fatal = EndImports());
   if (!writing.encoded.starts_with(txn::kWriteSetFormat)) {  // The most frequent kinds of entry take the fewest tests.
     if (txn::IsSessionCommand(writing.encoded)) return ApplySession(entry, writing, first, writer, fatal);
     if (txn::IsTransactionEntry(*entry.payload)) return ApplyTransaction(entry, writer, fatal);

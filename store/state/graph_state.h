@@ -239,9 +239,10 @@ class GraphState : public replica::StateMachine, private CollectedState, private
   // Estimates the encoded bytes of the terms that the quads use. It is equal on all replicas with one layout.
   uint64_t term_weight() const { return budget_.term_weight(); }
   Layout layout() const { return terms_->dictionary()->layout(); }
-  // All states of a store have one partitioner, which its dictionary keeps.
-  const Partitioner& partitioner() const { return terms_->dictionary()->partitioner(); }
-  Status SetPartitioner(const Partitioner& partitioner) { return terms_->dictionary()->SetPartitioner(partitioner); }
+  // The store's dictionary keeps a partitioner for each generation of groups. SetPartitioner sets that of the argument's generation.
+  const Partitioner& partitioner() const { return PartitionerOf(group_); }
+  const Partitioner& PartitionerOf(GroupId group) const { return terms_->dictionary()->PartitionerOf(group); }
+  Status SetPartitioner(const Partitioner& partitioner);
   // Why nothing can be applied any more: the node stops.
   const Status& failed() const { return failed_; }
   StateStats stats() const;
@@ -328,6 +329,11 @@ class GraphState : public replica::StateMachine, private CollectedState, private
   // graph_transactions.cc
   StatusOr<std::string> ApplyTransaction(const raft::Entry& entry, QuadWriter* writer, Status* fatal);
   Status ApplyStep(const raft::Entry& entry, txn::TransactionEntry step, QuadWriter* writer, Status* fatal);
+  // graph_import.cc
+  StatusOr<std::string> ApplyImport(const raft::Entry& entry, QuadWriter* writer, Status* fatal);
+  Status ImportQuads(const Import& import, QuadWriter* writer);
+  Status SetImportRecords(const ImportProgress& progress, std::vector<txn::RecordChange> changes);
+  Status EndImports();
   // graph_records.cc
   StatusOr<std::string> ApplyRecords(const raft::Entry& entry, std::string_view changes, Status* fatal);
   StatusOr<std::string> ApplyToTable(const raft::Entry& entry, const Writing& writing, Status* fatal);
@@ -398,7 +404,8 @@ class GraphState : public replica::StateMachine, private CollectedState, private
   Status failed_;
   Reclaimer reclaimer_;
   Sweeper sweeper_;
-  std::shared_ptr<SharedRuns> shared_runs_;  // All states of the store have the same one.
+  std::shared_ptr<SharedRuns> store_runs_;   // All states of the store have the same one.
+  std::shared_ptr<SharedRuns> shared_runs_;  // The same, with the partitioner of this state.
   std::unique_ptr<QuadIndex> index_;  // Of meta_.space.
   StoreBudget budget_;
   std::shared_ptr<Ahead> ahead_;              // The next entry, when it is a large one.

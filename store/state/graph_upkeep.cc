@@ -51,7 +51,7 @@ void GraphState::AddCounter(RangeCounter* counter) {
 void GraphState::RemoveCounter(RangeCounter* counter) { std::erase(counters_, counter); }
 
 CountedState::Rows GraphState::RowsToCount() const {
-  return {kv_, index_->runs(), terms_->dictionary()};
+  return {kv_, index_->runs(), terms_->dictionary(), partitioner()};
 }
 
 void GraphState::StartCounters() {

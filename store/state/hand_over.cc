@@ -22,6 +22,7 @@ bool NamesGrownRecord(const txn::RecordChange& change) { return change.name == k
 
 Status HandOver::Read(const txn::RecordTable& records) {
   ReadGrowth(records);
+  imports_ = ImportProgressIn(records);
   const StatusOr<CutRecord> cut = CutRecordIn(records);
   cut_ = cut.value_or(CutRecord());
   return cut.status();

@@ -14,6 +14,7 @@
 
 #include "store/state/content_history.h"
 #include "store/state/cut_record.h"
+#include "store/state/import.h"
 #include "store/state/side_tables.h"
 #include "store/state/version_retention.h"
 
@@ -59,6 +60,8 @@ class HandOver {
   Status Read(const txn::RecordTable& records);
   const std::optional<Growth>& growth() const { return growth_; }
   const std::optional<Frozen>& frozen() const { return cut_.frozen; }
+  // Says how far the state is in taking its data from other groups. Read sets this too.
+  const ImportProgress& imports() const { return imports_; }
   // Returns true if the state is frozen or has grown. RefusalOfWrites is then a write's result.
   bool RefusesWrites() const;
   Status RefusalOfWrites() const;
@@ -95,6 +98,7 @@ class HandOver {
   std::optional<Growth> growth_;
   bool waits_ = false;
   CutRecord cut_;
+  ImportProgress imports_;
   std::map<GroupId, Bequest> bequests_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -41,7 +41,8 @@ StatusOr<RangeSum> SumOfQuads(const Dictionary& terms, std::span<const TermId> i
 
 void BucketChanges::CountQuad(const Dictionary& terms, bool added, const IdQuad& ids,
                               const Hash128& fingerprint) {
-  const StatusOr<uint32_t> found = terms.BucketOfQuad(ids, &buckets_);
+  const StatusOr<uint32_t> found =
+      terms.BucketOfQuad(partitioner_ ? *partitioner_ : terms.partitioner(), ids, &buckets_);
   failed_.Update(found.status());
   const uint32_t bucket = found.value_or(0);
   if (changes_.empty() || changes_.back().bucket != bucket) changes_.push_back({.bucket = bucket});

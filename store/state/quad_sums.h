@@ -5,7 +5,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "core/base/status.h"
@@ -23,6 +25,10 @@ StatusOr<RangeSum> SumOfQuads(const Dictionary& terms, std::span<const TermId> i
 // Records how one entry changes the sums of the buckets. It has at most one item for each change.
 class BucketChanges {
  public:
+  // This object finds the buckets by the dictionary's first partitioner.
+  BucketChanges() = default;
+  explicit BucketChanges(Partitioner partitioner) : partitioner_(std::move(partitioner)) {}
+
   // Records that a quad came or went.
   void CountQuad(const Dictionary& terms, bool added, const IdQuad& ids,
                  const Hash128& fingerprint);
@@ -39,6 +45,7 @@ class BucketChanges {
     RangeSum difference;
   };
 
+  std::optional<Partitioner> partitioner_;
   std::vector<Change> changes_;
   BucketMemo buckets_;
   Status failed_;

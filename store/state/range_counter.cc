@@ -41,7 +41,7 @@ struct RangeCounter::Pass {
       slice_rows += merge.toggles().size() + merge.TakeSkippedRows();
       if (merge.toggles().size() % 2 == 0) continue;
       const IdQuad quad = QuadOf(merge.ids(), Permutation::kSpog);
-      QR_ASSIGN_OR_RETURN(const uint32_t bucket, terms->BucketOfQuad(quad, &memo));
+      QR_ASSIGN_OR_RETURN(const uint32_t bucket, terms->BucketOfQuad(partitioner, quad, &memo));
       if (bucket >= first_bucket) ids.insert(ids.end(), quad.begin(), quad.end());
     }
     return SumOfQuads(*terms, ids);
@@ -51,6 +51,7 @@ struct RangeCounter::Pass {
   std::shared_ptr<const KvSnapshot> snapshot;
   // Holding the dictionary keeps the terms of the runs from being forgotten.
   std::shared_ptr<const Dictionary> terms;
+  Partitioner partitioner;
   std::shared_ptr<BackgroundWork> work;
   uint64_t rows = 0, rows_counted = 0;
 
@@ -96,6 +97,7 @@ void RangeCounter::StartIfWaiting() {
   pass_->runs = rows.runs;
   pass_->snapshot = rows.kv.Snapshot();
   pass_->terms = rows.terms;
+  pass_->partitioner = rows.partitioner;
   pass_->work = BackgroundWork::Of(rows.kv);
   for (const auto& run : pass_->runs->recent) pass_->rows += run->size();
   for (const auto& run : pass_->runs->stored) pass_->rows += run->whole().rows;

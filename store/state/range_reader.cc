@@ -207,7 +207,9 @@ RangeReader::~RangeReader() = default;
 
 StatusOr<std::string> RangeReader::NextChunk(size_t bytes_target) {
   ReadBudget budget(source_.work_per_chunk);
-  while (!done() && !budget.spent() && chunk_.bytes() < std::max<size_t>(bytes_target, 1)) {
+  at_border_ = false;
+  while (!done() && !at_border_ && !budget.spent() &&
+         chunk_.bytes() < std::max<size_t>(bytes_target, 1)) {
     budget.Spend(1);
     if (!sorter_) QR_RETURN_IF_ERROR(BeginPass());
     QR_RETURN_IF_ERROR(scan_ != nullptr ? SortOne(&budget) : ReadSorted());
@@ -256,8 +258,10 @@ Status RangeReader::SortOne(ReadBudget* budget) {
     QR_ASSIGN_OR_RETURN(wanted, filter_->Matches(scan_->quad(), *source_.dictionary));
   }
   if (!wanted) return OkStatus();
+  const Dictionary& terms = *source_.dictionary;
+  const Partitioner& partitioner = source_.partitioner ? *source_.partitioner : terms.partitioner();
   QR_ASSIGN_OR_RETURN(const uint32_t bucket,
-                      source_.dictionary->BucketOfQuad(scan_->quad(), &buckets_));
+                      terms.BucketOfQuad(partitioner, scan_->quad(), &buckets_));
   if (!request_.buckets.Contains(bucket)) {
     return Aborted("the shard that begins at bucket ", request_.buckets.begin,
                    " has a quad of bucket ", bucket,
@@ -289,18 +293,29 @@ Status RangeReader::EncodeQuadAtHand() {
   return OkStatus();
 }
 
+bool RangeReader::AdvanceTo(uint32_t bucket) {
+  const auto border = std::ranges::upper_bound(request_.borders, through_);
+  at_border_ = border != request_.borders.end() && bucket >= *border;
+  through_ = at_border_ ? *border : bucket;
+  return !at_border_;
+}
+
 Status RangeReader::ReadSorted() {
   QR_CHECK(sorter_.has_value());
-  const std::optional<SnapshotSorter::Record> record = sorter_->Next();
+  const std::optional<SnapshotSorter::Record> record =
+      held_ ? std::exchange(held_, std::nullopt) : sorter_->Next();
+  const uint64_t key = record ? record->key : sorter_->end();
+  if (!AdvanceTo(static_cast<uint32_t>(key >> kRangeOrdinalBits))) {
+    held_ = record;
+    return OkStatus();
+  }
   if (!record) {
-    pass_from_ = sorter_->end();
-    through_ = static_cast<uint32_t>(pass_from_ >> kRangeOrdinalBits);
+    pass_from_ = key;
     // A disk that has failed once is not used again, so that the next pass makes progress.
     if (sorter_->disk_failed()) source_.sort.disk = nullptr;
     sorter_.reset();
     return OkStatus();
   }
-  through_ = static_cast<uint32_t>(record->key >> kRangeOrdinalBits);
   std::string_view rest = record->bytes;
   // Within a chunk the quads return to the order of their ids, in which they compress better.
   ChunkBuilder::Change change{.ids = {}, .rank = record->key - RangeSortKey(through_, 0)};

@@ -51,6 +51,8 @@ struct VersionSource {
   uint64_t work_per_chunk = 0;
   // The store's cache serves the look-ups of changed quads. It may be null.
   std::shared_ptr<SharedCache> cache;
+  // This gives the quads their buckets. Without it, the dictionary's first partitioner does.
+  std::optional<Partitioner> partitioner = std::nullopt;
 };
 
 // Returns the content at `at`, by taking back the later toggles. `source` must reach from `at` to
@@ -73,6 +75,8 @@ class RangeReader {
     uint32_t to = 0;
     // If this is set, only the quads that match one of the patterns are read (quad_filter.h).
     std::optional<std::vector<txn::ReadPattern>> patterns = std::nullopt;
+    // A chunk ends at each of these ascending buckets, so that it lies on one side of it.
+    std::vector<uint32_t> borders = {};
 
     bool wants_toggles() const { return toggles_from_zero || since != Timestamp(); }
     uint32_t end() const { return to == 0 ? buckets.end : std::min(to, buckets.end); }
@@ -96,6 +100,8 @@ class RangeReader {
   Status SortOne(ReadBudget* budget);
   Status EncodeQuadAtHand();
   Status ReadSorted();
+  // Returns false, and ends the chunk, if a border comes first.
+  bool AdvanceTo(uint32_t bucket);
 
   VersionSource source_;
   const Request request_;
@@ -107,6 +113,9 @@ class RangeReader {
   // A pass has both until its scan has ended, and then only the sorter.
   std::unique_ptr<Scan> scan_;
   std::optional<SnapshotSorter> sorter_;
+  // The sorter has returned this record, and it belongs behind a border.
+  std::optional<SnapshotSorter::Record> held_;
+  bool at_border_ = false;
   uint64_t ordinal_ = 0;
   // The last subject whose bucket was looked up, and that bucket.
   BucketMemo buckets_;

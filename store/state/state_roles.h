@@ -50,6 +50,7 @@ class CountedState {
     KvStore& kv;
     std::shared_ptr<const RunSet> runs;
     std::shared_ptr<const Dictionary> terms;
+    Partitioner partitioner;
   };
 
   // The state starts the counter between two entries, and then reports each change to it.

@@ -40,7 +40,7 @@ COLD_QUERIES = {
     "scattered": "SELECT ?s ?t { ?s <urn:mark> 1 ; <urn:text> ?t }",
     "scan": "SELECT (SUM(STRLEN(?t)) AS ?n) { ?s <urn:text> ?t }",
 }
-FIO_ENGINES = {"pread": ["psync"], "io_uring": ["io_uring", "--iodepth=32"], "mmap": ["mmap"]}
+FIO_ENGINES = {"pread": ["psync"], "io_uring": ["io_uring", "--iodepth=32"]}
 SUBJECTS = itertools.count()
 
 
@@ -131,7 +131,8 @@ def measure_background(options: argparse.Namespace) -> None:
             "backup": lambda: cluster.run("backup", "create", f"{data}.backup", "--full", *to),
             "merge": lambda: cluster.run("compact", *to),
         }
-        latencies, times = collections.defaultdict(list), collections.defaultdict(list)
+        latencies: dict[tuple[str, str], list[float]] = collections.defaultdict(list)
+        times: dict[tuple[str, str], list[float]] = collections.defaultdict(list)
         for _, percent in itertools.product(range(options.turns), options.percents):
             if percent != "-":
                 cluster.run("config", "set", "background-percent", percent, *to)

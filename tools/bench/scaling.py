@@ -165,8 +165,10 @@ def say_curve(runs: dict[int, Run], estimated: dict[int, float], saturated: dict
 
 def step_curve(options: argparse.Namespace) -> None:
     loads = [f"{load}:{rate}" for load, rate in equal_rates(options, list(LOADS)).items()]
-    equal = {size: simulate(options, size, ["idle", *loads]) for size in options.sizes}
-    full = {n: simulate(options, n, list(LOADS)) for n in options.sizes if n <= SATURATED_SIZE_MAX}
+    flags = ["--logins"] if options.logins else []
+    equal = {size: simulate(options, size, ["idle", *loads], *flags) for size in options.sizes}
+    small = [size for size in options.sizes if size <= SATURATED_SIZE_MAX]
+    full = {size: simulate(options, size, list(LOADS), *flags) for size in small}
     panels: dict[str, Curves] = {}
     for i, title in enumerate(LOADS.values()):
         runs = {size: equal[size][1 + i] for size in equal}
@@ -216,6 +218,7 @@ def main() -> None:
     add("--svg", default="docs/scaling.svg", type=pathlib.Path, help="(%(default)s)")
     sizes = [12, 24, 48, 99, 300, 999]
     add("--sizes", nargs="+", type=int, default=sizes, help="data nodes, ascending %(default)s")
+    add("--logins", action="store_true", help="curve: every request has a token")
     add("--bend-size", type=int, default=99, help="bends: the larger cluster (%(default)s)")
     options = parser.parse_args()
     options.runs.mkdir(parents=True, exist_ok=True)

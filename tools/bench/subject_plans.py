@@ -3,9 +3,10 @@
 
     tools/bench/subject_plans.py --quadraft Q
 
-The plan comes from the running cluster's counts and quads, and the data reaches the new cluster by
-a restore. The script checks that the digests and the answers are equal, that the joins move at most
-half the bytes, and that the shards keep the communities that igraph finds.
+`partition apply` plans from the running cluster's counts and quads, and changes the partitioner while
+clients transfer money. The script checks that they see no error, that the digests and the answers
+are equal, that the joins move at most half the bytes, and that the shards keep the communities
+that igraph finds. A backup across the change must restore the same data.
 """
 
 import argparse
@@ -16,12 +17,14 @@ import pathlib
 import random
 import subprocess
 import sys
+import time
 import typing
 import uuid
 
+from lib.bank import Bank
 from lib.six_nodes import ASKED_NODE, found_without_moves
 from lib.suites import measure
-from real_cluster import Cluster, require, run_checks, say, temporary_folder
+from real_cluster import UPDATE_HEADERS, Cluster, require, run_checks, say, temporary_folder
 
 SYSTEM_PYTHON = "/usr/bin/python3"
 JOINS = {
@@ -31,6 +34,7 @@ JOINS = {
     "?b <urn:age> ?j ; <urn:name> ?y FILTER(?j > ?i + 55) }",
 }
 SECONDS_PER_QUERY = 0.3
+SECONDS_AFTER_CHANGE = 1
 CITIES = 50
 # The shards may cut this many more of all links than igraph's communities do when they are whole.
 CUT_ABOVE_IGRAPH_MAX = 0.02
@@ -99,28 +103,43 @@ def compare_with_igraph(cluster: Cluster, network: Network) -> None:
     require(share >= WITH_THEIR_COMMUNITY_MIN, "the plan tears communities apart")
 
 
+def apply_under_load(stack: contextlib.ExitStack, cluster: Cluster) -> str:
+    """Returns what the command has printed."""
+    bank = Bank(stack, cluster)
+    report = cluster.run("partition", "apply", "-e", cluster.endpoints())
+    require("The best choice is communities" in report, report)
+    require("the partitioner subjects" in report, report)
+    time.sleep(SECONDS_AFTER_CHANGE)
+    bank.stop()
+    cluster.text(ASKED_NODE, "POST", "/sparql", "DROP GRAPH <urn:bank>", UPDATE_HEADERS)
+    longest = 1000 * max(bank.times)
+    return f"{report}\nNone of {len(bank.times)} requests failed, and the longest took {longest:.0f} ms."
+
+
 def compare(options: argparse.Namespace, outer: contextlib.ExitStack) -> None:
     folder = temporary_folder(outer)
-    data, plan = folder / "data.ttl", folder / "plan.json"
-    network = write_network(options, data)
+    network = write_network(options, folder / "data.ttl")
     say(f"{'kB moved':12}" + "".join(f"{name:>12}" for name in (*JOINS, "all", "balance")))
     with contextlib.ExitStack() as stack:
         cluster = Cluster(stack, options.quadraft)
         found_without_moves(cluster)
-        cluster.load(data)
+        cluster.load(folder / "data.ttl")
         before, answers = measure_joins(cluster, "hash")
-        report = cluster.run("partition", "plan", "-e", cluster.endpoints(), "-o", str(plan))
-        require("The best choice is communities" in report, report)
-        digest = back_up(cluster, folder / "before")
-    cluster = Cluster(outer, options.quadraft)
-    found_without_moves(cluster, "--partitioner", str(plan))
-    cluster.run("backup", "restore", str(folder / "before"), "--into", cluster.endpoints())
-    after, new_answers = measure_joins(cluster, "planned")
-    say(f"\n{report}\n\nThe joins move {after / before:.2f} of the bytes.")
-    require(new_answers == answers, "the answers differ")
-    require(back_up(cluster, folder / "after") == digest, "the digests differ")
-    compare_with_igraph(cluster, network)
-    require(after <= before / 2, "the joins move more than half the bytes")
+        digest = back_up(cluster, folder / "chain")
+        report = apply_under_load(stack, cluster)
+        after, new_answers = measure_joins(cluster, "planned")
+        say(f"\n{report}\n\nThe joins move {after / before:.2f} of the bytes.")
+        require(new_answers == answers, "the answers differ")
+        require(back_up(cluster, folder / "chain") == digest, "the digests differ")
+        say(f"The digest is {digest} before and after.")
+        compare_with_igraph(cluster, network)
+        require(after <= before / 2, "the joins move more than half the bytes")
+        again = cluster.run("partition", "apply", "-e", cluster.endpoints())
+        require("so the cluster keeps it" in again, again)
+    restored = Cluster(outer, options.quadraft)
+    restored.found(1, "--shards", "2", "--replicas", "1")
+    restored.run("backup", "restore", str(folder / "chain"), "--into", restored.endpoints())
+    require(back_up(restored, folder / "restored") == digest, "the restored digest differs")
 
 
 def main() -> None:

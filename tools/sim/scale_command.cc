@@ -46,6 +46,7 @@ StatusOr<ScaleRequest> ParseScale(Arguments arguments) {
                       arguments.Number("--shards-per-node", shape.shards_per_node,
                                        MeteredCluster::kShardsPerNodeMax));
   shape.relays = !arguments.Has("--no-relays");
+  shape.logins = arguments.Has("--logins");
   LoadPlan times;
   for (const auto& [flag, time] :
        {std::pair("--warm-up-ms", &times.warm_up), std::pair("--measure-ms", &times.length)}) {

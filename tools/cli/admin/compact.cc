@@ -90,7 +90,7 @@ void PrintPlanCheck(const json& report) {
   std::cout
       << "NOT erased: the partitioner's plan names these IRIs, which place no quad any more. "
          "To remove\nprefixes or predicates, run `quadraft upgrade finalize` and erase again. To "
-         "remove splitters, restore\na backup into a new cluster with another plan "
+         "remove splitters, give\n`quadraft partition apply` another plan and erase again "
          "(docs/erasure.md).\n";
   for (const json& iri : unused) std::cout << "  " << iri.dump() << "\n";
 }

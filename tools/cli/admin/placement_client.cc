@@ -46,8 +46,13 @@ Task<StatusOr<json>> PlacementClient::Send(std::string method, std::string path,
                                            std::string query) {
   http::Request request;
   request.method = std::move(method);
-  request.path = path;
+  request.path = std::move(path);
   request.query = std::move(query);
+  return Send(std::move(request));
+}
+
+Task<StatusOr<json>> PlacementClient::Send(http::Request request) {
+  const std::string path = request.path;
   QR_CO_ASSIGN_OR_RETURN(const http::Response response,
                          co_await client_.Send(std::move(request), timeout_));
   if (IsUnknownPath(response)) {

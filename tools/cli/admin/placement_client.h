@@ -26,6 +26,7 @@ class PlacementClient {
   // These return the JSON of a successful answer.
   Task<StatusOr<nlohmann::json>> Get(std::string path) { return Send("GET", std::move(path), ""); }
   Task<StatusOr<nlohmann::json>> Send(std::string method, std::string path, std::string query);
+  Task<StatusOr<nlohmann::json>> Send(http::Request request);
 
   // What one look at the cluster has found. `text` says how far the work is, and why it waits.
   struct Progress {

@@ -84,7 +84,8 @@ Task<Status> ReadBackupStream(Env& env, std::string source, std::string path, st
   QR_CO_RETURN_IF_ERROR(got.broken);
   StatusOr<http::Response> response = std::move(got.done).value_or(Internal("no answer"));
   if (!response.ok()) co_return response.status();
-  if (got.status == kNoSuchPath)
+  // A node also answers 404 if it cannot continue an unfinished backup.
+  if (got.status == kNoSuchPath && got.refusal.find("begin anew") == std::string::npos)
     co_return Unimplemented(source, " runs a program without GET ", path);
   response->body = got.refusal;
   co_return ErrorOf(*response);

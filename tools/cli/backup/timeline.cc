@@ -75,6 +75,13 @@ Task<StatusOr<std::vector<BucketRange>>> CopiedBy(BackupStore& store, const Link
   co_return progress->copied;
 }
 
+Task<Status> NotePartitioner(store::BackupRecord record, size_t link,
+                             store::RestoredMoment* moment) {
+  QR_CO_ASSIGN_OR_RETURN(const auto partitioner, store::PartitionerOfHead(record));
+  if (partitioner) moment->link_partitioners[link] = *partitioner;
+  co_return OkStatus();
+}
+
 Task<Status> PassOn(store::ChainReader& reader, size_t link, const std::string& piece,
                     store::BackupRecord record, const ChainSink& sink) {
   if (record.kind == store::BackupRecordKind::kStream && sink.flush)
@@ -211,6 +218,13 @@ Task<Status> ReadChain(BackupStore& store, const std::vector<Link>& links,
   std::vector<std::vector<BucketRange>> copied(links.size());
   for (size_t i = 1; i < links.size(); ++i) {
     QR_CO_ASSIGN_OR_RETURN(copied[i], co_await CopiedBy(store, links[i]));
+    if (copied[i].empty()) continue;
+    const auto note = [&](store::BackupRecord record) {
+      return NotePartitioner(record, i, &moment);
+    };
+    const auto is_known = [&] { return moment.link_partitioners.contains(i); };
+    Task<Status> read = ReadPiece(store, links[i].pieces[0], links[i].first_piece, note, is_known);
+    QR_CO_RETURN_IF_ERROR(co_await std::move(read));
   }
   store::ChainReader reader(moment, copied);
   const std::string first = reader.FirstChunk();

@@ -1,17 +1,22 @@
 #include "tools/cli/partition/command.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
+#include <thread>
 #include <utility>
 
 #include "absl/strings/str_format.h"
+#include "core/promql/parser.h"
 #include "core/rdf/iri.h"
 #include "tools/cli/common/cluster_client.h"
+#include "tools/cli/common/partitioner_file.h"
 #include "tools/cli/common/table.h"
 #include "tools/cli/common/world.h"
+#include "tools/cli/partition/change.h"
 #include "tools/cli/partition/cluster_source.h"
 
 namespace quadraft::cli {
@@ -163,48 +168,143 @@ void PrintBasis(const PartitionOptions& options, const PlanningData& data) {
   std::cout << "\n";
 }
 
-Status ChooseAndWritePlan(const PartitionOptions& options, PlanningData* data) {
+// Returns the exit code.
+int ReadPlanningData(const PartitionOptions& options, PlanningData* data) {
+  if (const Status checked = CheckPartitionOptions(options); !checked.ok())
+    return Complain(checked);
+  Status status = ReadQueryLogs(options, &data->workload);
+  if (status.ok() && options.input.paths.empty()) {
+    const int code = RunFlow(options.common,
+                             [&](Env& env) { return ReadClusterOrComplain(env, options, data); });
+    if (code != 0) return code;
+  } else if (status.ok()) {
+    status = ReadDataFiles(options, data);
+  }
+  if (!status.ok()) return Complain(status);
   if (data->share < 1) data->sample.MarkPartial();
   data->sample.Finish();
   PrintBasis(options, *data);
-  const PlanningInput input{.sample = data->sample,
-                            .workload = data->workload,
-                            .shards = options.shards,
-                            .segments = options.segments,
-                            .subjects = data->share < 1 ? nullptr : &data->subjects,
-                            .predicates = &data->predicates};
+  return 0;
+}
+
+PlanningInput InputOf(const PartitionOptions& options, const PlanningData& data) {
+  return {.sample = data.sample,
+          .workload = data.workload,
+          .shards = options.shards,
+          .segments = options.segments,
+          .subjects = data.share < 1 ? nullptr : &data.subjects,
+          .predicates = &data.predicates};
+}
+
+StatusOr<PlannedPartitioner> ChooseAndWritePlan(const PartitionOptions& options,
+                                                const PlanningData& data) {
   const std::string by = options.classes.empty() ? options.by : "classes";
-  QR_ASSIGN_OR_RETURN(const PlannedPartitioner chosen, ChoosePlan(input, by));
+  QR_ASSIGN_OR_RETURN(PlannedPartitioner chosen, ChoosePlan(InputOf(options, data), by));
   if (by.empty()) std::cout << "The best choice is " << LabelOfPlan(chosen) << ".\n";
-  if (options.plan_file.empty()) {
-    std::cout << "Add -o FILE to write its plan.\n";
-    return OkStatus();
-  }
+  if (options.plan_file.empty()) return chosen;
   std::ofstream file(options.plan_file, std::ios::binary);
   if (!(file << EncodePartitionPlan(chosen.partitioner.plan()) << "\n" << std::flush))
     return FailedPrecondition(options.plan_file,
                               " could not be written; check its folder and the free space");
+  return chosen;
+}
+
+int RunPlan(const PartitionOptions& options) {
+  PlanningData data(options);
+  if (const int code = ReadPlanningData(options, &data); code != 0) return code;
+  if (const auto chosen = ChooseAndWritePlan(options, data); !chosen.ok())
+    return Complain(chosen.status());
+  if (options.plan_file.empty()) {
+    std::cout << "Add -o FILE to write its plan.\n";
+    return 0;
+  }
   std::cout << "Start each founder with: --replicas 3 --shards " << options.shards
             << " --partitioner " << options.plan_file << "\n";
-  return OkStatus();
+  if (options.input.paths.empty()) {
+    std::cout << "Or change this cluster with: quadraft partition apply " << options.plan_file
+              << " --shards " << options.shards << "\n";
+  }
+  return 0;
+}
+
+// Plans from the cluster, and applies the plan if it is clearly better than the present one.
+int PlanAndApply(PartitionOptions options) {
+  PresentPartitioning present;
+  if (const int code = ReadPresentPartitioning(options, &present); code != 0) return code;
+  if (!options.every.empty() && (present.changing || present.paused)) {
+    std::cout << (present.changing ? "A change is under way" : "Moves for load are paused")
+              << ", so nothing is planned now.\n";
+    return 0;
+  }
+  if (!options.has_shards) options.shards = present.shards;
+  if (options.shards < 2)
+    return Complain(InvalidArgument("a plan needs two shards or more; give --shards N"));
+  PlanningData data(options);
+  if (const int code = ReadPlanningData(options, &data); code != 0) return code;
+  const StatusOr<PlannedPartitioner> chosen = ChooseAndWritePlan(options, data);
+  if (!chosen.ok()) return Complain(chosen.status());
+  const PlannedPartitioner now = PredictPartitioner(InputOf(options, data), present.partitioner);
+  std::cout << absl::StrFormat(
+      "The present partitioner cuts %.1f %% of the links and %.1f %% of the stars, at a balance of "
+      "%.2f.\n",
+      100 * now.link_cut, 100 * now.star_cut, now.balance);
+  // An operator who names the method wants it, whatever it gains.
+  const bool named = options.every.empty() && !(options.by.empty() && options.classes.empty());
+  const bool gains = chosen->balance <= PlannedPartitioner::kBalanceMax &&
+                     chosen->Cost() <= now.Cost() - PlannedPartitioner::kGainMin;
+  if (named || gains) {
+    std::cout << std::flush;
+    return ApplyPartitioner(options, chosen->partitioner, options.shards);
+  }
+  std::cout << "No plan gains ten percentage points over it, so the cluster keeps it.\n";
+  return 0;
+}
+
+int PlanAndApplyAgainAndAgain(const PartitionOptions& options) {
+  const std::chrono::milliseconds every(promql::ParseDuration(options.every).value_or(0));
+  // A cluster that fails the first time is most likely misnamed. Later failures are passing ones.
+  if (const int code = PlanAndApply(options); code != 0) return code;
+  while (true) {
+    std::cout << std::flush;
+    std::this_thread::sleep_for(every);
+    PlanAndApply(options);
+  }
+}
+
+std::string MistakeInApply(const PartitionOptions& options) {
+  constexpr int64_t kEveryMinMs = 1000;
+  if (!options.every.empty() && promql::ParseDuration(options.every).value_or(0) < kEveryMinMs)
+    return "--every takes a time with its unit, such as 30m, 12h or 7d";
+  const std::vector<std::string>& plans = options.input.paths;
+  if (plans.empty())
+    return options.output == "json" ? "JSON needs a plan, because the comparison is text" : "";
+  const bool makes_plan = !options.every.empty() || !options.by.empty() ||
+                          !options.classes.empty() || !options.queries.empty() ||
+                          !options.plan_file.empty();
+  if (plans.size() == 1 && !makes_plan) return "";
+  return "`partition apply` takes either one plan, or the flags with which it makes one";
 }
 
 }  // namespace
 
+std::string MistakeIn(const PartitionOptions& options) {
+  if (options.verb == "apply") return MistakeInApply(options);
+  if (options.dry_run || !options.every.empty())
+    return "--dry-run and --every belong to `partition apply`";
+  if (options.verb == "plan") return options.shards < 2 ? "--shards: a plan needs two or more" : "";
+  if (options.input.paths.empty() && options.plan_file.empty()) return "";
+  return StrCat("`partition ", options.verb, "` takes no file");
+}
+
 int RunPartition(const PartitionOptions& options) {
-  if (const Status checked = CheckPartitionOptions(options); !checked.ok())
-    return Complain(checked);
-  PlanningData data(options);
-  Status status = ReadQueryLogs(options, &data.workload);
-  if (status.ok() && options.input.paths.empty()) {
-    const int code = RunFlow(options.common,
-                             [&](Env& env) { return ReadClusterOrComplain(env, options, &data); });
-    if (code != 0) return code;
-  } else if (status.ok()) {
-    status = ReadDataFiles(options, &data);
-  }
-  if (status.ok()) status = ChooseAndWritePlan(options, &data);
-  return status.ok() ? 0 : Complain(status);
+  if (options.verb == "plan") return RunPlan(options);
+  if (options.verb != "apply") return ShowOrCancelChange(options);
+  if (options.input.paths.empty())
+    return options.every.empty() ? PlanAndApply(options) : PlanAndApplyAgainAndAgain(options);
+  const std::string& plan = options.input.paths.front();
+  const StatusOr<Partitioner> partitioner = PartitionerNamed(plan);
+  if (!partitioner.ok()) return Complain(Annotate(partitioner.status(), plan));
+  return ApplyPartitioner(options, *partitioner, options.has_shards ? options.shards : 0);
 }
 
 }  // namespace quadraft::cli

@@ -1,5 +1,5 @@
 // `quadraft partition plan` compares the partitioners on some files or on a running cluster, and
-// writes the plan of one.
+// writes the plan of one. The other verbs change the partitioner of a cluster (change.h).
 #ifndef QUADRAFT_TOOLS_CLI_PARTITION_COMMAND_H_
 #define QUADRAFT_TOOLS_CLI_PARTITION_COMMAND_H_
 
@@ -29,8 +29,17 @@ struct PartitionOptions {
   uint64_t read_quads = 20'000'000;
   size_t subjects = SubjectGraph::kPlacedByDefault;
   std::vector<std::string> classes;
+  // The rest is for `apply`, which takes its plan from `input.paths`.
+  bool has_shards = false;
+  bool dry_run = false;
+  WaitOptions wait;
+  // The time between two comparisons. If it is empty, there is only one.
+  std::string every;
+  std::string output = "table";
 };
 
+// Returns why the options do not go together, or an empty string.
+std::string MistakeIn(const PartitionOptions& options);
 // Returns the exit code.
 int RunPartition(const PartitionOptions& options);
 

@@ -18,9 +18,6 @@ constexpr uint32_t kTriedSegmentsMax = 3;
 // A shard can be halved five times before a split divides a range.
 constexpr size_t kRangesPerShard = 32, kRangesMax = 4096;
 constexpr size_t kSplitterBytesMax = 200;
-// Hashing stays balanced whatever data comes later, so another kind must cut this much less. A
-// table knows only today's subjects, so it must gain as much again over every other plan.
-constexpr double kGainOverSimplerMin = 0.1;
 
 // The share of a total weight that is cut.
 class CutShare {
@@ -260,7 +257,7 @@ StatusOr<PlannedPartitioner> PlanByMethod(const PlanningInput& input, std::strin
 const PlannedPartitioner& BestPlan(std::span<const PlannedPartitioner> plans) {
   const PlannedPartitioner* best = &plans.front();
   for (const bool with_table : {false, true}) {
-    const double cost_max = best->Cost() - kGainOverSimplerMin;
+    const double cost_max = best->Cost() - PlannedPartitioner::kGainMin;
     for (const PlannedPartitioner& plan : plans) {
       const bool has_table = plan.partitioner.plan().kind == PartitionerKind::kSubjects;
       if (has_table != with_table || plan.lists_subjects) continue;

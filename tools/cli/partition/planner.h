@@ -39,6 +39,10 @@ struct PlannedPartitioner {
   // A plan counts as balanced up to this value of `balance`.
   static constexpr double kBalanceMax = 1.25;
 
+  // Hashing stays balanced whatever data comes later, so another kind must cost this much less. A
+  // table knows only today's subjects, so it must gain as much again over every other plan.
+  static constexpr double kGainMin = 0.1;
+
   // Lower is better. Any balanced plan is better than any other.
   double Cost() const;
 

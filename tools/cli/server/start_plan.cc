@@ -15,6 +15,7 @@
 #include "core/base/build_info.h"
 #include "net/env/helper_pool.h"
 #include "tools/cli/common/login.h"
+#include "tools/cli/common/partitioner_file.h"
 #include "tools/cli/server/discovery.h"
 #include "tools/cli/server/load_folder.h"
 #include "tools/cli/server/login_sources.h"
@@ -60,27 +61,6 @@ StatusOr<std::map<NodeId, std::string>> ParsePeers(std::string_view text) {
   return peers;
 }
 
-// `value` is a short form, JSON, or the name of a file with JSON.
-StatusOr<Partitioner> PartitionerNamed(const std::string& value) {
-  // A file may be indented, which the limit of a plan does not count.
-  constexpr size_t kFileBytesMax = 8 * PartitionPlan::kBytesMax;
-  if (value == "hash" || value.starts_with("prefix:") || value.starts_with("predicate:") ||
-      value.starts_with('{'))
-    return Partitioner::Parse(value);
-  std::string text(kFileBytesMax + 1, '\0');
-  std::ifstream file(value, std::ios::binary);
-  file.read(text.data(), std::ssize(text));
-  text.resize(static_cast<size_t>(file.gcount()));
-  if (text.size() > kFileBytesMax)
-    return InvalidArgument(value, " has more than ", kFileBytesMax,
-                           " bytes, so it cannot be a plan");
-  if (!text.empty()) return Partitioner::Parse(text);
-  return InvalidArgument("the file ", value,
-                         " is missing, unreadable or empty; name a file from `quadraft partition "
-                         "plan`, or hash, prefix:SEGMENTS or predicate:FAMILIES; once the cluster "
-                         "is founded, you can leave the flag out");
-}
-
 // `founders` is empty if the node joins, or if it has yet to discover them. A partitioner that
 // cannot be read goes into `mistakes`, because only the founding of a cluster needs it.
 StatusOr<node::PlacementOptions> PlacementOf(const StartOptions& options,
@@ -109,7 +89,8 @@ StatusOr<node::PlacementOptions> PlacementOf(const StartOptions& options,
       .locality = {options.zone, options.rack, static_cast<uint32_t>(options.weight),
                    options.region}};
   if (options.partitioner.empty()) return placement;
-  const StatusOr<Partitioner> partitioner = PartitionerNamed(options.partitioner);
+  const StatusOr<Partitioner> partitioner = PartitionerNamed(
+      options.partitioner, "; once the cluster is founded, you can leave the flag out");
   if (!partitioner.ok()) {
     mistakes->push_back(Annotate(partitioner.status(), "--partitioner"));
     placement.partitioner_is_unreadable = true;

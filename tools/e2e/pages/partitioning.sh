@@ -1,6 +1,5 @@
-# The page starts the first of three founders, plans from node 9, and restores its backup.
+# The page starts the first of three founders, and plans from node 9.
 set_up() {
-  mkdir -p var/backups
   triples 1000 >lubm.nt
   new_cluster 3 12 3
 }
@@ -14,7 +13,6 @@ prepare() {
         quadraft load -e "$(url 9)" lubm.nt
       fi
       replace OLD_URL "$(url 9)"
-      ;;&
-    *NEW_URL*) replace NEW_URL "$(url 1)" ;;
+      ;;
   esac
 }
