@@ -33,7 +33,7 @@ class Repartitioner {
     // How much of the data the first rounds have copied, from 0 to 1.
     double share = 0;
     uint64_t abandoned_attempts = 0;
-    // Why the last step failed. It is empty if it succeeded.
+    // This has the last failure once the change has not advanced for a second.
     std::string error;
   };
 

@@ -17,7 +17,7 @@ class PredicateSets {
  public:
   // It keeps the subjects with the least hashes, so the order of the quads does not matter.
   static constexpr size_t kSubjectsMax = 20'000;
-  // Of a subject with more predicates, it keeps the first ones.
+  // It keeps only the first predicates of a subject that has more than this.
   static constexpr size_t kPredicatesOfSubjectMax = 64;
 
   void Add(const rdf::Quad& quad);
