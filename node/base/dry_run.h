@@ -10,7 +10,7 @@
 
 namespace quadraft::node {
 
-struct DryRun {
+struct DryRunReport {
   // These are whole sentences about what would happen, and about what the operator may not intend.
   std::vector<std::string> effects, warnings;
 

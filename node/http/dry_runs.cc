@@ -10,7 +10,7 @@ namespace quadraft::node {
 namespace {
 
 void AddEffectsOfReplicas(const SettingValue& value, uint64_t now, const Shards& shards,
-                          DryRun* run) {
+                          DryRunReport* run) {
   uint64_t wanted = 0;
   if (!absl::SimpleAtoi(value.front(), &wanted) || wanted == now) return;
   const uint64_t copies = (std::max(wanted, now) - std::min(wanted, now)) * shards.size();
@@ -19,7 +19,7 @@ void AddEffectsOfReplicas(const SettingValue& value, uint64_t now, const Shards&
   if (wanted < 3) run->warnings.emplace_back("The loss of one node would then stop some shards.");
 }
 
-void WarnOfUnknownRegions(const SettingValue& regions, const Shards& shards, DryRun* run) {
+void WarnOfUnknownRegions(const SettingValue& regions, const Shards& shards, DryRunReport* run) {
   const auto& nodes = shards.directory().nodes;
   // The directory has no regions in a classic cluster, and before the upgrade is finalized.
   const bool has_regions = std::ranges::any_of(
@@ -38,12 +38,12 @@ void WarnOfUnknownRegions(const SettingValue& regions, const Shards& shards, Dry
 
 }  // namespace
 
-DryRun DryRunOfSetting(const txn::RecordChange& change, LiveSettings& settings,
+DryRunReport DryRunOfSetting(const txn::RecordChange& change, LiveSettings& settings,
                        const Shards& shards) {
   const std::string name = change.name.substr(kSettingRecords.size());
   const Setting& setting = *FindSetting(name);
   const std::string now = FormatSetting(setting, settings.Value(name));
-  DryRun run;
+  DryRunReport run;
   if (!change.value) {
     const bool is_set = shards.system().state().records().Find(change.name) != nullptr;
     run.effects.push_back(
@@ -68,7 +68,7 @@ DryRun DryRunOfSetting(const txn::RecordChange& change, LiveSettings& settings,
   return run;
 }
 
-DryRun DryRunOfUpgrade(uint32_t formats) {
+DryRunReport DryRunOfUpgrade(uint32_t formats) {
   if (formats >= replica::kWireVersion)
     return {.effects = {"Nothing changes, because the upgrade is finalized already."}};
   return {

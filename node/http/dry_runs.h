@@ -12,10 +12,10 @@
 namespace quadraft::node {
 
 // `change` is a result of SettingChange (settings_page.h).
-DryRun DryRunOfSetting(const txn::RecordChange& change, LiveSettings& settings,
+DryRunReport DryRunOfSetting(const txn::RecordChange& change, LiveSettings& settings,
                        const Shards& shards);
 // `formats` are those that the cluster writes now.
-DryRun DryRunOfUpgrade(uint32_t formats);
+DryRunReport DryRunOfUpgrade(uint32_t formats);
 
 }  // namespace quadraft::node
 

@@ -118,10 +118,10 @@ std::string IndexVerificationJson(std::string_view name, const IndexReplies& ver
                         {"unknown", UnknownIndexNodes(verified)}});
 }
 
-struct DryRun DryRunOfIndexCreation(const search::IndexDefinition& definition, bool exists) {
+DryRunReport DryRunOfIndexCreation(const search::IndexDefinition& definition, bool exists) {
   if (exists)
     return {.effects = {StrCat("Nothing changes, because ", definition.name, " exists already.")}};
-  struct DryRun run;
+  DryRunReport run;
   run.effects.push_back(StrCat("Searches of ", IndexedPredicatesText(definition), " follow the ",
                                NameOf(definition.kind), " index ", definition.name, " at once."));
   run.effects.emplace_back("Each node builds the index of its data in the background.");
@@ -132,8 +132,8 @@ struct DryRun DryRunOfIndexCreation(const search::IndexDefinition& definition, b
   return run;
 }
 
-struct DryRun DryRunOfIndexDrop(std::string_view name, const search::IndexDefinition* dropped) {
-  struct DryRun run;
+DryRunReport DryRunOfIndexDrop(std::string_view name, const search::IndexDefinition* dropped) {
+  DryRunReport run;
   run.effects.push_back(StrCat("Each node deletes the index ", name, ". No quad is deleted."));
   if (dropped == nullptr) return run;
   run.warnings.push_back(StrCat("Searches of ", IndexedPredicatesText(*dropped),

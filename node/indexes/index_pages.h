@@ -23,9 +23,9 @@ std::string IndexChangeJson(const search::IndexDefinition& definition,
 std::string IndexDropJson(std::string_view name, const IndexReplies& followed);
 std::string IndexVerificationJson(std::string_view name, const IndexReplies& verified);
 
-DryRun DryRunOfIndexCreation(const search::IndexDefinition& definition, bool exists);
+DryRunReport DryRunOfIndexCreation(const search::IndexDefinition& definition, bool exists);
 // `dropped` is null if the definition cannot be read.
-DryRun DryRunOfIndexDrop(std::string_view name, const search::IndexDefinition* dropped);
+DryRunReport DryRunOfIndexDrop(std::string_view name, const search::IndexDefinition* dropped);
 
 }  // namespace quadraft::node
 

@@ -65,7 +65,7 @@ bool RemovesMember(const MemberChange& change) {
   });
 }
 
-MembersRequest ReverseOf(const MemberChange& change, DryRun* run) {
+MembersRequest ReverseOf(const MemberChange& change, DryRunReport* run) {
   MembersRequest request;
   for (const MemberChange::Node& row : change.nodes()) {
     const NodeId node(row.node());
@@ -219,7 +219,7 @@ Task<MemberCalls::Reply> MemberChanges::CancelAsLeader(MemberCalls::Request requ
     co_return FailedPrecondition("change ", request.id(), " has removed a node and cannot be ",
                                  "undone: add a node with `quadraft member add`");
   }
-  DryRun run;
+  DryRunReport run;
   MembersRequest reverse = ReverseOf(*change, &run);
   if (request.kind() != MemberCalls::Request::CANCEL_MEMBER_CHANGE)
     co_return MemberCalls::ReplyWith(run.Json());

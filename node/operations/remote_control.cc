@@ -97,7 +97,7 @@ Task<MemberCalls::Reply> RemoteControl::CheckDrain() const {
       drained.push_back(node);
   }
   const Draining::Leaderships leads = context_.draining.CountLeaderships();
-  DryRun run;
+  DryRunReport run;
   run.effects.push_back(
       StrCat("Node ", context_.id, " reports that it is not ready, so load ",
              "balancers send clients elsewhere. It keeps its data and its votes."));

@@ -17,9 +17,9 @@ std::string ShardSizeText(const ShardChangeFacts& facts, ShardId shard) {
   return diagnosis::BytesText(static_cast<double>(facts.seen.Of(shard).bytes));
 }
 
-DryRun DryRunOfSplit(const ShardChangeFacts& facts, const placement::ShardRow& row,
+DryRunReport DryRunOfSplit(const ShardChangeFacts& facts, const placement::ShardRow& row,
                      uint32_t bucket) {
-  DryRun run;
+  DryRunReport run;
   run.effects.push_back(StrCat("Shard ", row.id, " keeps the buckets ", row.buckets.begin, " to ",
                                bucket - 1, ", and a new shard gets the buckets ", bucket, " to ",
                                row.buckets.end - 1, "."));
@@ -34,9 +34,9 @@ DryRun DryRunOfSplit(const ShardChangeFacts& facts, const placement::ShardRow& r
   return run;
 }
 
-DryRun DryRunOfMerge(const ShardChangeFacts& facts, const placement::ShardRow& lower,
+DryRunReport DryRunOfMerge(const ShardChangeFacts& facts, const placement::ShardRow& lower,
                      const placement::ShardRow& upper) {
-  DryRun run;
+  DryRunReport run;
   run.effects.push_back(StrCat("Shard ", lower.id, " gets the buckets ", lower.buckets.begin,
                                " to ", upper.buckets.end - 1, ", and shard ", upper.id, " ends."));
   std::vector<NodeId> targets = lower.voters;
@@ -57,8 +57,8 @@ DryRun DryRunOfMerge(const ShardChangeFacts& facts, const placement::ShardRow& l
 
 }  // namespace
 
-DryRun DryRunOfMove(const ShardChangeFacts& facts, ShardId shard, NodeId from, NodeId to) {
-  DryRun run;
+DryRunReport DryRunOfMove(const ShardChangeFacts& facts, ShardId shard, NodeId from, NodeId to) {
+  DryRunReport run;
   run.effects.push_back(StrCat("Node ", to, " gets a copy of shard ", shard, ", which has about ",
                                ShardSizeText(facts, shard), "."));
   run.effects.push_back(StrCat("Node ", from, " then deletes its copy. The shard serves ",
@@ -74,7 +74,7 @@ DryRun DryRunOfMove(const ShardChangeFacts& facts, ShardId shard, NodeId from, N
   return run;
 }
 
-DryRun DryRunOfCut(const ShardChangeFacts& facts, ShardId shard, const placement::Cut& cut) {
+DryRunReport DryRunOfCut(const ShardChangeFacts& facts, ShardId shard, const placement::Cut& cut) {
   if (cut.is_split()) return DryRunOfSplit(facts, *FindRow(facts.directory, shard), cut.bucket);
   return DryRunOfMerge(facts, *FindRow(facts.directory, cut.lower),
                        *FindRow(facts.directory, cut.upper));

@@ -15,9 +15,9 @@ struct ShardChangeFacts {
   placement::Policy policy;
 };
 
-DryRun DryRunOfMove(const ShardChangeFacts& facts, ShardId shard, NodeId from, NodeId to);
+DryRunReport DryRunOfMove(const ShardChangeFacts& facts, ShardId shard, NodeId from, NodeId to);
 // `shard` is the shard to split, or either one of a merge.
-DryRun DryRunOfCut(const ShardChangeFacts& facts, ShardId shard, const placement::Cut& cut);
+DryRunReport DryRunOfCut(const ShardChangeFacts& facts, ShardId shard, const placement::Cut& cut);
 
 }  // namespace quadraft::node
 

@@ -115,7 +115,7 @@ Task<StatusOr<std::string>> RepartitionCommands::Begin(proto::PlacementCommand c
   if (command.kind() == proto::PlacementCommand::CHECK_REPARTITION) {
     placement::Directory after = context_.shards.directory();
     QR_CO_ASSIGN_OR_RETURN(const uint64_t bytes, AddChange(command.shards(), &after));
-    DryRun run;
+    DryRunReport run;
     run.effects = {
         StrCat("The cluster would copy its data into new shards under the partitioner ", name,
                ", and then delete the present ones. Their number would go from ",
