@@ -77,6 +77,8 @@ Status GraphState::ImportQuads(const Import& import, QuadWriter* writer) {
   if (import.writes.empty()) return OkStatus();
   // The import compares its rows with those of the index, which must have all earlier entries.
   QR_RETURN_IF_ERROR(WriteInOrder(writer));
+  // A new leader may begin to count for a split while it still applies the imports in its log.
+  RestartCounters();
   WriteSetApplier applier(import.writes);
   std::string_view rest = import.toggles;
   Toggles toggles;

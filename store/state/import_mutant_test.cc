@@ -7,6 +7,7 @@
 
 #include "core/base/mutant.h"
 #include "store/state/import.h"
+#include "store/state/range_counter.h"
 #include "store/state/replica_testing.h"
 #include "store/state/snapshot_chunk.h"
 
@@ -66,6 +67,15 @@ TEST(ImportMutantTest, ARepeatedImportChangesNothing) {
   EXPECT_EQ(bed.Take(second), OkStatus());
   EXPECT_EQ(CheckedQuads(bed.state), SetOfQuads(NumberedQuads(2, 3)));
   EXPECT_EQ(*ReadAll(**bed.state.ViewAt(Timestamp(15))), SetOfQuads(NumberedQuads(0, 5)));
+}
+
+TEST(ImportMutantTest, ACountThatHasBegunIncludesLaterImports) {
+  ImportBed bed;
+  const RangeCounter counter(bed.state, /*first_bucket=*/0);
+  EXPECT_EQ(bed.Take(RoundOf(3, 0, 10, {.inserts = NumberedQuads(0, 5)})), OkStatus());
+  EXPECT_EQ(bed.Take(RoundOf(3, 10, 20, {.deletes = NumberedQuads(0, 2)})), OkStatus());
+  bed.machine.env.RunUntilIdle();
+  EXPECT_EQ(counter.sum().value_or(RangeSum()).quads, 3);
 }
 
 TEST(ImportMutantTest, ALateImportDoesNotUndoTheWriteOfAClient) {
