@@ -95,12 +95,17 @@ std::vector<NodeId> WantedSystemVoters(const Directory& directory, const Observa
                                        const std::vector<NodeId>& current) {
   const bool replaces_dead = !TooManySilent(directory, observations);
   std::vector<Candidate> candidates;
+  size_t silent_successors = 0;
   for (const auto& [node, row] : directory.nodes) {
     const NodeState state = observations.Of(node);
     const bool votes = std::find(current.begin(), current.end(), node) != current.end();
     const bool stays = votes && (state.liveness != Liveness::kDead || !replaces_dead);
-    if (!row.decommissioning && (stays || state.liveness == Liveness::kLive))
+    if (row.decommissioning) continue;
+    if (stays || state.liveness == Liveness::kLive) {
       candidates.push_back({node, &row.locality, votes, state});
+    } else if (state.liveness == Liveness::kSilent) {
+      ++silent_successors;
+    }
   }
   if (candidates.empty()) return current;
   std::vector<Candidate> picked = PickSpread(candidates, kFewSystemVoters);
@@ -118,6 +123,11 @@ std::vector<NodeId> WantedSystemVoters(const Directory& directory, const Observa
     const bool may_stay = row != directory.nodes.end() && !row->second.decommissioning;
     if (may_stay && voters.size() < kFewSystemVoters && std::ranges::count(voters, node) == 0)
       voters.push_back(node);
+  }
+  // A leaving voter waits for a successor that is only silent, because two voters survive no loss.
+  const size_t awaited = std::min(kFewSystemVoters, voters.size() + silent_successors);
+  for (const NodeId node : current) {
+    if (voters.size() < awaited && std::ranges::count(voters, node) == 0) voters.push_back(node);
   }
   std::sort(voters.begin(), voters.end());
   return voters;

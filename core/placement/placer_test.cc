@@ -375,6 +375,19 @@ TEST(PlacerTest, SystemVotersSurviveAZoneAndAreStable) {
             (std::vector{NodeId(2), NodeId(4), NodeId(5)}));
 }
 
+TEST(PlacerTest, LeavingSystemVoterWaitsForASilentSuccessor) {
+  Model model(4, 1);
+  const std::vector<NodeId> voters = {NodeId(1), NodeId(2), NodeId(3)};
+  model.directory.nodes[NodeId(1)].decommissioning = true;
+  const auto wanted_if = [&](Liveness of_successor) {
+    model.State(4).liveness = of_successor;
+    return WantedSystemVoters(model.directory, model.seen, voters);
+  };
+  EXPECT_EQ(wanted_if(Liveness::kSilent), voters);
+  EXPECT_EQ(wanted_if(Liveness::kLive), (std::vector{NodeId(2), NodeId(3), NodeId(4)}));
+  EXPECT_EQ(wanted_if(Liveness::kDead), (std::vector{NodeId(2), NodeId(3)}));
+}
+
 TEST(PlacerTest, NamesWhatBlocksADecommission) {
   Model model(3, 2);
   const auto blockers = [&] {
