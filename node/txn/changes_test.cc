@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "node/testing/change_mirror.h"
+#include "node/testing/elastic_cluster.h"
 #include "node/testing/sim_cluster.h"
 #include "sparql/protocol/errors.h"
 
@@ -136,6 +137,30 @@ TEST_F(ChangesTest, HistoryThatIsGoneIsAnErrorThatNamesWhatIsLeft) {
   const Timestamp oldest = OldestLeft(gone).value_or(Timestamp());
   EXPECT_GT(oldest, since);
   EXPECT_TRUE(mirror_.Read({.since = oldest, .until = now}).ok());
+}
+
+// The reader holds no shard and sends no update, so nothing else tells it of the new leader.
+TEST(RemoteChangesTest, DeadLeaderDelaysAtMostOneReading) {
+  const NodeId reader{4};
+  ElasticCluster cluster(/*seed=*/1, {.shards = 1, .empty_node = reader});
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  ASSERT_EQ(cluster.Update(reader, "INSERT DATA { <urn:a> <urn:p> 1 }")->status, 200);
+  ChangeMirror mirror(&cluster, reader);
+  const Timestamp until = mirror.Now();
+  const auto next_reading_is_delayed = [&] {
+    cluster.world().RunFor(seconds(3));
+    const Duration start = cluster.world().now();
+    EXPECT_EQ(mirror.Read({.until = until}).status(), OkStatus());
+    return cluster.world().now() - start >= seconds(1);
+  };
+  const NodeId first = cluster.shard_leader(0);
+  cluster.Isolate(first);
+  EXPECT_TRUE(next_reading_is_delayed());
+  EXPECT_FALSE(next_reading_is_delayed());
+  cluster.Reconnect(first);
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  cluster.world().process(cluster.shard_leader(0)).Crash();
+  EXPECT_FALSE(next_reading_is_delayed());
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "node/txn/range_walk.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "core/base/mutant.h"
@@ -94,6 +95,9 @@ Task<RangeWalk::Answer> RangeWalk::Ask(NodeId node, proto::RangeRead read) {
   Answer answer = co_await ranges_.Ask(node, std::move(read), timeout);
   if (absl::IsDeadlineExceeded(answer.status()))
     timeouts_[node] = std::min(2 * timeout, kRangeTimeoutMax);
+  // Later walks would otherwise take a silent node for the leader again.
+  if (absl::IsDeadlineExceeded(answer.status()))
+    parts_.shards.OfBucket(bucket).shard->DoubtLeader();
   if (!answer.ok()) co_return answer;
   if (answer->begin() > bucket || answer->end() <= bucket || answer->end() > kShardBucketCount)
     co_return DataLoss("node ", node, " answers about a shard without bucket ", bucket);
@@ -105,16 +109,17 @@ Duration RangeWalk::TimeoutOf(NodeId node) const {
   return found == timeouts_.end() ? kFirstRangeTimeout : found->second;
 }
 
-// This node comes first, and the nodes that have not answered in time come last. A backup spares
-// the leader. A stream of changes prefers it, since the leader is known to be alive and current.
+// This node comes first, and the nodes that are disconnected or have been too slow come last.
+// A backup's quads spare the leader. Sums and changes prefer it, since it is likely to be alive.
 std::vector<NodeId> RangeWalk::ReplicasOf(uint32_t bucket) const {
   const Shard& shard = *parts_.shards.OfBucket(bucket).shard;
   std::vector<NodeId> nodes = shard.Holders();
   if (nodes.empty() && shard.leader()) nodes.push_back(shard.leader().value_or(NodeId()));
   std::erase(nodes, parts_.self);
-  const bool spares_leader = read_.patterns().empty();
+  const bool spares_leader = read_.patterns().empty() && !read_.sum_only();
   std::ranges::stable_sort(nodes, {}, [&](NodeId node) {
-    return std::pair(TimeoutOf(node), (node == shard.leader()) == spares_leader);
+    return std::tuple(!parts_.env.network().CheckPeer(node).ok(), TimeoutOf(node),
+                      (node == shard.leader()) == spares_leader);
   });
   if (shard.is_current() && !shard.is_witness())
     nodes.insert(shard.serves_own_reads() ? nodes.begin() : nodes.end(), parts_.self);
