@@ -548,7 +548,10 @@ Status ClusterScenario::WorkUntilLoss(RunClock& clock, NodeId survivor, bool bac
   StopIssuing();
   new_cluster_.LoseAllServers();
   checkers_.RetireAll();
-  return clock.Await(kProgressBound, "an operation never ended", [this] { return Idle(); });
+  QR_RETURN_IF_ERROR(clock.Await(kProgressBound, "an operation never ended", [this] { return Idle(); }));
+  // An earlier fault may have scheduled a restart, which has brought a server back meanwhile.
+  new_cluster_.LoseAllServers();
+  return OkStatus();
 }
 
 Status ClusterScenario::MoveToNewCluster(RunClock& clock) {

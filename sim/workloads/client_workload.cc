@@ -11,6 +11,7 @@ namespace {
 
 constexpr Duration kSlowPace = milliseconds(500);
 constexpr Duration kRetryDelay = milliseconds(200);
+constexpr size_t kLoggedRequestBytes = 200;
 
 // The number behind `label`, or 0.
 uint64_t NumberAfter(std::string_view text, std::string_view label) {
@@ -198,6 +199,10 @@ ClientWorkload::Answer ClientWorkload::Client::Judge(const StatusOr<http::Respon
   if (calm && (!response.ok() || response->status >= 500)) {
     workload_.Fail(Internal("no errors: a client is told ", response.ok() ? response->body : Message(response.status()),
                             "; the request was ", request));
+  }
+  if (!response.ok() || response->status >= 400) {
+    env().Log(LogLevel::kDebug, StrCat(request.substr(0, kLoggedRequestBytes), ": ",
+                                       response.ok() ? response->body : Message(response.status())));
   }
   if (!response.ok()) {
     PickAnother();
