@@ -85,6 +85,8 @@ std::string LocalJson(const Shards& shards, bool reads_all) {
   local.Add("replicas", holdings.replicas);
   if (reads_all) local.Add("held_quads", shards.quad_count());
   local.Add("held_sessions", holdings.sessions);
+  if (const auto& change = shards.directory().repartition)
+    local.Add("partitioner_change", uint64_t{change->id});
   return local.Text();
 }
 

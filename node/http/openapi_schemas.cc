@@ -117,7 +117,7 @@ constexpr Schema kSchemas[] = {
      "privacy?:PrivacyStatus merges?:MergesStatus feed_consumers?:integer named_feeds?:integer "
      "indexes_building?:IndexInProgress[]"},
     {"Holdings", "What a node of an elastic cluster holds itself.",
-     "replicas:integer held_quads?:integer held_sessions:integer"},
+     "replicas:integer held_quads?:integer held_sessions:integer partitioner_change?:integer"},
     {"RaftGroup", "This node's replica of a Raft group. Only the leader reports `peers`.",
      "group:integer role:string leader?:integer term:integer commit_index:integer "
      "applied_index:integer last_index:integer log_begins_after:integer entries_in_memory:integer "

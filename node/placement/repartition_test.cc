@@ -115,6 +115,8 @@ TEST_F(RepartitionTest, TheChangeWaitsForASilentNodeAndSaysSo) {
   cluster_.world().RunFor(seconds(15));
   const std::string status = client_.Send(kAsked, "GET", "/partitioner/change").body;
   EXPECT_NE(status.find("waits_for"), std::string::npos) << status;
+  EXPECT_NE(client_.Send(kAsked, "GET", "/status").body.find("partitioner_change"),
+            std::string::npos);
   EXPECT_NE(client_.Send(kAsked, "GET", "/tasks").body.find("partitioner"), std::string::npos);
   cluster_.process(NodeId{4}).Start();
   ASSERT_EQ(AwaitOutcome(), "done");

@@ -125,6 +125,12 @@ void PrintIndexesInProgress(const json& nodes) {
   }
 }
 
+void PrintPartitionerChange(const json& nodes) {
+  const auto knows_change = [](const json& node) { return node.contains("local") && node["local"].contains("partitioner_change"); };
+  if (std::any_of(nodes.begin(), nodes.end(), knows_change))
+    std::cerr << "quadraft: the partitioner is being changed. See `quadraft partition status`.\n";
+}
+
 // Only an admin may read the erasure list. Another user does not ask for it, because the refusal
 // would be audited and count toward an alert.
 Task<void> PrintPrivacyProblems(Env& env, const json& nodes, const std::vector<std::string>& endpoints, const json& health,
@@ -201,6 +207,7 @@ Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusO
     PrintStalledLedgers(nodes);
     PrintStoppedMerges(nodes);
     PrintIndexesInProgress(nodes);
+    PrintPartitionerChange(nodes);
     co_await PrintPrivacyProblems(env, nodes, endpoints, health, timeout);
   }
   if (wants_login) Complain(Status(absl::StatusCode::kUnauthenticated, "log in to see the status"));
