@@ -87,7 +87,9 @@ Task<StatusOr<DatasetView>> CrossShardUpdate::Begin() {
   if (!taken.ok()) co_return Unavailable(taken.status().message());
   snapshot_ = *std::move(taken);
   if (update_.first_snapshot == Timestamp{}) update_.first_snapshot = snapshot_->at;
-  if (InSession(*update_.request)) {
+  // A blind attempt does not ask the session either. The leader of its shard refuses the prepare of
+  // a repeated update, and the next attempt finds the answer.
+  if (InSession(*update_.request) && !blind_) {
     txn::SessionCommand command = Sessions::Decoded(update_.request->session());
     QR_CO_ASSIGN_OR_RETURN(
         known_, co_await parts_.remote_shards.KnownAnswer(std::move(command), snapshot_->at));
