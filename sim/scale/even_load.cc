@@ -82,6 +82,8 @@ Status EvenLoad::AwaitAnswers() {
 
 // The first user must be an admin. The clients then use a token of that user.
 Status EvenLoad::LogIn() {
+  // Sending these entries to 999 learners would take one core longer than an election timeout.
+  cluster_.set_charges_work(false);
   std::string answer;
   const auto put = [this, &answer](std::string path, std::string body) {
     Send(clients_.front(), {.method = "PUT", .path = std::move(path), .body = std::move(body)},
@@ -100,6 +102,7 @@ Status EvenLoad::LogIn() {
   if (pieces.end() - name < 3) return Internal("answers: there is no token in ", answer);
   authorization_ = "Bearer " + name[2];
   world_.RunFor(seconds(1));
+  cluster_.set_charges_work(true);
   return OkStatus();
 }
 

@@ -150,7 +150,8 @@ void MeteredCluster::StartMeters() {
     if (event.node == NodeId{} || event.node > system_leader()) return;
     if (event.kind == EventKind::kTimer) ++MeterOf(event.node).work[kTimerWork];
     if (event.kind == EventKind::kOffload) ++MeterOf(event.node).work[kJobWork];
-    world_.process(event.node).SetEventCost(TakeCost(event.node));
+    const Duration cost = TakeCost(event.node);
+    world_.process(event.node).SetEventCost(charges_work_ ? cost : Duration(0));
   });
 }
 

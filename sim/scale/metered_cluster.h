@@ -52,6 +52,8 @@ class MeteredCluster {
   const CostTable& costs() const { return costs_; }
   size_t data_nodes() const { return shape_.data_nodes; }
   bool has_logins() const { return shape_.logins; }
+  // While this is false, the work of the nodes takes no time.
+  void set_charges_work(bool charges) { charges_work_ = charges; }
   size_t shards() const { return shape_.data_nodes * shape_.shards_per_node; }
   NodeId system_leader() const { return NodeId(shape_.data_nodes + 1); }
   static std::string AddressOf(NodeId node) { return StrCat("node", node, ":8000"); }
@@ -88,6 +90,7 @@ class MeteredCluster {
   // The first error that has stopped a node.
   Status failure_;
   std::vector<Meter> meters_;
+  bool charges_work_ = true;
   World world_;
   TaskScope tasks_;
 };
