@@ -6,6 +6,7 @@
 #include "node/cluster/strict_profile.h"
 #include "node/http/handlers.h"
 #include "node/http/routes.h"
+#include "node/http/validation_handler.h"
 #include "node/monitor/cluster_view.h"
 #include "node/monitor/monitoring.h"
 #include "node/node.h"
@@ -144,6 +145,8 @@ void Node::AddDataHandlers() {
                                                    .mutations = *mutations_,
                                                    .query_handler = queries,
                                                    .update_handler = updates});
+  handlers_->Add<ValidationHandler>(
+      {.env = env_, .tasks = tasks_, .settings = *live_settings_, .query_handler = queries});
   handlers_->Add<OtherStoresHandler>({.env = env_,
                                       .tasks = tasks_,
                                       .settings = *live_settings_,

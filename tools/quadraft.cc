@@ -17,6 +17,7 @@
 #include "tools/cli/common/terminal.h"
 #include "tools/cli/common/usage.h"
 #include "tools/cli/common/version.h"
+#include "tools/cli/data/validate.h"
 #include "tools/cli/gen/command_line.h"
 #include "tools/cli/operations/commands.h"
 #include "tools/cli/operations/index_command.h"
@@ -356,6 +357,19 @@ void AddQuery(CLI::App* app, quadraft::cli::QueryOptions* query) {
   query_command->add_flag("--estimate", query->estimate, "Show its plan with the expected rows and cost, without running it");
 }
 
+void AddValidate(CLI::App* app, quadraft::cli::ValidateOptions* options) {
+  CLI::App* command = app->add_subcommand("validate", "Validate a graph against SHACL shapes; exits with 1 if it does not conform (docs/shacl.md)");
+  AddCommon(command, &options->common);
+  AddInputs(command, &options->input);
+  command->get_option("files")->description("The shapes: files, folders (read recursively), or - for standard input");
+  command->remove_option(command->get_option("--skip-bad-lines"));
+  command->add_option("--graph", options->graph, "The IRI of the graph, default, or union for the merge of all named graphs (default: the default graph of a query)")->check(NotEmpty);
+  command->add_option("--target", options->target, "Validate only the node with this IRI")->check(NotEmpty);
+  command->add_option("--at", options->at, "Validate the data as it was at this time (2027-01-05T10:00:00Z) or timestamp")->check(NotEmpty);
+  command->add_option("--transaction", options->transaction, "Validate the data as the transaction with this id sees it")->envname("QUADRAFT_TRANSACTION")->check(NotEmpty);
+  command->add_option("--output,-o", options->output, "table, or the report as ttl, nt, rdf or jsonld")->capture_default_str()->check(CLI::IsMember({"table", "ttl", "nt", "rdf", "jsonld"}));
+}
+
 std::string DescribeCommands(CLI::App* app, std::string_view kind) {
   if (kind == "markdown") {
     // `check` parses its own command line, so the reference shows its help text.
@@ -372,6 +386,7 @@ struct AllOptions {
   quadraft::cli::LoadOptions load;
   quadraft::cli::ConvertOptions convert;
   quadraft::cli::QueryOptions query, update;
+  quadraft::cli::ValidateOptions validate;
   quadraft::cli::StatusOptions status;
   quadraft::cli::MemberOptions member;
   quadraft::cli::QueriesOptions queries;
@@ -402,6 +417,7 @@ void AddCommands(CLI::App* app, AllOptions* all) {
   AddQuery(app, &all->query);
   CLI::App* update_command = app->add_subcommand("update", "Run a SPARQL update");
   AddQueryOptions(update_command, &all->update, "The update");
+  AddValidate(app, &all->validate);
   quadraft::cli::AddTransactionCommands(app, AddCommon, &all->others);
   quadraft::cli::AddHistoryCommands(app, AddCommon, &all->others);
   quadraft::cli::AddFeedCommands(app, AddCommon, &all->others);
@@ -445,6 +461,7 @@ int RunCommand(CLI::App* app, const std::string& name, const AllOptions& all) {
   if (name == "convert") return RunConvert(all.convert);
   if (name == "query") return RunQuery(all.query);
   if (name == "update") return RunUpdate(all.update);
+  if (name == "validate") return RunValidate(all.validate);
   if (name == "member") return RunMember(all.member);
   if (name == "queries") return RunQueries(all.queries);
   if (name == "debug") return RunBundle(all.bundle);

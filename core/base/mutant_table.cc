@@ -659,6 +659,7 @@ constexpr Planted kPlanted[] = {
 #include "core/base/history_mutants.inc"
 #include "core/base/interactive_mutants.inc"
 #include "core/base/internal_mutants.inc"
+#include "core/base/knowledge_mutants.inc"
 #include "core/base/ledger_mutants.inc"
 #include "core/base/merge_mutants.inc"
 #include "core/base/privacy_mutants.inc"

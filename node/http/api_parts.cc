@@ -13,7 +13,7 @@ std::span<const Row> RowsOfAllParts() {
     for (const ApiPart& part :
          {CorePaths(), CorePieces(), CoreSchemas(), HistoryApi(), TransactionApi(), FeedApi(),
           SagaApi(), LedgerApi(), KeysApi(), PrivacyApi(), ComplianceApi(), OperationsApi(),
-          IndexApi(), MergeApi()}) {
+          IndexApi(), MergeApi(), ValidationApi()}) {
       rows.insert(rows.end(), (part.*kMember).begin(), (part.*kMember).end());
     }
     return rows;

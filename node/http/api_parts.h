@@ -38,6 +38,7 @@ ApiPart ComplianceApi();
 ApiPart OperationsApi();
 ApiPart IndexApi();
 ApiPart MergeApi();
+ApiPart ValidationApi();
 
 // Serves PATCH /store, whose row is in path_table.cc.
 void PatchStore(Handlers& handlers, http::Request request, http::ResponseWriter writer);

@@ -34,6 +34,7 @@ class OperationsHandler;
 class PrivacyHandler;
 class SagaHandler;
 class TransactionHandler;
+class ValidationHandler;
 
 class Handlers {
  public:
@@ -58,7 +59,7 @@ class Handlers {
            AccountsHandler, AdminHandler, MonitoringHandler, ConsoleHandler, RestoreHandler,
            PlacementHandler, CompactionHandler, QueryShapesHandler, HistoryHandler, LedgerHandler,
            TransactionHandler, FeedHandler, SagaHandler, KeysHandler, PrivacyHandler,
-           ComplianceHandler, OperationsHandler, IndexHandler, MergeHandler>
+           ComplianceHandler, OperationsHandler, IndexHandler, MergeHandler, ValidationHandler>
       handlers_;
 };
 

@@ -89,7 +89,8 @@ TransactionStep StepOf(const http::Request& request) {
   if (IsOfRdf4jTransaction(request)) return StepOfAction(request);
   if (request.path.starts_with(kBelowTransactions))
     return request.method == "DELETE" ? TransactionStep::kRollback : TransactionStep::kCommit;
-  if (request.method == "GET" || request.method == "HEAD" || FormHas(request.query, "dry-run=true"))
+  if (request.method == "GET" || request.method == "HEAD" || request.path == "/ds/shacl" ||
+      FormHas(request.query, "dry-run=true"))
     return TransactionStep::kRead;
   const std::string type = sparql::MediaTypeOf(http::Find(request.headers, "content-type"));
   const bool form = type == "application/x-www-form-urlencoded";

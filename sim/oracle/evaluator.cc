@@ -122,6 +122,7 @@ Solutions Evaluator::Eval(const Pattern& pattern, const Context& context) {
     }
     case PatternKind::kService:
     case PatternKind::kSearch:
+    case PatternKind::kProcedure:
       break;
   }
   Beyond("SERVICE");

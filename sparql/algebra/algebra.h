@@ -26,6 +26,7 @@ using VarOrTerm = std::variant<Var, rdf::Term>;
 struct Pattern;
 class SolutionTable;  // sparql/exec/solution_table.h
 struct SearchPattern;  // search_pattern.h
+struct ProcedureCall;  // procedure_call.h
 
 enum class ExpressionKind : uint8_t {
   kTerm,       // `term`
@@ -94,6 +95,7 @@ enum class PatternKind : uint8_t {
   kSlice,      // children[0], `offset`, `limit`
   kService,    // children[0] at `graph`, `silent`
   kSearch,     // children[0], each of whose solutions is joined with the matches of `search`
+  kProcedure,  // children[0], each of whose solutions is joined with the results of `call`; it reads the other children
 };
 
 enum class JoinMethod : uint8_t { kAny, kHash, kMerge, kIndex };
@@ -127,6 +129,7 @@ struct Pattern {
   // kValues. If this is set, it has the rows, and `value_rows` is empty. No parser sets it.
   std::shared_ptr<const SolutionTable> table;
   std::shared_ptr<const SearchPattern> search;  // kSearch
+  std::shared_ptr<const ProcedureCall> call;    // kProcedure
 };
 
 struct Dataset {  // FROM and FROM NAMED, or the protocol's parameters; unset: the store's own.

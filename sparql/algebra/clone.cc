@@ -54,7 +54,7 @@ Expression CloneNode(const Expression& node) {
 Pattern CloneNode(const Pattern& node) {
   const auto& [kind, children, triples, condition, variable, graph, silent, service_text, variables,
                value_variables, value_rows, group_keys, aggregates, order, offset, limit, hint,
-               table, search] = node;
+               table, search, call] = node;
   return {kind,
           CloneAll(children),
           CloneAll(triples),
@@ -73,7 +73,8 @@ Pattern CloneNode(const Pattern& node) {
           limit,
           hint,
           table,
-          search};
+          search,
+          call};
 }
 
 }  // namespace

@@ -38,7 +38,7 @@ constexpr ForeignPredicateRow kForeignPredicates[] = {
     {"http://www.ontotext.com/owlim/geo#", "GraphDB's spatial search"},
     {"http://www.ontotext.com/graphdb/similarity/", "GraphDB's similarity search"},
     {"http://www.ontotext.com/plugins/", "GraphDB's plugins"},
-    {"http://www.ontotext.com/path#", "GraphDB's path search"},
+    {"http://www.ontotext.com/path#", "GraphDB's path search, which needs SERVICE path:search"},
     {"http://qlever.cs.uni-freiburg.de/builtin-functions/contains-", "QLever's text search"},
     {"http://qlever.cs.uni-freiburg.de/builtin-functions/has-word", "QLever's text search"},
     {"http://qlever.cs.uni-freiburg.de/builtin-functions/", "QLever's computed predicates"},

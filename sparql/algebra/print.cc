@@ -3,6 +3,7 @@
 #include <map>
 
 #include "core/base/strings.h"
+#include "sparql/algebra/procedure_call.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -94,6 +95,8 @@ std::string_view PatternName(PatternKind kind) {
       return "service";
     case PatternKind::kSearch:
       return "search";
+    case PatternKind::kProcedure:
+      return "procedure";
   }
   return "unknown";
 }
@@ -227,6 +230,11 @@ std::string Printer::Details(const Pattern& pattern, std::vector<const Pattern*>
       return StrCat(" ", Position(pattern.graph));
     case PatternKind::kService:
       return StrCat(pattern.silent ? " silent " : " ", Position(pattern.graph));
+    case PatternKind::kProcedure: {
+      std::string text = StrCat(" ", Position(pattern.call->name));
+      for (const auto& position : pattern.call->positions) StrAppend(&text, " ", position ? Position(*position) : "-");
+      return text;
+    }
     case PatternKind::kValues:
       return Names(pattern.value_variables);
     case PatternKind::kGroup:

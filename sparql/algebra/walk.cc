@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sparql/algebra/procedure_call.h"
 #include "sparql/algebra/search_pattern.h"
 
 namespace quadraft::sparql {
@@ -53,6 +54,9 @@ void CollectInScope(const Pattern& pattern, std::set<Var>* scope) {
     case PatternKind::kSearch:
       for (const Var variable : pattern.search->BoundVariables()) scope->insert(variable);
       break;
+    case PatternKind::kProcedure:
+      for (const Var variable : pattern.call->Variables()) scope->insert(variable);
+      return CollectInScope(*pattern.children[0], scope);
     default:
       break;
   }
@@ -79,6 +83,14 @@ void VisitVariables(Pattern* pattern, const Visit& visit) {
     auto copy = std::make_shared<SearchPattern>(*pattern->search);
     SearchPattern::VisitPositions(*copy, [&visit](VarOrTerm* one) { VisitPosition(one, visit); });
     pattern->search = std::move(copy);
+  }
+  if (pattern->call != nullptr) {
+    auto copy = std::make_shared<ProcedureCall>(*pattern->call);
+    for (std::optional<VarOrTerm>& position : copy->positions) {
+      if (position) VisitPosition(&*position, visit);
+    }
+    for (Var& variable : copy->parameters) visit(&variable);
+    pattern->call = std::move(copy);
   }
   for (Var& variable : pattern->variables) visit(&variable);
   for (Var& variable : pattern->value_variables) visit(&variable);

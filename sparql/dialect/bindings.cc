@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "sparql/algebra/procedure_call.h"
 #include "sparql/algebra/walk.h"
 #include "sparql/dialect/visit.h"
 
@@ -164,6 +165,7 @@ class Binder {
     if (kind == PatternKind::kValues) FilterValues(pattern);
     if (kind == PatternKind::kMinus) KeepSharedDomain(pattern);
     if (kind == PatternKind::kService) RefuseInService(pattern->children[0].get());
+    if (kind == PatternKind::kProcedure) BindCall(pattern);
     if (kind == PatternKind::kExtend && IsBound(pattern->variable)) {
       const std::string& name = (*names_)[pattern->variable.index];
       status_.Update(InvalidArgument("the parameter $", name, " binds ?", name,
@@ -221,6 +223,24 @@ class Binder {
     const Var shared = NewVariable();
     for (auto& side : minus->children) {
       JoinWithRow({shared}, {rdf::Term::Literal("true", rdf::kXsdBoolean)}, &side);
+    }
+  }
+
+  // A procedure reads the columns of its patterns, so those must stay variables.
+  void BindCall(Pattern* pattern) {
+    auto call = std::make_shared<ProcedureCall>(*pattern->call);
+    for (std::optional<VarOrTerm>& position : call->positions) {
+      if (position) BindPosition(&*position);
+    }
+    std::erase_if(call->parameters, [this](Var variable) { return IsBound(variable); });
+    pattern->call = std::move(call);
+    for (size_t i = 1; i < pattern->children.size(); ++i) {
+      for (const Var column : pattern->children[i]->variables) {
+        if (!IsBound(column)) continue;
+        status_.Update(Unimplemented("the parameter $", (*names_)[column.index],
+                                     " cannot bind a part of the edges of a graph service; use a "
+                                     "FILTER after the service"));
+      }
     }
   }
 

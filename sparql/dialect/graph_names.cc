@@ -64,8 +64,9 @@ StatusOr<bool> TranslateGraphName(Vendor vendor, GraphUse use, rdf::Term* graph)
     case NameMeaning::kShapes:
       if (use != GraphUse::kInsert) return false;
       return Unimplemented("shapes in <", graph->value,
-                           "> would not be enforced, because SHACL validation is not supported; "
-                           "to keep them as data, write them to another graph");
+                           "> would not be enforced, because commits are not validated; "
+                           "validate on request with `quadraft validate`, or write them to "
+                           "another graph to keep them as data");
     case NameMeaning::kNoInference:
       return Unimplemented("the pseudo-graph <", graph->value, "> is supported only in FROM");
     case NameMeaning::kUnsupported:

@@ -9,6 +9,7 @@
 #include "sparql/algebra/walk.h"
 #include "sparql/distributed/explained_query.h"
 #include "sparql/distributed/pushdown.h"
+#include "sparql/distributed/remote_procedures.h"
 #include "sparql/distributed/simple_patterns.h"
 #include "sparql/distributed/sorted_runs.h"
 #include "sparql/distributed/streamed_fragment.h"
@@ -318,6 +319,11 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
     const MonotonicTime start = Now();
     const std::vector<size_t> any_shard(1, 0);
     const GatherOptions given = gatherer_->options();
+    // The queries of a procedure would lack the entailed quads, and an estimate runs none.
+    if (query_.entailment == Entailment::kSimple && !given.limits.estimate_only) {
+      const std::shared_ptr<Query> query(shared_from_this(), &query_);
+      QR_CO_RETURN_IF_ERROR(co_await RunRemoteProcedures(query, gatherer_));
+    }
     may_try_ = given.pushes && given.joins != JoinStrategy::kCentral && MayStopEarly() &&
                given.shards->ChooseNodes(any_shard, /*evenly=*/false).front() != 0;
     Status status = co_await PlanAndFill();

@@ -8,6 +8,7 @@
 #include "sparql/exec/builder.h"
 #include "sparql/exec/direct_lookup.h"
 #include "sparql/exec/operator_times.h"
+#include "sparql/exec/procedure_runner.h"
 #include "sparql/exec/query_learner.h"
 #include "sparql/exec/supported.h"
 #include "sparql/planner/ordered_plans.h"
@@ -76,22 +77,31 @@ class PatternSolutions : public Solutions {
     if (measured_ && !limits.estimate_only && limits.observe_operators != nullptr) ReportOperatorTimes(*plan_, measures_, *limits.observe_operators);
   }
 
+  // Procedures may take long, so they wait for the first call of Next, and the plan waits for them.
   Status Open(const Pattern& written, const Dataset& dataset, bool for_any) {
+    for_any_ = for_any;
+    if (!HasProcedure(written)) return Prepare(written, dataset);
+    rewritten_ = ClonePattern(written);
+    dataset_of_procedures_ = dataset;
+    return context_.limits().estimate_only ? RunProcedures() : CheckSupported(written, context_.view());
+  }
+
+  Status Prepare(const Pattern& written, const Dataset& dataset) {
+    const bool has_results = rewritten_ != nullptr;
     if (MaySearch(written)) {
-      rewritten_ = ClonePattern(written);
+      if (!has_results) rewritten_ = ClonePattern(written);
       QR_RETURN_IF_ERROR(RewriteSearches(context_.view(), context_.limits(), SearchSite::kHere, &rewritten_, &variables_));
     }
     const Pattern& pattern = rewritten_ != nullptr ? *rewritten_ : written;
     QR_RETURN_IF_ERROR(CheckSupported(pattern, context_.view()));
     QR_ASSIGN_OR_RETURN(dataset_, ResolvedDataset::Resolve(dataset, &context_));
     pattern_ = &pattern;
-    for_any_ = for_any;
     const QueryLimits& limits = context_.limits();
     if (limits.fast_paths.direct_lookups && !limits.measure && limits.plan_memory == nullptr && !context_.view().is_gathered()) {
       direct_ = DirectLookup::Of(pattern, dataset, columns_);
       if (direct_) return direct_->Open(context_.view());
     }
-    if (context_.limits().plan_memory != nullptr && !context_.view().is_gathered()) {
+    if (context_.limits().plan_memory != nullptr && !context_.view().is_gathered() && !has_results) {
       const auto trial = [this](ExecContext* context, const RowCorrections* corrections) {
         Planner planner(context, variables_.size(), dataset_);
         return Choose(&planner, corrections);
@@ -104,6 +114,7 @@ class PatternSolutions : public Solutions {
   }
 
   StatusOr<size_t> Next(Batch* batch) override {
+    if (dataset_of_procedures_) QR_RETURN_IF_ERROR(RunProcedures());
     if (!direct_) return learner_ == nullptr ? Pull(batch) : PullAndLearn(batch);
     QR_RETURN_IF_ERROR(context_.CheckInterrupted());
     return direct_->Next(batch);
@@ -115,8 +126,14 @@ class PatternSolutions : public Solutions {
     context_.DropCaches();
   }
   // The planner counts no rows where there is only one way to go.
-  double cost() const override { return direct_ ? 1 : std::max(plan_->cost, ScannedRows(*plan_, context_.view())); }
-  std::string Explain() const override { return direct_ ? "direct lookup\n" : PrintPlan(*plan_, variables_); }
+  double cost() const override {
+    if (direct_) return 1;
+    return plan_ == nullptr ? kUnknownRows : std::max(plan_->cost, ScannedRows(*plan_, context_.view()));
+  }
+  std::string Explain() const override {
+    if (direct_) return "direct lookup\n";
+    return plan_ == nullptr ? "procedures that have not run\n" : PrintPlan(*plan_, variables_);
+  }
   std::string Report(ExplainForm form) override {
     if (!HasPlan()) return {};
     ReportedOperator parent;
@@ -138,7 +155,18 @@ class PatternSolutions : public Solutions {
 
  private:
   // A direct lookup gets its plan only if that is to be shown.
-  bool HasPlan() { return plan_ != nullptr || PlanAndBuild().ok(); }
+  bool HasPlan() { return plan_ != nullptr || (direct_ && PlanAndBuild().ok()); }
+
+  Status RunProcedures() {
+    const Dataset dataset = *std::exchange(dataset_of_procedures_, std::nullopt);
+    const Clock* const clock = context_.limits().clock;
+    const MonotonicTime start = clock == nullptr ? MonotonicTime() : clock->Now();
+    // The tables that refer to the context are destroyed before it.
+    const std::shared_ptr<ExecContext> unowned(std::shared_ptr<void>(), &context_);
+    QR_RETURN_IF_ERROR(ProcedureRunner(rewritten_.get(), variables_, dataset, unowned).RunHere());
+    if (clock != nullptr) replaced_time_ += clock->Now() - start;
+    return Prepare(*rewritten_, dataset);
+  }
 
   StatusOr<PlanPtr> Choose(Planner* planner, const RowCorrections* corrections) const {
     if (for_any_) planner->ExpectFirstRows(*pattern_, 1);
@@ -240,11 +268,12 @@ class PatternSolutions : public Solutions {
   }
 
   std::vector<std::string> variables_;
-  std::unique_ptr<Pattern> rewritten_;  // It is null unless the pattern may search.
   const std::vector<Var> columns_;
   // The members below count their memory here until they are destroyed.
   PlanMeasures measures_;
   ExecContext context_;
+  std::unique_ptr<Pattern> rewritten_;  // It is null unless the pattern may search or has procedures.
+  std::optional<Dataset> dataset_of_procedures_;  // It is set until they have run.
   const Pattern* pattern_ = nullptr;
   ResolvedDataset dataset_;
   bool for_any_ = false;

@@ -34,6 +34,11 @@ bool IsLargeOrHinted(const Pattern& pattern) {
   });
 }
 
+// The table of a procedure has ids that only the rounds of its gatherer know.
+bool HasCallOrTable(const Pattern& pattern) {
+  return AnyPattern(pattern, [](const Pattern& part) { return part.call || part.table; });
+}
+
 bool IsLonePath(const Partitioner& partitioner, const Pattern& pattern) {
   const Pattern& basic = pattern.kind == PatternKind::kGraph ? *pattern.children[0] : pattern;
   return basic.triples.size() == 1 && basic.triples[0].path != nullptr &&
@@ -399,7 +404,7 @@ class StageCutter {
 Stage CutIntoStages(const Partitioner& partitioner, Query* query, bool gathers_first_rows) {
   // An entailed quad may follow from those of several shards.
   if (query->pattern == nullptr || query->entailment != Entailment::kSimple ||
-      IsLargeOrHinted(*query->pattern))
+      IsLargeOrHinted(*query->pattern) || HasCallOrTable(*query->pattern))
     return {};
   std::vector<std::string> variables = query->variables;
   OwnedPattern residual = ToStarForm(partitioner, ClonePattern(*query->pattern), &variables);

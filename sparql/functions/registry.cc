@@ -39,6 +39,7 @@ constexpr std::array kFamilies = {
     functions::XpathDateFunctions,
     functions::XpathMathFunctions,
     functions::PlacementFunctions,
+    functions::WellFormedFunctions,
 };
 
 // The rows of all families, with a hash table over their names that uses linear probing.

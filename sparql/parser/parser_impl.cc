@@ -4,6 +4,7 @@
 #include "core/rdf/iri.h"
 #include "core/rdf/text.h"
 #include "sparql/entailment/regimes.h"
+#include "sparql/parser/graph_services.h"
 
 namespace quadraft::sparql {
 
@@ -207,6 +208,7 @@ StatusOr<Query> Parser::ParseQueryUnit() {
   }();
   QR_RETURN_IF_ERROR(query.status());
   if (token_.kind != TokenKind::kEnd) return Unexpected("the end of the query");
+  if (has_procedures_) QR_RETURN_IF_ERROR(BindProcedureArguments(&query->pattern));
   query->variables = std::move(variables_);
   query->entailment = entailment_;
   if (options_.dataset.set) query->dataset = options_.dataset;
@@ -220,6 +222,7 @@ StatusOr<Update> Parser::ParseUpdateUnit() {
     ResetNames();
     data_labels_.clear();
     QR_ASSIGN_OR_RETURN(UpdateOperation operation, ParseOperation());
+    if (std::exchange(has_procedures_, false)) QR_RETURN_IF_ERROR(BindProcedureArguments(&operation.where));
     operation.variables = std::move(variables_);
     update.operations.push_back(std::move(operation));
     used_data_labels_.insert(data_labels_.begin(), data_labels_.end());

@@ -200,6 +200,7 @@ class Parser {
   StatusOr<PatternPtr> ParseGroupOrUnion();
   StatusOr<PatternPtr> ParseGraphPattern();
   StatusOr<PatternPtr> ParseService();
+  StatusOr<PatternPtr> ParseGraphService(const rdf::Term& name);
   StatusOr<std::string> ServiceText(size_t begin, size_t end);
   StatusOr<PatternPtr> ParseValues();
   StatusOr<std::optional<rdf::Term>> ParseDataValue();
@@ -276,6 +277,7 @@ class Parser {
   bool triple_terms_ = false;  // There was one, or a call of TRIPLE.
   bool stored_ = false;        // What is being read goes into the store: terms that are no RDF are errors.
   bool in_service_ = false;  // The endpoint reads what is inside; a SERVICE there is its own affair.
+  bool has_procedures_ = false;  // The query or the operation calls a graph service.
   size_t term_bytes_left_;
 
   std::vector<std::string> variables_;

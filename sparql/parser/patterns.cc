@@ -1,6 +1,7 @@
 // Group graph patterns to algebra (rules 53 to 68, 61; section 18.2.2).
 #include "sparql/algebra/foreign_vocabulary.h"
 #include "sparql/algebra/walk.h"
+#include "sparql/parser/graph_services.h"
 #include "sparql/parser/join_hints.h"
 #include "sparql/parser/parser_impl.h"
 
@@ -198,6 +199,8 @@ StatusOr<PatternPtr> Parser::ParseService() {
   QR_RETURN_IF_ERROR(ExpectWord("SERVICE"));
   const bool silent = AcceptWord("SILENT");
   QR_ASSIGN_OR_RETURN(VarOrTerm endpoint, ParseVarOrIri());
+  if (!in_service_ && IsGraphService(endpoint))
+    return ParseGraphService(std::get<rdf::Term>(endpoint));
   const size_t begin = token_.begin;
   const bool outermost = !std::exchange(in_service_, true);
   QR_ASSIGN_OR_RETURN(PatternPtr child, ParseGroupPattern());
@@ -209,6 +212,15 @@ StatusOr<PatternPtr> Parser::ParseService() {
   pattern->graph = std::move(endpoint);
   pattern->silent = silent;
   return pattern;
+}
+
+StatusOr<PatternPtr> Parser::ParseGraphService(const rdf::Term& name) {
+  const size_t begin = token_.begin;
+  QR_ASSIGN_OR_RETURN(PatternPtr body, ParseGroupPattern());
+  has_procedures_ = true;
+  auto call = ReadGraphService(name, std::move(body), [this] { return InternalVariable(); });
+  if (!absl::IsInvalidArgument(call.status())) return call;
+  return ErrorAt(begin, StrCat("SERVICE <", name.value, "> ", call.status().message()));
 }
 
 // What the endpoint is asked, but for its last '}': the group from `begin`, and before it what its names need.

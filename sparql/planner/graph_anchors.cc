@@ -154,6 +154,7 @@ std::vector<GraphAnchor> AllAnchors(const Pattern& pattern, const KnownVariables
     case PatternKind::kValues:
     case PatternKind::kService:
     case PatternKind::kSearch:
+    case PatternKind::kProcedure:
       break;
   }
   return {};

@@ -288,6 +288,7 @@ StatusOr<PlanPtr> Planner::PlanByKind(const Pattern& pattern, const PlanScope& s
     case PatternKind::kSlice: return PlanSlice(pattern, scope);
     case PatternKind::kSearch: return PlanSearch(pattern, scope, filters);
     case PatternKind::kService: return Unimplemented("SERVICE (federated query)");
+    case PatternKind::kProcedure: return Internal("a procedure must run before its query is planned");
   }
   return Internal("unknown pattern kind");
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "sparql/algebra/procedure_call.h"
 #include "sparql/algebra/search_pattern.h"
 #include "sparql/exec/solution_table.h"
 #include "sparql/functions/registry.h"
@@ -103,6 +104,7 @@ VarSet InScope(const Pattern& pattern) {
       return MakeSet(std::move(out));
     }
     case PatternKind::kSearch: return Union(InScope(*pattern.children[0]), MakeSet(pattern.search->BoundVariables()));
+    case PatternKind::kProcedure: return Union(InScope(*pattern.children[0]), MakeSet(pattern.call->Variables()));
     case PatternKind::kValues: return MakeSet(pattern.value_variables);
     case PatternKind::kGroup: return GroupVars(pattern);
     case PatternKind::kProject: return MakeSet(pattern.variables);
@@ -151,6 +153,7 @@ VarSet Mentioned(const Pattern& pattern) {
   if (pattern.kind == PatternKind::kExtend) out.push_back(pattern.variable);
   if (pattern.kind == PatternKind::kGraph || pattern.kind == PatternKind::kService) AddVar(pattern.graph, &out);
   if (pattern.search != nullptr) SearchPattern::VisitPositions(*pattern.search, [&out](const VarOrTerm* one) { AddVar(*one, &out); });
+  if (pattern.call != nullptr) std::ranges::copy(pattern.call->Variables(), std::back_inserter(out));
   out.insert(out.end(), pattern.variables.begin(), pattern.variables.end());
   out.insert(out.end(), pattern.value_variables.begin(), pattern.value_variables.end());
   out.insert(out.end(), pattern.group_keys.begin(), pattern.group_keys.end());

@@ -90,7 +90,8 @@ OwnedPattern OrdinaryTriples(const Pattern& basic, const std::vector<bool>& spec
 
 Status SearchRewriter::Rewrite(OwnedPattern* slot) {
   Pattern* const pattern = slot->get();
-  if (pattern->kind == PatternKind::kService || pattern->kind == PatternKind::kSearch)
+  if (pattern->kind == PatternKind::kService || pattern->kind == PatternKind::kSearch ||
+      pattern->kind == PatternKind::kProcedure)
     return OkStatus();
   if (pattern->kind == PatternKind::kBasic) {
     QR_ASSIGN_OR_RETURN(const bool expanded, ExpandPaths(slot));

@@ -8,6 +8,7 @@
 #include "core/txn/read_patterns.h"
 #include "sparql/algebra/foreign_vocabulary.h"
 #include "sparql/algebra/graph_sets.h"
+#include "sparql/algebra/procedure_call.h"
 #include "sparql/algebra/search_vocabulary.h"
 
 namespace quadraft::sparql {
@@ -53,6 +54,7 @@ class WhereReader {
   void Read(const Pattern& pattern, const Graphs& active) {
     if (pattern.kind == PatternKind::kService) return;  // Reads elsewhere.
     if (pattern.kind == PatternKind::kGraph) return ReadGraph(pattern);
+    if (pattern.call != nullptr && pattern.call->procedure != nullptr) AddAnyOf(active);
     for (const TriplePattern& triple : pattern.triples) {
       ReadTriple(triple, active);
       ReadSearch(pattern, triple, active);

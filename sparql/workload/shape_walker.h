@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "sparql/algebra/algebra.h"
+#include "sparql/algebra/procedure_call.h"
 
 namespace quadraft::sparql {
 
@@ -190,6 +191,8 @@ class ShapeWalker {
       case PatternKind::kSearch:
         // A parsed query still spells its searches as triples.
         return PutPattern(*pattern.children[0]);
+      case PatternKind::kProcedure:
+        return PutProcedure(pattern);
       case PatternKind::kValues:
         out_.Put(" VALUES (");
         PutVariables(pattern.value_variables);
@@ -229,6 +232,15 @@ class ShapeWalker {
     const bool outer = std::exchange(in_service_, true);
     PutBraced(*pattern.children[0]);
     in_service_ = outer;
+  }
+
+  void PutProcedure(const Pattern& pattern) {
+    PutLeftOperand(*pattern.children[0]);
+    out_.Put(" SERVICE");
+    PutPosition(pattern.call->name, /*keeps_iri=*/true);
+    out_.Put(" {");
+    for (size_t i = 1; i < pattern.children.size(); ++i) PutSubquery(*pattern.children[i]);
+    out_.Put(" }");
   }
 
   void PutGroup(const Pattern& pattern) {

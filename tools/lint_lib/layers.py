@@ -104,11 +104,13 @@ SPARQL_ROOMS = {
     "functions": ["algebra"],
     "planner": ["algebra", "functions"],
     "search": ["algebra", "functions", "planner"],
-    "exec": ["algebra", "results", "functions", "planner", "search"],
+    "graph": ["algebra", "functions", "planner"],
+    "exec": ["algebra", "results", "functions", "planner", "search", "graph"],
     "update": ["algebra", "exec"],
     "entailment": ["algebra", "functions", "exec", "update"],
     "federation": ["algebra", "results", "protocol", "planner", "exec", "update"],
     "fragment": ["algebra", "functions", "planner", "exec"],
+    "shacl": ["algebra", "parser", "functions", "planner", "exec", "federation", "fragment"],
     "gather": ["algebra", "results", "search", "exec", "fragment"],
     "distributed": ["algebra", "results", "search", "exec", "fragment", "gather"],
 }
@@ -124,8 +126,11 @@ UPWARD_USES = {
     "sparql/planner": [*EXEC_CONTEXT, "sparql/exec/solution_table.h"],
     "sparql/search": [*ENGINE_INTERFACE, *EXEC_CONTEXT, "sparql/exec/solution_table.h",
                       "sparql/fragment/algebra_builders.h", "//sparql/fragment:algebra_builders"],
+    "sparql/graph": [*ENGINE_INTERFACE, *EXEC_CONTEXT, "sparql/exec/procedure.h",
+                     "sparql/fragment/algebra_builders.h", "//sparql/fragment:algebra_builders"],
 }
-for room in ("results", "protocol", "exec", "update", "entailment", "federation", "fragment", "gather", "distributed"):
+for room in ("results", "protocol", "exec", "update", "entailment", "federation", "fragment", "shacl", "gather",
+             "distributed"):
     UPWARD_USES[f"sparql/{room}"] = ENGINE_INTERFACE
 
 # The tests of a room in these folders run a whole node, store or engine, so they may use all of its rooms.

@@ -55,6 +55,7 @@ constexpr std::string_view kCommandExamples[] = {
     "tasks",
     "update 'INSERT DATA { <http://example.org/alice> <http://example.org/age> 41 }'",
     "upgrade status",
+    "validate shapes.ttl --graph http://example.org/people",
     "whoami",
 };
 

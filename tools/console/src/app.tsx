@@ -17,6 +17,7 @@ const pages: Page[] = [
   { name: "query", title: "Query", load: () => import("./pages/query/page") },
   { name: "explore", title: "Explore", load: () => import("./pages/explore/page") },
   { name: "import", title: "Import", load: () => import("./pages/import/page") },
+  { name: "validate", title: "Validate", load: () => import("./pages/validate/page") },
   { name: "cluster", title: "Cluster", load: () => import("./pages/cluster/page") },
   { name: "manage", title: "Manage", load: () => import("./pages/manage/page") },
 ];

@@ -1,0 +1,174 @@
+#include "node/http/validation_handler.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/rdf/iri.h"
+#include "core/rdf/syntax.h"
+#include "net/http/percent.h"
+#include "node/base/errors.h"
+#include "node/http/cors.h"
+#include "node/http/rdf4j.h"
+#include "node/http/responses.h"
+#include "sparql/algebra/graph_sets.h"
+#include "sparql/dialect/graph_names.h"
+#include "sparql/own_limit.h"
+#include "sparql/protocol/form.h"
+#include "sparql/shacl/validation.h"
+
+namespace quadraft::node {
+namespace {
+
+// The shapes are held as terms, which take about a kilobyte for each triple.
+constexpr size_t kShapeTriplesMax = 500'000;
+// These keep the head of an answer within the limits of clients and proxies.
+constexpr size_t kWarningHeadersMax = 10, kWarningBytesMax = 400;
+
+using ShapesPtr = std::shared_ptr<const sparql::shacl::Shapes>;
+
+struct ValidationRequest {
+  sparql::ProtocolRequest query;
+  sparql::shacl::ValidationOptions options;
+  // This is false if the request leaves the choice of the graph to the node.
+  bool names_graph = false;
+  rdf::Syntax syntax = rdf::Syntax::kTurtle;
+};
+
+StatusOr<rdf::Term> IriParameter(std::string_view name, const std::string& value,
+                                 std::string_view expected) {
+  if (rdf::IsAbsoluteIri(value) && rdf::FindForbiddenInIri(value) == std::string::npos)
+    return rdf::Term::Iri(value);
+  return InvalidArgument("the parameter ", name, " is '", value, "', expected ", expected);
+}
+
+Status ChooseDataGraph(const std::string& value, ValidationRequest* decoded) {
+  rdf::Term graph = value == "union" ? sparql::MergedNamedGraphs() : rdf::Term::DefaultGraph();
+  if (value != "union" && value != "default") {
+    QR_ASSIGN_OR_RETURN(graph, IriParameter("graph", value, "an absolute IRI, default or union"));
+    const auto translated =
+        sparql::TranslateGraphName(sparql::Vendor::kFuseki, sparql::GraphUse::kMatch, &graph);
+    QR_RETURN_IF_ERROR(translated.status());
+    decoded->options.requires_data = !*translated;
+  }
+  decoded->names_graph = true;
+  decoded->options.dataset = {.default_graphs = {std::move(graph)}, .set = true};
+  return OkStatus();
+}
+
+// A misspelled parameter must not pass, because the report would be about another graph.
+bool IsOptionOfQueries(std::string_view name) {
+  constexpr std::string_view kNames[] = {"timeout", "consistency",         "max-staleness", "at",
+                                         "after",   "union-default-graph", "explain"};
+  return std::ranges::count(kNames, name) > 0;
+}
+
+StatusOr<ValidationRequest> DecodeValidation(const http::Request& request) {
+  ValidationRequest decoded;
+  http::Request query{.method = "GET", .query = "query=", .headers = request.headers};
+  QR_ASSIGN_OR_RETURN(const sparql::FormFields fields, sparql::DecodeForm(request.query));
+  for (const auto& [name, value] : fields) {
+    const bool is_graph = name == "graph" || name == "default";
+    if ((is_graph && decoded.names_graph) || (name == "target" && decoded.options.focus))
+      return InvalidArgument("the parameter ", name, " is given twice, expected it once");
+    if (is_graph) {
+      QR_RETURN_IF_ERROR(ChooseDataGraph(name == "graph" ? value : name, &decoded));
+    } else if (name == "target") {
+      QR_ASSIGN_OR_RETURN(decoded.options.focus, IriParameter(name, value, "an absolute IRI"));
+    } else if (IsOptionOfQueries(name)) {
+      StrAppend(&query.query, "&", name, "=", http::PercentEncode(value));
+    } else {
+      return InvalidArgument("a validation has no parameter '", name,
+                             "'; it takes graph, target, timeout, consistency, max-staleness, at, "
+                             "after, union-default-graph and explain");
+    }
+  }
+  QR_ASSIGN_OR_RETURN(decoded.query, sparql::DecodeRequest(query));
+  decoded.query.by = request.by;
+  decoded.query.text = StrCat("POST ", request.path, "?", request.query);
+  const std::string_view type = http::Find(request.headers, "content-type");
+  const std::optional<rdf::Syntax> syntax = rdf::SyntaxByMediaType(type);
+  if (!syntax) {
+    return sparql::UnsupportedMediaType(
+        type,
+        "the shapes as text/turtle, application/n-triples, application/trig, application/n-quads, "
+        "application/rdf+xml or application/ld+json");
+  }
+  decoded.syntax = *syntax;
+  return decoded;
+}
+
+StatusOr<ShapesPtr> ReadShapesDocument(rdf::Syntax syntax, std::string base,
+                                       std::string_view text) {
+  std::vector<rdf::Quad> triples;
+  const auto reader = rdf::NewReader(
+      syntax, {.base = std::move(base), .blank_prefix = "shapes_", .refuse_losses = true});
+  reader->OnQuad([&triples](rdf::Quad&& quad) {
+    if (triples.size() == kShapeTriplesMax)
+      return ResourceExhausted("the shapes have more than ", kShapeTriplesMax, " triples");
+    triples.push_back(std::move(quad));
+    return OkStatus();
+  });
+  Status read = reader->Feed(text);
+  if (read.ok()) read = reader->Finish();
+  if (!read.ok()) return sparql::AsOwnLimit(Annotate(read, "the shapes cannot be read"));
+  return sparql::shacl::ReadShapes(triples);
+}
+
+// A warning has text of the request, and a header holds only printable ASCII.
+std::string AsHeaderValue(std::string_view warning) {
+  std::string value;
+  for (const char c : warning.substr(0, kWarningBytesMax))
+    value += c >= ' ' && c <= '~' ? std::string(1, c) : http::PercentEncode({&c, 1});
+  return warning.size() > kWarningBytesMax ? value + "..." : value;
+}
+
+void AddWarnings(std::span<const std::string> warnings, http::Headers* headers) {
+  const size_t shown = std::min(warnings.size(), kWarningHeadersMax);
+  for (const std::string& warning : warnings.first(shown))
+    headers->emplace_back("quadraft-warning", AsHeaderValue(warning));
+  if (shown == warnings.size()) return;
+  headers->emplace_back("quadraft-warning",
+                        StrCat("There are ", warnings.size() - shown, " more warnings."));
+}
+
+}  // namespace
+
+void ValidationHandler::Validate(http::Request request, http::ResponseWriter writer) {
+  UseRegisteredTypes(&request.headers);
+  parts_.tasks.Spawn(Serve(std::move(request), std::move(writer)));
+}
+
+Task<void> ValidationHandler::Serve(http::Request request, http::ResponseWriter writer) {
+  const std::string accept = AcceptOf(request);
+  StatusOr<ValidationRequest> decoded = DecodeValidation(request);
+  if (!decoded.ok()) co_return RespondError(writer, decoded.status(), accept);
+  const auto shapes = std::make_shared<StatusOr<ShapesPtr>>();
+  Closure read = [shapes, syntax = decoded->syntax, base = sparql::RequestUrl(request),
+                  body = std::move(request.body)] {
+    *shapes = ReadShapesDocument(syntax, base, body);
+  };
+  co_await RunOffloaded(parts_.env.executor(), std::move(read));
+  if (!shapes->ok()) co_return RespondError(writer, shapes->status(), accept);
+
+  if (!(**shapes)->warnings.empty()) {
+    http::Headers headers = CommonHeaders(request, parts_.settings.Now().cors_origins);
+    AddWarnings((**shapes)->warnings, &headers);
+    writer.AlsoSend(std::move(headers));
+  }
+  const bool merges_all = decoded->query.options.union_default_graph.value_or(
+      parts_.settings.Now().union_default_graph);
+  if (!decoded->names_graph && merges_all) {
+    decoded->options.dataset.union_default_graph = true;
+  } else if (!decoded->names_graph) {
+    decoded->options.dataset = {.default_graphs = {rdf::Term::DefaultGraph()}, .set = true};
+  }
+  sparql::Query query = sparql::shacl::ValidationQuery(**shapes, std::move(decoded->options));
+  parts_.query_handler.Answer(std::move(query), std::move(decoded->query), /*head_only=*/false,
+                              std::move(writer));
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,99 @@
+#include "sim/oracle/knowledge/knowledge_bed.h"
+
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/shard/testing.h"
+#include "sparql/parser/parser.h"
+#include "sparql/results/json_reader.h"
+#include "sparql/testing/memory_view.h"
+#include "sparql/testing/w3c.h"
+#include "store/read/restricted_view.h"
+
+namespace quadraft::sim::oracle {
+namespace {
+
+constexpr std::string_view kExampleSpace = "urn:q:";
+constexpr std::string_view kDeclarations =
+    "PREFIX : <urn:q:> PREFIX sh: <http://www.w3.org/ns/shacl#> "
+    "PREFIX rdf: <http://www.w3.org/1999/02/22-rdf-syntax-ns#> "
+    "PREFIX rdfs: <http://www.w3.org/2000/01/rdf-schema#> "
+    "PREFIX xsd: <http://www.w3.org/2001/XMLSchema#> PREFIX qr: <urn:quadraft:> "
+    "PREFIX path: <http://www.ontotext.com/path#> PREFIX gas: <http://www.bigdata.com/rdf/gas#> ";
+
+std::string_view CellOf(const std::optional<rdf::Term>& term) {
+  if (!term) return "-";
+  const std::string_view value = term->value;
+  return value.starts_with(kExampleSpace) ? value.substr(kExampleSpace.size()) : value;
+}
+
+}  // namespace
+
+std::vector<rdf::Quad> Trig(std::string_view text) {
+  auto quads = sparql::ParseRdf(StrCat(kDeclarations, text), "text.trig",
+                                "urn:q:", rdf::Term::DefaultGraph(), "t");
+  QR_CHECK(quads.ok()) << quads.status() << " in " << text;
+  return *std::move(quads);
+}
+
+KnowledgeBed::KnowledgeBed(const std::vector<rdf::Quad>& quads, const BedOptions& options) {
+  limits_.fast_paths.eager = options.eager;
+  limits_.memory_bytes_max = options.memory_bytes_max;
+  if (options.hides_graph) {
+    grants_ = {{*auth::Grant::Parse("allow read dataset"),
+                *auth::Grant::Parse("deny read graph urn:q:hidden")}};
+  }
+  const uint64_t seed = options.seed;
+  if (options.shards == 0) {
+    view_ = seed % 2 == 0 ? sparql::MemoryView::Of(quads) : sparql::MemoryView::Dense(quads);
+    if (grants_) view_ = store::Restrict(view_, auth::GraphRights(*grants_));
+    return;
+  }
+  shards_ = std::make_shared<sparql::MemoryShards>(
+      quads, sparql::ShardLayout{.shards = options.shards,
+                                 .local = seed % 2,
+                                 .fails_one_in = seed % 3 == 0 ? 9u : 0u,
+                                 .seed = seed,
+                                 .partitioner = ExamplePartitioner((seed - 1) % kPartitionerKinds),
+                                 .nodes = seed % 5 == 0 ? 2u : 0u});
+}
+
+StatusOr<std::string> KnowledgeBed::Answer(sparql::Query query, sparql::ResultFormat format) {
+  if (shards_ != nullptr) {
+    sparql::GatherOptions options = shards_->Options(limits_);
+    options.grants = grants_;
+    options.pushes = true;
+    return shards_->Answer(std::move(query), options, format);
+  }
+  QR_ASSIGN_OR_RETURN(const auto run, sparql::StartQuery(std::move(query), view_, format, limits_));
+  std::string answer;
+  while (!run->done()) {
+    QR_ASSIGN_OR_RETURN(const std::string piece, run->NextPiece(1u << 16));
+    answer += piece;
+  }
+  return answer;
+}
+
+StatusOr<Rows> KnowledgeBed::Select(std::string_view text) {
+  QR_ASSIGN_OR_RETURN(sparql::Query query, sparql::ParseQuery(StrCat(kDeclarations, text), {}));
+  QR_ASSIGN_OR_RETURN(const std::string json,
+                      Answer(std::move(query), sparql::ResultFormat::kJson));
+  QR_ASSIGN_OR_RETURN(const sparql::JsonResults results, sparql::ReadJsonResults(json));
+  Rows rows;
+  for (const auto& row : results.rows) {
+    std::string& line = rows.emplace_back();
+    for (const auto& term : row) StrAppend(&line, line.empty() ? "" : " ", CellOf(term));
+  }
+  return rows;
+}
+
+StatusOr<std::vector<rdf::Quad>> KnowledgeBed::Validate(const std::vector<rdf::Quad>& shapes,
+                                                        sparql::shacl::ValidationOptions options) {
+  QR_ASSIGN_OR_RETURN(auto read, sparql::shacl::ReadShapes(shapes));
+  QR_ASSIGN_OR_RETURN(const std::string report,
+                      Answer(sparql::shacl::ValidationQuery(std::move(read), std::move(options)),
+                             sparql::ResultFormat::kNTriples));
+  return sparql::ParseRdf(report, "report.nt", "urn:q:", rdf::Term::DefaultGraph(), "r");
+}
+
+}  // namespace quadraft::sim::oracle

@@ -1,0 +1,64 @@
+// Answers validations and queries over quads in memory, either in one view or over remote shards.
+//
+//   KnowledgeBed bed(Trig(":a :knows :b ."), {.shards = 12});
+//   EXPECT_EQ(*bed.Select("SELECT ?o { :a :knows ?o }"), Rows({"b"}));
+#ifndef QUADRAFT_SIM_ORACLE_KNOWLEDGE_KNOWLEDGE_BED_H_
+#define QUADRAFT_SIM_ORACLE_KNOWLEDGE_KNOWLEDGE_BED_H_
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/status.h"
+#include "core/rdf/term.h"
+#include "sparql/shacl/validation.h"
+#include "sparql/testing/memory_shards.h"
+
+namespace quadraft::sim::oracle {
+
+// Each row has its values separated by spaces. An IRI of the prefix `:` appears as its local name,
+// a literal as its lexical form, and an unbound value as a hyphen.
+using Rows = std::vector<std::string>;
+
+// Returns the quads of a TriG text, in which `:`, `sh:`, `rdf:`, `rdfs:` and `xsd:` are declared.
+std::vector<rdf::Quad> Trig(std::string_view text);
+
+struct BedOptions {
+  // With zero, all quads are in one view.
+  size_t shards = 0;
+  // The seed chooses the ids, the partitioner and the failovers.
+  uint64_t seed = 1;
+  // Even a few rows take the paths that are meant for many.
+  bool eager = false;
+  // The user may not read the graph `:hidden`.
+  bool hides_graph = false;
+  size_t memory_bytes_max = sparql::QueryLimits().memory_bytes_max;
+};
+
+class KnowledgeBed {
+ public:
+  KnowledgeBed(const std::vector<rdf::Quad>& quads, const BedOptions& options);
+
+  // The query may use the prefixes of Trig, and `qr:`, `path:` and `gas:`.
+  StatusOr<Rows> Select(std::string_view text);
+  // Returns the triples of the report.
+  StatusOr<std::vector<rdf::Quad>> Validate(const std::vector<rdf::Quad>& shapes,
+                                            sparql::shacl::ValidationOptions options = {});
+  // Returns how many quads and rows the remote shards have sent.
+  uint64_t moved() const { return shards_->counts().quads + shards_->counts().rows; }
+  sparql::QueryLimits& limits() { return limits_; }
+
+ private:
+  StatusOr<std::string> Answer(sparql::Query query, sparql::ResultFormat format);
+
+  sparql::QueryLimits limits_;
+  std::optional<std::vector<auth::Grant>> grants_;
+  std::shared_ptr<const store::ReadView> view_;
+  std::shared_ptr<sparql::MemoryShards> shards_;
+};
+
+}  // namespace quadraft::sim::oracle
+
+#endif  // QUADRAFT_SIM_ORACLE_KNOWLEDGE_KNOWLEDGE_BED_H_

@@ -1,0 +1,110 @@
+// A call of a procedure in the algebra. A procedure computes rows that no operator can, such as
+// paths, ranks or a validation report (docs/adr/0052-procedures.md).
+//
+//   ?x ex:cites ?from . SERVICE qr:hops { [] qr:source ?a ; qr:target ?b ; qr:from ?from ; ... }
+//
+// becomes a pattern of the kind kProcedure. Its first child is `?x ex:cites ?from`, whose solutions
+// supply the arguments. Each further child is a projection that the procedure evaluates, such as
+// the edges. The children do not depend on the active graph, because the parser has wrapped them
+// in it. The planner never sees such a pattern: a table of its results replaces it first.
+#ifndef QUADRAFT_SPARQL_ALGEBRA_PROCEDURE_CALL_H_
+#define QUADRAFT_SPARQL_ALGEBRA_PROCEDURE_CALL_H_
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "sparql/algebra/algebra.h"
+
+namespace quadraft::sparql {
+
+class Procedure;  // sparql/exec/procedure.h
+
+// The procedures that a query calls with SERVICE (docs/graphs.md).
+enum class GraphService : uint8_t {
+  // These are searches. Their pattern has the start, the end and the property of an edge, and then
+  // the variables that the search exports.
+  kShortestPaths,
+  kAllPaths,
+  kDistance,
+  kCycles,
+  kBreadthFirst,
+  // These are algorithms on a whole graph. Their pattern has the source and the target of an edge,
+  // then the weight for kDistances, and then optionally a vertex.
+  kPageRank,
+  kComponents,
+  kCommunities,
+  kClustering,
+  kHops,
+  kDistances,
+};
+
+constexpr bool IsSearch(GraphService service) { return service <= GraphService::kBreadthFirst; }
+
+// The positions of a search. kBreadthFirst gives a vertex as kEnd, its predecessor as kStart and
+// its depth as kLength.
+namespace path_position {
+enum Position : uint8_t {
+  kSource,
+  kDestination,
+  kMinLength,
+  kMaxLength,
+  kMaxVisited,
+  kBidirectional,
+  // This is the property of the edges for which the pattern binds none.
+  kFixedProperty,
+  kArguments,
+  kPathIndex = kArguments,
+  kEdgeIndex,
+  kEdge,
+  kLength,
+  // From here on, the positions follow the columns of the pattern.
+  kStart,
+  kEnd,
+  kProperty,
+  kFirstExport,
+};
+}  // namespace path_position
+
+// The positions of an algorithm on a whole graph.
+namespace algorithm_position {
+enum Position : uint8_t {
+  kFrom,
+  kIterations,
+  kDamping,
+  kUndirected,
+  kArguments,
+  kNode = kArguments,
+  kValue,
+  kCount,
+};
+}  // namespace algorithm_position
+
+struct ProcedureCall {
+  // Plans and errors show this name.
+  rdf::Term name;
+  // If this is null, the call is one of `service`.
+  std::shared_ptr<const Procedure> procedure;
+  GraphService service = GraphService::kShortestPaths;
+  // The first `argument_count` positions are arguments, and the others are results. A result must
+  // agree with a term or a bound variable in its position. An unused position is nullopt.
+  std::vector<std::optional<VarOrTerm>> positions;
+  size_t argument_count = 0;
+  // These variables of the first child also occur in the other children, which see their values.
+  std::vector<Var> parameters;
+
+  // Returns the variables in the positions, which may repeat.
+  std::vector<Var> Variables() const {
+    std::vector<Var> variables;
+    for (const std::optional<VarOrTerm>& position : positions) {
+      if (position && std::holds_alternative<Var>(*position))
+        variables.push_back(std::get<Var>(*position));
+    }
+    return variables;
+  }
+};
+
+}  // namespace quadraft::sparql
+
+#endif  // QUADRAFT_SPARQL_ALGEBRA_PROCEDURE_CALL_H_

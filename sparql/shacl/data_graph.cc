@@ -1,0 +1,186 @@
+#include "sparql/shacl/data_graph.h"
+
+#include <algorithm>
+
+#include "absl/container/flat_hash_set.h"
+#include "core/base/check.h"
+#include "sparql/algebra/graph_sets.h"
+#include "sparql/shacl/vocabulary.h"
+
+namespace quadraft::sparql::shacl {
+namespace {
+
+constexpr size_t kBytesPerReachedNode = 32;
+// A scan costs as much as going over so many bytes, besides its rows.
+constexpr size_t kWorkPerScan = 256;
+
+bool MayBeSubject(TermId id) {
+  return store::TagOf(id) == store::IdTag::kIri || store::TagOf(id) == store::IdTag::kBlank;
+}
+
+}  // namespace
+
+void SortAndDeduplicate(IdSet* ids) {
+  std::ranges::sort(*ids);
+  ids->erase(std::unique(ids->begin(), ids->end()), ids->end());
+}
+
+StatusOr<std::unique_ptr<DataGraph>> DataGraph::Open(std::shared_ptr<const store::ReadView> view,
+                                                     const Dataset& dataset, ExecContext* context) {
+  std::unique_ptr<DataGraph> data(new DataGraph(std::move(view), context));
+  QR_ASSIGN_OR_RETURN(data->type_, context->IdOf(Rdf("type")));
+  QR_ASSIGN_OR_RETURN(data->subclass_of_, context->IdOf(Rdfs("subClassOf")));
+  data->has_all_named_ = dataset.MergesAll();
+  if (!dataset.set) data->graphs_ = {store::kDefaultGraphId};
+  for (const rdf::Term& graph : dataset.default_graphs) {
+    if (IsMergedNamedGraphs(graph)) {
+      data->has_all_named_ = true;
+    } else {
+      QR_ASSIGN_OR_RETURN(data->graphs_.emplace_back(), context->IdOf(graph));
+    }
+  }
+  SortAndDeduplicate(&data->graphs_);
+  return data;
+}
+
+StatusOr<TermId> DataGraph::IdOf(const rdf::Term& term) {
+  TermId& id = ids_[&term];
+  if (id == store::kNoTerm) {
+    QR_ASSIGN_OR_RETURN(id, context_->IdOf(term));
+  }
+  return id;
+}
+
+bool DataGraph::Includes(TermId graph) const {
+  return (has_all_named_ && graph != store::kDefaultGraphId) ||
+         std::ranges::binary_search(graphs_, graph);
+}
+
+Status DataGraph::Scan(bool by_predicate, std::vector<TermId> prefix, RowVisitor visit) {
+  using store::Permutation;
+  const bool is_one_graph = graphs_.size() == 1 && !has_all_named_;
+  store::ScanSpec spec{.permutation = by_predicate ? Permutation::kPosg : Permutation::kSpog,
+                       .prefix = std::move(prefix)};
+  if (is_one_graph) {
+    spec.permutation = by_predicate ? Permutation::kGpos : Permutation::kGspo;
+    spec.prefix.insert(spec.prefix.begin(), graphs_.front());
+  }
+  // No quad has a term that only this query knows.
+  if (std::ranges::count(spec.prefix, store::IdTag::kLocal, store::TagOf) > 0) return OkStatus();
+  const auto scan = view_->Scan(spec);
+  MemoryCharge charge(context_);
+  while (true) {
+    QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch_));
+    QR_RETURN_IF_ERROR(context_->CountWork(kWorkPerScan + rows * sizeof(TermId)));
+    if (rows == 0) return OkStatus();
+    if (rows == store::kBatchRows) QR_RETURN_IF_ERROR(charge.Add(rows * 4 * sizeof(TermId)));
+    const auto& columns = batch_.columns;
+    for (size_t row = 0; row < rows; ++row) {
+      if (is_one_graph || Includes(columns.back()[row]))
+        visit(columns[0][row], columns[std::min<size_t>(1, columns.size() - 1)][row]);
+    }
+  }
+}
+
+StatusOr<bool> DataGraph::IsEmpty() {
+  QR_CHECK(!has_all_named_) << "only listed graphs can be missing";
+  for (const TermId graph : graphs_) {
+    if (store::TagOf(graph) == store::IdTag::kLocal) continue;
+    const auto scan = view_->Scan({.permutation = store::Permutation::kGspo,
+                                   .prefix = {graph},
+                                   .first_rows = 1,
+                                   .need = store::ScanNeed::kAnyRows});
+    QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch_));
+    if (rows > 0) return false;
+  }
+  return true;
+}
+
+StatusOr<IdSet> DataGraph::Objects(TermId subject, TermId predicate) {
+  return Step(predicate, {subject}, /*inverse=*/false);
+}
+
+StatusOr<std::vector<std::pair<TermId, TermId>>> DataGraph::PropertiesOf(TermId subject) {
+  std::vector<std::pair<TermId, TermId>> properties;
+  if (!MayBeSubject(subject)) return properties;
+  QR_RETURN_IF_ERROR(Scan(/*by_predicate=*/false, {subject}, [&](TermId predicate, TermId object) {
+    properties.emplace_back(predicate, object);
+  }));
+  properties.erase(std::unique(properties.begin(), properties.end()), properties.end());
+  return properties;
+}
+
+StatusOr<IdSet> DataGraph::Step(TermId predicate, const IdSet& nodes, bool inverse) {
+  IdSet reached;
+  const auto add = [&reached](TermId node, TermId) { reached.push_back(node); };
+  for (const TermId node : nodes) {
+    if (inverse) {
+      QR_RETURN_IF_ERROR(Scan(/*by_predicate=*/true, {predicate, node}, add));
+    } else if (MayBeSubject(node)) {
+      QR_RETURN_IF_ERROR(Scan(/*by_predicate=*/false, {node, predicate}, add));
+    }
+  }
+  SortAndDeduplicate(&reached);
+  return reached;
+}
+
+StatusOr<IdSet> DataGraph::Reach(IdSet nodes,
+                                 absl::FunctionRef<StatusOr<IdSet>(const IdSet&)> step) {
+  IdSet reached;
+  absl::flat_hash_set<TermId> seen;  // It is never iterated.
+  MemoryCharge charge(context_);
+  while (!nodes.empty()) {
+    QR_ASSIGN_OR_RETURN(nodes, step(nodes));
+    std::erase_if(nodes, [&seen](TermId node) { return !seen.insert(node).second; });
+    reached.insert(reached.end(), nodes.begin(), nodes.end());
+    QR_RETURN_IF_ERROR(charge.Set(reached.size() * kBytesPerReachedNode));
+  }
+  std::ranges::sort(reached);
+  return reached;
+}
+
+StatusOr<IdSet> DataGraph::Follow(const Path& path, const IdSet& nodes, bool inverse) {
+  if (path.kind == PathKind::kLink) {
+    QR_ASSIGN_OR_RETURN(const TermId predicate, IdOf(path.iri));
+    return Step(predicate, nodes, inverse);
+  }
+  if (path.kind == PathKind::kInverse) return Follow(*path.args[0], nodes, !inverse);
+  IdSet reached;
+  if (path.kind == PathKind::kSequence) {
+    reached = nodes;
+    for (size_t i = 0; i < path.args.size(); ++i) {
+      const Path& part = *path.args[inverse ? path.args.size() - 1 - i : i];
+      QR_ASSIGN_OR_RETURN(reached, Follow(part, reached, inverse));
+    }
+    return reached;
+  }
+  if (path.kind == PathKind::kZeroOrMore || path.kind == PathKind::kZeroOrOne) reached = nodes;
+  const bool repeats = path.kind == PathKind::kZeroOrMore || path.kind == PathKind::kOneOrMore;
+  for (const auto& part : path.args) {
+    const auto step = [&](const IdSet& from) { return Follow(*part, from, inverse); };
+    QR_ASSIGN_OR_RETURN(const IdSet more, repeats ? Reach(nodes, step) : step(nodes));
+    reached.insert(reached.end(), more.begin(), more.end());
+  }
+  SortAndDeduplicate(&reached);
+  return reached;
+}
+
+StatusOr<const IdSet*> DataGraph::SubclassesOf(TermId type) {
+  if (const auto known = subclasses_.find(type); known != subclasses_.end()) return &known->second;
+  QR_ASSIGN_OR_RETURN(IdSet classes, Reach({type}, [this](const IdSet& above) {
+                        return Step(subclass_of_, above, /*inverse=*/true);
+                      }));
+  classes.push_back(type);
+  SortAndDeduplicate(&classes);
+  QR_RETURN_IF_ERROR(charge_.Add(classes.capacity() * sizeof(TermId)));
+  return &(subclasses_[type] = std::move(classes));
+}
+
+StatusOr<bool> DataGraph::IsInstance(TermId node, TermId type) {
+  QR_ASSIGN_OR_RETURN(const IdSet* const classes, SubclassesOf(type));
+  QR_ASSIGN_OR_RETURN(const IdSet types, Objects(node, type_));
+  return std::ranges::any_of(
+      types, [classes](TermId one) { return std::ranges::binary_search(*classes, one); });
+}
+
+}  // namespace quadraft::sparql::shacl

@@ -1,0 +1,74 @@
+// The data graph of a validation, which is the default graph of a dataset over a view. A triple
+// that several merged graphs have counts once.
+//
+// A method that returns a set of ids returns it in ascending order. All return the errors of the
+// view, and stop when the query is cancelled.
+#ifndef QUADRAFT_SPARQL_SHACL_DATA_GRAPH_H_
+#define QUADRAFT_SPARQL_SHACL_DATA_GRAPH_H_
+
+#include <map>
+#include <memory>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
+#include "sparql/algebra/algebra.h"
+#include "sparql/exec/context.h"
+
+namespace quadraft::sparql::shacl {
+
+using IdSet = std::vector<TermId>;
+
+void SortAndDeduplicate(IdSet* ids);
+
+class DataGraph {
+ public:
+  // `view` must have the ids of `context`, which must outlive the object.
+  static StatusOr<std::unique_ptr<DataGraph>> Open(std::shared_ptr<const store::ReadView> view,
+                                                   const Dataset& dataset, ExecContext* context);
+
+  // Returns the id of a term, which must stay at its address for as long as this object lives.
+  StatusOr<TermId> IdOf(const rdf::Term& term);
+
+  StatusOr<bool> IsEmpty();
+  StatusOr<IdSet> Objects(TermId subject, TermId predicate);
+  // Returns the predicates and the objects of a subject's triples.
+  StatusOr<std::vector<std::pair<TermId, TermId>>> PropertiesOf(TermId subject);
+  // Returns the nodes that `path` leads to from any of `nodes`, or backwards with `inverse`.
+  StatusOr<IdSet> Follow(const Path& path, const IdSet& nodes, bool inverse = false);
+
+  // Returns the class and all classes below it. The result lives as long as this object.
+  StatusOr<const IdSet*> SubclassesOf(TermId type);
+  StatusOr<bool> IsInstance(TermId node, TermId type);
+
+ private:
+  using RowVisitor = absl::FunctionRef<void(TermId first, TermId second)>;
+
+  DataGraph(std::shared_ptr<const store::ReadView> view, ExecContext* context)
+      : view_(std::move(view)), context_(context), charge_(context) {}
+
+  bool Includes(TermId graph) const;
+  // Scans the triples that begin with `prefix` in the order SPO, or POS with `by_predicate`. The
+  // visitor gets the next two columns, of which the second may be the graph.
+  Status Scan(bool by_predicate, std::vector<TermId> prefix, RowVisitor visit);
+  StatusOr<IdSet> Step(TermId predicate, const IdSet& nodes, bool inverse);
+  // Returns the nodes that one or more applications of `step` reach.
+  StatusOr<IdSet> Reach(IdSet nodes, absl::FunctionRef<StatusOr<IdSet>(const IdSet&)> step);
+
+  const std::shared_ptr<const store::ReadView> view_;
+  ExecContext* const context_;
+  MemoryCharge charge_;
+  // The data graph merges the listed graphs, and all named graphs if the flag is set.
+  IdSet graphs_;
+  bool has_all_named_ = false;
+  TermId type_, subclass_of_;
+  absl::flat_hash_map<const rdf::Term*, TermId> ids_;  // It is never iterated.
+  std::map<TermId, IdSet> subclasses_;
+  store::ColumnBatch batch_;
+};
+
+}  // namespace quadraft::sparql::shacl
+
+#endif  // QUADRAFT_SPARQL_SHACL_DATA_GRAPH_H_
