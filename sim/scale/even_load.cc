@@ -82,8 +82,6 @@ Status EvenLoad::AwaitAnswers() {
 
 // The first user must be an admin. The clients then use a token of that user.
 Status EvenLoad::LogIn() {
-  // Sending these entries to 999 learners would take one core longer than an election timeout.
-  cluster_.set_charges_work(false);
   std::string answer;
   const auto put = [this, &answer](std::string path, std::string body) {
     Send(clients_.front(), {.method = "PUT", .path = std::move(path), .body = std::move(body)},
@@ -102,12 +100,14 @@ Status EvenLoad::LogIn() {
   if (pieces.end() - name < 3) return Internal("answers: there is no token in ", answer);
   authorization_ = "Bearer " + name[2];
   world_.RunFor(seconds(1));
-  cluster_.set_charges_work(true);
   return OkStatus();
 }
 
 Status EvenLoad::Populate() {
   static_assert(MeteredCluster::kShardsPerNodeMax <= kConnectionsPerNode);
+  // With the first updates that have a login, all nodes ask the system leader for the signing key
+  // at once. That would take one core longer than an election timeout.
+  cluster_.set_charges_work(!cluster_.has_logins());
   if (cluster_.has_logins()) QR_RETURN_IF_ERROR(LogIn());
   for (uint64_t number = 0, full = 0; full < subjects_.size(); ++number) {
     std::vector<uint64_t>& subjects = subjects_[cluster_.ShardOfSubject(SubjectIri(number))];
@@ -120,7 +120,9 @@ Status EvenLoad::Populate() {
     Send(clients_[full++ % clients_.size()], InsertRequest(quads),
          [this](const StatusOr<std::string>& body) { failure_.Update(body.status()); });
   }
-  return AwaitAnswers();
+  const Status populated = AwaitAnswers();
+  cluster_.set_charges_work(true);
+  return populated;
 }
 
 // The cluster draws the home of a session, so the clients register until they have the right ones.
