@@ -167,7 +167,7 @@ def write_edges(folder: pathlib.Path, count: int) -> None:
 
 
 def time_algorithms(options: argparse.Namespace, _: contextlib.ExitStack, cluster: Cluster) -> None:
-    import igraph
+    import igraph  # type: ignore[import]
 
     def reached(distances: list[list[float]]) -> float:
         return sum(one for one in distances[0] if one < 1e18)
