@@ -65,10 +65,10 @@ Task<StatusOr<RowsPtr>> Answer(Query query, GatherOptions options,
 
 GatherOptions OptionsWithin(GatherOptions options, const Progress& progress) {
   options.limits = LimitsWithin(*progress.context);
-  const bool forgets_grants = progress.runner->runs_graph_service()
-                                  ? QR_MUTANT("path-through-hidden-graph")
-                                  : QR_MUTANT("validation-sees-hidden-graph");
-  if (forgets_grants) options.grants = {};
+  if (QR_MUTANT("path-through-hidden-graph") && progress.runner->runs_graph_service())
+    options.grants = {};
+  if (QR_MUTANT("validation-sees-hidden-graph") && !progress.runner->runs_graph_service())
+    options.grants = {};
   return options;
 }
 

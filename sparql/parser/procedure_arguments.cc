@@ -60,7 +60,7 @@ PatternPtr InGraph(PatternPtr pattern, const std::optional<VarOrTerm>& graph) {
 }
 
 // Returns the distinct values that `pattern` gives to all of `variables`.
-PatternPtr DistinctValues(PatternPtr pattern, std::vector<Var> variables) {
+PatternPtr DistinctArguments(PatternPtr pattern, std::vector<Var> variables) {
   std::vector<ExpressionPtr> bound;
   for (const Var variable : variables) {
     bound.push_back(MakeExpression(ExpressionKind::kFunction, MakeVariable(variable)));
@@ -138,7 +138,7 @@ class ArgumentBinder {
       if (supplied.empty()) continue;
       QR_RETURN_IF_ERROR(CountCopy(*outer->pattern));
       PatternPtr values =
-          DistinctValues(InGraph(ClonePattern(*outer->pattern), outer->graph), supplied);
+          DistinctArguments(InGraph(ClonePattern(*outer->pattern), outer->graph), supplied);
       input = input == nullptr
                   ? std::move(values)
                   : MakePattern(PatternKind::kJoin, std::move(input), std::move(values));

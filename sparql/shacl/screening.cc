@@ -122,6 +122,7 @@ class Screening::Compiler {
     if (path.kind == PathKind::kInverse) return Along(*path.args[0], to, from);
     if (path.kind == PathKind::kAlternative) {
       std::vector<OwnedPattern> branches;
+      branches.reserve(path.args.size());
       for (const auto& part : path.args) branches.push_back(Along(*part, from, to));
       return NewUnion(std::move(branches));
     }
