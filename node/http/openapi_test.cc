@@ -750,6 +750,8 @@ TEST_F(OpenApiTest, EveryOperationAnswersAsDescribed) {
   UseGraph("/store/a/b");
   Send("POST", "/store", 201, kTurtleType, kTriple);
   Get("/store?all");
+  Send("POST", "/ds/shacl", 200, kTurtleType, kTriple);
+  Send("POST", "/ds/shacl?graph=urn:missing", 404, kTurtleType, kTriple);
   UseSessions();
   UseRdf4j();
   UseTransactions();
