@@ -65,7 +65,7 @@ export default function ValidatePage(): JSX.Element {
   const [graph, setGraph] = useState(place.value.params["graph"] ?? "");
   const [target, setTarget] = useState("");
   const [outcome, setOutcome] = useState<Outcome | "running">();
-  const running = useRef<AbortController>();
+  const running = useRef<AbortController | undefined>(undefined);
   useEffect(() => () => running.current?.abort(), []);
   const syntax = chosenSyntax ?? byContent(shapes.slice(0, syntaxSampleLength));
 
