@@ -18,7 +18,7 @@ async function validate(page, shapes) {
   await page.getByRole("button", { name: "Validate" }).click();
 }
 
-test("a report is a table with one row for each result", async () => {
+test("a report has one row for each result", async () => {
   const page = await open(`#/validate?graph=${encodeURIComponent(graph)}`);
   await validate(page, `:S sh:targetClass :Person ; sh:property
     [ sh:path :age ; sh:maxLength 3 ; sh:message "Too long: ${markup}" ] ,
