@@ -751,7 +751,8 @@ TEST_F(OpenApiTest, EveryOperationAnswersAsDescribed) {
   Send("POST", "/store", 201, kTurtleType, kTriple);
   Get("/store?all");
   Send("POST", "/ds/shacl", 200, kTurtleType, kTriple);
-  Send("POST", "/ds/shacl?graph=urn:missing", 404, kTurtleType, kTriple);
+  Send("POST", "/ds/shacl?graph=urn:missing", 404, kTurtleType,
+       "<urn:shape> <http://www.w3.org/ns/shacl#targetNode> <urn:a> .");
   UseSessions();
   UseRdf4j();
   UseTransactions();
