@@ -232,6 +232,7 @@ class ProcedureRunner::Host : public ProcedureHost {
   // Makes one call for each combination of arguments and parameters.
   Status GroupInputs() {
     std::vector<size_t> columns;
+    columns.reserve(call_->argument_count + call_->parameters.size());
     for (size_t i = 0; i < call_->argument_count; ++i) columns.push_back(slots_[i].input);
     for (const Var parameter : call_->parameters)
       columns.push_back(ColumnIn(input_variables_, parameter));
