@@ -21,7 +21,7 @@ class Adjacency {
   // The most memory that building takes for each edge and each vertex, and for each weight.
   static constexpr size_t kBytesPerEdge = 8, kBytesPerVertex = 8, kBytesPerWeight = 16;
 
-  // Of parallel edges, the lightest one stays. There must be fewer than 2^32 edges.
+  // This keeps only the lightest of parallel edges. There must be fewer than 2^32 edges.
   Adjacency(size_t vertices, const EdgeList& edges);
   // Returns the graph with all edges turned around, and without weights.
   Adjacency Reversed() const;

@@ -70,7 +70,7 @@ StatusOr<std::vector<rdf::Quad>> ReadReport(rdf::Syntax syntax, std::string_view
   return triples;
 }
 
-// Of several messages, the one in English or without a language is shown.
+// If a result has several messages, the cell shows one in English or without a language.
 std::string CellOf(const shacl::ShapesGraph& report, const rdf::Term& result,
                    std::string_view property) {
   const std::span<const rdf::Term> values = report.Objects(result, shacl::Sh(property));

@@ -48,7 +48,7 @@ function pathText(graph: Graph, node: string, isNested: boolean): string {
   return bracket(parts.join(alternatives ? " | " : " / "));
 }
 
-// Of several messages, this prefers the reader's language, and then one without a language.
+// This prefers a message in the reader's language, and then one without a language.
 function bestMessage(messages: Term[]): string {
   const own = navigator.language.split("-")[0];
   const chosen = messages.find((one) => one["xml:lang"]?.split("-")[0] === own) ?? messages.find((one) => !one["xml:lang"]);
