@@ -39,7 +39,7 @@ void WarnOfUnknownRegions(const SettingValue& regions, const Shards& shards, Dry
 }  // namespace
 
 DryRunReport DryRunOfSetting(const txn::RecordChange& change, LiveSettings& settings,
-                       const Shards& shards) {
+                             const Shards& shards) {
   const std::string name = change.name.substr(kSettingRecords.size());
   const Setting& setting = *FindSetting(name);
   const std::string now = FormatSetting(setting, settings.Value(name));

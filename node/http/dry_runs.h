@@ -13,7 +13,7 @@ namespace quadraft::node {
 
 // `change` is a result of SettingChange (settings_page.h).
 DryRunReport DryRunOfSetting(const txn::RecordChange& change, LiveSettings& settings,
-                       const Shards& shards);
+                             const Shards& shards);
 // `formats` are those that the cluster writes now.
 DryRunReport DryRunOfUpgrade(uint32_t formats);
 

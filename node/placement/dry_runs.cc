@@ -18,7 +18,7 @@ std::string ShardSizeText(const ShardChangeFacts& facts, ShardId shard) {
 }
 
 DryRunReport DryRunOfSplit(const ShardChangeFacts& facts, const placement::ShardRow& row,
-                     uint32_t bucket) {
+                           uint32_t bucket) {
   DryRunReport run;
   run.effects.push_back(StrCat("Shard ", row.id, " keeps the buckets ", row.buckets.begin, " to ",
                                bucket - 1, ", and a new shard gets the buckets ", bucket, " to ",
@@ -35,7 +35,7 @@ DryRunReport DryRunOfSplit(const ShardChangeFacts& facts, const placement::Shard
 }
 
 DryRunReport DryRunOfMerge(const ShardChangeFacts& facts, const placement::ShardRow& lower,
-                     const placement::ShardRow& upper) {
+                           const placement::ShardRow& upper) {
   DryRunReport run;
   run.effects.push_back(StrCat("Shard ", lower.id, " gets the buckets ", lower.buckets.begin,
                                " to ", upper.buckets.end - 1, ", and shard ", upper.id, " ends."));
