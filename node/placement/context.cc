@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "absl/cleanup/cleanup.h"
+
 namespace quadraft::node {
 
 Task<StatusOr<std::string>> PlacementContext::Call(NodeId to, RpcMethod method, std::string request,
@@ -46,8 +48,10 @@ Task<Status> PlacementContext::Edit(DirectoryEdit edit,
     co_await edited_.After(edited_.count(), deadline);
   }
   editing_ = true;
+  // The caller's coroutine may be destroyed during the wait, as that of a replaced compaction is.
+  absl::Cleanup end_edit = [this] { editing_ = false; };
   const Status done = co_await EditAlone(std::move(edit), others, Now() + kCallTimeout);
-  editing_ = false;
+  std::move(end_edit).Invoke();
   edited_.Notify();
   co_return done;
 }

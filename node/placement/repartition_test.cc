@@ -109,6 +109,20 @@ TEST_F(RepartitionTest, ACancelledChangeLeavesNoReplicaBehind) {
   ExpectAllQuadsEverywhere();
 }
 
+// An erasure cancels the change by an edit of the directory, and the second erasure ends the first.
+TEST_F(RepartitionTest, AnErasureThatIsReplacedDuringItsEditLeavesTheDirectoryOpen) {
+  const NodeId leader = cluster_.leader().value_or(kAsked);
+  ASSERT_EQ(Begin("predicate:2", "shards=4").status, 200);
+  for (int i = 0; i < 40; ++i) {
+    cluster_.Send(leader, {.method = "POST", .path = "/compact", .query = "erase=true"},
+                  [](auto) {});
+    cluster_.world().RunFor(microseconds(300) * i);
+  }
+  EXPECT_EQ(AwaitOutcome().find("running"), std::string::npos);
+  EXPECT_TRUE(cluster_.WaitUntilSettled());
+  EXPECT_EQ(cluster_.Split(kAsked, cluster_.directory().shards[0].id).status, 200);
+}
+
 TEST_F(RepartitionTest, TheChangeWaitsForASilentNodeAndSaysSo) {
   ASSERT_EQ(Begin("predicate:2", "shards=4").status, 200);
   cluster_.process(NodeId{4}).Crash();
