@@ -6,7 +6,8 @@
 log         Writes to one node, with and without preallocate-log.
 background  The p99 of steady writes beside moves, backups and merges, with and without a budget.
 cold        Queries that find nothing in the page cache. --baseline names a program to compare with.
-            If fio and strace are installed, the same reads are replayed with other system calls.
+            If fio and strace are installed, the same reads are replayed with pread, with the
+            node's hints, through mapped files, and with io_uring.
 """
 
 import argparse
@@ -16,6 +17,7 @@ import contextlib
 import http.client
 import itertools
 import json
+import mmap
 import os
 import pathlib
 import re
@@ -40,8 +42,12 @@ COLD_QUERIES = {
     "scattered": "SELECT ?s ?t { ?s <urn:mark> 1 ; <urn:text> ?t }",
     "scan": "SELECT (SUM(STRLEN(?t)) AS ?n) { ?s <urn:text> ?t }",
 }
-FIO_ENGINES = {"pread": ["psync"], "io_uring": ["io_uring", "--iodepth=32"]}
+# So many reads are under way at once, with hints and with io_uring.
+QUEUE_DEPTH = 32
 SUBJECTS = itertools.count()
+
+# A read has a file, an offset and a length.
+Reads = list[tuple[str, int, int]]
 
 
 def measure_log(options: argparse.Namespace) -> None:
@@ -159,29 +165,67 @@ def restart(cluster: Cluster, program: str, cold: bool) -> None:
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED) if cold else file.read()
 
 
-def replay_reads(cluster: Cluster, query: str, turns: int) -> None:
-    """Traces the reads of the query, and lets fio repeat them with no work in between."""
-    trace, log = cluster.folder / "trace", cluster.folder / "iolog"
+def trace_reads(cluster: Cluster, query: str) -> Reads:
+    """Returns the reads of the query. They go to links, which a compaction does not remove."""
+    links = cluster.folder / "links"
+    shutil.rmtree(links, ignore_errors=True)
+    links.mkdir()
+    trace = cluster.folder / "trace"
     command = ["strace", "-qq", "-f", "-y", "-s0", "-e", "pread64", "-o", str(trace)]
     with subprocess.Popen([*command, "-p", str(cluster.pids()[0])]) as tracer:
         time.sleep(0.5)
+        for table in (cluster.data(1) / "state").glob("*.ldb"):
+            with contextlib.suppress(FileNotFoundError):
+                os.link(table, links / table.name)
         cluster.select(1, query)
         tracer.terminate()
-    reads = re.findall(r'<(\S+\.ldb)>, "".*, (\d+), (\d+)\)', trace.read_text())
-    require(reads, "strace has seen no read of a table")
-    tables = sorted({table for table, _, _ in reads})
-    lines = [f"{table} {action}" for table in tables for action in ("add", "open")]
-    lines += [f"{table} read {offset} {length}" for table, length, offset in reads]
+    found = re.findall(r'/([^/]+\.ldb)>, "".*, (\d+), (\d+)\)', trace.read_text())
+    reads = [(str(links / name), int(offset), int(length)) for name, length, offset in found]
+    return [read for read in reads if os.path.exists(read[0])]
+
+
+def replay_here(reads: Reads, method: str, cold: bool) -> float:
+    """Returns the milliseconds of the reads by pread, by hints and pread, or by mmap."""
+    with contextlib.ExitStack() as stack:
+        files = {path: stack.enter_context(open(path, "rb")) for path in {read[0] for read in reads}}
+        for file in files.values():
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED) if cold else file.read()
+        numbers = {path: file.fileno() for path, file in files.items()}
+        maps = {path: stack.enter_context(mmap.mmap(n, 0, prot=mmap.PROT_READ)) for path, n in numbers.items()}
+        begun = time.monotonic()
+        for first in range(0, len(reads), QUEUE_DEPTH):
+            batch = reads[first:first + QUEUE_DEPTH]
+            # The node gives hints only after it has had to wait for the disk.
+            for path, offset, length in batch if method == "hints" and cold else ():
+                os.posix_fadvise(numbers[path], offset, length, os.POSIX_FADV_WILLNEED)
+            for path, offset, length in batch:
+                _ = maps[path][offset:offset + length] if method == "mmap" else os.pread(numbers[path], length, offset)
+        return 1000 * (time.monotonic() - begun)
+
+
+def replay_with_io_uring(reads: Reads, log: pathlib.Path, cold: bool) -> float:
+    lines = [f"{path} {action}" for path in sorted({read[0] for read in reads}) for action in ("add", "open")]
+    lines += [f"{path} read {offset} {length}" for path, offset, length in reads]
     log.write_text("\n".join(["fio version 2 iolog", *lines, ""]))
+    command = ["fio", "--name=replay", f"--read_iolog={log}", "--ioengine=io_uring", f"--iodepth={QUEUE_DEPTH}"]
+    command += [f"--invalidate={int(cold)}", "--fadvise_hint=0", "--readonly", "--output-format=json"]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    require(done.returncode == 0, f"fio has failed: {done.stderr}{done.stdout:.500}")
+    return float(json.loads(done.stdout)["jobs"][0]["read"]["runtime"])
+
+
+def replay_reads(cluster: Cluster, query: str, turns: int) -> None:
+    """Repeats the reads of the query with no work in between, which bounds what a method can gain."""
+    reads = trace_reads(cluster, query)
+    require(reads, "strace has seen no read of a table; raise --quads")
     for cold in (True, False):
-        row = f"  {len(reads)} reads replayed {'cold' if cold else 'warm'}:"
-        for name, (engine, *flags) in FIO_ENGINES.items():
-            command = ["fio", "--name=replay", f"--read_iolog={log}", f"--ioengine={engine}"]
-            command += [f"--invalidate={int(cold)}", "--fadvise_hint=0", "--readonly", *flags]
-            runs = [subprocess.check_output([*command, "--output-format=json"]) for _ in range(turns)]
-            times = [json.loads(run)["jobs"][0]["read"]["runtime"] for run in runs]
-            row += f" {name} {statistics.median(times):.0f} ms"
-        say(row)
+        times = collections.defaultdict(list)
+        for _ in range(turns):
+            for method in ("pread", "hints", "mmap"):
+                times[method].append(replay_here(reads, method, cold))
+            times["io_uring"].append(replay_with_io_uring(reads, cluster.folder / "iolog", cold))
+        medians = " ".join(f"{method} {statistics.median(ms):.1f} ms" for method, ms in times.items())
+        say(f"  {len(reads)} reads replayed {'cold' if cold else 'warm'}: {medians}")
 
 
 def measure_cold(options: argparse.Namespace) -> None:
