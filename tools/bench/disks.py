@@ -200,7 +200,8 @@ def replay_here(reads: Reads, method: str, cold: bool) -> float:
                 os.posix_fadvise(numbers[path], offset, length, os.POSIX_FADV_WILLNEED)
             for path, offset, length in batch:
                 _ = maps[path][offset:offset + length] if method == "mmap" else os.pread(numbers[path], length, offset)
-        return 1000 * (time.monotonic() - begun)
+        seconds = time.monotonic() - begun
+    return 1000 * seconds
 
 
 def replay_with_io_uring(reads: Reads, log: pathlib.Path, cold: bool) -> float:
