@@ -176,9 +176,16 @@ void Node::ConfigureStates() {
   SetBudgets(*live_settings_, shards_.get(), storage_->kv());
   // A stopping node keeps the priority zero that ShutDown gives it.
   if (lifecycle_.leaving) return;
-  replicas_->SetPriority(placement::PriorityInRegion(options_.replica.raft.priority,
-                                                     options_.placement.locality.region,
-                                                     live_settings_->Value("preferred-regions")));
+  uint32_t priority = placement::PriorityInRegion(options_.replica.raft.priority,
+                                                  options_.placement.locality.region,
+                                                  live_settings_->Value("preferred-regions"));
+  // A node that is being decommissioned must give up the system group, and must not get it back.
+  if (elastic) {
+    const auto own = shards_->directory().nodes.find(options_.id);
+    if (own != shards_->directory().nodes.end() && own->second.decommissioning)
+      priority = std::min<uint32_t>(priority, 1);
+  }
+  replicas_->SetPriority(priority);
 }
 
 }  // namespace quadraft::node

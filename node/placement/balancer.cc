@@ -237,11 +237,13 @@ NodeId Balancer::EmptiedNode() const {
 }
 
 // Returns the voter that should lead the system group if this node is to lose its vote, or zero.
+// A voter with a lower priority would hand the group back before it could change the members, so
+// this node then keeps its vote.
 NodeId Balancer::BetterSystemLeader(const placement::Observations& seen,
                                     const std::vector<NodeId>& wanted) const {
   if (std::binary_search(wanted.begin(), wanted.end(), context_.self)) return {};
   NodeId best;
-  int64_t best_priority = -1;
+  int64_t best_priority = int64_t{context_.replicas.priority()} - 1;
   for (const NodeId node : wanted) {
     const placement::NodeState state = seen.Of(node);
     if (!context_.system().configuration().IsVoter(node) || !seen.IsLive(node) || state.draining ||

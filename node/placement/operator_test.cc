@@ -289,6 +289,37 @@ TEST(MoveOfLeaderTest, PassesOverADeadVoterWithAHigherPriority) {
   EXPECT_NE(replicas.Successor(row.group, {}).value_or(kDead), kDead);
 }
 
+TEST(MoveOfLeaderTest, ANodeGivesUpItsPriorityWhileItIsDecommissioned) {
+  constexpr NodeId kPreferred{1};
+  constexpr uint32_t kPriority = raft::kPriorityDefault + 1;
+  ElasticCluster cluster(/*seed=*/1, {}, [kPreferred](NodeId id, NodeOptions* options) {
+    if (id == kPreferred) options->replica.raft.priority = kPriority;
+  });
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  const replica::ReplicaHost& replicas = cluster.node(kPreferred)->replicas();
+  EXPECT_EQ(replicas.priority(), kPriority);
+  ASSERT_EQ(cluster.Ask(NodeId{2}, "POST", "/nodes/1/decommission").status, 200);
+  EXPECT_TRUE(cluster.world().RunUntilTrue([&] { return replicas.priority() == 1; }, seconds(5)));
+  const auto has_left = [&] {
+    return !cluster.node(NodeId{2})->shards().directory().nodes.contains(kPreferred);
+  };
+  EXPECT_TRUE(cluster.world().RunUntilTrue(has_left, seconds(60)));
+}
+
+TEST(MoveOfLeaderTest, APreferredNodeKeepsTheSystemGroupWhenVotersAreReduced) {
+  for (NodeId preferred{1}; preferred <= NodeId{4}; preferred = preferred.Next()) {
+    ElasticCluster cluster(/*seed=*/1, {}, [preferred](NodeId id, NodeOptions* options) {
+      if (id == preferred) options->replica.raft.priority = raft::kPriorityDefault + 1;
+    });
+    ASSERT_TRUE(cluster.WaitUntilSettled());
+    cluster.world().RunFor(seconds(10));
+    const Shard& system = cluster.node(preferred)->shards().system();
+    const RaftTerm term = system.term();
+    cluster.world().RunFor(seconds(10));
+    EXPECT_EQ(system.term(), term) << "the system group changes hands around node " << preferred;
+  }
+}
+
 class DepartedNodeTest : public testing::Test {
  protected:
   static constexpr NodeId kStays{1}, kLeaves{4};
