@@ -342,6 +342,7 @@ void Node::MakeServices() {
   const auto forget = [this] {
     placement_->ForgetJournaledWrites();
     queries_->shapes().Clear();
+    mutations_->ForgetErased();
     ranges_->DropChangeReadings();
     for (const auto& service : services_) service->ForgetErased();
   };
@@ -364,7 +365,8 @@ void Node::MakeServices() {
                                                             .resources = resources_,
                                                             .sessions_known = options_.sessions.known,
                                                             .changes = changes_.get(),
-                                                            .batches = options_.batches});
+                                                            .batches = options_.batches,
+                                                            .metadata = metadata_.get()});
   members_ = std::make_unique<Members>(env_, options_.id, kSystemGroup, *replicas_, same_members_.get(), options_.peer_address);
   newcomers_ = std::make_unique<Newcomers>(env_, options_.id, options_.replica.wire_version, *replicas_, *identity_, *rpc_, tasks_);
   members_->CheckWith([this](const MembersRequest& request) { return CheckNewMembers(*newcomers_, *keys_, request); });

@@ -667,6 +667,7 @@ constexpr Planted kPlanted[] = {
 #include "core/base/saga_mutants.inc"
 #include "core/base/sealing_mutants.inc"
 #include "core/base/search_mutants.inc"
+#include "core/base/shapes_mutants.inc"
 #include "core/base/text_mutants.inc"
 #include "core/base/vector_mutants.inc"
 };

@@ -40,6 +40,10 @@ QR_COUNTER(update_batches_total, "quadraft_update_batches_total", "",
            "Batches in which this node has sent several updates as one commit.")
 QR_COUNTER(updates_batched_total, "quadraft_updates_batched_total", "",
            "Updates that were part of such a batch.")
+QR_COUNTER(commit_validations_total, "quadraft_update_validations_total", "",
+           "Validations of updates and batches against the stored shapes, including repeated ones.")
+QR_COUNTER(commit_refusals_total, "quadraft_update_violations_total", "",
+           "Updates that this node has refused because they would violate the stored shapes.")
 QR_COUNTER(dry_runs_total, "quadraft_update_dry_runs_total", "",
            "Updates that clients asked to have evaluated without a commit.")
 QR_COUNTER(quads_inserted_total, "quadraft_quads_inserted_total", "",

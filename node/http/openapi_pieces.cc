@@ -364,8 +364,10 @@ constexpr Response kResponses[] = {
     {"404", 404, "The named resource does not exist, or the feature is turned off.", "@error",
      "Quadraft-Outcome Quadraft-Inserted Quadraft-Timestamp"},
     {"406", 406, "The node can send none of the media types in `Accept`.", "@error"},
-    {"409", 409, "The request conflicts with another one, or what it creates exists already.",
-     "@error", "Quadraft-Outcome"},
+    {"409", 409,
+     "The request conflicts with another one, or what it creates exists already. If the body is a "
+     "validation report, the data would violate the stored shapes, and a retry does not help.",
+     "@error application/shacl-validation-report+n-quads", "Quadraft-Outcome"},
     {"410", 410,
      "The history no longer has the moment of a read. For a write, the session has ended or no "
      "longer keeps the outcome of this sequence number, and an earlier copy may have been applied.",

@@ -134,10 +134,9 @@ TEST(Rdf4jDialectTest, OlderLeadersRefuseBoundBlankNodes) {
 TEST_F(Rdf4jTest, BodyGoesToEveryContext) {
   const Parameters contexts = {{"context", "<e:g>"}, {"context", "null"}, {"context", "_:h"}};
   EXPECT_EQ(Add("<e:a> <e:p> <e:b> . <e:a> <e:p>", contexts), 400);
-  EXPECT_EQ(
-      Add("<e:a> <e:p> <e:b> .",
-          {{"context", "<e:g>"}, {"context", "<http://rdf4j.org/schema/rdf4j#SHACLShapeGraph>"}}),
-      501);
+  EXPECT_EQ(Add("<e:a> <e:p> <e:b> .",
+                {{"context", "<e:g>"}, {"context", "<http://www.ontotext.com/count>"}}),
+            501);
   EXPECT_EQ(Call("PUT", "/statements", contexts, "text/turtle", "<e:a> <e:p> <e:b> .").status, 501);
   EXPECT_EQ(
       Add(std::string(kCopiedBodyBytesMax / 100 + 1, ' '), Parameters(100, {"context", "null"})),

@@ -7,6 +7,7 @@
 #include "node/saga/owners.h"
 #include "node/shard/shards.h"
 #include "sparql/protocol/errors.h"
+#include "sparql/protocol/shape_refusal.h"
 
 namespace quadraft::node::saga {
 namespace {
@@ -20,7 +21,7 @@ constexpr uint32_t kTroublesUntilLogged = 8;
 // and an unknown outcome fail no step.
 bool IsStepError(const Status& status) {
   if (IsChangedRead(status)) return false;
-  if (IsUnmetRequirement(status)) return true;
+  if (IsUnmetRequirement(status) || sparql::IsShapeRefusal(status)) return true;
   const int code = sparql::HttpStatusFor(status);
   return code == 400 || code == 403 || code == 404 || code == 413 || code == 422 || code == 501 ||
          absl::IsAlreadyExists(status);

@@ -4,6 +4,7 @@
 
 #include "node/base/json.h"
 #include "sparql/protocol/errors.h"
+#include "sparql/protocol/shape_refusal.h"
 
 namespace quadraft::node {
 namespace {
@@ -83,7 +84,7 @@ Status SessionError(const proto::MutationResponse& response) {
     case SessionVerdict::kRepeated:
       break;
   }
-  return Status(static_cast<absl::StatusCode>(response.code()), Absl(response.message()));
+  return sparql::WithReportOfRefusal(Status(static_cast<absl::StatusCode>(response.code()), Absl(response.message())), response.report());
 }
 
 std::string_view OutcomeOf(const StatusOr<proto::MutationResponse>& response) {

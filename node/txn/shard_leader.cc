@@ -31,13 +31,14 @@ bool StopsWrites(const Shard& shard) {
 }  // namespace
 
 ShardLeader::ShardLeader(Env& env, Shard& shard, Oracle& oracle, TaskScope& tasks,
-                         const TransactionOptions& options, Recover recover)
+                         const TransactionOptions& options, Recover recover, Shard* system)
     : env_(env),
       shard_(shard),
       oracle_(oracle),
       tasks_(tasks),
       options_(options),
-      recover_(std::move(recover)) {
+      recover_(std::move(recover)),
+      system_(system) {
   shard_.OnChange([this] {
     if (lead_ != nullptr && StopsWrites(shard_)) lead_->ended = true;
     shard_.changed().Notify();
@@ -52,8 +53,8 @@ ShardLeader::LeadPtr ShardLeader::Current() {
   if (!leads || StopsWrites(shard_)) return nullptr;
   if (lead_ != nullptr && !lead_->ended) return lead_;
   const LeadPtr thawed = std::move(lead_);
-  lead_ =
-      std::make_shared<Lead>(shard_.term(), ++leads_, shard_.buckets(), shard_.state().newest());
+  lead_ = std::make_shared<Lead>(shard_.term(), ++leads_, shard_.buckets(), shard_.state().newest(),
+                                 system_ == nullptr ? nullptr : &system_->state().records());
   // Nothing was written while the shard was frozen. Without these, each cut that is given up would
   // abort all updates whose snapshots are older than the last write.
   if (thawed != nullptr && thawed->open.empty()) {
@@ -122,7 +123,12 @@ txn::Participant::Step ShardLeader::Handle(Lead& lead, const txn::ShardRequest& 
     // What is about to be written there changes that number, too: it is waited for, and then has
     // changed.
     if (lead.in_flight.FindRival(locks) || lead.passable.FindReader(locks)) return {};
-    if (!AdmitsSession(request.prepare->session) ||
+    const SchemaClaim claim = ClaimOf(*request.prepare);
+    lead.schema.OnPrepare(claim);
+    const bool is_outdated =
+        !request.prepare->writes.empty() &&
+        !lead.schema.Admits(claim, lead.machine, shard_.state().transactions());
+    if (is_outdated || !AdmitsSession(request.prepare->session) ||
         lead.starvation_guard.ConflictsWithReservation(locks, env_.clock().Now(), &request.id)) {
       lead.machine.GiveUp(request.id);  // It may have latched while it waited for a grant.
       shard_.changed().Notify();
@@ -232,16 +238,22 @@ bool ShardLeader::IsFree(const txn::Footprint& locks, bool gives_way) {
     return false;
   }
   if (lead == nullptr) return true;
-  if (lead->held) return false;
+  if (lead->held || lead->schema.IsChanging(lead->machine, shard_.state().transactions()))
+    return false;
   if (lead->passable.size() > 0 &&
       (lead->passable.FindReader(locks) || lead->passable.FindRival(locks)))
     return false;
   return !lead->machine.MustWait(shard_.state().transactions(), locks);
 }
 
+Timestamp ShardLeader::SchemaFloor() {
+  const LeadPtr lead = Current();
+  return lead == nullptr ? Timestamp() : lead->schema.floor();
+}
+
 Task<StatusOr<ShardLeader::Written>> ShardLeader::Write(std::shared_ptr<const txn::Footprint> locks,
-                                                        std::string payload,
-                                                        MonotonicTime deadline) {
+                                                        std::string payload, MonotonicTime deadline,
+                                                        SchemaClaim claim) {
   const LeadPtr lead = Current();
   if (lead == nullptr) co_return NotLeading();
   if (lead->held) co_return Unavailable("the shard is being split or merged");
@@ -261,8 +273,11 @@ Task<StatusOr<ShardLeader::Written>> ShardLeader::Write(std::shared_ptr<const tx
     grant = co_await oracle_.AllocateTimestamp(until);
   } while (!grant.ok() && lead == Current() && until < deadline && env_.clock().Now() >= until);
   std::optional<Timestamp> at;
+  bool admitted = true;
   while (grant.ok() && lead == Current() && env_.clock().Now() < deadline) {
     const uint64_t seen = shard_.changed().count();
+    admitted = lead->schema.Admits(claim, lead->machine, shard_.state().transactions());
+    if (!admitted) break;
     at = lead->machine.Stamp(shard_.state().transactions(), ticket, *grant);
     if (at) break;
     AskForGrant(lead);
@@ -271,6 +286,7 @@ Task<StatusOr<ShardLeader::Written>> ShardLeader::Write(std::shared_ptr<const tx
   if (!at || lead != Current()) {
     lead->machine.Ended(ticket);
     shard_.changed().Notify();
+    if (!admitted) co_return Unavailable("nothing was done: the shapes were changed meanwhile");
     co_return Unavailable("nothing was done: no timestamp could be had for the update");
   }
   const uint64_t number = ++lead->proposed;
@@ -347,7 +363,10 @@ ShardLeader::Proposal ShardLeader::BeginProposal(Lead& lead, const txn::Transact
   const auto prepare = shard_.state().transactions().FindPrepared(decide->id);
   if (decide->commit) {
     lead.starvation_guard.Done(decide->id);
-    if (prepare != nullptr) proposal.written = prepare->locks;
+    if (prepare != nullptr) {
+      proposal.written = prepare->locks;
+      lead.schema.OnCommit(ClaimOf(*prepare), decide->timestamp);
+    }
     proposal.at = decide->timestamp;
   } else if (prepare != nullptr) {
     // All participants must reserve at the same time, or another one rejects the next attempt.
@@ -397,8 +416,14 @@ void ShardLeader::AskForGrant(const LeadPtr& lead) {
 }
 
 Task<void> ShardLeader::Ask(LeadPtr lead) {
-  const auto grant = co_await oracle_.AllocateTimestamp(env_.clock().Now() + kGrantTimeout);
-  if (grant.ok()) {
+  const MonotonicTime deadline = env_.clock().Now() + kGrantTimeout;
+  const auto grant = co_await oracle_.AllocateTimestamp(deadline);
+  if (grant.ok() && !lead->knows_records) {
+    lead->knows_records = system_ == nullptr || EnforcesShapes(system_->state().records()) ||
+                          oracle_.HasAppliedAsOf(*grant);
+    if (!lead->knows_records) lead->knows_records = (co_await system_->Freshen(deadline)).ok();
+  }
+  if (grant.ok() && lead->knows_records) {
     lead->machine.Granted(*grant);
   } else {
     lead->machine.NotGranted();

@@ -39,6 +39,7 @@
 #include "node/base/signal.h"
 #include "node/shard/shard.h"
 #include "node/txn/oracle.h"
+#include "node/txn/schema_guard.h"
 #include "node/txn/starvation_guard.h"
 
 namespace quadraft::node {
@@ -73,9 +74,9 @@ class ShardLeader {
 
   using Recover = std::function<void(const txn::TransactionHead&)>;
   // `recover` starts the recovery of a transaction. The references must outlive this object, and
-  // `tasks` must be destroyed before it.
+  // `tasks` must be destroyed before it. Without the `system` shard, no shapes are enforced.
   ShardLeader(Env& env, Shard& shard, Oracle& oracle, TaskScope& tasks,
-              const TransactionOptions& options, Recover recover);
+              const TransactionOptions& options, Recover recover, Shard* system = nullptr);
   ShardLeader(const ShardLeader&) = delete;
   ShardLeader& operator=(const ShardLeader&) = delete;
 
@@ -105,6 +106,8 @@ class ShardLeader {
   bool Holds(const Since& since, const txn::Footprint& locks, bool gives_way);
   // Returns true if no other operation conflicts with `locks`, or if this node does not lead.
   bool IsFree(const txn::Footprint& locks, bool gives_way);
+  // Returns the lowest timestamp that the claim of a write may have (schema_guard.h).
+  Timestamp SchemaFloor();
   struct Written {
     Timestamp at;
     // The result of applying the entry to the state.
@@ -114,7 +117,7 @@ class ShardLeader {
   // are kept out until the entry is applied. Unavailable and ResourceExhausted mean that nothing
   // was done, and DeadlineExceeded that the outcome is unknown.
   Task<StatusOr<Written>> Write(std::shared_ptr<const txn::Footprint> locks, std::string payload,
-                                MonotonicTime deadline);
+                                MonotonicTime deadline, SchemaClaim claim = {});
 
   // ---- Splits and merges (shard_leader_cut.cc)
   //
@@ -137,13 +140,18 @@ class ShardLeader {
  private:
   // Everything that is dropped with the leadership, and when the shard freezes.
   struct Lead {
-    Lead(RaftTerm in, uint64_t number, BucketRange buckets, Timestamp newest)
-        : term(in), serial(number), machine(buckets), recent(newest) {}
+    Lead(RaftTerm in, uint64_t number, BucketRange buckets, Timestamp newest,
+         const txn::RecordTable* records)
+        : term(in), serial(number), machine(buckets), recent(newest), schema(newest, records) {}
     const RaftTerm term;
     const uint64_t serial;
     txn::Participant machine;
     txn::RecentWrites recent;
     StarvationGuard starvation_guard;
+    SchemaGuard schema;
+    // This node has applied all records that were committed when the leadership began. Nothing is
+    // written before, because the machine gets no grant.
+    bool knows_records = false;
     // Proposals are numbered: the machine knows them by these numbers in place of log indexes.
     uint64_t proposed = 0;
     std::set<uint64_t> open;
@@ -212,6 +220,7 @@ class ShardLeader {
   TaskScope& tasks_;
   const TransactionOptions options_;
   const Recover recover_;
+  Shard* const system_;
   LeadPtr lead_;
   uint64_t leads_ = 0;
   bool poll_armed_ = false;

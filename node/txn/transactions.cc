@@ -107,7 +107,7 @@ void Transactions::FollowShards() {
     if (leader == nullptr) {
       leader = std::make_unique<ShardLeader>(
           env_, *part.shard, oracle_, tasks_, options_,
-          [this](const txn::TransactionHead& head) { Recover(head); });
+          [this](const txn::TransactionHead& head) { Recover(head); }, &shards_.system());
       if (options_.gather_unless_leading) part.shard->GatherUnlessLeading();
     }
     leaders_[part.id] = leader.get();

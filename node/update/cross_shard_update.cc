@@ -106,6 +106,15 @@ Task<StatusOr<UpdateAttempt::Verdict>> CrossShardUpdate::Validate(const StatusOr
   co_return Verdict::kValid;
 }
 
+bool CrossShardUpdate::Sees(std::span<const txn::ReadPattern> reads) const {
+  return !blind_ && std::ranges::all_of(reads, [this](const txn::ReadPattern& read) {
+    return std::ranges::any_of(update_.read_set, [&read](const txn::ReadPattern& taken) {
+      return (!taken.subject || taken.subject == read.subject) &&
+             (!taken.predicate || taken.predicate == read.predicate);
+    });
+  });
+}
+
 Task<StatusOr<TouchedParts>> CrossShardUpdate::Cut(Evaluated done) {
   if (blind_) {
     const txn::WriteSet& writes = done.effect.writes;
@@ -147,6 +156,8 @@ Task<txn::TransactionPlan> CrossShardUpdate::PlanOf(TouchedParts cut, txn::Trans
     prepare.generation = map_.partitioner().generation();
     prepare.reads = std::move(part.reads);
     prepare.writes = std::move(part.writes);
+    if (claim_ != SchemaClaim() && !prepare.writes.empty())
+      prepare.reads.push_back(PatternOfClaim(claim_));
     prepare.expects_changes = blind_ && !prepare.writes.empty();
     if (records) {
       prepare.session = session;
@@ -207,6 +218,9 @@ Task<StatusOr<UpdateGroup>> CrossShardUpdate::GroupWith(
 Task<std::optional<CrossShardUpdate::Response>> CrossShardUpdate::CommitGroup(
     const Evaluated& first) {
   if (first.keeps_dots || first.encoded.size() > kGroupBytesMax) co_return std::nullopt;
+  // The members share the claim of the first update.
+  if (update_.shapes.enforced && (first.schema == nullptr || first.claim.changes))
+    co_return std::nullopt;
   std::vector<HotSubjects::WaiterPtr> followers = turn_.ClaimFollowers();
   if (followers.empty()) co_return std::nullopt;
   const StatusOr<UpdateGroup> group = co_await GroupWith(first, followers);
@@ -241,6 +255,7 @@ Task<StatusOr<proto::MutationResponse>> CrossShardUpdate::Commit(StatusOr<Evalua
     map_ = parts_.shards.map();
   TouchedParts cut;
   if (!result.ok()) co_return co_await CommitParts(std::move(cut), result.status());
+  claim_ = result->claim;
   std::optional<Response> shared = co_await CommitGroup(*result);
   if (shared) co_return *std::move(shared);
   const size_t written =

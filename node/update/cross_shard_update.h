@@ -54,6 +54,7 @@ class CrossShardUpdate : public UpdateAttempt {
   Task<StatusOr<DatasetView>> Begin() override;
   Task<StatusOr<Verdict>> Validate(const StatusOr<Evaluated>& result) override;
   Task<StatusOr<proto::MutationResponse>> Commit(StatusOr<Evaluated> result) override;
+  bool Sees(std::span<const txn::ReadPattern> reads) const override;
 
  private:
   using Response = StatusOr<proto::MutationResponse>;
@@ -86,6 +87,8 @@ class CrossShardUpdate : public UpdateAttempt {
   int attempts_ = 0;
   // The snapshot has no shard, and the leaders check the counts (blind_writes.h).
   bool blind_ = false;
+  // This is the claim of the result that is being committed.
+  SchemaClaim claim_;
   HotSubjects::Turn turn_{parts_.hot_subjects, update_};
 };
 

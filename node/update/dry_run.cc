@@ -4,18 +4,21 @@
 #include <utility>
 
 #include "node/update/dot_writes.h"
+#include "node/update/shape_checks.h"
 
 namespace quadraft::node {
 namespace {
 
 Task<StatusOr<QuadCounts>> CountAt(UpdateEvaluation& evaluation, Queries& queries, ChangePtr change,
-                                   DatasetView dataset, MonotonicTime deadline) {
+                                   DatasetView dataset, bool commits, MonotonicTime deadline) {
   QR_CO_ASSIGN_OR_RETURN(Evaluated done, co_await evaluation.Evaluate(change, dataset, deadline));
   if (evaluation.dots().Concerns(*change, done)) {
     DotWrites::Source source{nullptr, dataset.at, dataset.rights};
     QR_CO_ASSIGN_OR_RETURN(done, co_await evaluation.dots().Complete(change, std::move(done),
                                                                      std::move(source), deadline));
   }
+  if (commits && evaluation.shapes() != nullptr)
+    QR_CO_RETURN_IF_ERROR(co_await evaluation.shapes()->DryRun(done, dataset.rights, deadline));
   if (HasPlainRemoteShards(dataset)) {
     auto shared = std::make_shared<const Evaluated>(std::move(done));
     sparql::GatherOptions options = queries.GatherOptionsFor(dataset, deadline);
@@ -36,8 +39,10 @@ Task<StatusOr<QuadCounts>> DryRun(Executor&, UpdateEvaluation& evaluation, Queri
                                   std::shared_ptr<TransactionScope> transaction) {
   const auto shared = std::make_shared<const proto::MutationRequest>(std::move(request));
   QR_CO_ASSIGN_OR_RETURN(const ChangePtr change, co_await evaluation.Prepare(shared, deadline));
+  // Shapes judge only the commit of a transaction, and not its single updates.
+  const bool commits = transaction == nullptr;
   Queries::DatasetUse<QuadCounts> count = [&](DatasetView dataset) {
-    return CountAt(evaluation, queries, change, std::move(dataset), deadline);
+    return CountAt(evaluation, queries, change, std::move(dataset), commits, deadline);
   };
   co_return co_await ReadAndUseIn<QuadCounts>(std::move(transaction), queries, WholeDataset(),
                                               Freshness(), deadline, std::move(by),

@@ -64,8 +64,9 @@ Task<StatusOr<DatasetView>> LatchedUpdate::Begin() {
     QR_CO_RETURN_IF_ERROR(co_await shard_.sessions().CheckMembers(*format, deadline));
   }
   const Change* const change = update_.change->ok() ? (*update_.change)->get() : nullptr;
-  if (change != nullptr && (!IsDataOnly(change->update) || request_.has_condition() ||
-                            change->optimistic != nullptr || change->names_mergeable_graph)) {
+  if (change != nullptr &&
+      (!IsDataOnly(change->update) || request_.has_condition() || change->optimistic != nullptr ||
+       change->names_mergeable_graph || update_.shapes.enforced)) {
     if (!turn_) turn_.emplace(env_.executor(), &shard_.evaluating(), &shard_.latches());
     if (!co_await turn_->Begin()) {
       co_return ResourceExhausted("more than ", FifoLock::kWaitingMax,
@@ -75,8 +76,9 @@ Task<StatusOr<DatasetView>> LatchedUpdate::Begin() {
   // This is taken first, so that Validate sees every change of rights that begins during the waits.
   record_changes_ = shard_.record_changes();
   if (request_.has_by()) QR_CO_RETURN_IF_ERROR(co_await shard_.WaitForRecords(deadline));
-  // A new leader may not have applied the latest data and accounts yet.
-  if (turn_ || (request_.has_by() && !QR_MUTANT("write-judged-by-unready-leader"))) {
+  // A new leader may not have applied the latest data, accounts and shapes yet.
+  const bool is_ready = shard_.state().applied_term() == shard_.term();
+  if (turn_ || ((request_.has_by() || !is_ready) && !QR_MUTANT("write-judged-by-unready-leader"))) {
     QR_CO_RETURN_IF_ERROR(co_await shard_.WaitUntilReady(deadline));
   }
   if (!shard_.holds_data()) co_return Unavailable("the cluster has become elastic");
@@ -84,10 +86,12 @@ Task<StatusOr<DatasetView>> LatchedUpdate::Begin() {
   term_ = shard_.term();
   const store::GraphState& state = shard_.state();
   if (turn_) {
+    Unpin();
     pinned_ = state.applied_index();
     shard_.latches().Pin(*pinned_);
   }
-  if (change == nullptr || !ReadsDataset(*change)) co_return DatasetView{.at = state.newest()};
+  if (change == nullptr || (!ReadsDataset(*change) && !update_.shapes.enforced))
+    co_return DatasetView{.at = state.newest()};
   DatasetView dataset = DatasetView::Of(state);
   dataset.at = state.newest();
   if (QR_MUTANT("update-reads-earlier-view") && state.applied_index() > LogIndex{1}) {
@@ -118,8 +122,8 @@ Task<StatusOr<UpdateAttempt::Verdict>> LatchedUpdate::ValidateData(
           "retry");
     co_await AwaitTicket(*reader);
   }
-  const bool same_rights = shard_.record_changes() == record_changes_ && shard_.term() == term_;
-  co_return !request_.has_by() || same_rights ? Verdict::kValid : Verdict::kAgain;
+  const bool same_rights = !request_.has_by() || shard_.record_changes() == record_changes_;
+  co_return same_rights&& shard_.term() == term_ ? Verdict::kValid : Verdict::kAgain;
 }
 
 Task<StatusOr<UpdateAttempt::Verdict>> LatchedUpdate::ValidateReads(

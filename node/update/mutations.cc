@@ -21,6 +21,7 @@
 #include "node/update/shard_update.h"
 #include "node/update/update_parts.h"
 #include "node/update/update_text.h"
+#include "sparql/protocol/shape_refusal.h"
 
 namespace quadraft::node {
 namespace {
@@ -108,7 +109,8 @@ class Counted {
 
 Mutations::Mutations(Parts parts)
     : parts_(parts),
-      evaluation_(parts.env, parts.shards, parts.remote, parts.resources, parts.changes),
+      shapes_({parts.env, parts.shards, parts.snapshots, parts.resources, parts.changes, parts.metadata}, parts.metrics),
+      evaluation_(parts.env, parts.shards, parts.remote, parts.resources, parts.changes, &shapes_),
       forwarding_(parts.env, parts.shards, parts.rpc, parts.tasks, parts.resources, parts.sessions_known,
                   [this](PendingUpdate& update) { return Serve(update); }),
       batcher_({parts.env, parts.tasks, parts.shards, parts.metrics, parts.resources.rules, parts.batches},
@@ -292,7 +294,7 @@ std::unique_ptr<UpdateAttempt> Mutations::NewAttempt(PendingUpdate& update, Shar
 
 Task<Mutations::Response> Mutations::RunHere(PendingUpdate& update, Shard& shard) {
   const std::shared_ptr<const void> pin = shard.Pin();
-  const std::unique_ptr<UpdateAttempt> attempt = NewAttempt(update, shard);
+  std::unique_ptr<UpdateAttempt> attempt = NewAttempt(update, shard);
   if (auto known = attempt->KnownAnswer()) co_return *std::move(known);
   if (!update.change) {
     auto prepared = co_await evaluation_.Prepare(update.request, update.deadline);
@@ -300,55 +302,79 @@ Task<Mutations::Response> Mutations::RunHere(PendingUpdate& update, Shard& shard
   }
   Response response = co_await Execute(update, *attempt, shard);
   attempt->End();
+  while (update.shapes.more_reads) {
+    attempt = nullptr;
+    shapes_.Widen(update);
+    attempt = NewAttempt(update, shard);
+    response = co_await Execute(update, *attempt, shard);
+    attempt->End();
+  }
+  if (update.shapes.reads_data && sparql::IsShapeRefusal(response.ok() ? SessionError(*response) : response.status()))
+    parts_.metrics.commit_refusals_total.Add();
   // The rights that the next attempt finds may call for another preparation (Authorize).
   if (!response.ok() && update.change->ok() && (**update.change)->clear) update.change.reset();
   co_return response;
 }
 
+Task<StatusOr<Evaluated>> Mutations::Evaluate(const PendingUpdate& update, DatasetView dataset, Shard& shard, Access::RightsPtr* rights) {
+  QR_CO_RETURN_IF_ERROR(update.change->status());
+  const ChangePtr& change = **update.change;
+  QR_CO_ASSIGN_OR_RETURN(DatasetView allowed, Authorize(*change, std::move(dataset)));
+  if (change->optimistic != nullptr) QR_CO_RETURN_IF_ERROR(co_await CheckEarlierReads(update, allowed));
+  *rights = allowed.rights;
+  const Timestamp at = allowed.at;
+  const bool coordinates = update.route == UpdateRoute::kCrossShard;
+  const QuadsNeeded needed = coordinates ? QuadsNeeded::kAll : QuadsNeeded::kRepresentatives;
+  StatusOr<Evaluated> result = co_await evaluation_.Evaluate(change, std::move(allowed), update.deadline, needed);
+  if (!result.ok() || !evaluation_.dots().Concerns(*change, *result)) co_return result;
+  DotWrites::Source source{coordinates ? nullptr : &shard, at, *rights};
+  co_return co_await evaluation_.dots().Complete(change, *std::move(result), std::move(source), update.deadline);
+}
+
+// If the update's validation needs another attempt, this sets `more_reads` and returns Unavailable.
 Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, UpdateAttempt& attempt, Shard& shard) {
-  const StatusOr<ChangePtr>& change = *update.change;
-  const bool takes_long = change.ok() && !IsShortData(**change);
+  const bool takes_long = update.change->ok() && !IsShortData(***update.change);
   trace::Tracer* const tracer = parts_.resources.tracer;
   const trace::Context traced = TraceOf(*update.request);
   Metrics& metrics = parts_.metrics;
-  const QuadsNeeded needed = update.route == UpdateRoute::kCrossShard ? QuadsNeeded::kAll : QuadsNeeded::kRepresentatives;
-  DotWrites& dots = evaluation_.dots();
   Counted evaluating(&evaluating_);
   while (true) {
     evaluating.Set(takes_long);
     trace::Span evaluation(takes_long ? tracer : nullptr, traced, "evaluate");
+    update.shapes.enforced = shapes_.enabled();
     QR_CO_ASSIGN_OR_RETURN(DatasetView dataset, co_await attempt.Begin());
     if (auto known = attempt.KnownAnswer()) co_return *std::move(known);
-    StatusOr<DatasetView> allowed = change.ok() ? Authorize(**change, std::move(dataset)) : change.status();
-    if (allowed.ok() && (*change)->optimistic != nullptr) {
-      if (Status same = co_await CheckEarlierReads(update, *allowed); !same.ok()) allowed = std::move(same);
-    }
-    const Access::RightsPtr rights = allowed.ok() ? allowed->rights : nullptr;
-    StatusOr<Evaluated> result;
-    if (allowed.ok()) {
-      const Timestamp at = allowed->at;
-      result = co_await evaluation_.Evaluate(*change, *std::move(allowed), update.deadline, needed);
-      if (result.ok() && dots.Concerns(**change, *result)) {
-        DotWrites::Source source{update.route == UpdateRoute::kCrossShard ? nullptr : &shard, at, rights};
-        result = co_await dots.Complete(*change, *std::move(result), std::move(source), update.deadline);
+    const Timestamp at = dataset.at;
+    DatasetView unrestricted = update.shapes.enforced ? dataset : DatasetView();
+    Access::RightsPtr rights;
+    StatusOr<Evaluated> result = co_await Evaluate(update, std::move(dataset), shard, &rights);
+    // What a validation reads is not the user's doing.
+    proto::MutationResponse extras = GraphsUsedBy(*update.request, result, rights.get());
+    if (result.ok() && ShapeChecks::Concerns(update, *result)) {
+      const StatusOr<ShapeChecks::Next> next = co_await shapes_.Check(update, attempt, std::move(unrestricted), rights, &*result);
+      if (next.ok() && *next == ShapeChecks::Next::kWiderAttempt) co_return Unavailable("the validation reads further shards");
+      if (next.ok() && *next == ShapeChecks::Next::kEvaluateAgain) continue;
+      if (!next.ok()) {
+        result = next.status();
+        extras.Clear();
+        extras.set_report(sparql::ReportOfRefusal(next.status()));
       }
-    } else {
-      result = allowed.status();
     }
+    unrestricted = {};
     evaluation.End(result.status());
     QR_CO_ASSIGN_OR_RETURN(const UpdateAttempt::Verdict verdict, co_await attempt.Validate(result));
     if (verdict == UpdateAttempt::Verdict::kConflict) metrics.update_conflicts_total.Add();
     if (verdict != UpdateAttempt::Verdict::kValid) continue;
-    if (result.ok() && !dots.SparesAll(*result)) continue;
+    if (result.ok() && (!evaluation_.dots().SparesAll(*result) || update.shapes.enforced != shapes_.enabled())) continue;
     evaluating.Set(false);
 
     QR_CO_RETURN_IF_ERROR(Admit(update, result));
     if (result.ok()) parts_.shards.system().ExpectUpdateOf(result->encoded.size());
     const MonotonicTime begun = Now();
     trace::Span commit(tracer, traced, "commit");
-    const proto::MutationResponse graphs = GraphsUsedBy(*update.request, result, rights.get());
     Response response = co_await attempt.Commit(std::move(result));
-    if (response.ok() && graphs.has_graphs_written()) response->MergeFrom(graphs);
+    if (response.ok() && extras.has_graphs_written()) response->MergeFrom(extras);
+    if (response.ok() && !extras.report().empty() && sparql::IsShapeRefusal(SessionError(*response))) response->set_report(extras.report());
     if (response.ok() && !update.request->wants_unchanged()) response->clear_unchanged();
     if (response.ok()) commit.Set("quadraft.log_index", uint64_t{response->log_index()});
     commit.End(response.status());
@@ -359,6 +385,7 @@ Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, UpdateAttemp
     } else if (!update.IsGivenUp(Now())) {
       metrics.update_conflicts_total.Add();
       ++update.aborts;
+      update.shapes.aborted_at = at;
       continue;
     }
     co_return response;

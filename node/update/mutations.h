@@ -5,7 +5,8 @@
 //   2. route     choose the node and the kind of commit (update_attempt.h)
 //   3. forward   send it to the shard's leader, which goes on at step 1 (update_forwarding.h)
 //   4. evaluate  compute the write set with the user's rights, and again after a conflict; a write
-//                to a mergeable graph then gets its dots (dot_writes.h)
+//                to a mergeable graph then gets its dots (dot_writes.h), and any other is
+//                validated against the stored shapes (shape_checks.h)
 //   5. admit     refuse new data while the disk is nearly full
 //   6. commit    by one of the implementations of UpdateAttempt
 //   7. respond   retry if nothing was done, or if a session makes that safe
@@ -40,6 +41,7 @@
 #include "node/txn/transactions.h"
 #include "node/update/blind_writes.h"
 #include "node/update/hot_subjects.h"
+#include "node/update/shape_checks.h"
 #include "node/update/update_attempt.h"
 #include "node/update/update_batcher.h"
 #include "node/update/update_forwarding.h"
@@ -68,6 +70,8 @@ class Mutations {
     // Validates the reads of an optimistic commit (optimistic_commit.h).
     class Changes* changes = nullptr;
     BatchOptions batches = {};
+    // Without it, no shapes can be stored.
+    ClusterMetadata* metadata = nullptr;
   };
   explicit Mutations(Parts parts);
 
@@ -79,6 +83,8 @@ class Mutations {
   // A prefix for blank node labels that no other request of any node ever gets.
   std::string FreshBlankPrefix() { return evaluation_.FreshBlankPrefix(); }
   UpdateEvaluation& evaluation() { return evaluation_; }
+  // Drops what this object remembers of quads, after an erasure.
+  void ForgetErased() { shapes_.ForgetSchema(); }
   // The updates that are being evaluated on this node or wait for that. Short data is not counted.
   size_t evaluating() const { return evaluating_; }
 
@@ -99,6 +105,8 @@ class Mutations {
   std::unique_ptr<UpdateAttempt> NewAttempt(PendingUpdate& update, Shard& shard);
   Task<Response> RunHere(PendingUpdate& update, Shard& shard);
   Task<Response> Execute(PendingUpdate& update, UpdateAttempt& attempt, Shard& shard);
+  // Computes the writes of the update at `dataset`. `*rights` become those of its user.
+  Task<StatusOr<Evaluated>> Evaluate(const PendingUpdate& update, DatasetView dataset, Shard& shard, Access::RightsPtr* rights);
   // Returns `dataset` with the rights of the update's user.
   StatusOr<DatasetView> Authorize(const Change& change, DatasetView dataset) const;
   // Returns an error for which IsChangedRead is true if what an optimistic commit has read is
@@ -110,6 +118,7 @@ class Mutations {
   MonotonicTime Now() const { return parts_.env.clock().Now(); }
 
   const Parts parts_;
+  ShapeChecks shapes_;
   UpdateEvaluation evaluation_;
   UpdateForwarding forwarding_;
   UpdateBatcher batcher_;

@@ -70,7 +70,7 @@ Task<StatusOr<DatasetView>> ShardUpdate::Begin() {
   if (!fresh.ok() && until < update_.deadline && parts_.env.clock().Now() >= until)
     fresh = co_await AwaitSystemGroup();
   QR_CO_RETURN_IF_ERROR(fresh);
-  if (!ReadsDataset(***update_.change)) co_return DatasetView();
+  if (!ReadsDataset(***update_.change) && !update_.shapes.enforced) co_return DatasetView();
   if (!parts_.shard.holds_data()) co_return Unavailable("the shard has left this node");
   co_return DatasetView::Of(parts_.shard.state());
 }
@@ -108,6 +108,16 @@ Task<StatusOr<UpdateAttempt::Verdict>> ShardUpdate::Validate(const StatusOr<Eval
   co_return Verdict::kConflict;
 }
 
+bool ShardUpdate::Sees(std::span<const txn::ReadPattern> reads) const {
+  const BucketRange own = parts_.shard.buckets();
+  const auto is_own = [own](const BucketRange& range) {
+    return own.begin <= range.begin && range.end <= own.end;
+  };
+  return parts_.shards != nullptr && std::ranges::all_of(reads, [&](const txn::ReadPattern& read) {
+           return std::ranges::all_of(parts_.shards->map().BucketsOf(read), is_own);
+         });
+}
+
 Status ShardUpdate::CheckNoLostShardIsAwaited() const {
   if (parts_.shards == nullptr || !parts_.shard.holds_data()) return OkStatus();
   const txn::TransactionTable& table = parts_.shard.state().transactions();
@@ -126,9 +136,9 @@ Task<StatusOr<proto::MutationResponse>> ShardUpdate::Commit(StatusOr<Evaluated> 
     parts_.evaluation.Free(std::move(large));
   }
   QR_CO_RETURN_IF_ERROR(CheckPartSize(result->encoded, parts_.part_bytes_max));
-  QR_CO_ASSIGN_OR_RETURN(
-      const ShardLeader::Written written,
-      co_await parts_.leader.Write(locks_, std::move(result->encoded), update_.deadline));
+  QR_CO_ASSIGN_OR_RETURN(const ShardLeader::Written written,
+                         co_await parts_.leader.Write(locks_, std::move(result->encoded),
+                                                      update_.deadline, result->claim));
   QR_CO_ASSIGN_OR_RETURN(const store::ApplyResult counts, store::DecodeApplyResult(written.result));
   co_return CountsResponse(written.at.value(), counts.inserted, counts.deleted, counts.unchanged);
 }

@@ -40,6 +40,8 @@ class ShardUpdate : public UpdateAttempt {
   Task<StatusOr<DatasetView>> Begin() override;
   Task<StatusOr<Verdict>> Validate(const StatusOr<Evaluated>& result) override;
   Task<StatusOr<proto::MutationResponse>> Commit(StatusOr<Evaluated> result) override;
+  bool Sees(std::span<const txn::ReadPattern> reads) const override;
+  Timestamp SchemaFloor() const override { return parts_.leader.SchemaFloor(); }
 
  private:
   // Waits until the accounts are fresh, after a first attempt has run out of time. Returns

@@ -62,6 +62,19 @@ struct PendingUpdate {
   // A batch gives up if it cannot begin a commit by this time, and its members go on alone.
   MonotonicTime commits_by = MonotonicTime::max();
 
+  // This is the update's state in shape_checks.h.
+  struct Shapes {
+    // The cluster enforced shapes when the attempt began. The attempt then always has a view.
+    bool enforced = false;
+    // A validation has needed the data, so the update must not be written blindly.
+    bool reads_data = false;
+    // The validation needs an attempt that also sees these quads.
+    std::optional<std::vector<txn::ReadPattern>> more_reads;
+    bool widened = false;
+    // This is the snapshot of the last attempt that was aborted.
+    Timestamp aborted_at;
+  } shapes = {};
+
   // Returns the deadline of the steps before a commit, which do nothing if they fail.
   MonotonicTime read_deadline() const { return std::min(deadline, commits_by); }
   bool IsGivenUp(MonotonicTime now) const {
@@ -93,6 +106,11 @@ class UpdateAttempt {
   // Commits `result`. An error in its place is an outcome for the update's session. Aborted means
   // that the commit lost a conflict and did nothing, so the attempt may begin again.
   virtual Task<StatusOr<proto::MutationResponse>> Commit(StatusOr<Evaluated> result) = 0;
+  // Returns true if the view of Begin is current for all quads that match `reads`, and if the
+  // commit can lock them. It returns false even for no patterns if Begin has read no shard.
+  virtual bool Sees(std::span<const txn::ReadPattern> reads) const { return true; }
+  // Returns the lowest timestamp that the update may claim, if the attempt knows it.
+  virtual Timestamp SchemaFloor() const { return {}; }
   // Releases what the attempt still holds. This is not a destructor, because a node that crashes
   // destroys its coroutines and must not wake others then.
   virtual void End() {}

@@ -5,12 +5,14 @@
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
+#include "absl/container/flat_hash_set.h"
 #include "core/base/mutant.h"
 #include "core/txn/write_batch.h"
 #include "node/auth/graph_use.h"
 #include "node/base/service.h"
 #include "node/query/read_set.h"
 #include "node/shard/write_set_shard.h"
+#include "node/txn/schema_guard.h"
 #include "node/update/blind_writes.h"
 
 namespace quadraft::node {
@@ -65,6 +67,14 @@ StatusOr<std::vector<txn::WriteBatch::Counts>> CountsOfMembers(
       {response->unchanged().data(), static_cast<size_t>(response->unchanged_size())});
 }
 
+std::vector<std::string_view> SubjectsOfWriteSet(const txn::WriteSetParts& parts) {
+  std::vector<std::string_view> subjects;
+  for (const auto* quads : {&parts.deletes, &parts.inserts}) {
+    for (const txn::WriteSetParts::Numbers& quad : *quads) subjects.push_back(parts.terms[quad[0]]);
+  }
+  return subjects;
+}
+
 std::string GraphsOfWriteSet(std::string_view write_set) {
   const StatusOr<txn::WriteSetParts> parts = txn::ParseWriteSet(write_set);
   QR_CHECK(parts.ok()) << "the batch has parsed it";
@@ -78,7 +88,8 @@ std::string GraphsOfWriteSet(std::string_view write_set) {
 // The members of a batch are all of one shard, or all of several.
 class UpdateBatcher::Batch {
  public:
-  explicit Batch(const Shards& shards) : shards_(shards) {}
+  explicit Batch(const Shards& shards)
+      : shards_(shards), keeps_subjects_apart_(EnforcesShapes(shards.system().state().records())) {}
 
   // `positions` are those of the member's shards.
   bool Add(const MemberPtr& member, const txn::WriteSetParts& parts,
@@ -87,7 +98,11 @@ class UpdateBatcher::Batch {
     const size_t bytes =
         bytes_ + member->update.request->write_set().size() + quads * kRenumberedQuadBytes;
     if (!members_.empty() && !(SharesWith(*member, positions) && Holds(bytes, quads))) return false;
-    if (!writes_.Add(parts)) return false;
+    std::vector<std::string_view> subjects;
+    if (keeps_subjects_apart_) subjects = SubjectsOfWriteSet(parts);
+    const auto is_taken = [this](std::string_view subject) { return subjects_.contains(subject); };
+    if (std::ranges::any_of(subjects, is_taken) || !writes_.Add(parts)) return false;
+    subjects_.insert(subjects.begin(), subjects.end());
     for (const size_t position : positions) {
       if (!Touches(position)) positions_.push_back(position);
     }
@@ -107,6 +122,7 @@ class UpdateBatcher::Batch {
     if (first.request->has_by()) *request->mutable_by() = first.request->by();
     request->set_wants_graphs(first.request->wants_graphs());
     request->set_wants_unchanged(true);
+    request->set_subjects_apart(keeps_subjects_apart_);
     const auto is_gone = [](const MemberPtr& member) {
       return member->update.client_gone && member->update.client_gone();
     };
@@ -146,6 +162,10 @@ class UpdateBatcher::Batch {
   }
 
   const Shards& shards_;
+  // Shapes can judge the members apart only if they share no subject.
+  const bool keeps_subjects_apart_;
+  // These point into the requests of the members. The set is never iterated.
+  absl::flat_hash_set<std::string_view> subjects_;
   std::vector<MemberPtr> members_;
   std::vector<size_t> positions_;
   txn::WriteBatch writes_;

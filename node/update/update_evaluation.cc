@@ -157,14 +157,16 @@ Task<void> RunOverWriteSets(Executor& executor, size_t bytes, Closure work) {
 }
 
 UpdateEvaluation::UpdateEvaluation(Env& env, Shards& shards, Remote& remote,
-                                   const QueryResources& resources, Changes* changes)
+                                   const QueryResources& resources, Changes* changes,
+                                   ShapeChecks* shapes)
     : env_(env),
       shards_(shards),
       remote_(remote),
       resources_(resources),
       blank_random_(env.random("blank")),
       query_random_(env.random("query")),
-      dots_(std::make_shared<DotWrites>(env, shards, changes)) {}
+      dots_(std::make_shared<DotWrites>(env, shards, changes)),
+      shapes_(shapes) {}
 
 bool UpdateEvaluation::GuardsInternalGraphs(const proto::MutationRequest& request) const {
   return shards_.system().formats() >= kFormatsWithApplications && !request.restores();

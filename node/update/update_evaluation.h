@@ -21,7 +21,12 @@
 #include "node/query/remote.h"
 #include "node/shard/content_tag.h"
 #include "node/shard/shards.h"
+#include "node/txn/schema_guard.h"
 #include "sparql/engine.h"
+
+namespace quadraft::sparql::shacl {
+struct Schema;
+}  // namespace quadraft::sparql::shacl
 
 namespace quadraft::node {
 
@@ -38,6 +43,9 @@ struct Evaluated {
   bool abridged = false;
   // This is true once the result has passed through DotWrites::Complete.
   bool keeps_dots = false;
+  // ShapeChecks::Check sets these two. The schema is null if the update has needed none.
+  SchemaClaim claim = {};
+  std::shared_ptr<const sparql::shacl::Schema> schema = nullptr;
 };
 
 // What the caller of an evaluation needs of a write set that came encoded.
@@ -48,6 +56,7 @@ enum class QuadsNeeded : uint8_t {
 };
 
 class DotWrites;
+class ShapeChecks;
 struct PreparedCommit;
 
 // A prepared update. It empties the graphs of `clear`, does `update`, and then inserts the
@@ -89,10 +98,11 @@ Task<void> RunOverWriteSets(Executor& executor, size_t bytes, Closure work);
 class UpdateEvaluation {
  public:
   UpdateEvaluation(Env& env, Shards& shards, Remote& remote, const QueryResources& resources,
-                   class Changes* changes = nullptr);
+                   class Changes* changes = nullptr, ShapeChecks* shapes = nullptr);
 
-  // This is the step after Evaluate.
+  // These are the steps after Evaluate. The second may be null.
   DotWrites& dots() { return *dots_; }
+  ShapeChecks* shapes() { return shapes_; }
 
   // Parses the request, fetches what its LOAD and SERVICE name, and takes a leading CLEAR or DROP
   // off it (clear_update.h). None of this depends on the data.
@@ -131,6 +141,7 @@ class UpdateEvaluation {
   Random& blank_random_;
   Random& query_random_;
   const std::shared_ptr<DotWrites> dots_;
+  ShapeChecks* const shapes_;
 };
 
 }  // namespace quadraft::node

@@ -5,6 +5,7 @@
 #include "core/base/mutant.h"
 #include "node/auth/access.h"
 #include "node/update/dot_writes.h"
+#include "sparql/shacl/commit/schema.h"
 #include "sparql/update/overlay_view.h"
 #include "sparql/update/read_patterns.h"
 
@@ -12,6 +13,13 @@ namespace quadraft::node {
 namespace {
 
 constexpr size_t kGroupedRequestBytesMax = 16u << 10;
+
+// `schema` is null in a cluster without shapes.
+bool NeedsValidation(const txn::WriteSet& writes, const sparql::shacl::Schema* schema) {
+  if (QR_MUTANT("group-member-not-validated")) return false;
+  return schema == nullptr ? sparql::shacl::InsertsIntoShapesRoot(writes)
+                           : schema->IsConcernedBy(writes, std::nullopt);
+}
 
 class GroupBuilder {
  public:
@@ -78,7 +86,9 @@ StatusOr<UpdateGroup> EvaluateGroup(const Evaluated& first, const std::vector<Gr
     if (member.rights != nullptr) dataset = RestrictTo(std::move(dataset), member.rights);
     const StatusOr<Evaluated> one =
         EvaluateChange(*member.change, dataset, member.blank_prefix, member.limits);
-    if (!one.ok() || WritesMergeableGraph(one->effect.writes) || !group.HasRoomFor(*one, bytes_max))
+    if (!one.ok() || WritesMergeableGraph(one->effect.writes) ||
+        NeedsValidation(one->effect.writes, first.schema.get()) ||
+        !group.HasRoomFor(*one, bytes_max))
       break;
     QR_RETURN_IF_ERROR(group.Add(*one));
   }

@@ -31,7 +31,8 @@ struct UpdateGroup {
 bool MayJoinGroup(const Change& change);
 
 // `first` was evaluated at `view`, which no rights restrict. The group ends before a member that
-// fails, or whose writes would make it larger than `bytes_max`. Any thread may call this.
+// fails, that shapes must validate, or whose writes would make it larger than `bytes_max`. Any
+// thread may call this.
 StatusOr<UpdateGroup> EvaluateGroup(const Evaluated& first, const std::vector<GroupMember>& members,
                                     std::shared_ptr<const store::ReadView> view, size_t bytes_max);
 

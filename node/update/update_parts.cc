@@ -116,6 +116,8 @@ TouchedParts PartsWithCounts(const Evaluated& evaluated, const ShardMap& shards,
       (writes[shard].*quads).push_back(quad);
     }
   }
+  for (size_t i = 0; evaluated.claim.changes && i < shards.size(); ++i)
+    writes[i].deletes.push_back(SchemaFence());
   for (size_t i = 0; evaluated.clear && i < shards.size(); ++i) writes.try_emplace(i);
   for (const auto& [i, written] : writes) {
     out.parts[i].writes = txn::EncodeWriteSet(written);

@@ -13,6 +13,7 @@ std::vector<ScenarioRow> InteractiveScenarios();
 std::vector<ScenarioRow> FeedScenarios();
 std::vector<ScenarioRow> SagaScenarios();
 std::vector<ScenarioRow> BatchScenarios();
+std::vector<ScenarioRow> ShapesScenarios();
 
 }  // namespace quadraft::sim
 

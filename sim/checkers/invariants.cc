@@ -159,6 +159,9 @@ constexpr InvariantRow kRows[] = {
      "every answer, and at the end", "sim/protection/ledger_auditor.cc"},
     {"saga", "every saga ends all done or all undone, and each match of a trigger starts one saga",
      "every answer and call, and at the end", "sim/applications/saga_workload.cc"},
+    {"conformance",
+     "every committed state conforms to its shapes, and a refused update would have violated them",
+     "at the end", "sim/applications/shapes_workload.cc"},
     {"convergence",
      "a site shows exactly what follows from the inserts and deletes of a mergeable graph that it "
      "has heard of, and sites that have met have the predicted digest",

@@ -162,7 +162,7 @@ TEST_F(DialectTest, SpecialGraphNamesInUpdates) {
                            "DROP GRAPH arq:UnionGraph", "COPY arq:UnionGraph TO :g"}) {
     EXPECT_TRUE(absl::IsInvalidArgument(Evaluate(Fuseki(), text).status())) << text;
   }
-  EXPECT_TRUE(absl::IsUnimplemented(Evaluate(Rdf4j(), "ADD :g TO rdf4j:SHACLShapeGraph").status()));
+  EXPECT_TRUE(Evaluate(Rdf4j(), "ADD :g TO rdf4j:SHACLShapeGraph").ok());
   EXPECT_EQ(Changes(Rdf4j(), "DROP GRAPH rdf4j:SHACLShapeGraph"), "");
 }
 

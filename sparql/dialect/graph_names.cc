@@ -12,7 +12,6 @@ enum class NameMeaning : uint8_t {
   kDefaultGraph,
   kNamedGraphs,
   kNoInference,  // In FROM it limits inference, of which the store keeps none.
-  kShapes,       // RDF4J validates every commit against the shapes in this graph.
   kUnsupported,
 };
 
@@ -25,7 +24,6 @@ struct SpecialName {
 constexpr SpecialName kSpecialNames[] = {
     {kRdf4jNil, Vendor::kRdf4j, NameMeaning::kDefaultGraph},
     {"http://www.openrdf.org/schema/sesame#nil", Vendor::kRdf4j, NameMeaning::kDefaultGraph},
-    {"http://rdf4j.org/schema/rdf4j#SHACLShapeGraph", Vendor::kRdf4j, NameMeaning::kShapes},
     {"http://www.ontotext.com/explicit", Vendor::kRdf4j, NameMeaning::kNoInference},
     {"http://www.ontotext.com/disable-sameAs", Vendor::kRdf4j, NameMeaning::kNoInference},
     {"http://www.ontotext.com/skip-redundant-implicit", Vendor::kRdf4j, NameMeaning::kNoInference},
@@ -61,12 +59,6 @@ StatusOr<bool> TranslateGraphName(Vendor vendor, GraphUse use, rdf::Term* graph)
       }
       *graph = MergedNamedGraphs();
       return true;
-    case NameMeaning::kShapes:
-      if (use != GraphUse::kInsert) return false;
-      return Unimplemented("shapes in <", graph->value,
-                           "> would not be enforced, because commits are not validated; "
-                           "validate on request with `quadraft validate`, or write them to "
-                           "another graph to keep them as data");
     case NameMeaning::kNoInference:
       return Unimplemented("the pseudo-graph <", graph->value, "> is supported only in FROM");
     case NameMeaning::kUnsupported:
@@ -78,7 +70,7 @@ StatusOr<bool> TranslateGraphName(Vendor vendor, GraphUse use, rdf::Term* graph)
 StatusOr<bool> TranslateDataset(Vendor vendor, Dataset* dataset) {
   for (const rdf::Term& graph : dataset->named_graphs) {
     const NameMeaning meaning = MeaningOfName(vendor, graph);
-    if (meaning == NameMeaning::kOrdinary || meaning == NameMeaning::kShapes) continue;
+    if (meaning == NameMeaning::kOrdinary) continue;
     return Unimplemented(
         "<", graph.value,
         "> is not supported as a named graph of the dataset; use it without NAMED");

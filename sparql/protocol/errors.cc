@@ -4,6 +4,7 @@
 
 #include "absl/strings/cord.h"
 #include "sparql/own_limit.h"
+#include "sparql/protocol/shape_refusal.h"
 #include "sparql/results/escape.h"
 
 namespace quadraft::sparql {
@@ -63,6 +64,7 @@ const Row* FindRow(const Status& status) {
 
 int HttpStatusFor(const Status& status) {
   if (status.ok()) return 200;
+  if (IsShapeRefusal(status)) return 409;
   if (const std::string own = Payload(status, kHttpStatusPayload); !own.empty()) {
     int number = 500;
     std::from_chars(own.data(), own.data() + own.size(), number);
@@ -167,6 +169,7 @@ Status WithLabel(Status status, std::string_view label) {
 std::string AllowedMethods(const Status& status) { return Payload(status, kAllowPayload); }
 
 Body ErrorBody(const Status& status, std::string_view accept) {
+  if (IsShapeRefusal(status)) return {std::string(kRefusalReportType), BodyOfRefusal(status)};
   if (const std::string label = Payload(status, kLabelPayload); !label.empty())
     return {"text/plain; charset=utf-8", StrCat(label, ": ", status.message(), "\n")};
   const int http_status = HttpStatusFor(status);

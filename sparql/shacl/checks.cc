@@ -94,7 +94,7 @@ Status CoreChecks::CheckValue(const Constraint& constraint, TermId value, Failur
   }
   bool holds = Has(*listed, value);
   if (constraint.component == Component::kClass) {
-    QR_ASSIGN_OR_RETURN(holds, data_->IsInstance(value, listed->front()));
+    QR_ASSIGN_OR_RETURN(holds, data_->IsInstance(value, constraint.terms.front()));
   }
   if (!holds) failures->push_back({.value = value});
   return OkStatus();

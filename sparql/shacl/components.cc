@@ -120,9 +120,10 @@ class CoreReader {
                       "sh:IRI, sh:BlankNode, sh:Literal, sh:BlankNodeOrIRI, sh:BlankNodeOrLiteral "
                       "or sh:IRIOrLiteral");
       case ValueForm::kCount:
-        return expect(ReadCount(value, &constraint->number), "an integer that is not negative");
+        return expect(ReadCount(value, constraint), "an integer");
       case ValueForm::kPattern:
         QR_RETURN_IF_ERROR(expect(IsString(value), "a string"));
+        constraint->terms.front().value = WithoutNeedlessEscapes(value.value);
         return ReadFlags(constraint);
       case ValueForm::kShape:
         return AddShape(predicate, value, constraint);
@@ -147,12 +148,33 @@ class CoreReader {
   }
 
   // No set of values is as large as a number that a double does not hold exactly.
-  static bool ReadCount(const rdf::Term& term, uint64_t* count) {
+  // Nothing is within a negative maximum, so it becomes a minimum that nothing reaches.
+  static bool ReadCount(const rdf::Term& term, Constraint* constraint) {
     constexpr double kCountMax = 1e15;
     const Value value = ValueFromTerm(term);
-    if (value.kind != ValueKind::kInteger || value.AsDouble() < 0) return false;
-    *count = static_cast<uint64_t>(std::min(value.AsDouble(), kCountMax));
+    if (value.kind != ValueKind::kInteger) return false;
+    constraint->number = static_cast<uint64_t>(std::clamp(value.AsDouble(), 0.0, kCountMax));
+    for (const auto& [most, least] :
+         {std::pair(Component::kMaxCount, Component::kMinCount),
+          std::pair(Component::kMaxLength, Component::kMinLength),
+          std::pair(Component::kQualifiedMaxCount, Component::kQualifiedMinCount)}) {
+      if (constraint->component != most || value.AsDouble() >= 0) continue;
+      constraint->component = least;
+      constraint->number = kUnreachableCount;
+    }
     return true;
+  }
+
+  // XPath forbids a backslash before a quote or a slash, but validators in Java accept it.
+  static std::string WithoutNeedlessEscapes(std::string_view pattern) {
+    constexpr std::string_view kPlain = "\"'/";
+    std::string text;
+    for (size_t i = 0; i < pattern.size(); ++i) {
+      if (pattern[i] == '\\' && i + 1 < pattern.size() && kPlain.find(pattern[++i]) == kPlain.npos)
+        text += '\\';
+      text += pattern[i];
+    }
+    return text;
   }
 
   Status ReadFlags(Constraint* constraint) const {

@@ -2,6 +2,7 @@
 #ifndef QUADRAFT_SPARQL_SHACL_COMPONENTS_H_
 #define QUADRAFT_SPARQL_SHACL_COMPONENTS_H_
 
+#include <cstdint>
 #include <functional>
 #include <string_view>
 #include <vector>
@@ -10,6 +11,9 @@
 #include "sparql/shacl/shapes_graph.h"
 
 namespace quadraft::sparql::shacl {
+
+// A constraint with a negative maximum has this number, which it takes as its minimum.
+inline constexpr uint64_t kUnreachableCount = uint64_t{1} << 50;
 
 // Returns the number of the shape that a node is, and has it read later if it is new.
 using ShapeNumbering = std::function<ShapeId(const rdf::Term&)>;

@@ -27,7 +27,7 @@ void SortAndDeduplicate(IdSet* ids) {
 
 StatusOr<std::unique_ptr<DataGraph>> DataGraph::Open(std::shared_ptr<const store::ReadView> view,
                                                      const Dataset& dataset, ExecContext* context) {
-  std::unique_ptr<DataGraph> data(new DataGraph(std::move(view), context));
+  std::unique_ptr<DataGraph> data(new DataGraph(std::move(view), dataset, context));
   QR_ASSIGN_OR_RETURN(data->type_, context->IdOf(Rdf("type")));
   QR_ASSIGN_OR_RETURN(data->subclass_of_, context->IdOf(Rdfs("subClassOf")));
   data->has_all_named_ = dataset.MergesAll();
@@ -58,6 +58,11 @@ bool DataGraph::Includes(TermId graph) const {
 
 Status DataGraph::Scan(bool by_predicate, std::vector<TermId> prefix, RowVisitor visit) {
   using store::Permutation;
+  if (observer_ != nullptr) {
+    const TermId first = prefix.front(), second = prefix.size() > 1 ? prefix[1] : kNoTerm;
+    QR_RETURN_IF_ERROR(by_predicate ? observer_->OnScan(kNoTerm, first, second)
+                                    : observer_->OnScan(first, second, kNoTerm));
+  }
   const bool is_one_graph = graphs_.size() == 1 && !has_all_named_;
   store::ScanSpec spec{.permutation = by_predicate ? Permutation::kPosg : Permutation::kSpog,
                        .prefix = std::move(prefix)};
@@ -73,6 +78,7 @@ Status DataGraph::Scan(bool by_predicate, std::vector<TermId> prefix, RowVisitor
     QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch_));
     QR_RETURN_IF_ERROR(context_->CountWork(kWorkPerScan + rows * sizeof(TermId)));
     if (rows == 0) return OkStatus();
+    if (observer_ != nullptr) QR_RETURN_IF_ERROR(observer_->OnRows(rows));
     if (rows == store::kBatchRows) QR_RETURN_IF_ERROR(charge.Add(rows * 4 * sizeof(TermId)));
     const auto& columns = batch_.columns;
     for (size_t row = 0; row < rows; ++row) {
@@ -98,6 +104,19 @@ StatusOr<bool> DataGraph::IsEmpty() {
 
 StatusOr<IdSet> DataGraph::Objects(TermId subject, TermId predicate) {
   return Step(predicate, {subject}, /*inverse=*/false);
+}
+
+StatusOr<IdSet> DataGraph::Subjects(TermId predicate, TermId object) {
+  return Step(predicate, {object}, /*inverse=*/true);
+}
+
+StatusOr<IdSet> DataGraph::EndsOf(TermId predicate, bool objects) {
+  IdSet ends;
+  QR_RETURN_IF_ERROR(Scan(/*by_predicate=*/true, {predicate}, [&](TermId object, TermId subject) {
+    ends.push_back(objects ? object : subject);
+  }));
+  SortAndDeduplicate(&ends);
+  return ends;
 }
 
 StatusOr<std::vector<std::pair<TermId, TermId>>> DataGraph::PropertiesOf(TermId subject) {
@@ -176,11 +195,25 @@ StatusOr<const IdSet*> DataGraph::SubclassesOf(TermId type) {
   return &(subclasses_[type] = std::move(classes));
 }
 
-StatusOr<bool> DataGraph::IsInstance(TermId node, TermId type) {
-  QR_ASSIGN_OR_RETURN(const IdSet* const classes, SubclassesOf(type));
+StatusOr<bool> DataGraph::IsInstance(TermId node, const rdf::Term& type) {
   QR_ASSIGN_OR_RETURN(const IdSet types, Objects(node, type_));
+  if (hierarchy_ != nullptr) {
+    const std::set<rdf::Term>& classes = hierarchy_->at(type);
+    for (const TermId one : types) {
+      QR_ASSIGN_OR_RETURN(const rdf::Term* const term, context_->TermOf(one));
+      if (classes.contains(*term)) return true;
+    }
+    return false;
+  }
+  QR_ASSIGN_OR_RETURN(const TermId id, IdOf(type));
+  QR_ASSIGN_OR_RETURN(const IdSet* const classes, SubclassesOf(id));
   return std::ranges::any_of(
       types, [classes](TermId one) { return std::ranges::binary_search(*classes, one); });
+}
+
+StatusOr<IdSet> DataGraph::DirectInstancesOf(const rdf::Term& type) {
+  QR_ASSIGN_OR_RETURN(const TermId id, context_->IdOf(type));
+  return Subjects(type_, id);
 }
 
 }  // namespace quadraft::sparql::shacl

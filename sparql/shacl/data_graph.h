@@ -8,6 +8,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <span>
 #include <utility>
 #include <vector>
@@ -23,17 +24,45 @@ using IdSet = std::vector<TermId>;
 
 void SortAndDeduplicate(IdSet* ids);
 
+// For each class, this has the class itself and all classes below it.
+using ClassHierarchy = std::map<rdf::Term, std::set<rdf::Term>>;
+
+// Learns what a validation reads. An error ends the validation.
+class ReadObserver {
+ public:
+  virtual ~ReadObserver() = default;
+  // kNoTerm stands for any term. The scans of terms that no quad has are reported, too.
+  virtual Status OnScan(TermId subject, TermId predicate, TermId object) = 0;
+  virtual Status OnRows(size_t rows) = 0;
+  // The query of a constraint is about to run for these focus nodes and value nodes.
+  virtual Status OnQuery(const Query& query, std::span<const TermId> focus,
+                         std::span<const TermId> values) = 0;
+};
+
 class DataGraph {
  public:
-  // `view` must have the ids of `context`, which must outlive the object.
+  // `view` must have the ids of `context`. That and `dataset` must outlive the object.
   static StatusOr<std::unique_ptr<DataGraph>> Open(std::shared_ptr<const store::ReadView> view,
                                                    const Dataset& dataset, ExecContext* context);
+
+  const std::shared_ptr<const store::ReadView>& view() const { return view_; }
+  const Dataset& dataset() const { return dataset_; }
+  ExecContext& context() const { return *context_; }
+
+  // The arguments of these two must outlive the object. With a hierarchy, IsInstance reads no
+  // rdfs:subClassOf, and may only be asked for the classes in it.
+  void UseHierarchy(const ClassHierarchy* hierarchy) { hierarchy_ = hierarchy; }
+  void ReportTo(ReadObserver* observer) { observer_ = observer; }
+  ReadObserver* observer() const { return observer_; }
 
   // Returns the id of a term, which must stay at its address for as long as this object lives.
   StatusOr<TermId> IdOf(const rdf::Term& term);
 
   StatusOr<bool> IsEmpty();
   StatusOr<IdSet> Objects(TermId subject, TermId predicate);
+  StatusOr<IdSet> Subjects(TermId predicate, TermId object);
+  // Returns the subjects of all triples with the predicate, or their objects.
+  StatusOr<IdSet> EndsOf(TermId predicate, bool objects);
   // Returns the predicates and the objects of a subject's triples.
   StatusOr<std::vector<std::pair<TermId, TermId>>> PropertiesOf(TermId subject);
   // Returns the nodes that `path` leads to from any of `nodes`, or backwards with `inverse`.
@@ -41,13 +70,17 @@ class DataGraph {
 
   // Returns the class and all classes below it. The result lives as long as this object.
   StatusOr<const IdSet*> SubclassesOf(TermId type);
-  StatusOr<bool> IsInstance(TermId node, TermId type);
+  // `type` must stay at its address, as for IdOf.
+  StatusOr<bool> IsInstance(TermId node, const rdf::Term& type);
+  // Returns the nodes that have exactly this type.
+  StatusOr<IdSet> DirectInstancesOf(const rdf::Term& type);
 
  private:
   using RowVisitor = absl::FunctionRef<void(TermId first, TermId second)>;
 
-  DataGraph(std::shared_ptr<const store::ReadView> view, ExecContext* context)
-      : view_(std::move(view)), context_(context), charge_(context) {}
+  DataGraph(std::shared_ptr<const store::ReadView> view, const Dataset& dataset,
+            ExecContext* context)
+      : view_(std::move(view)), dataset_(dataset), context_(context), charge_(context) {}
 
   bool Includes(TermId graph) const;
   // Scans the triples that begin with `prefix` in the order SPO, or POS with `by_predicate`. The
@@ -58,8 +91,11 @@ class DataGraph {
   StatusOr<IdSet> Reach(IdSet nodes, absl::FunctionRef<StatusOr<IdSet>(const IdSet&)> step);
 
   const std::shared_ptr<const store::ReadView> view_;
+  const Dataset& dataset_;
   ExecContext* const context_;
   MemoryCharge charge_;
+  const ClassHierarchy* hierarchy_ = nullptr;
+  ReadObserver* observer_ = nullptr;
   // The data graph merges the listed graphs, and all named graphs if the flag is set.
   IdSet graphs_;
   bool has_all_named_ = false;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "sparql/functions/term_ranks.h"
+#include "sparql/shacl/components.h"
 #include "sparql/shacl/paths.h"
 #include "sparql/shacl/vocabulary.h"
 
@@ -62,6 +63,9 @@ std::string TermsInMessage(const Constraint& constraint) {
 }
 
 rdf::Term DefaultMessage(const Constraint& constraint) {
+  if (constraint.number == kUnreachableCount)
+    return rdf::Term::Literal(
+        StrCat("Nothing is within the maximum ", TermsInMessage(constraint), "."));
   using Row = std::pair<Component, std::string_view>;
   std::string text;
   for (const char c : std::ranges::find(kMessages, constraint.component, &Row::first)->second) {
@@ -182,6 +186,12 @@ class ReportWriter {
 };
 
 }  // namespace
+
+std::string MessageOf(const Result& result) {
+  if (!result.messages.empty()) return result.messages.front().value;
+  const std::vector<rdf::Term>& of_shape = result.shape->messages;
+  return of_shape.empty() ? DefaultMessage(*result.constraint).value : of_shape.front().value;
+}
 
 Status WriteReport(std::vector<Result> results, ExecContext* context, TripleSink sink) {
   return ReportWriter(context, sink).Write(results);

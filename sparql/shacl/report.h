@@ -3,6 +3,7 @@
 #define QUADRAFT_SPARQL_SHACL_REPORT_H_
 
 #include <array>
+#include <string>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -15,6 +16,9 @@ using TripleSink = absl::FunctionRef<Status(const std::array<TermId, 3>&)>;
 // The results are written in the order of their focus nodes, so all nodes give the same report.
 // A result whose shape has no message gets one in English.
 Status WriteReport(std::vector<Result> results, ExecContext* context, TripleSink sink);
+
+// Returns the first message that the report has for the result.
+std::string MessageOf(const Result& result);
 
 }  // namespace quadraft::sparql::shacl
 

@@ -65,6 +65,12 @@ enum class Component : uint8_t {
 };
 
 constexpr bool TestsTerms(Component component) { return component <= Component::kLanguageIn; }
+constexpr bool AsksOtherShapes(Component component) {
+  return component >= Component::kNot && component <= Component::kQualifiedMaxCount;
+}
+constexpr bool ComparesProperties(Component component) {
+  return component >= Component::kEquals && component <= Component::kLessThanOrEquals;
+}
 
 // The query of a constraint or a validator (sparql_constraints.h).
 struct ConstraintQuery {

@@ -9,6 +9,7 @@
 #include "sparql/algebra/clone.h"
 #include "sparql/algebra/pre_binding.h"
 #include "sparql/algebra/walk.h"
+#include "sparql/exec/procedure_runner.h"
 #include "sparql/exec/solutions.h"
 #include "sparql/federation/virtual_graph.h"
 #include "sparql/fragment/algebra_builders.h"
@@ -56,14 +57,14 @@ rdf::Term FillIn(rdf::Term message, const Bindings& bindings) {
 class ConstraintRun {
  public:
   ConstraintRun(const Shape& shape, const ConstraintQuery& constraint, const Query& prepared,
-                const ValueNodes& nodes, ProcedureHost* host, Failures* failures)
+                const ValueNodes& nodes, DataGraph* data, Failures* failures)
       : shape_(shape),
         constraint_(constraint),
         prepared_(prepared),
         asks_(prepared.form == QueryForm::kAsk),
         nodes_(nodes),
-        host_(host),
-        context_(host->context()),
+        data_(data),
+        context_(data->context()),
         charge_(&context_),
         failures_(failures) {}
 
@@ -124,8 +125,8 @@ class ConstraintRun {
     if (cases_.empty()) return OkStatus();
     QR_ASSIGN_OR_RETURN(const Query query, BoundQuery());
     QR_ASSIGN_OR_RETURN(const auto solutions,
-                        Solutions::Open(*query.pattern, query.variables, host_->dataset(),
-                                        host_->view(), host_->InnerLimits(), query.projection));
+                        Solutions::Open(*query.pattern, query.variables, data_->dataset(),
+                                        data_->view(), LimitsWithin(context_), query.projection));
     Batch batch;
     do {
       QR_RETURN_IF_ERROR(solutions->Next(&batch).status());
@@ -197,7 +198,7 @@ class ConstraintRun {
   const Query& prepared_;
   const bool asks_;
   const ValueNodes& nodes_;
-  ProcedureHost* const host_;
+  DataGraph* const data_;
   ExecContext& context_;
   MemoryCharge charge_;
   Failures* const failures_;
@@ -218,16 +219,18 @@ StatusOr<const Query*> SparqlChecks::Prepared(const ConstraintQuery& constraint)
       const_cast<Pattern&>(part).graph = rdf::Term::Iri(kShapesGraphName);
     return false;
   });
-  QR_RETURN_IF_ERROR(
-      AnswerVirtualGraph(kShapesGraphName, shapes_.view, host_->InnerLimits(), query.get())
-          .status());
+  QR_RETURN_IF_ERROR(AnswerVirtualGraph(kShapesGraphName, shapes_.view,
+                                        LimitsWithin(data_->context()), query.get())
+                         .status());
   return query.get();
 }
 
 Status SparqlChecks::Check(const Shape& shape, const ConstraintQuery& constraint,
                            const ValueNodes& nodes, Failures* failures) {
   QR_ASSIGN_OR_RETURN(const Query* const prepared, Prepared(constraint));
-  return ConstraintRun(shape, constraint, *prepared, nodes, host_, failures).Run();
+  if (ReadObserver* const observer = data_->observer(); observer != nullptr && !nodes.focus.empty())
+    QR_RETURN_IF_ERROR(observer->OnQuery(constraint.query, nodes.focus, nodes.values));
+  return ConstraintRun(shape, constraint, *prepared, nodes, data_, failures).Run();
 }
 
 }  // namespace quadraft::sparql::shacl

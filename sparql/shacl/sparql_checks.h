@@ -6,7 +6,6 @@
 #include <memory>
 
 #include "absl/container/flat_hash_map.h"
-#include "sparql/exec/procedure.h"
 #include "sparql/shacl/checks.h"
 
 namespace quadraft::sparql::shacl {
@@ -14,7 +13,7 @@ namespace quadraft::sparql::shacl {
 class SparqlChecks {
  public:
   // Both must outlive the object.
-  SparqlChecks(const Shapes& shapes, ProcedureHost* host) : shapes_(shapes), host_(host) {}
+  SparqlChecks(const Shapes& shapes, DataGraph* data) : shapes_(shapes), data_(data) {}
 
   // Returns InvalidArgument if a solution binds ?failure to true.
   Status Check(const Shape& shape, const ConstraintQuery& constraint, const ValueNodes& nodes,
@@ -25,7 +24,7 @@ class SparqlChecks {
   StatusOr<const Query*> Prepared(const ConstraintQuery& constraint);
 
   const Shapes& shapes_;
-  ProcedureHost* const host_;
+  DataGraph* const data_;
   // It is never iterated.
   absl::flat_hash_map<const ConstraintQuery*, std::unique_ptr<Query>> prepared_;
 };

@@ -142,7 +142,7 @@ class ValidationTask : public ProcedureTask {
     for (const Source& source : state.sources) {
       if (source.rows != nullptr) sources[source.shape].push_back(&source);
     }
-    Validator validator(shapes_, data, host_);
+    Validator validator(shapes_, data);
     for (ShapeId id = 0; id < shapes_.all.size(); ++id) {
       const Shape& shape = shapes_.all[id];
       for (size_t i = 0; !shape.targets.empty() && i < shape.constraints.size(); ++i) {

@@ -15,10 +15,6 @@ constexpr size_t kCachedVerdictsMax = 1u << 18;
 constexpr size_t kBytesPerVerdict = 48, kBytesPerVisit = 160;
 constexpr size_t kWorkPerFocusNode = 64;
 
-bool AsksOtherShapes(Component component) {
-  return component >= Component::kNot && component <= Component::kQualifiedMaxCount;
-}
-
 // Returns true if a value that conforms to so many of the constraint's shapes is valid.
 bool IsValid(const Constraint& constraint, size_t conforming) {
   switch (constraint.component) {
@@ -35,13 +31,20 @@ bool IsValid(const Constraint& constraint, size_t conforming) {
 
 }  // namespace
 
-Validator::Validator(const Shapes& shapes, DataGraph* data, ProcedureHost* host)
+Validator::Validator(const Shapes& shapes, DataGraph* data)
     : shapes_(shapes),
       data_(data),
-      context_(host->context()),
+      context_(data->context()),
       core_(data, &context_),
-      sparql_(shapes, host),
+      sparql_(shapes, data),
       charge_(&context_) {}
+
+void Validator::Reset() {
+  cached_.clear();
+  recursive_.clear();
+  results_.clear();
+  result_bytes_ = 0;
+}
 
 Status Validator::UpdateCharge() {
   return charge_.Set((cached_.size() + recursive_.size()) * kBytesPerVerdict + result_bytes_);

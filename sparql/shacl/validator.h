@@ -1,7 +1,7 @@
 // Validates focus nodes against shapes, and collects the results. It works on many nodes at a time,
 // so that one run over remote shards finds all quads that it lacks at each depth.
 //
-//   Validator validator(shapes, data, host);
+//   Validator validator(shapes, data);
 //   QR_RETURN_IF_ERROR(validator.Validate(shape, constraint, focus_nodes));
 //   validator.TakeResults();
 //
@@ -15,7 +15,6 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "sparql/exec/procedure.h"
 #include "sparql/shacl/checks.h"
 #include "sparql/shacl/post_order.h"
 #include "sparql/shacl/sparql_checks.h"
@@ -34,12 +33,16 @@ struct Result {
 class Validator {
  public:
   // The arguments must outlive the validator.
-  Validator(const Shapes& shapes, DataGraph* data, ProcedureHost* host);
+  Validator(const Shapes& shapes, DataGraph* data);
 
   // Adds the results of one constraint of the shape. `focus` must be distinct.
   Status Validate(ShapeId shape, const Constraint& constraint, std::span<const TermId> focus);
-  // The results count against the query's memory for as long as the validator lives.
+  // The results count against the query's memory until the validator is reset or destroyed.
   std::vector<Result> TakeResults() { return std::move(results_); }
+  // Returns for each node whether it conforms. Nodes may repeat.
+  StatusOr<std::vector<bool>> Conforming(ShapeId shape, std::span<const TermId> nodes);
+  // Forgets all results and verdicts, so that later calls read the data again.
+  void Reset();
 
  private:
   using Visit = std::pair<ShapeId, TermId>;
@@ -63,9 +66,7 @@ class Validator {
                Failures* failures);
   Status CheckShapes(const Constraint& constraint, const ValueNodes& nodes, Failures* failures);
 
-  // Returns for each node whether it conforms. Nodes may repeat.
-  StatusOr<std::vector<bool>> Conforming(ShapeId shape, std::span<const TermId> nodes);
-  // Does the same without looking at the verdicts of this shape, and without recording any.
+  // Is like Conforming, but neither looks at the verdicts of this shape nor records any.
   StatusOr<std::vector<bool>> Evaluate(ShapeId shape, std::span<const TermId> nodes);
   // Records the verdicts of a recursive shape, and of all visits that they depend on.
   Status Solve(ShapeId shape, std::span<const TermId> nodes);

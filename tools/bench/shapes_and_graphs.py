@@ -7,13 +7,15 @@ reports  The reports on generated shapes must equal Jena's.
 shacl    The processor time of validating a million triples that both systems have loaded.
 graphs   The processor time of each algorithm on a million edges. igraph's includes reading a list
          of numbered edges, and QuadRaft's reading the edges from the store.
+commits  The rate of one-subject writes under shapes over that without, in an empty and a full store.
 
-It needs the packages libapache-jena-java, default-jdk-headless and python3-igraph.
+The first three need the packages libapache-jena-java, default-jdk-headless and python3-igraph.
 """
 
 import argparse
 import collections
 import contextlib
+import json
 import pathlib
 import random
 import statistics
@@ -23,7 +25,7 @@ import time
 from collections.abc import Callable
 
 from peers import jena
-from real_cluster import Cluster, Failure, await_quiet, cpu_seconds, require, run_checks, say
+from real_cluster import UPDATE_HEADERS, Cluster, Failure, await_quiet, cpu_seconds, require, run_checks, say
 
 PREFIXES = """PREFIX : <urn:q:> PREFIX sh: <http://www.w3.org/ns/shacl#> PREFIX qr: <urn:quadraft:>
 PREFIX rdf: <http://www.w3.org/1999/02/22-rdf-syntax-ns#> PREFIX xsd: <http://www.w3.org/2001/XMLSchema#>
@@ -37,6 +39,9 @@ PEOPLE_SHAPES = """:PersonShape sh:targetClass :Person ; sh:nodeKind sh:IRI ; sh
   [ sh:path :knows ; sh:class :Person ] ,
   [ sh:path :employer ; sh:minCount 1 ; sh:node :CompanyShape ] .
 :CompanyShape sh:class :Company ; sh:property [ sh:path :name ; sh:minCount 1 ] ."""
+# These concern the quads that bench-http writes.
+WRITTEN_SHAPES = """:Written sh:targetSubjectsOf <http://bench.example/p> ; sh:nodeKind sh:IRI ; sh:property
+  [ sh:path <http://bench.example/p> ; sh:maxCount 1 ; sh:datatype xsd:string ; sh:minLength 1 ] ."""
 TRIPLES_OF_A_PERSON = 8
 COMPANIES = 1000
 INVALID_ONE_IN = 1000
@@ -208,7 +213,38 @@ def time_algorithms(options: argparse.Namespace, _: contextlib.ExitStack, cluste
         say(f"{name:12} {ours:10.3f} {theirs:9.3f} {ours / theirs:6.2f}")
 
 
-ROWS = {"reports": compare_reports, "shacl": time_validation, "graphs": time_algorithms}
+def time_commits(options: argparse.Namespace, stack: contextlib.ExitStack, _: Cluster) -> None:
+    """Two clusters take turns, because one that has had shapes keeps a part of their cost."""
+    plain, shaped = (Cluster(stack, options.quadraft, options.nodes) for _ in range(2))
+    for cluster in (plain, shaped):
+        cluster.found(options.nodes, *options.flags.split())
+        cluster.wait_for("final formats", lambda: cluster.run("upgrade", "finalize", "-e", cluster.endpoints()))
+    shapes = f"GRAPH <http://rdf4j.org/schema/rdf4j#SHACLShapeGraph> {{ {PEOPLE_SHAPES} {WRITTEN_SHAPES} }}"
+    shaped.text(1, "POST", "/sparql", f"{PREFIXES} INSERT DATA {{ {shapes} }}", UPDATE_HEADERS)
+    data = plain.folder / "data.nt"
+    data.write_text("".join(f'<urn:s:{n}> <http://bench.example/p> "{n}" .\n' for n in range(options.size)))
+    say("triples  clients  plain/s  shapes/s  ratio  ratio by processor time")
+    for size in (0, options.size):
+        for cluster in (plain, shaped) if size > 0 else ():
+            cluster.load(data)
+            await_quiet(cluster.pids(), options.settle)
+        for clients in (1, 64):
+            runs = [[write_rates(options, one, clients) for one in (plain, shaped)] for _ in range(options.turns)]
+            (without, cheap), (under, dear) = (map(statistics.median, zip(*side)) for side in zip(*runs))
+            say(f"{size:7} {clients:8} {without:8.0f} {under:9.0f} {under / without:6.2f} {dear / cheap:6.2f}")
+
+
+def write_rates(options: argparse.Namespace, cluster: Cluster, clients: int) -> tuple[float, float]:
+    """Returns the writes for each second, and for each second of the nodes' processor time."""
+    command = [options.bench_http, "--endpoints", cluster.endpoints(), "--only", "write", "-o", "json"]
+    command += ["--clients", str(clients), "--seconds", str(options.seconds), "--warm-up", "0"]
+    before = cluster.cpu_seconds()
+    (row,) = json.loads(subprocess.check_output(command))
+    require(row["errors"] == 0, f"writes failed: {row['error_kinds']}")
+    return row["per_second"], row["per_second"] * options.seconds / (cluster.cpu_seconds() - before)
+
+
+ROWS = {"reports": compare_reports, "shacl": time_validation, "graphs": time_algorithms, "commits": time_commits}
 
 
 def main() -> None:
@@ -219,6 +255,10 @@ def main() -> None:
     add("rows", nargs="+", choices=ROWS)
     add("--quadraft", required=True, help="the program")
     add("--generate-shapes", help="//sim/oracle/knowledge:generate-shapes, for the row reports")
+    add("--bench-http", help="//tools/bench:bench-http, for the row commits")
+    add("--nodes", type=int, default=1, help="nodes of each cluster in the row commits (1)")
+    add("--flags", default="", help="further flags of those nodes")
+    add("--seconds", type=float, default=2, help="the time of each run in that row (2)")
     add("--cases", type=int, default=1000, help="generated cases, at most 1000 (1000)")
     add("--size", type=int, default=1_000_000, help="triples or edges (1000000)")
     add("--turns", type=int, default=3, help="measured runs of each case (3)")
@@ -226,6 +266,8 @@ def main() -> None:
     options = parser.parse_args()
     if "reports" in options.rows and not options.generate_shapes:
         parser.error("the row reports needs --generate-shapes")
+    if "commits" in options.rows and not options.bench_http:
+        parser.error("the row commits needs --bench-http")
     for row in options.rows:
         with contextlib.ExitStack() as stack:
             cluster = Cluster(stack, options.quadraft, 1)

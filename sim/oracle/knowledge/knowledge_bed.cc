@@ -4,6 +4,7 @@
 
 #include "core/base/check.h"
 #include "core/shard/testing.h"
+#include "sparql/gather/gatherer.h"
 #include "sparql/parser/parser.h"
 #include "sparql/results/json_reader.h"
 #include "sparql/testing/memory_view.h"
@@ -85,6 +86,23 @@ StatusOr<Rows> KnowledgeBed::Select(std::string_view text) {
     for (const auto& term : row) StrAppend(&line, line.empty() ? "" : " ", CellOf(term));
   }
   return rows;
+}
+
+StatusOr<sparql::shacl::CommitVerdict> KnowledgeBed::CheckCommit(
+    const sparql::shacl::CommitToCheck& commit) {
+  StatusOr<sparql::shacl::CommitVerdict> verdict;
+  const auto check = [&](const sparql::GatherRun& run) {
+    QR_ASSIGN_OR_RETURN(const auto schema, sparql::shacl::ReadSchema(*run.view, run.limits));
+    verdict = sparql::shacl::CheckCommit(*schema, run.view, commit, run.limits);
+    return OkStatus();
+  };
+  if (shards_ == nullptr) {
+    QR_RETURN_IF_ERROR(check({.view = view_, .limits = limits_}));
+  } else {
+    sparql::Gatherer gatherer(shards_->Options(limits_));
+    QR_RETURN_IF_ERROR(shards_->Await(gatherer.Evaluate(check)));
+  }
+  return verdict;
 }
 
 StatusOr<std::vector<rdf::Quad>> KnowledgeBed::Validate(const std::vector<rdf::Quad>& shapes,

@@ -13,6 +13,7 @@
 
 #include "core/base/status.h"
 #include "core/rdf/term.h"
+#include "sparql/shacl/commit/commit_check.h"
 #include "sparql/shacl/validation.h"
 #include "sparql/testing/memory_shards.h"
 
@@ -46,6 +47,8 @@ class KnowledgeBed {
   // Returns the triples of the report.
   StatusOr<std::vector<rdf::Quad>> Validate(const std::vector<rdf::Quad>& shapes,
                                             sparql::shacl::ValidationOptions options = {});
+  // Judges an update of the quads by the shapes among them, and changes nothing.
+  StatusOr<sparql::shacl::CommitVerdict> CheckCommit(const sparql::shacl::CommitToCheck& commit);
   // Returns how many quads and rows the remote shards have sent.
   uint64_t moved() const { return shards_->counts().quads + shards_->counts().rows; }
   sparql::QueryLimits& limits() { return limits_; }

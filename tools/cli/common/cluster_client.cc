@@ -8,6 +8,7 @@
 #include "absl/strings/cord.h"
 #include "net/http/percent.h"
 #include "sparql/own_limit.h"
+#include "sparql/protocol/shape_refusal.h"
 #include "tools/cli/common/login.h"
 
 namespace quadraft::cli {
@@ -103,9 +104,18 @@ Task<StatusOr<http::Response>> ClusterClient::Send(http::Request request, Durati
   co_return WithMoreAdvice(*std::move(refusal), failures.OthersText());
 }
 
+namespace {
+
+bool HasRefusalReport(const http::Response& response) {
+  return http::Find(response.headers, "content-type").starts_with(sparql::kRefusalReportType);
+}
+
+}  // namespace
+
 Failure FailureOf(const http::Response& response) {
   std::string_view body = response.body;
   while (body.ends_with('\n')) body.remove_suffix(1);
+  if (HasRefusalReport(response)) return {std::string(sparql::MessageInRefusalBody(body)), {}};
   if (http::Find(response.headers, "content-type").starts_with("application/problem+json")) {
     const auto problem = nlohmann::json::parse(body, nullptr, /*allow_exceptions=*/false);
     if (problem.is_object() && problem.contains("detail") && problem["detail"].is_string()) {
@@ -135,6 +145,8 @@ Status ErrorWithCodeOf(const http::Response& response) {
     return InvalidArgument(text.substr(0, text.find(';')), "\nThe node runs an older program than this command. Upgrade it, or ask another node.");
   }
   if (!failure.next.empty()) StrAppend(&text, "\n", failure.next);
+  // Unlike a conflict, this 409 must not be retried.
+  if (HasRefusalReport(response)) return FailedPrecondition(text);
   if (IsCancelled(response)) return Cancelled(text);
   switch (response.status) {
     case 400:

@@ -7,6 +7,7 @@
 #include "absl/strings/str_replace.h"
 #include "sparql/own_limit.h"
 #include "sparql/protocol/errors.h"
+#include "sparql/protocol/shape_refusal.h"
 #include "tools/cli/data/load_progress.h"
 
 namespace quadraft::cli {
@@ -18,6 +19,10 @@ std::string_view RemedyForLoad(const Status& status, bool answered) {
   if (!answered) {
     if (absl::IsUnavailable(status)) return "see with `quadraft status` that the nodes are running";
     return absl::IsDeadlineExceeded(status) ? "raise --timeout" : kCorrect;
+  }
+  if (sparql::IsShapeRefusal(status)) {
+    return "correct the data, or drop the shapes and add them again after the load, because each "
+           "batch must conform by itself";
   }
   switch (sparql::HttpStatusFor(status)) {
     case 401:

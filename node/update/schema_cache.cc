@@ -1,0 +1,180 @@
+#include "node/update/schema_cache.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/base/bytes.h"
+#include "node/base/service.h"
+#include "node/cluster/cluster_metadata.h"
+#include "node/query/dataset_work.h"
+#include "node/shard/quad_lookup.h"
+#include "node/txn/changes.h"
+#include "node/txn/marks.h"
+#include "node/txn/schema_guard.h"
+#include "sparql/shacl/commit/schema.h"
+#include "store/runs/run.h"
+
+namespace quadraft::node {
+namespace {
+
+// A transaction may go on with the schema that it has, so it does not wait long for the version.
+constexpr Duration kSchemaVersionTimeout = seconds(1);
+// There is one version, but the recovery of a shard or a restore into a cluster may leave several.
+constexpr size_t kSchemaVersionsMax = 1024;
+
+std::string JoinedVersions(std::vector<std::string> versions) {
+  std::ranges::sort(versions);
+  std::string joined;
+  for (const std::string& one : versions) StrAppend(&joined, joined.empty() ? "" : " ", one);
+  return joined;
+}
+
+StatusOr<std::string> SchemaVersionIn(const store::ReadView& view) {
+  const rdf::Quad quad = SchemaVersionQuad("");
+  QR_ASSIGN_OR_RETURN(const std::optional<TermId> subject, FindTermId(view, quad.subject));
+  QR_ASSIGN_OR_RETURN(const std::optional<TermId> predicate, FindTermId(view, quad.predicate));
+  if (!subject || !predicate) return std::string();
+  std::vector<std::string> versions;
+  const auto scan = view.Scan({.prefix = {*subject, *predicate}, .first_rows = 2});
+  for (store::ColumnBatch batch;;) {
+    QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
+    if (rows == 0) return JoinedVersions(std::move(versions));
+    for (size_t row = 0; row < rows; ++row) {
+      if (!store::IsInternalGraphId(batch.columns[1][row])) continue;
+      QR_ASSIGN_OR_RETURN(rdf::Term version, view.Lookup(batch.columns[0][row]));
+      versions.push_back(std::move(version.value));
+    }
+  }
+}
+
+}  // namespace
+
+Status AsFailedValidation(const Status& status) {
+  if (const std::optional<uint64_t> shard = sparql::AwaitedShardOf(status))
+    return Unavailable("nothing was done: shard ", *shard, " did not answer in time");
+  if (!absl::IsDeadlineExceeded(status)) return status;
+  return Aborted("nothing was done: the update was not validated in time; raise `timeout`");
+}
+
+Task<Status> SchemaCache::Enable(std::string random_text, MonotonicTime deadline) {
+  if (parts_.metadata == nullptr || parts_.shards.system().formats() < kFormatsWithApplications) {
+    co_return FailedPrecondition(
+        "nothing was done: older programs would not enforce the shapes in <",
+        sparql::shacl::kShapesRoot, ">; run `quadraft upgrade finalize` first");
+  }
+  std::vector<txn::RecordChange> changes;
+  changes.push_back({std::string(kShapesRecord), std::move(random_text),
+                     txn::RecordTable().FingerprintOf(kShapesRecord)});
+  Status set = co_await parts_.metadata->Change(std::move(changes), deadline);
+  // Aborted means that another update was first.
+  if (absl::IsAborted(set)) set = co_await parts_.shards.system().Freshen(deadline);
+  if (EnforcesShapes(records())) co_return OkStatus();
+  co_return Unavailable("nothing was done: shapes could not be turned on (", set.message(), ")");
+}
+
+Hash128 SchemaCache::Lineage() {
+  if (std::exchange(records_seen_, records().summary()) == records().summary()) return lineage_;
+  std::string bytes;
+  for (const std::string_view name :
+       {kShapesRecord, kClusterRecord, kRecoveryRecord, kRestoredAtRecord}) {
+    const std::string* const value = records().Find(name);
+    PutLengthPrefixed(&bytes, value == nullptr ? std::string_view() : *value);
+  }
+  return lineage_ = Fingerprint(bytes);
+}
+
+SchemaCache::Ptr SchemaCache::Latest() {
+  return known_ != nullptr && known_->lineage == Lineage() ? known_ : nullptr;
+}
+
+Task<StatusOr<SchemaCache::Ptr>> SchemaCache::AsOf(Timestamp least, MonotonicTime deadline) {
+  while (true) {
+    if (Ptr known = Latest(); known != nullptr && known->seen_at >= least) co_return known;
+    if (!reading_) break;
+    if (parts_.env.clock().Now() >= deadline)
+      co_return Unavailable("nothing was done: the shapes could not be read in time");
+    co_await read_.After(read_.count(), deadline);
+  }
+  reading_ = true;
+  const StatusOr<Ptr> read = co_await Read(deadline);
+  reading_ = false;
+  read_.Notify();
+  if (read.ok()) co_return read;
+  const Status error = AsFailedValidation(read.status());
+  if (absl::IsAborted(error)) co_return error;
+  co_return Unavailable("nothing was done: the shapes could not be read (", error.message(), ")");
+}
+
+Task<StatusOr<std::string>> SchemaCache::VersionAt(Timestamp at) {
+  ChangesRequest request{.until = at, .from_nothing = true, .shard_timeout = kSchemaVersionTimeout};
+  request.patterns.assign(1, SchemaVersionPattern());
+  QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> toggles,
+                         co_await parts_.changes->ReadAll(std::move(request), kSchemaVersionsMax));
+  std::vector<std::string> versions;
+  versions.reserve(toggles.size());
+  for (Toggle& toggle : toggles) versions.push_back(std::move(toggle.quad.object.value));
+  co_return JoinedVersions(std::move(versions));
+}
+
+Task<StatusOr<SchemaCache::Ptr>> SchemaCache::Read(MonotonicTime deadline) {
+  if (parts_.changes == nullptr) co_return Unavailable("this node holds no data");
+  KnownSchema known{.lineage = Lineage()};
+  const Ptr before = Latest();
+  QR_CO_ASSIGN_OR_RETURN(known.seen_at, co_await parts_.changes->Now(deadline));
+  QR_CO_ASSIGN_OR_RETURN(known.version, co_await VersionAt(known.seen_at));
+  if (known.version.empty()) co_return co_await Load(std::move(known), DatasetView(), deadline);
+  if (before != nullptr && before->version == known.version) {
+    known.schema = before->schema;
+    known.since = before->since;
+    co_return known_ = std::make_shared<const KnownSchema>(std::move(known));
+  }
+  ReadRequest request{.read_set = WholeDataset(), .deadline = deadline};
+  QR_CO_ASSIGN_OR_RETURN(ReadSnapshot snapshot, co_await parts_.snapshots.Take(std::move(request)));
+  known.since = known.seen_at = snapshot.at;
+  QR_CO_ASSIGN_OR_RETURN(known.version, co_await VersionAt(snapshot.at));
+  co_return co_await Load(std::move(known), std::move(snapshot.dataset), deadline);
+}
+
+Task<StatusOr<SchemaCache::Ptr>> SchemaCache::OfOnlyShard(MonotonicTime deadline) {
+  const Shard& shard = parts_.shards.system();
+  if (!shard.holds_data()) co_return Unavailable("the cluster has become elastic");
+  const store::GraphState& state = shard.state();
+  const Hash128 digest = state.internal_content().digest;
+  Ptr known = Latest();
+  if (known != nullptr && known == checked_ && digest == internal_digest_) co_return known;
+  QR_CO_ASSIGN_OR_RETURN(std::string version, SchemaVersionIn(*state.WholeView()));
+  if (known == nullptr || known->version != version) {
+    KnownSchema read{nullptr, std::move(version), state.newest(), state.newest(), Lineage()};
+    const StatusOr<Ptr> loaded = co_await Load(std::move(read), DatasetView::Of(state), deadline);
+    QR_CO_RETURN_IF_ERROR(AsFailedValidation(loaded.status()));
+    known = *loaded;
+  }
+  checked_ = known;
+  internal_digest_ = digest;
+  co_return known;
+}
+
+// An older program may have stored quads in the shapes graph. They count only from the first update
+// of that graph on, which validates all data against them.
+Task<StatusOr<SchemaCache::Ptr>> SchemaCache::Load(KnownSchema known, DatasetView dataset,
+                                                   MonotonicTime deadline) {
+  using SchemaPtr = std::shared_ptr<const sparql::shacl::Schema>;
+  if (known.version.empty()) {
+    known.schema = std::make_shared<const sparql::shacl::Schema>();
+    known.since = Timestamp();
+  } else {
+    DatasetWork<SchemaPtr> read = [](const DatasetView& all, const sparql::QueryLimits& limits) {
+      return sparql::shacl::ReadSchema(*all.view, limits);
+    };
+    sparql::QueryLimits limits = parts_.resources.Limits(parts_.env, deadline);
+    QR_CO_ASSIGN_OR_RETURN(
+        known.schema,
+        co_await RunOverDataset<SchemaPtr>(parts_.env, parts_.resources.metrics, std::move(dataset),
+                                           std::move(limits), std::move(read)));
+  }
+  co_return known_ = std::make_shared<const KnownSchema>(std::move(known));
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,89 @@
+// This node's copy of the schema (sparql/shacl/commit/schema.h). Reading it involves all shards, so
+// the node first asks one shard whether the version is still the same. Use this on the event loop.
+#ifndef QUADRAFT_NODE_UPDATE_SCHEMA_CACHE_H_
+#define QUADRAFT_NODE_UPDATE_SCHEMA_CACHE_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "core/base/task.h"
+#include "core/env/env.h"
+#include "node/base/signal.h"
+#include "node/query/query_resources.h"
+#include "node/txn/read_snapshots.h"
+
+namespace quadraft::sparql::shacl {
+struct Schema;
+}  // namespace quadraft::sparql::shacl
+
+namespace quadraft::node {
+
+class Changes;
+class ClusterMetadata;
+
+struct KnownSchema {
+  std::shared_ptr<const sparql::shacl::Schema> schema;
+  // This is empty if no shapes were ever committed. Several versions are separated by spaces.
+  std::string version;
+  // The schema was the same at all timestamps from the first to the second of these.
+  Timestamp since, seen_at;
+  // This differs after a restore or a recovery, which change quads without a new version.
+  Hash128 lineage;
+};
+
+// Returns the error of a step before the commit in a form that says that nothing was done.
+Status AsFailedValidation(const Status& status);
+
+class SchemaCache {
+ public:
+  using Ptr = std::shared_ptr<const KnownSchema>;
+  struct Parts {
+    Env& env;
+    Shards& shards;
+    ReadSnapshots& snapshots;
+    const QueryResources& resources;
+    // These two may be null, and then no shapes can be stored.
+    Changes* changes;
+    ClusterMetadata* metadata;
+  };
+  explicit SchemaCache(const Parts& parts) : parts_(parts), read_(parts.env) {}
+
+  // Sets kShapesRecord, and returns once this node has applied it. FailedPrecondition means that
+  // the upgrade is not finalized.
+  Task<Status> Enable(std::string random_text, MonotonicTime deadline);
+
+  // Returns null if the node has no schema of the present lineage.
+  Ptr Latest();
+  // Returns a schema that was seen at `least` or later. The error is Unavailable if a shard could
+  // not be read, and Aborted if the deadline came first.
+  Task<StatusOr<Ptr>> AsOf(Timestamp least, MonotonicTime deadline);
+  // Returns the schema of the latest state of a cluster that has no timestamps of an oracle.
+  Task<StatusOr<Ptr>> OfOnlyShard(MonotonicTime deadline);
+  // Drops the copy, which may have terms that were erased.
+  void Forget() { known_ = checked_ = nullptr; }
+
+ private:
+  const txn::RecordTable& records() const { return parts_.shards.system().state().records(); }
+  Hash128 Lineage();
+  Task<StatusOr<Ptr>> Read(MonotonicTime deadline);
+  Task<StatusOr<std::string>> VersionAt(Timestamp at);
+  // Reads the shapes of `known`, which has all other members already, and keeps the result.
+  Task<StatusOr<Ptr>> Load(KnownSchema known, DatasetView dataset, MonotonicTime deadline);
+
+  const Parts parts_;
+  Ptr known_;
+  // One call of Read runs at a time, and notifies the others when it ends.
+  bool reading_ = false;
+  Signal read_;
+  // OfOnlyShard has found this schema in a state whose internal quads had this digest.
+  Ptr checked_;
+  Hash128 internal_digest_;
+  // This is the lineage of the records with that summary.
+  Hash128 lineage_;
+  txn::RecordSummary records_seen_;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_UPDATE_SCHEMA_CACHE_H_

@@ -1,0 +1,334 @@
+#include "node/update/shape_checks.h"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_split.h"
+#include "core/base/mutant.h"
+#include "core/rdf/internal_graph.h"
+#include "node/auth/access.h"
+#include "node/auth/readable_graphs.h"
+#include "node/query/dataset_work.h"
+#include "node/update/update_parts.h"
+#include "sparql/protocol/shape_refusal.h"
+#include "sparql/shacl/commit/commit_check.h"
+
+namespace quadraft::node {
+namespace {
+
+namespace shacl = sparql::shacl;
+
+// The event loop validates an update of up to this size itself, unless that takes more scans.
+constexpr size_t kValidatedOnLoopBytesMax = 32u << 10;
+constexpr uint64_t kScansOnLoopMax = 2048;
+
+bool IsBatch(const PendingUpdate& update) { return update.request->wants_unchanged(); }
+
+Status MembersMustGoAlone() {
+  return Aborted("nothing was done: the members of a batch must be validated one by one");
+}
+
+bool IsExemptFromShapes(const proto::MutationRequest& request, const Evaluated& done) {
+  const auto is_exempt = [](const rdf::Quad& quad) {
+    return rdf::IsInternalGraph(quad.graph) || rdf::IsMergeableGraph(quad.graph);
+  };
+  const txn::WriteSet& writes = done.effect.writes;
+  return request.restores() || (!done.clear && std::ranges::all_of(writes.inserts, is_exempt) &&
+                                std::ranges::all_of(writes.deletes, is_exempt));
+}
+
+// Decodes only the predicates and the graphs of a write set.
+StatusOr<bool> ConcernsEncoded(const shacl::Schema& schema, std::string_view write_set) {
+  QR_ASSIGN_OR_RETURN(const txn::WriteSetParts parts, txn::ParseWriteSet(write_set));
+  std::set<std::pair<uint32_t, uint32_t>> seen;
+  for (const auto* quads : {&parts.inserts, &parts.deletes}) {
+    for (const txn::WriteSetParts::Numbers& quad : *quads) {
+      if (!seen.emplace(quad[1], quad[3]).second) continue;
+      QR_ASSIGN_OR_RETURN(const rdf::Term predicate, rdf::DecodeTerm(parts.terms[quad[1]]));
+      QR_ASSIGN_OR_RETURN(const rdf::Term graph, rdf::DecodeTerm(parts.terms[quad[3]]));
+      if (schema.IsConcernedBy(predicate, graph)) return true;
+    }
+  }
+  return false;
+}
+
+Status MayChangeShapes(const auth::Rights* rights, const shacl::Scope& scope) {
+  if (rights == nullptr) return OkStatus();
+  const auth::GraphRights& graphs = rights->graphs;
+  if (!MayReadGraph(rights, scope.source))
+    return GraphRefusal(graphs, auth::kRead, GrantedNameOf(scope.source));
+  if (scope.graph) {
+    const std::string name = GrantedNameOf(*scope.graph);
+    return graphs.Judge(auth::kManage, name).allowed ? OkStatus()
+                                                     : GraphRefusal(graphs, auth::kManage, name);
+  }
+  if (graphs.Everywhere(auth::kManage)) return OkStatus();
+  return absl::PermissionDeniedError(
+      "nothing was done: this changes the shapes for all graphs, which needs the right `manage` "
+      "on the whole dataset");
+}
+
+StatusOr<ShapeChecks::Next> AskForMore(PendingUpdate& update, std::vector<txn::ReadPattern> reads) {
+  const bool needs_other_shards = update.route == UpdateRoute::kOneShard || !reads.empty();
+  if (IsBatch(update) && needs_other_shards) return MembersMustGoAlone();
+  update.shapes.more_reads = std::move(reads);
+  return ShapeChecks::Next::kWiderAttempt;
+}
+
+}  // namespace
+
+// Workers share it, since they may outlive the coroutine that waits for them.
+struct ShapeChecks::Job {
+  // Decides whether the update needs a validation, and then decodes all of its quads.
+  Status Classify() {
+    const shacl::Schema& schema = *known->schema;
+    if (done.abridged && QR_MUTANT("bulk-write-not-validated")) return OkStatus();
+    concerned = schema.IsConcernedBy(done.effect.writes, done.clear);
+    if (done.abridged && !concerned) {
+      QR_ASSIGN_OR_RETURN(concerned, ConcernsEncoded(schema, request->write_set()));
+    }
+    if (done.abridged && concerned) {
+      QR_ASSIGN_OR_RETURN(done.effect.writes, txn::DecodeWriteSet(request->write_set()));
+      done.abridged = false;
+    }
+    changes_schema = concerned && schema.IsChangedBy(done.effect.writes, done.clear);
+    return OkStatus();
+  }
+
+  shacl::CommitToCheck Commit() const {
+    const auto authorize = [this](const shacl::Scope& scope) {
+      return MayChangeShapes(rights.get(), scope);
+    };
+    return {.writes = done.effect.writes,
+            .clear = done.clear,
+            .by_subject = is_batch,
+            .authorize = authorize};
+  }
+
+  Evaluated done;
+  std::shared_ptr<const proto::MutationRequest> request;
+  SchemaCache::Ptr known;
+  DatasetView dataset;
+  std::shared_ptr<const auth::Rights> rights;
+  MonotonicTime deadline;
+  bool is_batch = false, concerned = false, changes_schema = false;
+  Status classified = {};
+  StatusOr<shacl::CommitVerdict> verdict = shacl::CommitVerdict();
+};
+
+ShapeChecks::ShapeChecks(const SchemaCache::Parts& parts, Metrics& metrics)
+    : parts_(parts), metrics_(metrics), cache_(parts), random_(parts.env.random("shapes")) {}
+
+bool ShapeChecks::Concerns(const PendingUpdate& update, const Evaluated& done) {
+  return update.shapes.enforced || shacl::InsertsIntoShapesRoot(done.effect.writes);
+}
+
+std::string ShapeChecks::RandomText() {
+  const uint64_t high = random_.Next();
+  return Hash128{.high = high, .low = random_.Next()}.ToHex();
+}
+
+sparql::QueryLimits ShapeChecks::LimitsOf(const Job& job) {
+  sparql::QueryLimits limits = parts_.resources.Limits(parts_.env, job.deadline);
+  parts_.resources.Seed(random_.Next(), &limits);
+  if (job.rights != nullptr) Narrow(job.rights->limits, parts_.env.clock(), &limits);
+  return limits;
+}
+
+Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Check(PendingUpdate& update, UpdateAttempt& attempt,
+                                                     DatasetView dataset,
+                                                     std::shared_ptr<const auth::Rights> rights,
+                                                     Evaluated* done) {
+  if (IsExemptFromShapes(*update.request, *done)) {
+    done->claim = SchemaClaim::Exempt();
+    co_return Next::kCommit;
+  }
+  if (!update.shapes.enforced) co_return co_await Enable(update, rights.get());
+  QR_CO_ASSIGN_OR_RETURN(SchemaCache::Ptr known, co_await SchemaFor(update, attempt));
+  done->schema = known->schema;
+  done->claim = {.seen_at = known->seen_at};
+  if (update.route == UpdateRoute::kSystemShard && !QR_MUTANT("write-passes-new-shapes"))
+    done->effect.reads.push_back(SchemaVersionPattern());
+
+  const auto job = std::make_shared<Job>(Job{.done = std::move(*done),
+                                             .request = update.request,
+                                             .known = std::move(known),
+                                             .dataset = std::move(dataset),
+                                             .rights = std::move(rights),
+                                             .deadline = update.read_deadline(),
+                                             .is_batch = IsBatch(update)});
+  Closure classify = [job] { job->classified = job->Classify(); };
+  co_await RunOverWriteSets(parts_.env.executor(), job->done.encoded.size(), std::move(classify));
+  QR_CO_RETURN_IF_ERROR(job->classified);
+  StatusOr<Next> next = Next::kCommit;
+  if (job->concerned) next = co_await Judge(update, attempt, job);
+  if (next.ok() && *next == Next::kCommit) *done = std::move(job->done);
+  co_return next;
+}
+
+Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Enable(const PendingUpdate& update,
+                                                      const auth::Rights* rights) {
+  if (IsBatch(update)) co_return MembersMustGoAlone();
+  if (rights != nullptr && !rights->graphs.Anywhere(auth::kManage))
+    co_return GraphRefusal(rights->graphs, auth::kManage, shacl::kShapesRoot);
+  QR_CO_RETURN_IF_ERROR(co_await cache_.Enable(RandomText(), update.deadline));
+  co_return Next::kEvaluateAgain;
+}
+
+Task<StatusOr<SchemaCache::Ptr>> ShapeChecks::SchemaFor(const PendingUpdate& update,
+                                                        UpdateAttempt& attempt) {
+  const MonotonicTime deadline = update.read_deadline();
+  if (update.route == UpdateRoute::kSystemShard) co_return co_await cache_.OfOnlyShard(deadline);
+  if (update.route == UpdateRoute::kOneShard)
+    co_return co_await cache_.AsOf(attempt.SchemaFloor(), deadline);
+  // A coordinator is not told why a prepare was turned away, so it looks at the version after each
+  // abort. If that fails, the leaders may still admit the schema that it has.
+  StatusOr<SchemaCache::Ptr> known = co_await cache_.AsOf(update.shapes.aborted_at, deadline);
+  if (!known.ok() && cache_.Latest() != nullptr) known = cache_.Latest();
+  co_return known;
+}
+
+Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Judge(PendingUpdate& update, UpdateAttempt& attempt,
+                                                     JobPtr job) {
+  update.shapes.reads_data = true;
+  if (job->is_batch && (job->changes_schema || !update.request->subjects_apart()))
+    co_return MembersMustGoAlone();
+  // The state of one shard's leader is not confirmed, so only a transaction may refuse an update.
+  const bool is_local = update.route == UpdateRoute::kOneShard;
+  const auto sees_all = [&] { return !is_local && attempt.Sees(WholeDataset()); };
+  if (job->changes_schema && !sees_all()) co_return AskForMore(update, WholeDataset());
+  if (!attempt.Sees({})) co_return AskForMore(update, {});
+
+  co_await Validate(job);
+  const Status error = AsFailedValidation(job->verdict.status());
+  if (absl::IsUnavailable(error) || absl::IsAborted(error)) co_return error;
+  if (!error.ok() && !sees_all()) co_return AskForMore(update, WholeDataset());
+  if (error.ok()) {
+    shacl::CommitVerdict& verdict = *job->verdict;
+    if (verdict.gave_up) co_return MembersMustGoAlone();
+    const bool stays = is_local && verdict.reads_only_written_subjects &&
+                       !parts_.shards.partitioner().has_families();
+    if ((is_local && verdict.violations) || (!stays && !attempt.Sees(verdict.reads)))
+      co_return AskForMore(update, std::move(verdict.reads));
+    if (!verdict.violations) {
+      std::ranges::move(verdict.reads, std::back_inserter(job->done.effect.reads));
+      if (job->changes_schema) co_await AddNewVersion(job);
+      co_return Next::kCommit;
+    }
+  }
+  QR_CO_ASSIGN_OR_RETURN(const bool stands, co_await HadRightSchema(update, job));
+  if (!stands) co_return Next::kEvaluateAgain;
+  QR_CO_RETURN_IF_ERROR(error);
+  co_return co_await RefusalOf(job);
+}
+
+Task<void> ShapeChecks::Validate(JobPtr job) {
+  metrics_.commit_validations_total.Add();
+  sparql::QueryLimits limits = LimitsOf(*job);
+  if (job->dataset.shards == nullptr && !job->changes_schema && !job->done.clear &&
+      job->done.encoded.size() <= kValidatedOnLoopBytesMax) {
+    shacl::CommitToCheck brief = job->Commit();
+    brief.work_max = kScansOnLoopMax;
+    job->verdict = shacl::CheckCommit(*job->known->schema, job->dataset.view, brief, limits);
+    if (!job->verdict.ok() || !job->verdict->gave_up) co_return;
+  }
+  DatasetWork<shacl::CommitVerdict> check = [job](const DatasetView& all,
+                                                  const sparql::QueryLimits& allowed) {
+    return shacl::CheckCommit(*job->known->schema, all.view, job->Commit(), allowed);
+  };
+  job->verdict = co_await RunOverDataset<shacl::CommitVerdict>(
+      parts_.env, parts_.resources.metrics, job->dataset, std::move(limits), std::move(check));
+}
+
+Task<StatusOr<bool>> ShapeChecks::HadRightSchema(const PendingUpdate& update, JobPtr job) {
+  const Timestamp at = job->dataset.at;
+  if (job->known->since > at) co_return false;
+  if (update.route == UpdateRoute::kSystemShard) co_return true;
+  QR_CO_ASSIGN_OR_RETURN(const SchemaCache::Ptr now, co_await cache_.AsOf(at, job->deadline));
+  co_return now->version == job->known->version && now->lineage == job->known->lineage;
+}
+
+// A writer who may not read all graphs gets only the results that its own view also yields.
+Task<Status> ShapeChecks::RefusalOf(JobPtr job) {
+  const shacl::Violations all = std::move(job->verdict->violations).value_or(shacl::Violations());
+  if (job->rights == nullptr || job->rights->graphs.Everywhere(auth::kRead) ||
+      QR_MUTANT("report-shows-hidden-value"))
+    co_return sparql::ShapeRefusal(all.summary, all.report);
+  DatasetWork<shacl::CommitVerdict> check =
+      [job, reported = all.fingerprints](
+          const DatasetView& own,
+          const sparql::QueryLimits& limits) -> StatusOr<shacl::CommitVerdict> {
+    QR_ASSIGN_OR_RETURN(const auto schema, shacl::ReadSchema(*own.view, limits));
+    const shacl::CommitToCheck commit{
+        .writes = job->done.effect.writes, .clear = job->done.clear, .reported = &reported};
+    return shacl::CheckCommit(*schema, own.view, commit, limits);
+  };
+  DatasetView own = RestrictTo(job->dataset, job->rights);
+  const StatusOr<shacl::CommitVerdict> visible = co_await RunOverDataset<shacl::CommitVerdict>(
+      parts_.env, parts_.resources.metrics, std::move(own), LimitsOf(*job), std::move(check));
+  shacl::Violations shown;
+  if (visible.ok()) shown = visible->violations.value_or(shown);
+  co_return sparql::ShapeRefusal(shown.summary, shown.report);
+}
+
+Task<void> ShapeChecks::AddNewVersion(JobPtr job) {
+  Evaluated& done = job->done;
+  for (const absl::string_view old : absl::StrSplit(job->known->version, ' ', absl::SkipEmpty()))
+    done.effect.writes.deletes.push_back(SchemaVersionQuad(Std(old)));
+  done.effect.writes.inserts.push_back(SchemaVersionQuad(RandomText()));
+  done.claim.changes = true;
+  Closure encode = [job] {
+    Evaluated encoded = WithPayload(std::move(job->done.effect), job->done.clear);
+    job->done.effect = std::move(encoded.effect);
+    job->done.encoded = std::move(encoded.encoded);
+    job->done.footprint = std::move(encoded.footprint);
+  };
+  co_await RunOverWriteSets(parts_.env.executor(), done.encoded.size(), std::move(encode));
+}
+
+// The first widening adds the subjects that were missing, and any later one all shards.
+void ShapeChecks::Widen(PendingUpdate& update) const {
+  std::vector<txn::ReadPattern> more = std::move(update.shapes.more_reads).value_or(WholeDataset());
+  update.shapes.more_reads.reset();
+  if (update.route == UpdateRoute::kOneShard) {
+    const Shards& shards = parts_.shards;
+    update.read_set =
+        ReadSetOf(***update.change, shards.partitioner().has_families(), shards.size());
+    update.route = UpdateRoute::kCrossShard;
+  }
+  if (more.empty()) return;
+  const auto lacks_subject = [](const txn::ReadPattern& pattern) { return !pattern.subject; };
+  if (std::exchange(update.shapes.widened, true) || std::ranges::any_of(more, lacks_subject) ||
+      std::ranges::any_of(update.read_set, lacks_subject)) {
+    update.read_set = WholeDataset();
+    return;
+  }
+  for (txn::ReadPattern& pattern : more)
+    update.read_set.push_back({std::move(pattern.subject), std::move(pattern.predicate)});
+}
+
+Task<Status> ShapeChecks::DryRun(Evaluated done, std::shared_ptr<const auth::Rights> rights,
+                                 MonotonicTime deadline) {
+  if (!enabled() && !shacl::InsertsIntoShapesRoot(done.effect.writes)) co_return OkStatus();
+  if (IsExemptFromShapes(proto::MutationRequest(), done)) co_return OkStatus();
+  const auto job = std::make_shared<Job>(
+      Job{.done = std::move(done), .rights = std::move(rights), .deadline = deadline});
+  do {
+    ReadRequest request{.read_set = WholeDataset(), .deadline = deadline};
+    QR_CO_ASSIGN_OR_RETURN(ReadSnapshot taken, co_await parts_.snapshots.Take(std::move(request)));
+    job->dataset = std::move(taken.dataset);
+    job->dataset.at = taken.at;
+    QR_CO_ASSIGN_OR_RETURN(job->known, co_await cache_.AsOf(taken.at, deadline));
+  } while (job->known->since > job->dataset.at);
+  QR_CO_RETURN_IF_ERROR(job->Classify());
+  if (!job->concerned) co_return OkStatus();
+  co_await Validate(job);
+  QR_CO_RETURN_IF_ERROR(AsFailedValidation(job->verdict.status()));
+  if (!job->verdict->violations) co_return OkStatus();
+  co_return co_await RefusalOf(job);
+}
+
+}  // namespace quadraft::node

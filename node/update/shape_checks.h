@@ -1,0 +1,74 @@
+// The step of an update that enforces SHACL shapes (docs/adr/0053-shapes-at-commit.md). It follows
+// the evaluation. It validates the state that the update would leave, adds what it has read to the
+// update's reads, and gives the update its claim (node/txn/schema_guard.h).
+//
+// An update begins on the route and with the snapshot that it needs by itself. If the validation
+// reads more than that attempt sees, the step asks for a new one.
+#ifndef QUADRAFT_NODE_UPDATE_SHAPE_CHECKS_H_
+#define QUADRAFT_NODE_UPDATE_SHAPE_CHECKS_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "core/base/task.h"
+#include "node/update/schema_cache.h"
+#include "node/update/update_attempt.h"
+
+namespace quadraft::node {
+
+class ShapeChecks {
+ public:
+  enum class Next : uint8_t {
+    kCommit,
+    // The attempt must begin again.
+    kEvaluateAgain,
+    // The attempt must end. Widen then prepares the update for the next one.
+    kWiderAttempt,
+  };
+
+  // The references must outlive this object.
+  ShapeChecks(const SchemaCache::Parts& parts, Metrics& metrics);
+
+  bool enabled() const { return EnforcesShapes(parts_.shards.system().state().records()); }
+  // Returns true if `done` must pass through Check.
+  static bool Concerns(const PendingUpdate& update, const Evaluated& done);
+
+  // `dataset` is what the attempt has begun with, before any rights were applied. The error is the
+  // update's result, and IsShapeRefusal recognizes a violation. A batch gets Aborted unless each of
+  // its members is valid by itself.
+  Task<StatusOr<Next>> Check(PendingUpdate& update, UpdateAttempt& attempt, DatasetView dataset,
+                             std::shared_ptr<const auth::Rights> rights, Evaluated* done);
+  void Widen(PendingUpdate& update) const;
+
+  // Returns the error that Check would give for the present data, and changes nothing.
+  Task<Status> DryRun(Evaluated done, std::shared_ptr<const auth::Rights> rights,
+                      MonotonicTime deadline);
+
+  void ForgetSchema() { cache_.Forget(); }
+
+ private:
+  struct Job;
+  using JobPtr = std::shared_ptr<Job>;
+
+  Task<StatusOr<Next>> Enable(const PendingUpdate& update, const auth::Rights* rights);
+  Task<StatusOr<SchemaCache::Ptr>> SchemaFor(const PendingUpdate& update, UpdateAttempt& attempt);
+  Task<StatusOr<Next>> Judge(PendingUpdate& update, UpdateAttempt& attempt, JobPtr job);
+  // Sets the verdict of the job.
+  Task<void> Validate(JobPtr job);
+  // Returns true if the job's schema was that of its dataset, which no leader checks for a refusal.
+  Task<StatusOr<bool>> HadRightSchema(const PendingUpdate& update, JobPtr job);
+  Task<Status> RefusalOf(JobPtr job);
+  Task<void> AddNewVersion(JobPtr job);
+  sparql::QueryLimits LimitsOf(const Job& job);
+  std::string RandomText();
+
+  const SchemaCache::Parts parts_;
+  Metrics& metrics_;
+  SchemaCache cache_;
+  Random& random_;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_UPDATE_SHAPE_CHECKS_H_
