@@ -110,7 +110,7 @@ SPARQL_ROOMS = {
     "entailment": ["algebra", "functions", "exec", "update"],
     "federation": ["algebra", "results", "protocol", "planner", "exec", "update"],
     "fragment": ["algebra", "functions", "planner", "exec"],
-    "shacl": ["algebra", "parser", "functions", "planner", "exec", "federation", "fragment"],
+    "shacl": ["algebra", "parser", "functions", "planner", "exec", "update", "federation", "fragment"],
     "gather": ["algebra", "results", "search", "exec", "fragment"],
     "distributed": ["algebra", "results", "search", "exec", "fragment", "gather"],
 }
