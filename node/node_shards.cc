@@ -179,11 +179,11 @@ void Node::ConfigureStates() {
   uint32_t priority = placement::PriorityInRegion(options_.replica.raft.priority,
                                                   options_.placement.locality.region,
                                                   live_settings_->Value("preferred-regions"));
-  // A node that is being decommissioned must give up the system group, and must not get it back.
+  // A node that is being decommissioned must give up the system group, and must not get it back,
+  // even if no other node has a priority.
   if (elastic) {
     const auto own = shards_->directory().nodes.find(options_.id);
-    if (own != shards_->directory().nodes.end() && own->second.decommissioning)
-      priority = std::min<uint32_t>(priority, 1);
+    if (own != shards_->directory().nodes.end() && own->second.decommissioning) priority = 0;
   }
   replicas_->SetPriority(priority);
 }

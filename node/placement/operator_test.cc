@@ -293,13 +293,13 @@ TEST(MoveOfLeaderTest, ANodeGivesUpItsPriorityWhileItIsDecommissioned) {
   constexpr NodeId kPreferred{1};
   constexpr uint32_t kPriority = raft::kPriorityDefault + 1;
   ElasticCluster cluster(/*seed=*/1, {}, [kPreferred](NodeId id, NodeOptions* options) {
-    if (id == kPreferred) options->replica.raft.priority = kPriority;
+    options->replica.raft.priority = id == kPreferred ? kPriority : 0;
   });
   ASSERT_TRUE(cluster.WaitUntilSettled());
   const replica::ReplicaHost& replicas = cluster.node(kPreferred)->replicas();
   EXPECT_EQ(replicas.priority(), kPriority);
   ASSERT_EQ(cluster.Ask(NodeId{2}, "POST", "/nodes/1/decommission").status, 200);
-  EXPECT_TRUE(cluster.world().RunUntilTrue([&] { return replicas.priority() == 1; }, seconds(5)));
+  EXPECT_TRUE(cluster.world().RunUntilTrue([&] { return replicas.priority() == 0; }, seconds(5)));
   const auto has_left = [&] {
     return !cluster.node(NodeId{2})->shards().directory().nodes.contains(kPreferred);
   };
