@@ -31,6 +31,7 @@
 #include "node/placement/plan_redaction.h"
 #include "node/shutdown.h"
 #include "node/txn/changes.h"
+#include "sparql/entailment/ontology_cache.h"
 #include "sparql/exec/memory_pool.h"
 #include "sparql/exec/spill_space.h"
 #include "sparql/planner/plan_memory.h"
@@ -308,6 +309,7 @@ Status Node::MakeResources() {
                 .served_fragments = [this] { return remote_shards_->service().running_fragments(); }};
   resources_.plan_memories = std::make_shared<sparql::PlanMemories>();
   resources_.observe_operators = OperatorObserverOf(metrics_);
+  resources_.ontologies = std::make_shared<sparql::OntologySource>(sparql::OntologySource{.cache = std::make_shared<sparql::OntologyCache>()});
   return OkStatus();
 }
 
@@ -342,6 +344,7 @@ void Node::MakeServices() {
   const auto forget = [this] {
     placement_->ForgetJournaledWrites();
     queries_->shapes().Clear();
+    resources_.ontologies->cache->Clear();
     mutations_->ForgetErased();
     ranges_->DropChangeReadings();
     for (const auto& service : services_) service->ForgetErased();

@@ -150,7 +150,8 @@ class Node {
   void MakePrivacy();
   void MakeCompliance();
   void MakeOperations();
-  void MakeIndexes();
+  class Indexes& MakeIndexes();
+  void MakeDatasets(class Indexes& indexes);
   void MakeMerges();
   Task<StatusOr<std::vector<rdf::Quad>>> ConflictTriples(PrincipalPtr by, MonotonicTime deadline);
   template <typename T, typename... Arguments>

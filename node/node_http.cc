@@ -82,7 +82,7 @@ void Node::MakeRoutes() {
   MakePrivacy();
   MakeCompliance();
   MakeOperations();
-  MakeIndexes();
+  MakeDatasets(MakeIndexes());
   MakeMerges();
   if (!storage_->is_witness()) ConfigureStates();
   routes_ = std::make_unique<Routes>(Routes::Parts{
@@ -132,6 +132,7 @@ void Node::AddDataHandlers() {
                                                  .audited = audited});
   auto& sparql = handlers_->Add<SparqlHandler>({.tasks = tasks_,
                                                 .settings = *live_settings_,
+                                                .access = *access_,
                                                 .remote = *remote_,
                                                 .server = *http_,
                                                 .queries = queries,

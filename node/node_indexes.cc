@@ -10,7 +10,7 @@
 
 namespace quadraft::node {
 
-void Node::MakeIndexes() {
+Indexes& Node::MakeIndexes() {
   const auto publish = [this](std::shared_ptr<const search::IndexCatalog> catalog) {
     resources_.indexes = std::move(catalog);
     // What was learned or cached belongs to the old catalog. The next query gives the cache its
@@ -32,6 +32,7 @@ void Node::MakeIndexes() {
                                                        .leader_timeout = options_.leader_timeout,
                                                        .publish = publish});
   handlers_->Add<IndexHandler>({.tasks = tasks_, .settings = *live_settings_, .indexes = *indexes});
+  return *indexes;
 }
 
 }  // namespace quadraft::node

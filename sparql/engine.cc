@@ -8,6 +8,7 @@
 
 #include "core/rdf/portable_labels.h"
 #include "sparql/entailment/entailment.h"
+#include "sparql/entailment/inferred_view.h"
 #include "sparql/exec/explain.h"
 #include "sparql/exec/row_table.h"
 #include "sparql/exec/solutions.h"
@@ -493,6 +494,13 @@ class RunningExplain : public RunningQuery {
   bool done_ = false;
 };
 
+// Returns the view in which the query's patterns match, and brings the query into its terms.
+StatusOr<std::shared_ptr<const store::ReadView>> UnderRegime(std::shared_ptr<const store::ReadView> view, Query* query, const QueryLimits& limits) {
+  if (!IsOnDemand(query->entailment)) return Entail(std::move(view), query, limits);
+  QR_ASSIGN_OR_RETURN(view, InferredView::Open(view, {query->entailment, query->pattern.get()}, &query->dataset, limits));
+  return view;
+}
+
 template <typename Running>
 StatusOr<std::unique_ptr<RunningQuery>> StartAs(Query query, std::shared_ptr<const store::ReadView> view,
                                                 ResultFormat format, const QueryLimits& limits) {
@@ -507,7 +515,7 @@ StatusOr<std::unique_ptr<RunningQuery>> StartExplain(Query query, std::shared_pt
                                                      const QueryLimits& limits) {
   // An estimate must stay cheap, so it does not compute the closure.
   if (query.entailment != Entailment::kSimple && !limits.estimate_only) {
-    QR_ASSIGN_OR_RETURN(view, Entail(std::move(view), &query, limits));
+    QR_ASSIGN_OR_RETURN(view, UnderRegime(std::move(view), &query, limits));
   }
   auto running = std::make_unique<RunningExplain>(std::move(query), form);
   QR_RETURN_IF_ERROR(running->Open(std::move(view), limits));
@@ -517,7 +525,7 @@ StatusOr<std::unique_ptr<RunningQuery>> StartExplain(Query query, std::shared_pt
 StatusOr<std::unique_ptr<RunningQuery>> StartQuery(Query query, std::shared_ptr<const store::ReadView> view,
                                                    ResultFormat format, const QueryLimits& limits) {
   if (query.entailment != Entailment::kSimple) {
-    QR_ASSIGN_OR_RETURN(view, Entail(std::move(view), &query, limits));
+    QR_ASSIGN_OR_RETURN(view, UnderRegime(std::move(view), &query, limits));
   }
   switch (query.form) {
     case QueryForm::kSelect: return StartAs<RunningSelect>(std::move(query), std::move(view), format, limits);

@@ -30,6 +30,7 @@ namespace quadraft::sparql {
 class MemoryPool;
 class PlanMemory;
 class SpillSpace;
+struct OntologySource;  // sparql/entailment/ontology_cache.h
 struct ReportedOperator;
 
 enum class ResultFormat : uint8_t { kJson, kXml, kCsv, kTsv, kNTriples, kNQuads, kTurtle, kTriG, kRdfXml, kJsonLd };
@@ -108,6 +109,8 @@ struct QueryLimits {
   std::shared_ptr<const OperatorObserver> observe_operators;
   // These definitions say what searches mean. If it is null, there is no index.
   std::shared_ptr<const search::IndexCatalog> indexes;
+  // Inference on demand keeps its compiled ontologies there. If it is null, each query compiles its own.
+  std::shared_ptr<const OntologySource> ontologies;
 };
 
 // One query under way. Used from one place at a time (loop or an Offload worker).

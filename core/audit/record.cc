@@ -140,6 +140,7 @@ Members::Members(const Record& record) : Members("request", record.time, record.
   Add("login", record.by.login, kNameBytesMax);
   Add("session", record.by.session, kNameBytesMax);
   Add("purpose", record.by.purpose, kNameBytesMax);
+  Add("dataset", record.by.dataset, kNameBytesMax);
   Add("from", record.from, kNameBytesMax);
   if (record.tls) Add("over", "tls");
   Add("method", record.method, kNameBytesMax);

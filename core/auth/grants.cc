@@ -5,6 +5,8 @@
 #include <chrono>
 #include <utility>
 
+#include "core/rdf/dataset_graph.h"
+
 namespace quadraft::auth {
 namespace {
 
@@ -54,6 +56,8 @@ bool Covers(const Grant& grant, std::string_view graph) {
       return graph == grant.iri;
     case Grant::Scope::kPrefix:
       return graph != GraphRights::kDefaultGraph && graph.starts_with(grant.iri);
+    case Grant::Scope::kStoredIn:
+      break;
   }
   return false;
 }
@@ -63,7 +67,7 @@ bool Speaks(const Grant& grant, Action action) {
   return (grant.actions & (grant.deny ? action : action | kManage)) != 0;
 }
 
-// Reads "for PURPOSE" and "until TIME", and returns the word that follows them.
+// Reads "for PURPOSE", "until TIME" and "in DATASET", and returns the word that follows them.
 StatusOr<std::string_view> TakeLimits(std::string_view* text, Grant* grant) {
   std::string_view word = TakeWord(text);
   if (word == "for") {
@@ -78,6 +82,12 @@ StatusOr<std::string_view> TakeLimits(std::string_view* text, Grant* grant) {
     grant->until = ParseUtc(time).value_or(0);
     if (grant->until == 0)
       return InvalidArgument("'", time, "' is not a time such as 2027-01-05T10:00:00Z");
+    word = TakeWord(text);
+  }
+  if (word == "in") {
+    const std::string_view dataset = TakeWord(text);
+    if (dataset != kAllDatasets) QR_RETURN_IF_ERROR(CheckDatasetName(dataset));
+    if (dataset != rdf::kFirstDataset) grant->dataset = dataset;
     word = TakeWord(text);
   }
   return word;
@@ -95,6 +105,19 @@ Status CheckPurpose(std::string_view purpose) {
   if (plain && !purpose.empty() && purpose.size() <= kPurposeBytesMax) return OkStatus();
   return InvalidArgument("a purpose is one word or IRI of 1 to ", kPurposeBytesMax,
                          " ASCII characters, without spaces, commas, quotes and backslashes");
+}
+
+Status CheckDatasetName(std::string_view name) {
+  const auto is_plain = [](char c) {
+    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+  };
+  const auto is_allowed = [&](char c) { return is_plain(c) || c == '_' || c == '-' || c == '.'; };
+  if (!name.empty() && name.size() <= kDatasetNameBytesMax && is_plain(name.front()) &&
+      std::ranges::all_of(name, is_allowed))
+    return OkStatus();
+  return InvalidArgument("the name of a dataset has 1 to ", kDatasetNameBytesMax,
+                         " ASCII letters, digits, '_', '-' and '.', and begins with a letter or a "
+                         "digit");
 }
 
 std::string UtcText(uint64_t unix_s) {
@@ -170,6 +193,7 @@ std::string Grant::Text() const {
   }
   if (!purpose.empty()) StrAppend(&text, " for ", purpose);
   if (until != 0) StrAppend(&text, " until ", UtcText(until));
+  if (!dataset.empty()) StrAppend(&text, " in ", dataset);
   for (const auto& [known, name] : kScopes) {
     if (known == scope) StrAppend(&text, " ", name);
   }
@@ -178,7 +202,19 @@ std::string Grant::Text() const {
 
 bool Grant::SameButForEnd(const Grant& other) const {
   return deny == other.deny && actions == other.actions && scope == other.scope &&
-         iri == other.iri && purpose == other.purpose;
+         iri == other.iri && purpose == other.purpose && dataset == other.dataset;
+}
+
+GraphRights::GraphRights(std::vector<Grant> grants) : grants_(std::move(grants)) {
+  if (grants_.empty() || grants_.back().scope != Grant::Scope::kStoredIn) return;
+  dataset_ = std::move(grants_.back().iri);
+  grants_.pop_back();
+}
+
+std::vector<Grant> GraphRights::ForShards() const {
+  std::vector<Grant> all = grants_;
+  if (dataset_) all.push_back({.scope = Grant::Scope::kStoredIn, .iri = *dataset_});
+  return all;
 }
 
 GraphRights::Verdict GraphRights::Judge(Action action, std::string_view graph) const {

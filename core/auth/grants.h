@@ -35,13 +35,22 @@ inline constexpr size_t kPurposeBytesMax = 256;
 // A purpose is a word or an IRI. Returns InvalidArgument for any other text.
 Status CheckPurpose(std::string_view purpose);
 
+// A request names its dataset in this header, unless its path does.
+inline constexpr std::string_view kDatasetHeader = "quadraft-dataset";
+inline constexpr std::string_view kAllDatasets = "*";
+inline constexpr size_t kDatasetNameBytesMax = 64;
+
+// Returns InvalidArgument unless the text has the form of a dataset's name.
+Status CheckDatasetName(std::string_view name);
+
 // These two convert between seconds since 1970 and "2027-01-05T10:00:00Z". The parser also takes
 // "2027-01-05T10:00Z", and "2027-01-05" for the beginning of that day in UTC.
 std::string UtcText(uint64_t unix_s);
 std::optional<uint64_t> ParseUtc(std::string_view text);
 
 struct Grant {
-  enum class Scope : uint8_t { kDataset, kDefaultGraph, kGraph, kPrefix };
+  // No account has a grant with kStoredIn. GraphRights::ForShards explains it.
+  enum class Scope : uint8_t { kDataset, kDefaultGraph, kGraph, kPrefix, kStoredIn };
 
   bool deny = false;
   uint8_t actions = 0;
@@ -52,14 +61,18 @@ struct Grant {
   std::string purpose = {};
   // The grant ends at this time, in seconds since 1970. Zero means that it never ends.
   uint64_t until = 0;
+  // The grant counts in the dataset with this name, or in all if this is kAllDatasets. It is empty
+  // for the dataset `ds`.
+  std::string dataset = {};
 
   // "allow read,insert graph IRI", "deny read prefix IRI", "allow read dataset",
-  // "allow read default", "allow read for billing until 2027-01-05T10:00:00Z graph IRI".
+  // "allow read default", "allow read for billing until 2027-01-05T10:00:00Z graph IRI",
+  // "allow read in books dataset".
   // InvalidArgument says what is expected. The limits stand where older programs expect the scope,
   // so those programs refuse a limited grant.
   static StatusOr<Grant> Parse(std::string_view text);
   std::string Text() const;  // What Parse reads; without `origin`.
-  bool IsLimited() const { return !purpose.empty() || until != 0; }
+  bool IsLimited() const { return !purpose.empty() || until != 0 || !dataset.empty(); }
   // An account has at most one of the grants for which this is true.
   bool SameButForEnd(const Grant& other) const;
   friend bool operator==(const Grant&, const Grant&) = default;
@@ -76,7 +89,7 @@ class GraphRights {
   };
 
   GraphRights() = default;
-  explicit GraphRights(std::vector<Grant> grants) : grants_(std::move(grants)) {}
+  explicit GraphRights(std::vector<Grant> grants);
 
   Verdict Judge(Action action, std::string_view graph) const;
   // In every graph there may ever be: no need to look at each.
@@ -86,8 +99,19 @@ class GraphRights {
   bool ReadsWhereverItWrites() const;
   const std::vector<Grant>& grants() const { return grants_; }
 
+  // In a cluster with several datasets, this is the id of the one that these rights are about
+  // (core/rdf/dataset_graph.h). All graph names above are then that dataset's own.
+  const std::optional<std::string>& dataset() const { return dataset_; }
+  void ConfineTo(std::string dataset) { dataset_ = std::move(dataset); }
+  // Returns true if a reader sees every stored quad under its stored name.
+  bool SeesStoreAsItIs() const { return !dataset_ && Everywhere(kRead); }
+  // Returns a list from which the constructor makes equal rights on another node. The dataset
+  // becomes a last grant with the scope kStoredIn.
+  std::vector<Grant> ForShards() const;
+
  private:
   std::vector<Grant> grants_;
+  std::optional<std::string> dataset_;
 };
 
 }  // namespace quadraft::auth

@@ -14,6 +14,9 @@ namespace quadraft::auth {
 // The `login` of a client certificate that another authority than the cluster's own has signed.
 inline constexpr std::string_view kExternalCertificate = "external";
 
+// The proof of a principal without a name, which only carries a dataset where no login is required.
+inline constexpr std::string_view kOpenAccessProof = "open";
+
 struct Principal {
   std::string name;  // "alice". Empty: whoever it is has shown nothing.
   // As the directory or the issuer of a login says, besides the user's own.
@@ -29,6 +32,8 @@ struct Principal {
   // The id of the browser login that the request belongs to, or empty. The principal has no rights
   // once that login has been ended.
   std::string session = {};
+  // The name of the dataset that the request concerns. It is empty for the dataset `ds`.
+  std::string dataset = {};
 
   friend bool operator==(const Principal&, const Principal&) = default;
 };

@@ -9,9 +9,12 @@
 namespace quadraft::auth {
 namespace {
 
+constexpr std::string_view kRoleOrigin = "role ";
+
 class Sum {
  public:
-  Sum(std::string_view purpose, uint64_t now_s) : purpose_(purpose), now_s_(now_s) {}
+  Sum(const Principal& by, uint64_t now_s)
+      : purpose_(by.purpose), dataset_(by.dataset), now_s_(now_s) {}
 
   void Add(const Account& account, std::string_view whose) {
     if (const Role* const role = FindRole(account.role)) {
@@ -22,7 +25,7 @@ class Sum {
       const bool ends = !grant.deny && grant.until != 0;
       if (ends && grant.until <= now_s_) continue;
       if (ends && (until_ == 0 || grant.until < until_)) until_ = grant.until;
-      if (!grant.purpose.empty()) purposes_.insert(grant.purpose);
+      if (!grant.purpose.empty() && Counts(grant)) purposes_.insert(grant.purpose);
       if (!grant.purpose.empty() && grant.purpose != purpose_) continue;
       grant.origin = whose;
       grants_.push_back(std::move(grant));
@@ -45,15 +48,28 @@ class Sum {
 
   Rights Take(const std::function<Limits(std::string_view role)>& limits_of) {
     const Limits limits = limits_of ? LimitsBy(limits_of) : Limits();
+    std::vector<Grant> everywhere = grants_;
+    std::erase_if(everywhere,
+                  [](const Grant& grant) { return !grant.deny && grant.dataset != kAllDatasets; });
+    std::erase_if(grants_, [this](const Grant& grant) { return !Counts(grant); });
+    // The grant of a role reads the same as it does in a cluster with one dataset.
+    for (Grant& grant : grants_) {
+      if (grant.origin.starts_with(kRoleOrigin)) grant.dataset = dataset_;
+    }
     return {.rights = rights_,
             .graphs = GraphRights(std::move(grants_)),
             .roles = std::move(roles_),
             .limits = limits,
             .purposes = {purposes_.begin(), purposes_.end()},
-            .until = until_};
+            .until = until_,
+            .reads_all_datasets = GraphRights(std::move(everywhere)).Everywhere(kRead)};
   }
 
  private:
+  bool Counts(const Grant& grant) const {
+    return grant.dataset == dataset_ || grant.dataset == kAllDatasets;
+  }
+
   Limits LimitsBy(const std::function<Limits(std::string_view role)>& limits_of) const {
     // A role that gives nothing does not free anybody from the limits of another one.
     const std::string_view nothing = Roles().front().name;
@@ -78,11 +94,12 @@ class Sum {
     held_.push_back(role.name);
     StrAppend(&roles_, roles_.empty() ? "" : ", ", role.name, " by ", whose);
     if (role.actions == 0) return;
-    grants_.push_back(
-        {.actions = role.actions, .origin = StrCat("role ", role.name, " of ", whose)});
+    grants_.push_back({.actions = role.actions,
+                       .origin = StrCat(kRoleOrigin, role.name, " of ", whose),
+                       .dataset = std::string((role.rights & kAdmin) != 0 ? kAllDatasets : "")});
   }
 
-  const std::string_view purpose_;
+  const std::string_view purpose_, dataset_;
   const uint64_t now_s_;
   std::set<std::string> purposes_;
   uint64_t until_ = 0;
@@ -123,7 +140,7 @@ Rights RightsOf(const Principal& principal,
                 const std::function<const Account*(std::string_view record)>& find,
                 const std::function<Limits(std::string_view role)>& limits_of, uint64_t now_s) {
   if (principal.name.empty()) return {};
-  Sum sum(principal.purpose, now_s);
+  Sum sum(principal, now_s);
   std::vector<std::string> groups = principal.groups;
   const bool token_itself = principal.proof == "token" && principal.limit.empty();
   const std::string record = StrCat(token_itself ? kTokenRecords : kUserRecords, principal.name);

@@ -30,6 +30,10 @@ struct Rights {
   std::vector<std::string> purposes = {};
   // The earliest end of a grant that allows something, or zero. The rights are outdated from then.
   uint64_t until = 0;
+  // The principal may read every graph of every dataset.
+  bool reads_all_datasets = false;
+  // The principal's dataset does not exist, or must look as if it did not.
+  bool lacks_dataset = false;
 
   bool May(Right right) const;
 };
@@ -46,7 +50,8 @@ bool ClaimsLocalAccount(const Principal& principal, const Account* user);
 //
 // A grant with a purpose counts only if the principal states that purpose. A grant that allows
 // something does not count if it has ended by `now_s`, in seconds since 1970. A denial counts for
-// as long as the account has it.
+// as long as the account has it. Only the grants in the principal's dataset count. The roles
+// `reader` and `writer` are about the dataset `ds`, and `admin` is about all.
 Rights RightsOf(const Principal& principal,
                 const std::function<const Account*(std::string_view record)>& find,
                 const std::function<Limits(std::string_view role)>& limits_of = nullptr,

@@ -46,6 +46,28 @@ TEST_F(RightsTest, EachRoleHasItsOwn) {
   }
 }
 
+TEST_F(RightsTest, RolesAndGrantsCountOnlyInTheirDatasets) {
+  Set("user/a", R"({"role": "writer", "grants": ["allow read in books graph urn:g",
+      "allow insert in * default"]})");
+  const Rights in_books = Of({.name = "a", .dataset = "books"});
+  EXPECT_TRUE(in_books.graphs.Judge(kRead, "urn:g").allowed);
+  EXPECT_FALSE(in_books.graphs.Judge(kRead, "urn:h").allowed);
+  EXPECT_FALSE(Of({.name = "a", .dataset = "films"}).May(kReadData));
+  EXPECT_TRUE(Of({.name = "a", .dataset = "films"}).graphs.Judge(kInsert, "").allowed);
+  EXPECT_TRUE(Of({.name = "a"}).graphs.Everywhere(kRead));
+  EXPECT_FALSE(Of({.name = "a"}).reads_all_datasets);
+
+  Set("user/b", R"({"role": "admin"})");
+  EXPECT_TRUE(Of({.name = "b", .dataset = "films"}).graphs.Everywhere(kManage));
+  EXPECT_TRUE(Of({.name = "b"}).reads_all_datasets);
+  Set("user/b", R"({"role": "admin", "grants": ["deny read in films default"]})");
+  EXPECT_TRUE(Of({.name = "b"}).graphs.Everywhere(kRead));
+  EXPECT_FALSE(Of({.name = "b"}).reads_all_datasets);
+
+  EXPECT_EQ(Grant::Parse("allow read in ds dataset").value().Text(), "allow read dataset");
+  EXPECT_FALSE(Grant::Parse("allow read in a/b dataset").ok());
+}
+
 TEST_F(RightsTest, GroupsAddAndTheirDenialsCount) {
   Set("user/a", R"({"role":"writer","groups":["staff"]})");
   Set("group/staff", R"({"role":"none","grants":["deny read,insert graph urn:pay"]})");

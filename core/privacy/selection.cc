@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "core/rdf/dataset_graph.h"
 
 namespace quadraft::privacy {
 namespace {
@@ -27,7 +28,7 @@ std::vector<BlankLink> LinksOf(const rdf::Quad& quad) {
   std::vector<BlankLink> links;
   if (!quad.object.is_blank() && !quad.object.is_triple()) return links;
   const bool reifies = quad.object.is_triple() && quad.predicate.value == rdf::kRdfReifies;
-  std::vector<rdf::Term> sources = {quad.subject, quad.graph};
+  std::vector<rdf::Term> sources = {quad.subject, rdf::OwnGraphName(quad.graph)};
   rdf::Term object = quad.object;
   while (object.is_triple()) {
     rdf::TripleParts parts = object.Parts();
@@ -62,6 +63,8 @@ TermSet ReachedWithin(const TermSet& roots, const TermSet& allowed,
 }  // namespace
 
 bool AnyNodeIn(const rdf::Term& term, NodePredicate matches) {
+  if (!rdf::DatasetOfGraph(term).empty() && AnyNodeIn(rdf::OwnGraphName(term), matches))
+    return true;
   if (term.is_iri() || term.is_blank()) return matches(term);
   if (term.is_literal()) return !term.datatype.empty() && matches(rdf::Term::Iri(term.datatype));
   if (!term.is_triple()) return false;
@@ -75,6 +78,9 @@ bool AnyNodeIn(const rdf::Quad& quad, NodePredicate matches) {
 }
 
 bool NestsAny(const rdf::Quad& quad, const TermSet& terms) {
+  // No index leads to the name that a graph has in a further dataset either.
+  if (!rdf::DatasetOfGraph(quad.graph).empty() && terms.contains(rdf::OwnGraphName(quad.graph)))
+    return true;
   if (!quad.object.is_triple() && !quad.object.is_literal()) return false;
   return AnyNodeIn(quad.object, [&terms](const rdf::Term& node) { return terms.contains(node); });
 }

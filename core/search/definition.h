@@ -7,6 +7,9 @@
 #define QUADRAFT_CORE_SEARCH_DEFINITION_H_
 
 #include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -58,10 +61,13 @@ std::string EncodeDefinition(const IndexDefinition& definition);
 // Returns DataLoss for bytes that EncodeDefinition cannot have written for a valid definition.
 StatusOr<IndexDefinition> DecodeDefinition(std::string_view bytes);
 
-// The indexes of a cluster. A predicate has at most one index of each kind.
+// The indexes of a dataset. A predicate has at most one index of each kind.
 struct IndexCatalog {
   // The oldest index comes first.
   std::vector<IndexDefinition> indexes;
+  // This is the dataset's id. The catalog of the first dataset also has those of the others by id.
+  std::string dataset = {};
+  std::map<std::string, std::shared_ptr<const IndexCatalog>, std::less<>> of_datasets = {};
 
   // Both return null if there is no such index.
   const IndexDefinition* Covering(IndexKind kind, std::string_view predicate) const;

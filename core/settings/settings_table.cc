@@ -467,6 +467,13 @@ constexpr Setting kOtherServers[] = {
      .while_running = true,
      .says = "Origins whose pages may read answers in a browser, comma-separated. Use * to allow "
              "all origins, or none to allow no origin."},
+    {.name = "entailment",
+     .standard = "none",
+     .choices = "none, rdfs, owl2-rl",
+     .of_cluster = true,
+     .while_running = true,
+     .says = "The inference under which queries and the WHERE of updates match, unless a request "
+             "has the parameter entailment or infer=false."},
     {.name = "union-default-graph",
      .type = kSwitch,
      .standard = "false",

@@ -16,7 +16,14 @@ std::string KeyOf(const auth::Principal& by) {
   std::string key = StrCat(by.proof, "\n", by.name, "\n", by.limit, "\n", by.login);
   for (const std::string& group : by.groups) StrAppend(&key, "\n", group);
   if (!by.purpose.empty() && !QR_MUTANT("purpose-ignored")) key.insert(0, StrCat(by.purpose, " "));
+  if (!by.dataset.empty()) key.insert(0, StrCat(by.dataset, "\t"));
   return key;
+}
+
+auth::Rights OpenRights() {
+  return {.rights = auth::kSee | auth::kOperate | auth::kAdmin,
+          .graphs = auth::GraphRights({auth::Grant{.actions = auth::kAllActions}}),
+          .reads_all_datasets = true};
 }
 
 template <typename... Pieces>
@@ -29,6 +36,7 @@ Status Denied(const Pieces&... pieces) {
 void Access::Refresh() {
   if (const txn::RecordSummary& now = state_.records().summary(); now != seen_) {
     seen_ = now;
+    has_datasets_.reset();
     if (QR_MUTANT("rights-kept-after-a-change")) return;
     accounts_.clear();
     rights_.clear();
@@ -79,7 +87,8 @@ bool Access::IsLoggedOut(const auth::Principal& by) const {
 }
 
 Access::RightsPtr Access::RightsOf(const auth::Principal& by) {
-  if (IsLoggedOut(by)) return std::make_shared<const auth::Rights>(RightsAt(by, 0));
+  if (IsLoggedOut(by) || (by.proof == auth::kOpenAccessProof && required()))
+    return std::make_shared<const auth::Rights>(RightsAt(by, 0));
   Refresh();
   std::string key = KeyOf(by);
   if (const auto known = rights_.find(key); known != rights_.end()) {
@@ -91,7 +100,50 @@ Access::RightsPtr Access::RightsOf(const auth::Principal& by) {
   return rights_[std::move(key)] = std::move(rights);
 }
 
+Access::RightsPtr Access::RightsOfCaller(const PrincipalPtr& by) {
+  if (by != nullptr) return RightsOf(*by);
+  return has_datasets() && !QR_MUTANT("union-crosses-datasets") ? AllRightsIn("") : nullptr;
+}
+
+bool Access::has_datasets() {
+  Refresh();
+  if (!has_datasets_) has_datasets_ = HasDatasets(state_.records());
+  return *has_datasets_;
+}
+
+std::optional<DatasetRecord> Access::DatasetOf(const PrincipalPtr& by) const {
+  if (by == nullptr || by->dataset.empty()) return std::nullopt;
+  return FindDataset(state_.records(), by->dataset);
+}
+
+StatusOr<std::string> Access::DatasetIdOf(const PrincipalPtr& by) {
+  if (by == nullptr || by->dataset.empty()) return std::string();
+  const RightsPtr rights = RightsOf(*by);
+  if (rights->lacks_dataset) return NoSuchDataset(by->dataset);
+  return rights->graphs.dataset().value_or("");
+}
+
 auth::Rights Access::RightsAt(const auth::Principal& by, uint64_t unix_s) {
+  if (by.dataset.empty()) {
+    auth::Rights rights = GrantedAt(by, unix_s);
+    if (has_datasets() && !QR_MUTANT("union-crosses-datasets")) rights.graphs.ConfineTo("");
+    return rights;
+  }
+  auth::Principal asking = by;
+  if (QR_MUTANT("grant-crosses-datasets")) asking.dataset.clear();
+  auth::Rights rights = GrantedAt(asking, unix_s);
+  const std::optional<DatasetRecord> record = FindDataset(state_.records(), by.dataset);
+  rights.lacks_dataset = !record || !(rights.May(auth::kReadOrWrite) ||
+                                      rights.May(auth::kOperate) || !rights.purposes.empty());
+  if (!record) rights.graphs = auth::GraphRights();
+  // No graph is stored under the id of a missing dataset.
+  rights.graphs.ConfineTo(record ? record->id : "missing");
+  return rights;
+}
+
+auth::Rights Access::GrantedAt(const auth::Principal& by, uint64_t unix_s) {
+  if (by.proof == auth::kOpenAccessProof)
+    return required() ? auth::Rights{.roles = "no login"} : OpenRights();
   if (IsLoggedOut(by)) return {.roles = "no role, because this login has been ended"};
   if (by.proof == kFirstAdminProof) {
     if (HasAdmin()) return {};
@@ -118,13 +170,15 @@ auth::Limits Access::LimitsOf(const PrincipalPtr& by) {
 }
 
 Status Access::CheckReadsAll(const PrincipalPtr& by) {
-  if (by == nullptr || RightsOf(*by)->graphs.Everywhere(auth::kRead)) return OkStatus();
+  if (by == nullptr) return OkStatus();
+  const RightsPtr rights = RightsOf(*by);
+  if (rights->reads_all_datasets || rights->graphs.SeesStoreAsItIs()) return OkStatus();
   return Denied(by->name, " may not read every graph, and this holds them all");
 }
 
 StatusOr<Access::RightsPtr> Access::RightsFor(const proto::MutationRequest& request) {
   if (!request.has_by()) {
-    if (!required() || QR_MUTANT("update-without-its-principal")) return RightsPtr();
+    if (!required() || QR_MUTANT("update-without-its-principal")) return RightsOfCaller(nullptr);
     return Denied(
         "nothing was done: the node that forwarded this update did not identify its user; its "
         "setting `auth` differs from this node's");
@@ -136,14 +190,14 @@ StatusOr<Access::RightsPtr> Access::RightsFor(const proto::MutationRequest& requ
 }
 
 StatusOr<DatasetView> Access::Restrict(DatasetView content, const PrincipalPtr& by) {
-  if (by == nullptr) return content;
-  RightsPtr rights = RightsOf(*by);
-  if (!rights->May(auth::kReadData)) return Refusal(*by, *rights, auth::kReadData);
+  RightsPtr rights = RightsOfCaller(by);
+  if (rights == nullptr) return content;
+  if (by != nullptr && !rights->May(auth::kReadData)) return Refusal(*by, *rights, auth::kReadData);
   return RestrictTo(std::move(content), std::move(rights));
 }
 
 DatasetView RestrictTo(DatasetView content, Access::RightsPtr rights) {
-  if (!rights->graphs.Everywhere(auth::kRead)) {
+  if (!rights->graphs.SeesStoreAsItIs()) {
     // A reader that gathers applies the rights to each of its views.
     if (content.view != nullptr)
       content.view = store::Restrict(std::move(content.view), rights->graphs);
@@ -158,6 +212,26 @@ DatasetView RestrictTo(DatasetView content, Access::RightsPtr rights) {
   return content;
 }
 
+PrincipalPtr InDataset(const PrincipalPtr& by, std::string_view dataset) {
+  const bool is_open = by == nullptr || by->proof == auth::kOpenAccessProof;
+  if (dataset == rdf::kFirstDataset) dataset = {};
+  if (is_open && dataset.empty()) return nullptr;
+  auto moved = std::make_shared<auth::Principal>(by == nullptr ? auth::Principal() : *by);
+  if (is_open) moved->proof = auth::kOpenAccessProof;
+  moved->dataset = dataset;
+  return moved;
+}
+
+Access::RightsPtr AllRightsIn(std::string dataset_id) {
+  auto rights = std::make_shared<auth::Rights>(OpenRights());
+  rights->graphs.ConfineTo(std::move(dataset_id));
+  return rights;
+}
+
+Status NoSuchDataset(std::string_view name) {
+  return NotFound("there is no dataset '", name, "'; `quadraft dataset list` shows the datasets");
+}
+
 void EncodeBy(const auth::Principal& by, std::string_view client, proto::Principal* to) {
   to->set_name(by.name);
   for (const std::string& group : by.groups) to->add_groups(group);
@@ -167,6 +241,7 @@ void EncodeBy(const auth::Principal& by, std::string_view client, proto::Princip
   to->set_client(std::string(client));
   if (!by.purpose.empty()) to->set_purpose(by.purpose);
   if (!by.session.empty()) to->set_session(by.session);
+  if (!by.dataset.empty()) to->set_dataset(by.dataset);
 }
 
 auth::Principal DecodeBy(const proto::Principal& by) {
@@ -176,16 +251,19 @@ auth::Principal DecodeBy(const proto::Principal& by) {
           .limit = by.limit(),
           .login = by.login(),
           .purpose = by.purpose(),
-          .session = by.session()};
+          .session = by.session(),
+          .dataset = by.dataset()};
 }
 
 Status Refusal(const auth::Principal& by, const auth::Rights& rights, auth::Right missing) {
+  if (rights.lacks_dataset && (missing & auth::kReadOrWrite) != 0) return NoSuchDataset(by.dataset);
   std::string purposes;
   if ((missing & auth::kReadOrWrite) != 0 && !rights.purposes.empty()) {
     purposes = "; some of its grants count only if Quadraft-Purpose states their purpose:";
     for (const std::string& purpose : rights.purposes) StrAppend(&purposes, " ", purpose);
   }
-  return Denied(by.name, " lacks the right '", auth::NameOf(missing), "'; has ",
+  return Denied(by.name, " lacks the right '", auth::NameOf(missing), "'",
+                by.dataset.empty() ? "" : " in the dataset ", by.dataset, "; has ",
                 rights.roles.empty() ? "no role" : rights.roles, purposes);
 }
 

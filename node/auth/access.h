@@ -22,6 +22,7 @@
 #include "core/env/env.h"
 #include "core/http/message.h"
 #include "core/proto/rpc.pb.h"
+#include "node/cluster/dataset_records.h"
 #include "node/cluster/live_settings.h"
 #include "node/shard/content_tag.h"
 #include "store/state/graph_state.h"
@@ -60,13 +61,22 @@ class Access {
   // Returns true if some user has the admin role.
   bool HasAdmin();
   RightsPtr RightsOf(const auth::Principal& by);
+  // The same for a principal that may be null. The result is null only if everything is allowed
+  // and the cluster has one dataset.
+  RightsPtr RightsOfCaller(const PrincipalPtr& by);
+
+  bool has_datasets();
+  // Returns the id of the dataset of `by`, or NotFound if `by` must not know of that dataset.
+  StatusOr<std::string> DatasetIdOf(const PrincipalPtr& by);
+  // Returns the record of the dataset of `by`, or nullopt for `ds` and for a missing dataset.
+  std::optional<DatasetRecord> DatasetOf(const PrincipalPtr& by) const;
   // Returns the rights that `by` would have at `unix_s` if the accounts stayed as they are.
   auth::Rights RightsAt(const auth::Principal& by, uint64_t unix_s);
   // Returns true if `by` belongs to a browser login whose record is gone (login_records.h).
   bool IsLoggedOut(const auth::Principal& by) const;
   // Returns PermissionDenied if `by` lacks the right. A null principal may do everything.
   Status Check(const PrincipalPtr& by, auth::Right right);
-  // Checks that `by` may read every graph.
+  // Checks that `by` may read every graph of every dataset.
   Status CheckReadsAll(const PrincipalPtr& by);
   // Returns the limits on the queries of `by`. A null principal has none.
   auth::Limits LimitsOf(const PrincipalPtr& by);
@@ -82,6 +92,8 @@ class Access {
  private:
   // Brings the caches up to date after the cluster metadata has changed.
   void Refresh();
+  // Returns the rights of `by` in its dataset, without asking whether that exists.
+  auth::Rights GrantedAt(const auth::Principal& by, uint64_t unix_s);
   uint64_t NowSeconds() const;
 
   const store::GraphState& state_;
@@ -92,11 +104,20 @@ class Access {
   std::map<std::string, std::unique_ptr<auth::Account>, std::less<>> accounts_;
   // The rights, by login.
   std::map<std::string, RightsPtr, std::less<>> rights_;
-  std::optional<bool> has_admin_;
+  std::optional<bool> has_admin_, has_datasets_;
 };
 
 // Returns true if some user in `records` has the admin role.
 bool HasAdminUser(const txn::RecordTable& records);
+
+// Returns `by` with another dataset. Without a login, `by` is null for the dataset `ds` and has
+// kOpenAccessProof for any other.
+PrincipalPtr InDataset(const PrincipalPtr& by, std::string_view dataset);
+
+// Returns the rights to do everything in the dataset with that id.
+Access::RightsPtr AllRightsIn(std::string dataset_id);
+
+Status NoSuchDataset(std::string_view name);
 
 // These two convert a principal to and from the form in which nodes send it.
 void EncodeBy(const auth::Principal& by, std::string_view client, proto::Principal* to);

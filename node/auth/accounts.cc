@@ -137,6 +137,8 @@ bool MayGive(const auth::Rights& rights, const auth::Grant& grant) {
 Status CheckMayChangeGrant(Access& access, auth::Principal by, const auth::Grant& grant,
                            bool takes) {
   by.purpose = grant.purpose;
+  // No dataset has the name that stands for all, so only an admin may give such a grant.
+  by.dataset = grant.dataset;
   const Access::RightsPtr now = access.RightsOf(by);
   if (!MayGive(*now, grant)) {
     return Annotate(Refusal(by, *now, auth::kAdmin),
@@ -160,7 +162,8 @@ Status CheckNewGrant(const auth::Grant& grant, uint32_t formats, WallTime now) {
         "' is not an absolute IRI, which a graph name must be: http://example.org/x");
   }
   if (!grant.IsLimited()) return OkStatus();
-  QR_RETURN_IF_ERROR(CheckApplicationFormats(formats, "grants with a purpose or an end"));
+  QR_RETURN_IF_ERROR(
+      CheckApplicationFormats(formats, "grants with a purpose, an end or a dataset"));
   if (grant.until == 0 || static_cast<int64_t>(grant.until) > now.unix_us / 1'000'000)
     return OkStatus();
   return InvalidArgument("nothing was done: the end ", auth::UtcText(grant.until),
@@ -373,7 +376,7 @@ std::string Accounts::WhoAmI(const http::Request& request) {
     if (rights == nullptr || rights->May(right)) may.emplace_back(auth::NameOf(right));
   }
   row["rights"] = may;
-  if (by != nullptr) {
+  if (by != nullptr && by->proof != auth::kOpenAccessProof) {
     row["proof"] = by->proof;
     row["groups"] = by->groups;
     row["roles"] = rights->roles;

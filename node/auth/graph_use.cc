@@ -1,6 +1,7 @@
 #include "node/auth/graph_use.h"
 
 #include "core/audit/graph_set.h"
+#include "core/rdf/dataset_graph.h"
 #include "core/rdf/internal_graph.h"
 #include "node/auth/readable_graphs.h"
 #include "node/auth/rights_check.h"
@@ -33,7 +34,7 @@ std::string GraphsReadBy(const std::vector<txn::ReadPattern>& reads, const auth:
         (last != nullptr && *last == *pattern.graph))
       continue;
     last = &*pattern.graph;
-    named.push_back(GrantedNameOf(*last));
+    named.push_back(GrantedNameOf(rdf::OwnGraphName(*last)));
   }
   return named.empty() ? std::string() : ReadableText(rights, named);
 }
@@ -42,7 +43,7 @@ std::string GraphsWrittenBy(const txn::WriteSet& writes,
                             const std::optional<txn::GraphClear>& clear) {
   audit::GraphSet set;
   if (clear && clear->target == txn::GraphClear::Target::kGraph)
-    set.Add(GrantedNameOf(clear->graph));
+    set.Add(GrantedNameOf(rdf::OwnGraphName(clear->graph)));
   if (clear && clear->target == txn::GraphClear::Target::kAll) set.AddDataset();
   if (clear && clear->target == txn::GraphClear::Target::kNamed) set.AddPrefix("");
   const rdf::Term* last = nullptr;
@@ -50,7 +51,7 @@ std::string GraphsWrittenBy(const txn::WriteSet& writes,
     for (const rdf::Quad& quad : *quads) {
       if (rdf::IsInternalGraph(quad.graph) || (last != nullptr && *last == quad.graph)) continue;
       last = &quad.graph;
-      set.Add(GrantedNameOf(*last));
+      set.Add(GrantedNameOf(rdf::OwnGraphName(*last)));
     }
   }
   return set.Text();

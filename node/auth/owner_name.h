@@ -14,7 +14,7 @@ inline constexpr std::string_view kUserOwnerPrefix = "user/";
 // Returns the same name for all logins of a user, and an empty one if no login was required. It
 // begins with "user/" or "token/", because a token without a user may have a user's name.
 inline std::string OwnerNameOf(const auth::Principal* by) {
-  if (by == nullptr) return {};
+  if (by == nullptr || by->proof == auth::kOpenAccessProof) return {};
   const bool is_own_token = by->proof == "token" && by->limit.empty();
   return std::string(is_own_token ? "token/" : kUserOwnerPrefix) + by->name;
 }

@@ -38,6 +38,7 @@ std::string SignedText(const proto::MutationRequest& request) {
     PutLengthPrefixed(&text, by.purpose());
     PutLengthPrefixed(&text, by.session());
   }
+  if (!by.dataset().empty()) StrAppend(&text, "dataset ", by.dataset());
   return text;
 }
 

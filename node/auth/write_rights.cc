@@ -42,4 +42,9 @@ bool MayClear(const Access::RightsPtr& rights) {
          (rights->graphs.Everywhere(auth::kDelete) && rights->graphs.Everywhere(auth::kRead));
 }
 
+bool StaysInDataset(const Access::RightsPtr& rights, const txn::GraphClear& clear) {
+  return rights == nullptr || !rights->graphs.dataset() ||
+         clear.target == txn::GraphClear::Target::kGraph || QR_MUTANT("drop-all-crosses-datasets");
+}
+
 }  // namespace quadraft::node

@@ -21,6 +21,8 @@ Status CheckWrites(const txn::WriteSet& writes, const std::optional<txn::GraphCl
 // Returns true if graphs may be emptied without reading their content. A user who cannot see all
 // graphs empties only the visible ones.
 bool MayClear(const Access::RightsPtr& rights);
+// Returns false if `clear` would also empty the graphs of other datasets.
+bool StaysInDataset(const Access::RightsPtr& rights, const txn::GraphClear& clear);
 
 }  // namespace quadraft::node
 

@@ -213,6 +213,7 @@ void LogScan::OnRequest(const Fields& record) {
 
 LogScan::Uses LogScan::UsesOf(const Fields& record) const {
   Uses uses;
+  if (record.Text("dataset") != question_.dataset()) return uses;
   const auto add = [&](std::string_view action, ScanAnswer answer) {
     if (answer == ScanAnswer::kNo) return;
     proto::AuditReport::Use& use = uses.emplace_back();

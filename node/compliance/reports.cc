@@ -25,6 +25,17 @@ constexpr Duration kReportMetadataTimeout = seconds(2);
 
 std::string SignedTextOfScan(std::string_view question) { return StrCat("audit scan ", question); }
 
+// Of the roles, only `admin` is about more than the dataset `ds`.
+std::vector<HeldRight> OnlyInDataset(const std::string& dataset, std::vector<HeldRight> rights) {
+  std::erase_if(rights, [&dataset](const HeldRight& held) {
+    const auto& [account, text] = held;
+    const StatusOr<auth::Grant> grant = auth::Grant::Parse(text);
+    if (!grant.ok()) return !dataset.empty() && text != "role admin";
+    return grant->dataset != dataset && grant->dataset != auth::kAllDatasets;
+  });
+  return rights;
+}
+
 }  // namespace
 
 Task<StatusOr<std::string>> AuditReports::Make(proto::ScanQuestion question, MonotonicTime deadline,
@@ -50,9 +61,11 @@ Task<StatusOr<std::string>> AuditReports::Make(proto::ScanQuestion question, Mon
   // Each step ends by itself soon after the deadline.
   QR_CO_RETURN_IF_ERROR(co_await steps.AwaitAll(kPollTimeout));
   const auto json = std::make_shared<std::string>();
-  Closure write = [survey, json, rights = RightsOn(survey->question.graph())] {
-    *json = ReportJson(survey->question, survey->sum.Take(), rights);
-  };
+  Closure write =
+      [survey, json,
+       rights = OnlyInDataset(survey->question.dataset(), RightsOn(survey->question.graph()))] {
+        *json = ReportJson(survey->question, survey->sum.Take(), rights);
+      };
   co_await RunOffloaded(context_.env.executor(), std::move(write));
   co_return std::move(*json);
 }

@@ -81,8 +81,9 @@ Task<Status> ChangeConsumer::Judge() {
   co_return request_.feed.empty() ? OkStatus() : named_.FindOwn(request_.feed, by_).status();
 }
 
-bool ChangeConsumer::Wants(const rdf::Quad& quad) const {
-  return request_.filter.Matches(quad) && MayReadGraph(rights_.get(), quad.graph);
+const rdf::Quad* ChangeConsumer::Wanted(const rdf::Quad& stored, rdf::Quad* renamed) const {
+  const rdf::Quad* const shown = ShownQuad(rights_.get(), stored, renamed);
+  return shown != nullptr && request_.filter.Matches(*shown) ? shown : nullptr;
 }
 
 StatusOr<bool> ChangeConsumer::Give(Timestamp at, Timestamp known, std::string_view row) {
@@ -119,11 +120,12 @@ Task<StatusOr<bool>> ChangeConsumer::ReadAlone(ChangesRequest request) {
   ++context_.counts.own_reads;
   const Timestamp until = request.until;
   const bool initial = request.from_nothing;
-  request.patterns = request_.filter.Patterns();
+  request.patterns = StoredPatterns(DatasetIdIn(rights_.get()), request_.filter.Patterns());
   reads_from_ = position_;
   const std::unique_ptr<ChangeStream> stream = parts_.changes.Read(std::move(request));
   bool any = false;
   std::string row;
+  rdf::Quad renamed;
   for (bool more = true; more;) {
     // Without the hold the stream may end with a 410 status, but it never has a gap.
     if (initial) (co_await parts_.holds.Hold(until)).IgnoreError();
@@ -135,9 +137,10 @@ Task<StatusOr<bool>> ChangeConsumer::ReadAlone(ChangesRequest request) {
     more = !toggles.empty();
     any |= more;
     for (size_t i = 0; more && i < toggles.size(); ++i) {
-      if (!Wants(toggles[i].quad)) continue;
+      const rdf::Quad* const quad = Wanted(toggles[i].quad, &renamed);
+      if (quad == nullptr) continue;
       row.clear();
-      rdf::AppendPatchChange(&row, toggles[i].added, toggles[i].quad);
+      rdf::AppendPatchChange(&row, toggles[i].added, *quad);
       QR_CO_ASSIGN_OR_RETURN(more, Give(toggles[i].at, until, row));
     }
     if (QR_MUTANT("cursor-inside-timestamp")) FinishChange();
@@ -196,10 +199,16 @@ Task<Status> ChangeConsumer::SendRound(RoundPtr round) {
     round = nullptr;
     co_return co_await CatchUp(until);
   }
+  rdf::Quad renamed;
   for (size_t i = 0; i < round->toggles.size(); ++i) {
     const Toggle& toggle = round->toggles[i];
-    if (toggle.at <= position_ || !Wants(toggle.quad)) continue;
-    QR_CO_ASSIGN_OR_RETURN(const bool taken, Give(toggle.at, until, round->Row(i)));
+    const rdf::Quad* const quad = toggle.at <= position_ ? nullptr : Wanted(toggle.quad, &renamed);
+    if (quad == nullptr) continue;
+    // The round's rows have the stored names.
+    std::string own_row;
+    if (quad == &renamed) rdf::AppendPatchChange(&own_row, toggle.added, renamed);
+    const std::string_view row = own_row.empty() ? round->Row(i) : std::string_view(own_row);
+    QR_CO_ASSIGN_OR_RETURN(const bool taken, Give(toggle.at, until, row));
     if (!taken) break;
   }
   FinishChange();

@@ -60,7 +60,8 @@ class ChangeConsumer : public Consumer {
  private:
   // Checks the login, the epoch and the rights.
   Task<Status> Judge();
-  bool Wants(const rdf::Quad& quad) const;
+  // Returns the quad as the consumer gets it, or null if it does not. See ShownQuad.
+  const rdf::Quad* Wanted(const rdf::Quad& stored, rdf::Quad* renamed) const;
   // Returns false if the consumer is full, and a 422 status if its user may not have so many rows.
   StatusOr<bool> Give(Timestamp at, Timestamp known, std::string_view row);
   void FinishChange();

@@ -5,6 +5,7 @@
 #include "core/auth/account.h"
 #include "core/auth/limits.h"
 #include "net/http/event_stream.h"
+#include "node/auth/readable_graphs.h"
 #include "node/base/json.h"
 #include "node/cluster/draining.h"
 #include "sparql/protocol/errors.h"
@@ -67,6 +68,7 @@ Status Consumer::CheckInterrupted() const {
 }
 
 void Consumer::Subscribe(std::vector<txn::ReadPattern> patterns) {
+  patterns = StoredPatterns(DatasetIdIn(PresentRights().get()), std::move(patterns));
   subscription_ =
       std::make_unique<Rounds::Subscription>(context_.rounds, std::move(patterns), wakeup_);
 }
@@ -100,7 +102,8 @@ Task<StatusOr<RoundPtr>> Consumer::NextRound(MonotonicTime deadline) {
 }
 
 Task<Status> Consumer::CheckLogin() {
-  if (by_ == nullptr) {
+  QR_CO_RETURN_IF_ERROR(parts_.access.DatasetIdOf(by_).status());
+  if (by_ == nullptr || by_->proof == auth::kOpenAccessProof) {
     if (!parts_.access.required()) co_return OkStatus();
     co_return absl::UnauthenticatedError("this request needs a login");
   }
@@ -116,7 +119,11 @@ Task<Status> Consumer::CheckLogin() {
     co_return OkStatus();
   accounts_checked_ = accounts;
   login_checked_at_ = now;
-  co_return co_await parts_.check_login(*request);
+  http::Request again = *request;
+  // The request may have named its dataset by its path.
+  std::erase_if(again.headers, [](const auto& one) { return one.first == auth::kDatasetHeader; });
+  if (!by_->dataset.empty()) again.headers.emplace_back(auth::kDatasetHeader, by_->dataset);
+  co_return co_await parts_.check_login(std::move(again));
 }
 
 Access::RightsPtr Consumer::PresentRights() const {

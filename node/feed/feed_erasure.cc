@@ -69,7 +69,8 @@ Task<Status> FeedErasure::TryPass(std::string name, Cursor through, bool force,
   };
   bool gone = false;
   if (!known->contains(name) || !covers(known->at(name), cursor)) {
-    const StatusOr<Timestamp> last = co_await FindLastChange(found->second, through.at);
+    const StatusOr<Timestamp> last =
+        co_await FindLastChange(found->second, std::string(DatasetOfFeed(name)), through.at);
     gone = IsCursorGone(last.status());
     if (!last.ok() && !gone) co_return Annotate(last.status(), StrCat("the feed ", name));
     (*known)[name] = {cursor, last.value_or(through.at)};
@@ -91,21 +92,25 @@ Task<Status> FeedErasure::TryPass(std::string name, Cursor through, bool force,
 
 // Returns zero if there is no change. The consumer never sees what its user may not read, so that
 // does not count, provided that the stored login still has the rights of the cursor.
-Task<StatusOr<Timestamp>> FeedErasure::FindLastChange(NamedFeed feed, Timestamp through) {
+Task<StatusOr<Timestamp>> FeedErasure::FindLastChange(NamedFeed feed, std::string dataset_id,
+                                                      Timestamp through) {
   Access::RightsPtr rights;
   proto::Principal login;
   if (!feed.record.login().empty() && login.ParseFromString(feed.record.login()))
     rights = parts_.access.RightsOf(DecodeBy(login));
-  if (ScopeOf(feed.filter, rights.get()) != feed.cursor().scope) rights = nullptr;
-  const std::unique_ptr<ChangeStream> stream = parts_.changes.Read(
-      {.since = feed.cursor().at, .until = through, .patterns = feed.filter.Patterns()});
+  if (ScopeOf(feed.filter, rights.get()) != feed.cursor().scope) rights = AllRightsIn(dataset_id);
+  const std::unique_ptr<ChangeStream> stream =
+      parts_.changes.Read({.since = feed.cursor().at,
+                           .until = through,
+                           .patterns = StoredPatterns(dataset_id, feed.filter.Patterns())});
   Timestamp last;
   while (true) {
     QR_CO_ASSIGN_OR_RETURN(const std::vector<Toggle> toggles, co_await stream->Next());
     if (toggles.empty()) co_return last;
     for (const Toggle& toggle : toggles) {
-      if (feed.filter.Matches(toggle.quad) && MayReadGraph(rights.get(), toggle.quad.graph))
-        last = std::max(last, toggle.at);
+      rdf::Quad renamed;
+      const rdf::Quad* const shown = ShownQuad(rights.get(), toggle.quad, &renamed);
+      if (shown != nullptr && feed.filter.Matches(*shown)) last = std::max(last, toggle.at);
     }
   }
 }
@@ -126,7 +131,8 @@ Task<Status> FeedErasure::RedactFilters(Timestamp at) {
   for (const auto& [name, filter] : filters) {
     std::vector<txn::ReadPattern> unused;
     for (const txn::ReadPattern& value : filter.ValuePatterns()) {
-      QR_CO_ASSIGN_OR_RETURN(const bool used, co_await HasQuad(value, at));
+      const std::vector<txn::ReadPattern> stored = StoredPatterns(DatasetOfFeed(name), {value});
+      QR_CO_ASSIGN_OR_RETURN(const bool used, co_await HasQuad(stored.front(), at));
       if (!used) unused.push_back(value);
     }
     if (unused.empty()) continue;

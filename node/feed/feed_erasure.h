@@ -44,7 +44,8 @@ class FeedErasure {
   // Moves the feed's cursor to `through` if it has acknowledged its changes, or has lost them, or
   // if `force` is set. Otherwise it does nothing.
   Task<Status> TryPass(std::string name, Cursor through, bool force, LastChanges* known);
-  Task<StatusOr<Timestamp>> FindLastChange(NamedFeed feed, Timestamp through);
+  Task<StatusOr<Timestamp>> FindLastChange(NamedFeed feed, std::string dataset_id,
+                                           Timestamp through);
   Task<StatusOr<bool>> HasQuad(txn::ReadPattern pattern, Timestamp at);
 
   const FeedParts& parts_;

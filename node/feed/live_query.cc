@@ -99,9 +99,11 @@ Task<Status> LiveQuery::Follow(RoundPtr round) {
 }
 
 bool LiveQuery::Reads(const rdf::Quad& quad, const auth::Rights* rights) const {
-  const auto matches = [&quad](const txn::ReadPattern& pattern) { return pattern.Matches(quad); };
-  return answer_ == nullptr ||
-         (std::ranges::any_of(answer_->reads, matches) && MayReadGraph(rights, quad.graph));
+  if (answer_ == nullptr) return true;
+  rdf::Quad renamed;
+  const rdf::Quad* const shown = ShownQuad(rights, quad, &renamed);
+  const auto matches = [shown](const txn::ReadPattern& pattern) { return pattern.Matches(*shown); };
+  return shown != nullptr && std::ranges::any_of(answer_->reads, matches);
 }
 
 Task<StatusOr<bool>> LiveQuery::IsTouchedBy(RoundPtr round) {
@@ -112,8 +114,10 @@ Task<StatusOr<bool>> LiveQuery::IsTouchedBy(RoundPtr round) {
   if (subscription().IsServedBy(*round, position_.at))
     co_return std::ranges::any_of(round->toggles, touches);
   ++context_.counts.own_reads;
-  const std::unique_ptr<ChangeStream> stream = parts_.changes.Read(
-      {.since = position_.at, .until = round->until.at, .patterns = answer_->reads});
+  const std::unique_ptr<ChangeStream> stream =
+      parts_.changes.Read({.since = position_.at,
+                           .until = round->until.at,
+                           .patterns = StoredPatterns(DatasetIdIn(rights.get()), answer_->reads)});
   round = nullptr;
   while (true) {
     const StatusOr<std::vector<Toggle>> toggles = co_await stream->Next();

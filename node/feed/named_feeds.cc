@@ -58,6 +58,11 @@ void NoteFeedLogin(const PrincipalPtr& by, NamedFeed* feed) {
 
 }  // namespace
 
+std::string_view DatasetOfFeed(std::string_view key) {
+  const size_t slash = key.find('/');
+  return slash == std::string_view::npos ? std::string_view() : key.substr(0, slash);
+}
+
 StatusOr<FeedStart> NamedFeed::Start() const {
   if (record.lost()) return FeedLostChanges();
   return FeedStart{FeedStart::Kind::kCursor, cursor()};
@@ -106,12 +111,19 @@ bool NamedFeeds::Owns(const NamedFeed& feed, const PrincipalPtr& by) const {
                        : owner == OwnerNameOf(by.get());
 }
 
+StatusOr<std::string> NamedFeeds::KeyOf(std::string_view name, const PrincipalPtr& by) const {
+  if (name.find('/') != std::string_view::npos) return NoSuchFeed(name);
+  QR_ASSIGN_OR_RETURN(const std::string dataset, parts_.access.DatasetIdOf(by));
+  return StrCat(dataset, dataset.empty() ? "" : "/", name);
+}
+
 bool NamedFeeds::Operates(const PrincipalPtr& by) const {
   return parts_.access.Check(by, auth::kOperate).ok();
 }
 
 StatusOr<const NamedFeed*> NamedFeeds::FindOwn(std::string_view name, const PrincipalPtr& by) {
-  const auto found = all().find(name);
+  QR_ASSIGN_OR_RETURN(const std::string key, KeyOf(name, by));
+  const auto found = all().find(key);
   if (found == feeds_.end() || !Owns(found->second, by)) return NoSuchFeed(name);
   return &found->second;
 }
@@ -171,7 +183,8 @@ void NamedFeeds::Move(NamedFeed* feed, const Cursor& to, Timestamp present) cons
 
 Status NamedFeeds::CheckRoom(const PrincipalPtr& by) {
   const auto own = std::ranges::count_if(all(), [&by](const auto& one) {
-    return by != nullptr && one.second.record.owner() == OwnerNameOf(by.get());
+    const std::string& owner = one.second.record.owner();
+    return !owner.empty() && owner == OwnerNameOf(by.get());
   });
   if (feeds_.size() < kFeedsMax && static_cast<size_t>(own) < kFeedsPerUserMax) return OkStatus();
   return sparql::WithAdvice(
@@ -188,7 +201,8 @@ Task<StatusOr<bool>> NamedFeeds::Create(std::string name, FeedFilter filter, Fee
   QR_CO_ASSIGN_OR_RETURN(Cursor present, co_await Admit(by));
   QR_CO_RETURN_IF_ERROR(parts_.access.Check(by, auth::kReadData));
   present.scope = ScopeOf(filter, by == nullptr ? nullptr : parts_.access.RightsOf(*by).get());
-  if (!all().contains(name)) {
+  QR_CO_ASSIGN_OR_RETURN(const std::string key, KeyOf(name, by));
+  if (!all().contains(key)) {
     QR_CO_ASSIGN_OR_RETURN(const Cursor from, start.Resolve(present, parts_.records()));
     if (from.at < present.at)
       QR_CO_RETURN_IF_ERROR(co_await CheckFeedHistory(parts_.changes, filter, from.at));
@@ -212,7 +226,7 @@ Task<StatusOr<bool>> NamedFeeds::Create(std::string name, FeedFilter filter, Fee
     made.record.set_acknowledged(from.at.value());
     return OkStatus();
   };
-  QR_CO_RETURN_IF_ERROR(co_await Update(name, std::move(create)));
+  QR_CO_RETURN_IF_ERROR(co_await Update(key, std::move(create)));
   co_return created;
 }
 
@@ -237,7 +251,8 @@ Task<Status> NamedFeeds::Acknowledge(std::string name, Cursor cursor, PrincipalP
     feed.record.set_lost(false);
     return OkStatus();
   };
-  co_return co_await Update(name, std::move(acknowledge));
+  QR_CO_ASSIGN_OR_RETURN(const std::string key, KeyOf(name, by));
+  co_return co_await Update(key, std::move(acknowledge));
 }
 
 Task<Status> NamedFeeds::Drop(std::string name, PrincipalPtr by) {
@@ -247,13 +262,17 @@ Task<Status> NamedFeeds::Drop(std::string name, PrincipalPtr by) {
     feed->reset();
     return OkStatus();
   };
-  co_return co_await Update(name, std::move(drop));
+  QR_CO_ASSIGN_OR_RETURN(const std::string key, KeyOf(name, by));
+  co_return co_await Update(key, std::move(drop));
 }
 
 Task<StatusOr<std::string>> NamedFeeds::Describe(std::optional<std::string> name, PrincipalPtr by) {
   QR_CO_ASSIGN_OR_RETURN(const Cursor present, co_await Admit(by));
   std::string list;
-  for (const auto& [own_name, feed] : all()) {
+  QR_CO_ASSIGN_OR_RETURN(const std::string dataset, parts_.access.DatasetIdOf(by));
+  for (const auto& [key, feed] : all()) {
+    if (DatasetOfFeed(key) != dataset) continue;
+    const std::string own_name = key.substr(key.find('/') + 1);
     const bool visible = Owns(feed, by) || Operates(by);
     if (name == own_name && !visible) co_return NoSuchFeed(own_name);
     if (name == own_name) co_return JsonOf(own_name, feed, present.at, by);

@@ -40,6 +40,10 @@ struct NamedFeed {
   Timestamp SkipQuiet(const Cursor& from) const;
 };
 
+// A feed of a further dataset is kept under its dataset's id, a slash and its name. This returns
+// that id, or an empty one for a feed of `ds`.
+std::string_view DatasetOfFeed(std::string_view key);
+
 class NamedFeeds {
  public:
   static constexpr size_t kFeedsMax = 1024, kFeedsPerUserMax = 128;
@@ -90,6 +94,8 @@ class NamedFeeds {
  private:
   Task<StatusOr<Cursor>> Admit(PrincipalPtr by);
   Status CheckRoom(const PrincipalPtr& by);
+  // Returns the key in all() of the feed with that name in the dataset of `by`.
+  StatusOr<std::string> KeyOf(std::string_view name, const PrincipalPtr& by) const;
   bool Owns(const NamedFeed& feed, const PrincipalPtr& by) const;
   bool Operates(const PrincipalPtr& by) const;
   Duration HoldLength() const;

@@ -42,9 +42,11 @@ struct Diffs::Patch {
       : encoder(coding, memory) {}
 
   void Append(const std::vector<Toggle>& toggles, const auth::Rights* rights) {
+    rdf::Quad renamed;
     for (const Toggle& toggle : toggles) {
-      if (!MayReadGraph(rights, toggle.quad.graph)) continue;
-      rdf::AppendPatchChange(&unsent, toggle.added != backwards, toggle.quad);
+      const rdf::Quad* const shown = ShownQuad(rights, toggle.quad, &renamed);
+      if (shown == nullptr) continue;
+      rdf::AppendPatchChange(&unsent, toggle.added != backwards, *shown);
       ++rows;
     }
   }
@@ -160,10 +162,11 @@ Task<Status> Diffs::Answer(Running& diff) {
   patch.unsent += rdf::kPatchBegin;
   std::unique_ptr<ChangeStream> stream;
   if (diff.from.at != diff.to.at) {
-    stream = parts_.changes.Read({.since = std::min(diff.from.at, diff.to.at),
-                                  .until = std::max(diff.from.at, diff.to.at),
-                                  .patterns = diff.request.patterns,
-                                  .order = ChangeOrder::kNet});
+    stream = parts_.changes.Read(
+        {.since = std::min(diff.from.at, diff.to.at),
+         .until = std::max(diff.from.at, diff.to.at),
+         .patterns = StoredPatterns(DatasetIdIn(diff.rights.get()), diff.request.patterns),
+         .order = ChangeOrder::kNet});
   }
   while (!patch.complete && !(diff.begun && diff.head_only)) {
     QR_CO_RETURN_IF_ERROR(co_await ReadMore(diff, stream.get()));

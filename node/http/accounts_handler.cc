@@ -68,7 +68,8 @@ void AccountsHandler::RightsPage(http::Request request, http::ResponseWriter wri
     const auth::Principal user{
         .name = name,
         .proof = "password",
-        .purpose = std::string(http::Find(request.headers, auth::kPurposeHeader))};
+        .purpose = std::string(http::Find(request.headers, auth::kPurposeHeader)),
+        .dataset = std::string(http::Find(request.headers, auth::kDatasetHeader))};
     return CheckText(fields.front().second, *parts_.access.RightsOf(user));
   };
   const StatusOr<std::string> answer = check();

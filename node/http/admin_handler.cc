@@ -92,6 +92,12 @@ void AdminHandler::SettingsPage(http::Request request, http::ResponseWriter writ
   auto change = SettingChange(
       name, request.method == "PUT" ? std::optional<std::string_view>(request.body) : std::nullopt);
   if (!change.ok()) return RespondError(writer, change.status(), accept);
+  if (name == "entailment" && change->value &&
+      parts_.shards.system().formats() < kFormatsWithApplications) {
+    const Status refusal = FailedPrecondition(
+        "older programs would answer without inference; run `quadraft upgrade finalize` first");
+    return RespondError(writer, refusal, accept);
+  }
   if (name == "replicas") {
     if (const Status allowed = CheckReplicasChange(parts_.shards, *change); !allowed.ok())
       return RespondError(writer, allowed, accept);

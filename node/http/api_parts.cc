@@ -13,7 +13,7 @@ std::span<const Row> RowsOfAllParts() {
     for (const ApiPart& part :
          {CorePaths(), CorePieces(), CoreSchemas(), HistoryApi(), TransactionApi(), FeedApi(),
           SagaApi(), LedgerApi(), KeysApi(), PrivacyApi(), ComplianceApi(), OperationsApi(),
-          IndexApi(), MergeApi(), ValidationApi()}) {
+          IndexApi(), MergeApi(), ValidationApi(), DatasetApi()}) {
       rows.insert(rows.end(), (part.*kMember).begin(), (part.*kMember).end());
     }
     return rows;

@@ -39,6 +39,7 @@ ApiPart OperationsApi();
 ApiPart IndexApi();
 ApiPart MergeApi();
 ApiPart ValidationApi();
+ApiPart DatasetApi();
 
 // Serves PATCH /store, whose row is in path_table.cc.
 void PatchStore(Handlers& handlers, http::Request request, http::ResponseWriter writer);

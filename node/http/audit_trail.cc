@@ -178,6 +178,7 @@ AuditTrail::RecordPtr AuditTrail::Begin(const Path& path, const http::Request& r
   record->needed = right;
   record->tls = request.secure;
   record->by.purpose = http::Find(request.headers, auth::kPurposeHeader);
+  record->by.dataset = http::Find(request.headers, auth::kDatasetHeader);
   if (!NamesPersonalData(request.path)) {
     const http::FormFields fields = http::ParseForm(request.query).value_or(http::FormFields());
     for (const auto& [name, value] : fields) {

@@ -68,8 +68,11 @@ Task<Status> Authorizer::Authorize(auth::Right needed, http::Request* request,
   const txn::RecordSummary known = parts_.system.state().records().summary();
   Status judged = co_await AuthorizeByLocalAccounts(needed, request, answer);
   const bool shows_nothing = !HasLogin(*request);
-  const bool refused = absl::IsUnauthenticated(judged) || absl::IsPermissionDenied(judged);
-  if (!refused || shows_nothing || needed == auth::kOperate || needed == auth::kAdmin)
+  const bool lacks_dataset = absl::IsNotFound(judged);
+  const bool refused =
+      lacks_dataset || absl::IsUnauthenticated(judged) || absl::IsPermissionDenied(judged);
+  if (!refused || (shows_nothing && !lacks_dataset) || needed == auth::kOperate ||
+      needed == auth::kAdmin)
     co_return judged;
   if (QR_MUTANT("refused-by-a-node-that-is-behind")) co_return judged;
   // This node may be behind: nobody is refused for what has changed since.
@@ -97,9 +100,20 @@ Task<Status> Authorizer::AuthorizeByLocalAccounts(auth::Right needed, http::Requ
     with_purpose->purpose = purpose;
     request->by = std::move(with_purpose);
   }
+  if (const auto dataset = http::Find(request->headers, auth::kDatasetHeader); !dataset.empty())
+    request->by = InDataset(request->by, dataset);
   const Access::RightsPtr rights = parts_.access.RightsOf(*request->by);
   if (!rights->May(needed)) co_return Refusal(*request->by, *rights, needed);
   co_return OkStatus();
+}
+
+Task<Status> Authorizer::EnterDataset(http::Request* request) {
+  request->by = InDataset(request->by, http::Find(request->headers, auth::kDatasetHeader));
+  if (parts_.access.DatasetIdOf(request->by).ok()) co_return OkStatus();
+  // Another node may have created the dataset just now.
+  const Status fresh = co_await parts_.system.Freshen(parts_.env.clock().Now() + kAccountsTimeout);
+  if (!fresh.ok()) co_return Unavailable("the datasets cannot be read now: ", fresh.message());
+  co_return parts_.access.DatasetIdOf(request->by).status();
 }
 
 Task<Status> Authorizer::MayDo(auth::Right needed, PrincipalPtr by) {

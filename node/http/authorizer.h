@@ -49,6 +49,12 @@ class Authorizer {
   // wants sent. Returns Unauthenticated or PermissionDenied for a refusal, and Unavailable if the
   // accounts are needed and cannot be read.
   Task<Status> Authorize(auth::Right needed, http::Request* request, http::Headers* answer);
+  bool has_datasets() const { return parts_.access.has_datasets(); }
+  bool is_witness() const { return parts_.witness; }
+  // Gives the request a principal in the dataset that its header names, also where no login is
+  // required. Returns NotFound if there is no such dataset for that principal.
+  Task<Status> EnterDataset(http::Request* request);
+
   // Checks a further right of a user whom Authorize has identified.
   Task<Status> MayDo(auth::Right needed, PrincipalPtr by);
   // Returns the 401 response for a refused login.

@@ -121,6 +121,7 @@ Task<StatusOr<std::string>> ComplianceHandler::Logins(const http::Request& reque
 Task<StatusOr<std::string>> ComplianceHandler::Report(const http::Request& request,
                                                       http::ResponseWriter& writer) {
   QR_CO_ASSIGN_OR_RETURN(ReportRequest decoded, DecodeReportRequest(request.query));
+  if (request.by != nullptr) decoded.question.set_dataset(request.by->dataset);
   std::function<bool()> gone = [&writer] { return writer.client_gone(); };
   const MonotonicTime deadline = parts_.env.clock().Now() + decoded.timeout;
   co_return co_await parts_.compliance.reports().Make(std::move(decoded.question), deadline,

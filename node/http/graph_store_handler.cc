@@ -9,6 +9,7 @@
 #include "node/auth/graph_use.h"
 #include "node/base/errors.h"
 #include "node/http/cors.h"
+#include "node/http/dataset_routing.h"
 #include "node/http/responses.h"
 #include "node/query/transaction_scope.h"
 #include "node/shard/content_tag.h"
@@ -160,6 +161,12 @@ void GraphStoreHandler::StoreAs(http::Request request, const sparql::GraphStoreR
   const std::string accept = AcceptOf(request);
   auto decoded = sparql::DecodeGraphStoreRequest(request, rules);
   if (!decoded.ok()) return RespondError(writer, decoded.status(), accept);
+  // A graph that is named after its URL must be found there again, so the URL has its dataset.
+  if (request.by != nullptr && !request.by->dataset.empty()) {
+    const bool is_named_by_url = request.path.starts_with("/store/");
+    request.path = PathInDataset(request);
+    if (is_named_by_url) decoded->graph = rdf::Term::Iri(sparql::RequestUrl(request));
+  }
   if (decoded->method == Method::kGet || decoded->method == Method::kHead) {
     http::Headers common = CommonHeaders(request, parts_.settings.Now().cors_origins);
     return parts_.tasks.Spawn(StoreRead(*std::move(decoded), std::move(common), std::move(writer)));

@@ -24,6 +24,7 @@ namespace quadraft::node {
 
 // Only the files that add or call these include their headers.
 class ComplianceHandler;
+class DatasetHandler;
 class FeedHandler;
 class HistoryHandler;
 class IndexHandler;
@@ -59,7 +60,8 @@ class Handlers {
            AccountsHandler, AdminHandler, MonitoringHandler, ConsoleHandler, RestoreHandler,
            PlacementHandler, CompactionHandler, QueryShapesHandler, HistoryHandler, LedgerHandler,
            TransactionHandler, FeedHandler, SagaHandler, KeysHandler, PrivacyHandler,
-           ComplianceHandler, OperationsHandler, IndexHandler, MergeHandler, ValidationHandler>
+           ComplianceHandler, OperationsHandler, IndexHandler, MergeHandler, ValidationHandler,
+           DatasetHandler>
       handlers_;
 };
 

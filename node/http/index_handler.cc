@@ -80,14 +80,15 @@ Task<StatusOr<http::Response>> IndexHandler::Answer(const http::Request& request
     co_return IndexResponse(co_await indexes.List(request.by, parameters.figures));
   QR_CO_ASSIGN_OR_RETURN(const std::string name, IndexNameIn(request.path));
   if (request.method == "POST")
-    co_return IndexResponse(co_await indexes.Verify(name, std::move(wanted)));
+    co_return IndexResponse(co_await indexes.Verify(name, std::move(wanted), request.by));
   if (request.method == "DELETE")
-    co_return IndexResponse(co_await indexes.Drop(name, parameters.dry_run));
+    co_return IndexResponse(co_await indexes.Drop(name, parameters.dry_run, request.by));
   QR_CO_ASSIGN_OR_RETURN(IndexRequest wish, ParseIndexRequest(name, request.body));
   Duration timeout = parts_.settings.Now().query_timeout;
   if (parameters.timeout_ms != 0) timeout = milliseconds(parameters.timeout_ms);
-  QR_CO_ASSIGN_OR_RETURN(const Indexes::Created created,
-                         co_await indexes.Create(std::move(wish), timeout, parameters.dry_run));
+  QR_CO_ASSIGN_OR_RETURN(
+      const Indexes::Created created,
+      co_await indexes.Create(std::move(wish), timeout, parameters.dry_run, request.by));
   co_return IndexResponse(created.json, created.is_new ? 201 : 200);
 }
 

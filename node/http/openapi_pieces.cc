@@ -11,8 +11,8 @@ constexpr Group kGroups[] = {
     {"@freshness", "consistency max-staleness at after"},
     {"@query",
      "default-graph-uri named-graph-uri union-default-graph explain estimate @freshness "
-     "Accept-Encoding"},
-    {"@update", "using-graph-uri using-named-graph-uri dry-run"},
+     "entailment infer Accept-Encoding"},
+    {"@update", "using-graph-uri using-named-graph-uri dry-run entailment infer"},
     {"@target", "graph default all"},
     {"@conditions", "If-Match If-None-Match"},
     {"@session", "Quadraft-Session Quadraft-Sequence Quadraft-Acknowledged"},
@@ -51,6 +51,10 @@ constexpr Parameter kParameters[] = {
     {"union-default-graph", "query", "boolean",
      "Whether the default graph of a query is the merge of all graphs. It overrides the setting of "
      "the same name."},
+    {"entailment", "query", "'none'|'rdfs'|'owl2-rl'",
+     "The inference under which a query or the WHERE of an update matches. It overrides the "
+     "setting of the same name."},
+    {"infer", "query", "boolean", "With `false`, patterns match only stored quads."},
     {"explain", "query", "'text'|'json'|'svg'|'html'",
      "Runs the query and returns its plan, with measured rows and times, instead of its result."},
     {"estimate", "query", "boolean",
@@ -193,7 +197,7 @@ constexpr Placeholder kPlaceholders[] = {
     {"shards", "The number of the shard."},
     {"moves", "The id of the move, split or merge, as `GET /balance` lists it."},
     {"settings", "The name of a cluster-wide setting."},
-    {"repositories", "The id of the repository, which is always `ds`."},
+    {"repositories", "The name of the dataset."},
     {"namespaces", "The prefix, without its colon."},
     {"roles", "The name of the role."},
     {"users", "The name of the user."},

@@ -115,7 +115,7 @@ constexpr Schema kSchemas[] = {
      "interactive_transactions:integer "
      "encryption?:string encryption_state?:string encryption_stalled?:boolean "
      "privacy?:PrivacyStatus merges?:MergesStatus feed_consumers?:integer named_feeds?:integer "
-     "indexes_building?:IndexInProgress[]"},
+     "datasets?:integer indexes_building?:IndexInProgress[]"},
     {"Holdings", "What a node of an elastic cluster holds itself.",
      "replicas:integer held_quads?:integer held_sessions:integer partitioner_change?:integer"},
     {"RaftGroup", "This node's replica of a Raft group. Only the leader reports `peers`.",

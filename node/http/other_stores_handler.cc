@@ -117,18 +117,6 @@ void OtherStoresHandler::Rdf4jProtocol(http::Request, http::ResponseWriter write
 }
 
 // Lists are answers to queries, so that they come in whatever form a client asks for.
-void OtherStoresHandler::Rdf4jRepositories(http::Request request, http::ResponseWriter writer) {
-  const std::string url = sparql::RequestUrl(request);
-  const std::string uri =
-      url.empty() ? std::string("UNDEF") : StrCat("<", url, "/", kRepository, ">");
-  sparql::ProtocolRequest query = Rdf4jRead(request);
-  query.text = StrCat(
-      "SELECT ?uri ?id ?title ?readable ?writable { VALUES (?uri ?id ?title ?readable ?writable) { "
-      "(",
-      uri, " \"", kRepository, "\" \"QuadRaft\" true true) } }");
-  parts_.query_handler.Query(std::move(query), {}, request.method == "HEAD", std::move(writer));
-}
-
 void OtherStoresHandler::Rdf4jList(http::Request request, http::ResponseWriter writer) {
   sparql::ProtocolRequest query = Rdf4jRead(request);
   if (const Status known = CheckRepository(request.path); !known.ok())
@@ -183,7 +171,7 @@ Task<void> OtherStoresHandler::ServeNamespaces(std::optional<std::string> prefix
     }
     co_return;
   }
-  const auto table = co_await prefixes.Read(deadline);
+  const auto table = co_await prefixes.Read(deadline, request.by);
   if (!table.ok()) {
     FailRdf4jRead(writer, table.status(), request);
   } else if (!prefix) {
@@ -236,7 +224,7 @@ void OtherStoresHandler::DeleteStatements(const StatementPattern& pattern, http:
                                           http::ResponseWriter writer) {
   request.method = "POST";
   request.path = "/sparql";
-  request.query = StrCat("timeout=", pattern.timeout_ms.value_or(0));
+  request.query = StrCat("timeout=", pattern.timeout_ms.value_or(0), "&infer=false");
   std::erase_if(request.headers, [](const auto& header) { return header.first == "content-type"; });
   request.headers.emplace_back("content-type", "application/sparql-update");
   sparql::Dialect dialect;
@@ -260,8 +248,8 @@ Task<void> OtherStoresHandler::ExportStatements(StatementPattern pattern, http::
   if (format == ResultFormat::kTurtle || format == ResultFormat::kTriG) {
     const Clock& clock = parts_.env.clock();
     const MonotonicTime start = clock.Now();
-    const auto prefixes =
-        co_await parts_.prefixes.Read(DeadlineOf(clock, read.options, parts_.leader_timeout));
+    const auto prefixes = co_await parts_.prefixes.Read(
+        DeadlineOf(clock, read.options, parts_.leader_timeout), request.by);
     if (!prefixes.ok()) co_return FailRdf4jRead(writer, prefixes.status(), request);
     preamble = PrefixDeclarations(*prefixes);
     if (read.options.timeout_ms) {

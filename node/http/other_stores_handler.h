@@ -35,7 +35,6 @@ class OtherStoresHandler {
 
   void Fuseki(http::Request request, http::ResponseWriter writer);
   void Rdf4jProtocol(http::Request request, http::ResponseWriter writer);
-  void Rdf4jRepositories(http::Request request, http::ResponseWriter writer);
   void Rdf4jList(http::Request request, http::ResponseWriter writer);
   void Rdf4jNamespaces(http::Request request, http::ResponseWriter writer);
   void Rdf4jRepository(http::Request request, http::ResponseWriter writer);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/base/errors.h"
+#include "node/http/dataset_handler.h"
 #include "node/http/openapi_operations.h"
 #include "node/http/path_rows.h"
 #include "sparql/protocol/errors.h"
@@ -237,15 +238,25 @@ constexpr Path kPaths[] = {
      kConditional,
      {api::kReadGraph.With("@target output"), api::kReplaceGraph.With("@target"),
       api::kAddToGraph.With("@target"), api::kDeleteGraph.With("@target")}},
+    {"/ds/get", "GET", kReadData, kReadData, Call<&OtherStoresHandler::Fuseki>,
+     "Reads graphs at Fuseki's read-only URL.", kConditional,
+     {api::kReadGraph.With("@target output")}},
     {"/protocol", "GET", kSee, kSee, Call<&OtherStoresHandler::Rdf4jProtocol>,
      "Returns the version of the RDF4J protocol that the node speaks.", kPlain,
      {OnGet().Returns("Text")}},
-    {"/repositories", "GET", kReadData, kReadData, Call<&OtherStoresHandler::Rdf4jRepositories>,
-     "Lists the only RDF4J repository, `ds`.", kPlain, {OnGet().Returns("Table 406")}},
-    {"/repositories/ID", "GET, POST", kReadData, kReadOrWrite,
-     Call<&OtherStoresHandler::Rdf4jRepository>,
-     "Runs queries and updates for RDF4J and GraphDB clients.", kConditional,
-     {api::kRdf4jQuery, api::kRdf4jQueryOrUpdate}},
+    {"/repositories", "GET", kSee, kSee, Call<&DatasetHandler::Rdf4jRepositories>,
+     "Lists the datasets that the caller may read, as RDF4J repositories.", kPlain,
+     {OnGet().Returns("Table 406")}},
+    {"/repositories/ID", "GET, PUT, POST, DELETE", kReadData, kReadOrWrite,
+     Call<&DatasetHandler::Rdf4jRepository>,
+     "Runs queries and updates for RDF4J and GraphDB clients, and creates or drops a dataset.",
+     kConditional,
+     {api::kRdf4jQuery,
+      OnPut("Creates a dataset from an RDF4J configuration.")
+          .Takes("DatasetConfiguration").Returns("Done 400 422 @commit").See("datasets.md"),
+      api::kRdf4jQueryOrUpdate,
+      OnDelete("Drops a dataset.").Returns("Done 400 404 @commit").See("datasets.md")},
+     /*creates_datasets=*/true},
     {"/repositories/ID/statements", "GET, PUT, POST, DELETE", kReadData, kReadOrWrite,
      Call<&OtherStoresHandler::Rdf4jStatements>,
      "Reads and writes statements for RDF4J and GraphDB clients.", kConditional,

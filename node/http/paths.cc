@@ -100,6 +100,7 @@ bool Takes(const Path& path, std::string_view method) {
 }
 
 auth::Right RightFor(const Path& path, std::string_view method) {
+  if (IsCreationOrDrop(path, method)) return auth::kAdmin;
   return method == "GET" || method == "HEAD" ? path.reads : path.writes;
 }
 

@@ -35,6 +35,8 @@ struct Path {
   bool has_conditions = false;
   // The description of each of `methods`, in the same order. The other elements stay empty.
   openapi::Operation operations[5] = {};
+  // PUT and DELETE create and drop a dataset here, which only an admin may do.
+  bool creates_datasets = false;
 };
 // The rows of all parts of the API (api_parts.h). The first row that fits a request counts.
 std::span<const Path> Paths();
@@ -51,6 +53,9 @@ struct FoundPath {
 FoundPath FindPath(std::string_view path);
 
 bool Takes(const Path& path, std::string_view method);
+inline bool IsCreationOrDrop(const Path& path, std::string_view method) {
+  return path.creates_datasets && (method == "PUT" || method == "DELETE");
+}
 auth::Right RightFor(const Path& path, std::string_view method);
 inline bool IsOnData(auth::Right right) {
   return right == auth::kReadData || right == auth::kReadOrWrite || right == auth::kWriteData;

@@ -42,17 +42,23 @@ Status CheckPrefixEntry(std::string_view prefix, std::string_view iri) {
 
 }  // namespace
 
-Task<StatusOr<StoredPrefixes::Table>> StoredPrefixes::Read(MonotonicTime deadline) {
+StatusOr<std::string> StoredPrefixes::FolderOf(const PrincipalPtr& by) {
+  QR_ASSIGN_OR_RETURN(const std::string dataset, access_.DatasetIdOf(by));
+  if (dataset.empty()) return std::string(kPrefixRecords);
+  return StrCat(kDatasetPrefixRecords, dataset, "/");
+}
+
+Task<StatusOr<StoredPrefixes::Table>> StoredPrefixes::Read(MonotonicTime deadline,
+                                                           PrincipalPtr by) {
   if (system_.is_witness()) {
     co_return Unavailable("this node is a witness, which keeps no prefixes: ask another node");
   }
   QR_CO_RETURN_IF_ERROR(co_await system_.Freshen(deadline));
   Table table;
-  const txn::RecordTable::Records& all = system_.state().records().records();
-  for (auto record = all.lower_bound(kPrefixRecords);
-       record != all.end() && record->first.starts_with(kPrefixRecords); ++record) {
-    table.emplace(record->first.substr(kPrefixRecords.size()), record->second);
-  }
+  QR_CO_ASSIGN_OR_RETURN(const std::string folder, FolderOf(by));
+  VisitRecords(
+      system_.state().records(), folder,
+      [&table](std::string_view name, const std::string& iri) { table.emplace(name, iri); });
   co_return table;
 }
 
@@ -69,7 +75,8 @@ Status StoredPrefixes::CheckRight(const PrincipalPtr& by, auth::Action action) {
 Task<Status> StoredPrefixes::Set(std::string prefix, std::string iri, PrincipalPtr by,
                                  MonotonicTime deadline) {
   QR_CO_RETURN_IF_ERROR(CheckPrefixEntry(prefix, iri));
-  QR_CO_ASSIGN_OR_RETURN(const Table table, co_await Read(deadline));
+  QR_CO_ASSIGN_OR_RETURN(const Table table, co_await Read(deadline, by));
+  QR_CO_ASSIGN_OR_RETURN(const std::string folder, FolderOf(by));
   const auto old = table.find(prefix);
   // rdflib sends about thirty prefixes whenever it opens a dataset.
   if (old != table.end() && old->second == iri) co_return OkStatus();
@@ -80,20 +87,26 @@ Task<Status> StoredPrefixes::Set(std::string prefix, std::string iri, PrincipalP
     co_return sparql::UnprocessableContent(
         StrCat("the repository has ", kPrefixesMax, " prefixes already; delete one first"));
   }
+  if (folder != kPrefixRecords && old == table.end() &&
+      system_.state().records().summary().count >= kRecordsWithPrefixesMax) {
+    co_return sparql::UnprocessableContent(
+        "the datasets together have as many prefixes as the cluster can keep; delete some first");
+  }
   if (resources_.check_room) QR_CO_RETURN_IF_ERROR(resources_.check_room());
   std::vector<txn::RecordChange> changes(1);
-  changes[0].name = StrCat(kPrefixRecords, prefix);
+  changes[0].name = StrCat(folder, prefix);
   changes[0].value = std::move(iri);
   co_return co_await records_.Change(std::move(changes), deadline);
 }
 
 Task<Status> StoredPrefixes::Remove(std::optional<std::string> prefix, PrincipalPtr by,
                                     MonotonicTime deadline) {
-  QR_CO_ASSIGN_OR_RETURN(const Table table, co_await Read(deadline));
+  QR_CO_ASSIGN_OR_RETURN(const Table table, co_await Read(deadline, by));
+  QR_CO_ASSIGN_OR_RETURN(const std::string folder, FolderOf(by));
   std::vector<txn::RecordChange> changes;
   for (const auto& entry : table) {
     if (!prefix || prefix == entry.first) {
-      changes.emplace_back().name = StrCat(kPrefixRecords, entry.first);
+      changes.emplace_back().name = StrCat(folder, entry.first);
     }
   }
   if (changes.empty()) co_return OkStatus();

@@ -29,6 +29,8 @@ namespace quadraft::node {
 inline constexpr size_t kPrefixesMax = 4096;
 inline constexpr size_t kPrefixBytesMax = 128;
 inline constexpr size_t kNamespaceBytesMax = 2048;
+// Further datasets get no new prefix once the cluster has so many records.
+inline constexpr size_t kRecordsWithPrefixesMax = txn::kRecordsMax * 3 / 4;
 
 class StoredPrefixes {
  public:
@@ -40,7 +42,8 @@ class StoredPrefixes {
       : system_(system), records_(records), access_(access), resources_(resources) {}
 
   // Reads linearizably. Returns Unavailable without a quorum, and on a witness.
-  Task<StatusOr<Table>> Read(MonotonicTime deadline);
+  // `by` names the dataset.
+  Task<StatusOr<Table>> Read(MonotonicTime deadline, PrincipalPtr by = nullptr);
 
   // Prefixes belong to the whole dataset. Adding one needs the insert right on all graphs, removing
   // one the delete right, and changing one both. A call that changes nothing needs neither. The
@@ -50,6 +53,8 @@ class StoredPrefixes {
   Task<Status> Remove(std::optional<std::string> prefix, PrincipalPtr by, MonotonicTime deadline);
 
  private:
+  // Returns the beginning of the names of the records in the dataset of `by`.
+  StatusOr<std::string> FolderOf(const PrincipalPtr& by);
   Status CheckRight(const PrincipalPtr& by, auth::Action action);
 
   Shard& system_;

@@ -7,6 +7,7 @@
 #include "node/base/errors.h"
 #include "node/base/traces.h"
 #include "node/http/responses.h"
+#include "node/query/inference.h"
 #include "node/query/transaction_scope.h"
 #include "sparql/federation/federation.h"
 #include "sparql/own_limit.h"
@@ -35,6 +36,7 @@ void QueryHandler::Query(sparql::ProtocolRequest request, std::string base, bool
   sparql::ParseOptions options;
   options.base = std::move(base);
   options.dataset = std::move(request.dataset);
+  options.entailment = RegimeOf(request.options, parts_.settings, parts_.access, request.by);
   const MonotonicTime began = parts_.env.clock().Now();
   auto query = lookups_.Parse(request.text, options);
   parts_.queries.metrics().SecondsOf(QueryPhase::kParse).Observe(parts_.env.clock().Now() - began);
@@ -83,7 +85,7 @@ void QueryHandler::Answer(sparql::Query query, sparql::ProtocolRequest request, 
   run.estimate = request.options.estimate;
   if (sparql::MediaTypeOf(sparql::ContentType(format->format)) != format->media_type)
     run.content_type = format->media_type;
-  if (SystemGraph::Concerns(query))
+  if ((run.by == nullptr || run.by->dataset.empty()) && SystemGraph::Concerns(query))
     return parts_.tasks.Spawn(
         ServeAboutCluster(std::move(query), std::move(run), std::move(writer)));
   parts_.tasks.Spawn(parts_.queries.Serve(std::move(query), std::move(run), std::move(writer)));

@@ -120,8 +120,8 @@ StatusOr<sparql::FormFields> TranslateFields(std::string_view encoded, std::stri
   QR_ASSIGN_OR_RETURN(sparql::FormFields fields, sparql::DecodeForm(encoded));
   sparql::FormFields out;
   for (auto& [name, value] : fields) {
-    // We infer nothing unless a query asks for it (ENTAILMENT), and keep no blank node's name.
-    if (name == "infer" || name == "preserveNodeId") continue;
+    // We keep no blank node's name.
+    if (name == "preserveNodeId") continue;
     if (name == "queryLn" && (value == "sparql" || value == "SPARQL")) continue;
     if (name == "baseURI") {
       *base = Unbracketed(value);

@@ -1,8 +1,8 @@
 // Pure functions that translate requests of the RDF4J server's REST API, which GraphDB also
 // implements, into our own.
 //
-// There is only one repository, kRepository. Any other name would show the same data, and a client
-// that replaced one repository would lose the other. As in RDF4J, queries and updates see all
+// A repository is a dataset. Its name has left the path before (dataset_routing.h), so these
+// functions know only kRepository. As in RDF4J, queries and updates see all
 // graphs as one (sparql/dialect). A feature without a counterpart here, such as a second query
 // language, returns Unimplemented and says so. Nothing that would change what is answered
 // or written is silently ignored.

@@ -60,8 +60,24 @@ Status CheckPurposeHeader(const http::Request& request) {
 }  // namespace
 
 void Routes::Handle(http::Request request, http::ResponseWriter writer) {
+  std::optional<DatasetInPath> named = FindDatasetInPath(request);
+  if (!named || named->name == rdf::kFirstDataset || parts_.authorizer.has_datasets()) return HandleIn(std::move(named), std::move(request), std::move(writer));
+  parts_.tasks.Spawn(HandleAfterCatchingUp(*std::move(named), std::move(request), std::move(writer)));
+}
+
+// A witness cannot know, so it sends a client of RDF4J's or Fuseki's paths to another node.
+Task<void> Routes::HandleAfterCatchingUp(DatasetInPath named, http::Request request, http::ResponseWriter writer) {
+  const bool is_witness = parts_.authorizer.is_witness();
+  if (!is_witness) co_await parts_.authorizer.CatchUp();
+  std::optional<DatasetInPath> followed;
+  if (parts_.authorizer.has_datasets() || (is_witness && named.path != "/ds")) followed = std::move(named);
+  HandleIn(std::move(followed), std::move(request), std::move(writer));
+}
+
+void Routes::HandleIn(std::optional<DatasetInPath> named, http::Request request, http::ResponseWriter writer) {
+  const Status one_dataset = named ? MoveDatasetToHeader(*std::move(named), &request) : OkStatus();
   writer.AlsoSend(CommonHeaders(request, parts_.settings.Now().cors_origins));
-  const std::string_view accept = http::Find(request.headers, "accept");
+  std::string_view accept = http::Find(request.headers, "accept");
   if (!IsKnownMethod(request.method)) {
     return RespondError(writer, Unimplemented("no path takes the method ", request.method), accept);
   }
@@ -80,6 +96,13 @@ void Routes::Handle(http::Request request, http::ResponseWriter writer) {
     return RespondError(writer, InvalidArgument("nothing was done: ", shown(), " has no dry run; leave out dry-run"), accept);
   }
   if (const Status purpose = CheckPurposeHeader(request); !purpose.ok()) return RespondError(writer, purpose, accept);
+  if (!one_dataset.ok()) return RespondError(writer, one_dataset, accept);
+  if (const Status dataset = NormalizeDatasetHeader(*found.path, &request); !dataset.ok()) return RespondError(writer, dataset, accept);
+  accept = http::Find(request.headers, "accept");  // The headers may have moved.
+  const bool in_dataset = !http::Find(request.headers, auth::kDatasetHeader).empty();
+  if (in_dataset && parts_.authorizer.is_witness()) {
+    return RespondError(writer, Unavailable("nothing was done: this node is a witness, which serves only the dataset ds; ask another node"), accept);
+  }
   request.path = std::move(found.plain);
   const auth::Right right = RightFor(*found.path, request.method);
   if (parts_.lacks_audit && MayChangeCluster(*found.path, request.method)) {
@@ -94,7 +117,7 @@ void Routes::Handle(http::Request request, http::ResponseWriter writer) {
   if (parts_.tracer != nullptr && IsOnData(right)) TraceRequest(*parts_.tracer, found.path->pattern, request, writer);
   AuditTrail::RecordPtr record;
   if (parts_.audit != nullptr) record = parts_.audit->Begin(*found.path, request, writer);
-  if (record != nullptr || parts_.authorizer.Applies(right) || parts_.authorizer.MustCatchUp(right, request)) {
+  if (in_dataset || record != nullptr || parts_.authorizer.Applies(right) || parts_.authorizer.MustCatchUp(right, request)) {
     return parts_.tasks.Spawn(Admit(*found.path, std::move(request), std::move(record), std::move(writer)));
   }
   Dispatch(*found.path, std::move(request), std::move(writer));
@@ -118,6 +141,7 @@ Task<void> Routes::Admit(const Path& path, http::Request request, AuditTrail::Re
     // Handlers refuse requests too, so the status decides.
     writer.OnDone([denials = parts_.authorizer.denials()](const http::AnswerNotes& notes) { *denials += notes.status == 403; });
   }
+  if (refused.ok() && !http::Find(request.headers, auth::kDatasetHeader).empty()) refused = co_await parts_.authorizer.EnterDataset(&request);
   if (record != nullptr) parts_.audit->Identify(*record, request.by);
   if (record != nullptr && refused.ok()) {
     const MonotonicTime deadline = parts_.env.clock().Now() + kRecordTimeout;

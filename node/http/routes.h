@@ -13,6 +13,7 @@
 #include "node/cluster/live_settings.h"
 #include "node/http/audit_trail.h"
 #include "node/http/authorizer.h"
+#include "node/http/dataset_routing.h"
 #include "node/http/paths.h"
 #include "node/http/request_decoder.h"
 #include "node/shard/disk_space.h"
@@ -44,6 +45,10 @@ class Routes {
   static std::span<const Path> Table() { return Paths(); }
 
  private:
+  // The path names a dataset, and this node has not heard of any but `ds`.
+  Task<void> HandleAfterCatchingUp(DatasetInPath named, http::Request request, http::ResponseWriter writer);
+  // `named` is what the path says about a dataset, if that is to be followed.
+  void HandleIn(std::optional<DatasetInPath> named, http::Request request, http::ResponseWriter writer);
   Task<void> Admit(const Path& path, http::Request request, AuditTrail::RecordPtr record, http::ResponseWriter writer);
   void Dispatch(const Path& path, http::Request request, http::ResponseWriter writer);
 

@@ -4,7 +4,9 @@
 
 #include "net/http/percent.h"
 #include "node/base/errors.h"
+#include "node/http/dataset_routing.h"
 #include "node/http/responses.h"
+#include "node/query/inference.h"
 #include "sparql/protocol/description.h"
 #include "sparql/results/result_writer.h"
 
@@ -32,7 +34,8 @@ void SparqlHandler::Describe(const http::Request& request, http::ResponseWriter 
   const std::string accept = AcceptOf(request);
   const auto format = sparql::NegotiateFormat(sparql::QueryForm::kConstruct, accept);
   if (!format.ok()) return RespondError(writer, format.status(), accept);
-  const std::string url = sparql::RequestUrl(request);
+  const std::string url = sparql::RequestUrl(
+      {.path = PathInDataset(request), .headers = request.headers, .secure = request.secure});
   http::Response response{
       .headers = {{"content-type", std::string(sparql::ContentType(format->format))}}};
   auto out =
@@ -43,7 +46,8 @@ void SparqlHandler::Describe(const http::Request& request, http::ResponseWriter 
            {.endpoint = url.empty() ? StrCat(http::UrlOf(parts_.server.address()), "/sparql") : url,
           .federates = parts_.remote.federates(),
           .loads = parts_.remote.loads(),
-          .union_default_graph = parts_.settings.Now().union_default_graph})) {
+          .union_default_graph = parts_.settings.Now().union_default_graph,
+          .entailment = RegimeOf({}, parts_.settings, parts_.access, request.by)})) {
     (*out)->Triple(quad).IgnoreError();  // Every syntax has these.
   }
   (*out)->End();

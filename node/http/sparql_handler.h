@@ -16,6 +16,7 @@ class SparqlHandler {
   struct Parts {
     TaskScope& tasks;
     LiveSettings& settings;
+    Access& access;
     Remote& remote;
     const http::HttpServer& server;
     QueryHandler& queries;

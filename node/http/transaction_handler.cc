@@ -8,6 +8,7 @@
 #include "node/auth/owner_name.h"
 #include "node/base/errors.h"
 #include "node/http/cors.h"
+#include "node/http/dataset_routing.h"
 #include "node/http/rdf4j.h"
 #include "node/http/rdf4j_transactions.h"
 #include "node/http/responses.h"
@@ -86,6 +87,7 @@ Task<void> TransactionHandler::Begin(InteractiveOptions options, std::optional<F
   body.Add("timeout_ms", parts_.settings.Number("transaction-timeout") * 1000);
   http::Response response = TextResponse(201, body.Text() + "\n", "application/json");
   // RDF4J's clients need an absolute URL.
+  request.path = PathInDataset(request);
   const std::string url = sparql::RequestUrl(request);
   response.headers.emplace_back("location",
                                 StrCat(url.empty() ? request.path : url, "/", id->Text()));
@@ -144,7 +146,8 @@ void TransactionHandler::Doom(const InteractiveId& id, std::string_view reason) 
 
 void TransactionHandler::Serve(const Path& path, http::Request request,
                                http::ResponseWriter writer) {
-  if (RunsInTransactions(path.pattern)) return Route(std::move(request), std::move(writer));
+  if (RunsInTransactions(path.pattern) && !IsCreationOrDrop(path, request.method))
+    return Route(std::move(request), std::move(writer));
   // The mark tells Watch that a failure from here on is not one of the transaction's writes.
   writer.notes().scope = std::make_shared<http::RequestScope>();
   if (!IgnoresTransactionHeader(path, request.method)) {

@@ -10,6 +10,7 @@
 #include "node/base/json.h"
 #include "node/base/traces.h"
 #include "node/http/responses.h"
+#include "node/query/inference.h"
 #include "node/query/transaction_scope.h"
 #include "node/shard/content_tag.h"
 #include "node/shard/session_http.h"
@@ -42,6 +43,8 @@ uint64_t RequestFingerprint(const sparql::ProtocolRequest& request, std::string_
   for (const rdf::Term& graph : request.dataset.named_graphs)
     StrAppend(&bytes, " named ", graph.value);
   if (!request.conditions.empty()) StrAppend(&bytes, " if ", FingerprintOf(request.conditions));
+  if (request.options.entailment && sparql::IsOnDemand(*request.options.entailment))
+    StrAppend(&bytes, " under ", static_cast<int>(*request.options.entailment));
   for (const auto& [name, value] : request.dialect.bindings)
     StrAppend(&bytes, " $", name, "=", rdf::TermFingerprint(value).ToHex());
   return Fingerprint64(bytes);
@@ -127,6 +130,8 @@ Task<void> UpdateHandler::Update(sparql::ProtocolRequest decoded, http::Request 
   const auto text = std::make_shared<UpdateText>();
   decoded.dialect.union_default_graph |=
       parts_.settings.Now().union_default_graph && parts_.settings.Now().union_in_updates;
+  decoded.dialect.entailment =
+      RegimeOf(decoded.options, parts_.settings, parts_.access, request.by);
   text->request = std::move(decoded);
   text->url = sparql::RequestUrl(request);
   text->blank_prefix = parts_.mutations.FreshBlankPrefix();
@@ -182,7 +187,10 @@ Task<void> UpdateHandler::Preview(proto::MutationRequest request, PrincipalPtr b
       co_await DryRun(parts_.env.executor(), parts_.mutations.evaluation(), parts_.queries,
                       std::move(request), std::move(by), deadline, TransactionOf(writer));
   if (!tried.ok()) {
-    RespondError(writer, tried.status(), accept);
+    http::Response refusal = ErrorResponse(tried.status(), accept);
+    refusal.headers.emplace_back("quadraft-outcome", "none");
+    writer.notes().reason = Message(tried.status());
+    SendResponse(writer, std::move(refusal));
     co_return;
   }
   JsonObject body;
@@ -199,6 +207,11 @@ Task<void> UpdateHandler::Preview(proto::MutationRequest request, PrincipalPtr b
 Task<void> UpdateHandler::Mutate(proto::MutationRequest request, UpdateTime time,
                                  std::string accept, Success success, http::ResponseWriter writer) {
   writer.notes().changes = true;
+  // The same request is another one in another dataset.
+  if (const std::string& dataset = request.by().dataset(); !dataset.empty() && InSession(request)) {
+    proto::SessionRequest& session = *request.mutable_session();
+    session.set_fingerprint(Fingerprint64(dataset, session.fingerprint()));
+  }
   if (request.update().empty() && request.optimistic().empty() && !request.has_condition())
     writer.notes().read = "";
   if (auto transaction = TransactionOf(writer)) {

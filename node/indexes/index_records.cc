@@ -7,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "core/base/bytes.h"
 #include "node/cluster/cluster_metadata.h"
+#include "node/cluster/dataset_records.h"
 #include "sparql/own_limit.h"
 
 namespace quadraft::node {
@@ -16,6 +17,11 @@ constexpr std::string_view kIndexDefinitionRecords = "index/named/";
 constexpr std::string_view kLastIndexNumberRecord = "index/last";
 static_assert(kIndexDefinitionRecords.starts_with(kIndexRecords) &&
               kLastIndexNumberRecord.starts_with(kIndexRecords));
+
+std::string RecordOfIndex(std::string_view dataset, std::string_view name) {
+  if (dataset.empty()) return StrCat(kIndexDefinitionRecords, name);
+  return StrCat(kDatasetIndexRecords, dataset, "/", name);
+}
 
 std::optional<StoredIndex> DecodeStoredIndex(std::string_view name, std::string_view value) {
   uint64_t number = 0;
@@ -42,22 +48,31 @@ Status CheckIndexesApart(const search::IndexDefinition& added, const search::Ind
 
 }  // namespace
 
-IndexRecords::IndexRecords(const txn::RecordTable& records)
-    : last_number_fingerprint_(records.FingerprintOf(kLastIndexNumberRecord)) {
+IndexRecords::IndexRecords(const txn::RecordTable& records, std::string dataset)
+    : dataset_(std::move(dataset)),
+      last_number_fingerprint_(records.FingerprintOf(kLastIndexNumberRecord)) {
   const std::string* const last = records.Find(kLastIndexNumberRecord);
   if (last == nullptr || !absl::SimpleAtoi(*last, &last_number_)) last_number_ = 0;
-  const txn::RecordTable::Records& all = records.records();
-  for (auto record = all.lower_bound(kIndexDefinitionRecords);
-       record != all.end() && record->first.starts_with(kIndexDefinitionRecords); ++record) {
-    std::string name = record->first.substr(kIndexDefinitionRecords.size());
-    if (std::optional<StoredIndex> index = DecodeStoredIndex(name, record->second)) {
-      last_number_ = std::max(last_number_, index->number);
-      indexes_.push_back(*std::move(index));
-    } else {
-      unreadable_.push_back(std::move(name));
-    }
-  }
+  VisitRecords(records, kIndexDefinitionRecords,
+               [this](std::string_view name, std::string_view value) { Add({}, name, value); });
+  VisitRecords(records, kDatasetIndexRecords, [this](std::string_view key, std::string_view value) {
+    const size_t slash = key.find('/');
+    Add(key.substr(0, slash), key.substr(slash + 1), value);
+  });
   std::ranges::stable_sort(indexes_, {}, &StoredIndex::number);
+  std::ranges::stable_sort(all_, {}, &StoredIndex::number);
+}
+
+void IndexRecords::Add(std::string_view dataset, std::string_view name, std::string_view value) {
+  std::optional<StoredIndex> index = DecodeStoredIndex(name, value);
+  if (!index) {
+    if (dataset == dataset_) unreadable_.emplace_back(name);
+    return;
+  }
+  index->dataset = dataset;
+  last_number_ = std::max(last_number_, index->number);
+  if (dataset == dataset_) indexes_.push_back(*index);
+  all_.push_back(*std::move(index));
 }
 
 const StoredIndex* IndexRecords::Find(std::string_view name) const {
@@ -78,7 +93,7 @@ Status IndexRecords::CheckRoomFor(const search::IndexDefinition& definition) con
   }
   for (const StoredIndex& index : indexes_)
     QR_RETURN_IF_ERROR(CheckIndexesApart(definition, index.definition));
-  if (indexes_.size() + unreadable_.size() < search::kIndexesMax) return OkStatus();
+  if (all_.size() + unreadable_.size() < search::kIndexesMax) return OkStatus();
   return sparql::OverOwnLimit("nothing was done: a cluster has at most ", search::kIndexesMax,
                               " indexes; drop one first, or give one index several predicates");
 }
@@ -90,12 +105,12 @@ std::vector<txn::RecordChange> IndexRecords::Creation(
   PutVarint(&value, number);
   value += search::EncodeDefinition(definition);
   return {{std::string(kLastIndexNumberRecord), StrCat(number), last_number_fingerprint_},
-          {StrCat(kIndexDefinitionRecords, definition.name), std::move(value)}};
+          {RecordOfIndex(dataset_, definition.name), std::move(value)}};
 }
 
-std::vector<txn::RecordChange> IndexRemoval(const txn::RecordTable& records,
-                                            std::string_view name) {
-  const std::string record = StrCat(kIndexDefinitionRecords, name);
+std::vector<txn::RecordChange> IndexRemoval(const txn::RecordTable& records, std::string_view name,
+                                            std::string_view dataset) {
+  const std::string record = RecordOfIndex(dataset, name);
   return {{record, std::nullopt, records.FingerprintOf(record)}};
 }
 

@@ -24,13 +24,19 @@ struct StoredIndex {
   // A later index has a higher number, even if it has the name of one that was dropped.
   uint64_t number = 0;
   search::IndexDefinition definition;
+  // This is the id of the dataset, which is empty for `ds`.
+  std::string dataset = {};
   friend bool operator==(const StoredIndex&, const StoredIndex&) = default;
 };
 
 // A copy of what the records said about indexes at one moment.
 class IndexRecords {
  public:
-  explicit IndexRecords(const txn::RecordTable& records);
+  // All methods but in_all_datasets are about the dataset with that id.
+  explicit IndexRecords(const txn::RecordTable& records, std::string dataset = {});
+
+  const std::string& dataset() const { return dataset_; }
+  const std::vector<StoredIndex>& in_all_datasets() const { return all_; }
 
   // The oldest index comes first.
   const std::vector<StoredIndex>& indexes() const { return indexes_; }
@@ -48,14 +54,18 @@ class IndexRecords {
   std::vector<txn::RecordChange> Creation(const search::IndexDefinition& definition) const;
 
  private:
-  std::vector<StoredIndex> indexes_;
+  void Add(std::string_view dataset, std::string_view name, std::string_view value);
+
+  std::string dataset_;
+  std::vector<StoredIndex> indexes_, all_;
   std::vector<std::string> unreadable_;
   uint64_t last_number_ = 0;
   Hash128 last_number_fingerprint_;
 };
 
 // These changes get Aborted if the index was dropped, or created again, since `records`.
-std::vector<txn::RecordChange> IndexRemoval(const txn::RecordTable& records, std::string_view name);
+std::vector<txn::RecordChange> IndexRemoval(const txn::RecordTable& records, std::string_view name,
+                                            std::string_view dataset = {});
 
 }  // namespace quadraft::node
 

@@ -29,6 +29,19 @@ IndexesRequest IndexesRequestOf(IndexesRequest::Kind kind, std::string name = {}
   return request;
 }
 
+std::shared_ptr<const search::IndexCatalog> CatalogOfIndexes(const std::vector<StoredIndex>& all) {
+  if (all.empty()) return nullptr;
+  std::map<std::string, search::IndexCatalog> catalogs;
+  for (const StoredIndex& index : all) catalogs[index.dataset].indexes.push_back(index.definition);
+  auto first = std::make_shared<search::IndexCatalog>(std::move(catalogs[""]));
+  catalogs.erase("");
+  for (auto& [dataset, catalog] : catalogs) {
+    catalog.dataset = dataset;
+    first->of_datasets[dataset] = std::make_shared<search::IndexCatalog>(std::move(catalog));
+  }
+  return first;
+}
+
 Status TooManyIndexChanges() {
   return Aborted("nothing was done: other requests keep changing the indexes; retry");
 }
@@ -57,21 +70,19 @@ void Indexes::Follow() {
                    StrCat("this program cannot read the definition of the index ", name,
                           " and ignores it; `quadraft index drop ", name, "` removes it"));
   }
-  if (stored.indexes() == in_use_) return;
-  in_use_ = stored.indexes();
-  auto catalog = std::make_shared<search::IndexCatalog>();
-  for (const StoredIndex& index : in_use_) catalog->indexes.push_back(index.definition);
-  if (in_use_.empty()) catalog = nullptr;
-  parts_.publish(std::move(catalog));
+  if (stored.in_all_datasets() == in_use_) return;
+  in_use_ = stored.in_all_datasets();
+  parts_.publish(CatalogOfIndexes(in_use_));
   local_.Use(in_use_);
 }
 
-Task<StatusOr<IndexRecords>> Indexes::Read(Duration timeout) {
+Task<StatusOr<IndexRecords>> Indexes::Read(Duration timeout, PrincipalPtr by) {
   if (parts_.storage.is_witness())
     co_return Unavailable("this node is a witness, which keeps no indexes: ask another node");
   const Status fresh = co_await parts_.system.Freshen(parts_.Now() + timeout);
   if (!fresh.ok()) co_return Unavailable("the indexes cannot be read now: ", Message(fresh));
-  co_return IndexRecords(parts_.records());
+  QR_CO_ASSIGN_OR_RETURN(std::string dataset, parts_.resources.access->DatasetIdOf(by));
+  co_return IndexRecords(parts_.records(), std::move(dataset));
 }
 
 Task<IndexReply> Indexes::Answer(IndexesRequest request) {
@@ -107,7 +118,7 @@ Task<StatusOr<IndexReplies>> Indexes::Survey(IndexesRequest request, Duration ti
 }
 
 Task<StatusOr<std::string>> Indexes::List(PrincipalPtr by, bool with_figures) {
-  QR_CO_ASSIGN_OR_RETURN(const IndexRecords stored, co_await Read(parts_.leader_timeout));
+  QR_CO_ASSIGN_OR_RETURN(const IndexRecords stored, co_await Read(parts_.leader_timeout, by));
   Access& access = *parts_.resources.access;
   if (by == nullptr && access.required())
     co_return Status(absl::StatusCode::kUnauthenticated, "this request needs a login");
@@ -129,19 +140,20 @@ Status Indexes::CheckCreation(const IndexRecords& stored,
 }
 
 Task<StatusOr<Indexes::Created>> Indexes::Create(IndexRequest request, Duration timeout,
-                                                 bool dry_run) {
+                                                 bool dry_run, PrincipalPtr by) {
   search::IndexDefinition added = request.definition;
   bool measured = !request.measures_mean_length;
   for (size_t attempt = 0; attempt < kIndexAttemptsMax; ++attempt) {
-    QR_CO_ASSIGN_OR_RETURN(const IndexRecords stored, co_await Read(parts_.leader_timeout));
+    QR_CO_ASSIGN_OR_RETURN(const IndexRecords stored, co_await Read(parts_.leader_timeout, by));
     QR_CO_RETURN_IF_ERROR(CheckApplicationFormats(parts_.system.formats(), "indexes"));
     const StoredIndex* const old = stored.Find(added.name);
     const bool exists = old != nullptr && request.IsFulfilledBy(old->definition);
     if (!exists) QR_CO_RETURN_IF_ERROR(CheckCreation(stored, added));
     if (dry_run) co_return Created{false, DryRunOfIndexCreation(added, exists).Json()};
     if (!exists && !std::exchange(measured, true)) {
-      QR_CO_ASSIGN_OR_RETURN(added.mean_length, co_await MeasureMeanLength(parts_, added.predicates,
-                                                                           parts_.Now() + timeout));
+      QR_CO_ASSIGN_OR_RETURN(added.mean_length,
+                             co_await MeasureMeanLength(parts_, added.predicates,
+                                                        parts_.Now() + timeout, stored.dataset()));
       // The measurement may have taken long, so the checks are made again.
       continue;
     }
@@ -157,15 +169,16 @@ Task<StatusOr<Indexes::Created>> Indexes::Create(IndexRequest request, Duration 
   co_return TooManyIndexChanges();
 }
 
-Task<StatusOr<std::string>> Indexes::Drop(std::string name, bool dry_run) {
+Task<StatusOr<std::string>> Indexes::Drop(std::string name, bool dry_run, PrincipalPtr by) {
   for (size_t attempt = 0; attempt < kIndexAttemptsMax; ++attempt) {
-    QR_CO_ASSIGN_OR_RETURN(const IndexRecords stored, co_await Read(parts_.leader_timeout));
+    QR_CO_ASSIGN_OR_RETURN(const IndexRecords stored, co_await Read(parts_.leader_timeout, by));
     QR_CO_RETURN_IF_ERROR(stored.CheckExists(name));
     const StoredIndex* const old = stored.Find(name);
     if (dry_run)
       co_return DryRunOfIndexDrop(name, old == nullptr ? nullptr : &old->definition).Json();
-    const Status done = co_await parts_.metadata.Change(IndexRemoval(parts_.records(), name),
-                                                        parts_.Now() + parts_.leader_timeout);
+    const Status done =
+        co_await parts_.metadata.Change(IndexRemoval(parts_.records(), name, stored.dataset()),
+                                        parts_.Now() + parts_.leader_timeout);
     if (absl::IsAborted(done)) continue;
     QR_CO_RETURN_IF_ERROR(done);
     const IndexReplies followed = co_await AwaitFollowers();
@@ -174,12 +187,15 @@ Task<StatusOr<std::string>> Indexes::Drop(std::string name, bool dry_run) {
   co_return TooManyIndexChanges();
 }
 
-Task<StatusOr<std::string>> Indexes::Verify(std::string name, std::function<bool()> wanted) {
-  QR_CO_ASSIGN_OR_RETURN(const IndexRecords stored, co_await Read(parts_.leader_timeout));
+Task<StatusOr<std::string>> Indexes::Verify(std::string name, std::function<bool()> wanted,
+                                            PrincipalPtr by) {
+  QR_CO_ASSIGN_OR_RETURN(const IndexRecords stored, co_await Read(parts_.leader_timeout, by));
   QR_CO_RETURN_IF_ERROR(stored.CheckExists(name));
-  QR_CO_ASSIGN_OR_RETURN(const IndexReplies verified,
-                         co_await Survey(IndexesRequestOf(IndexesRequest::VERIFY, name),
-                                         kIndexCallTimeout, std::move(wanted)));
+  QR_CO_ASSIGN_OR_RETURN(
+      const IndexReplies verified,
+      co_await Survey(
+          IndexesRequestOf(IndexesRequest::VERIFY, QualifiedIndexName(stored.dataset(), name)),
+          kIndexCallTimeout, std::move(wanted)));
   co_return IndexVerificationJson(name, verified);
 }
 

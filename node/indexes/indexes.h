@@ -46,15 +46,17 @@ class Indexes : public Service {
   };
   // Both return once all nodes that answer use the new catalog. `timeout` bounds the measurement of
   // the mean length. DeadlineExceeded means that the outcome is unknown.
-  Task<StatusOr<Created>> Create(IndexRequest request, Duration timeout, bool dry_run);
-  Task<StatusOr<std::string>> Drop(std::string name, bool dry_run);
+  Task<StatusOr<Created>> Create(IndexRequest request, Duration timeout, bool dry_run,
+                                 PrincipalPtr by = nullptr);
+  Task<StatusOr<std::string>> Drop(std::string name, bool dry_run, PrincipalPtr by = nullptr);
 
   // Returns when all nodes have finished, or soon after `wanted` has returned false.
-  Task<StatusOr<std::string>> Verify(std::string name, std::function<bool()> wanted);
+  Task<StatusOr<std::string>> Verify(std::string name, std::function<bool()> wanted,
+                                     PrincipalPtr by = nullptr);
 
  private:
   // Reads the records behind a read barrier.
-  Task<StatusOr<IndexRecords>> Read(Duration timeout);
+  Task<StatusOr<IndexRecords>> Read(Duration timeout, PrincipalPtr by = nullptr);
   Status CheckCreation(const IndexRecords& stored, const search::IndexDefinition& added) const;
   Task<IndexReplies> AwaitFollowers();
   Task<StatusOr<IndexReplies>> Survey(proto::IndexesRequest request, Duration timeout,

@@ -1,6 +1,7 @@
 #include "node/indexes/local_indexes.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "core/search/kinds.h"
@@ -45,7 +46,8 @@ void LocalIndexes::Use(const std::vector<StoredIndex>& indexes) {
   std::vector<Entry> entries;
   entries.reserve(indexes.size());
   for (const StoredIndex& index : indexes)
-    entries.push_back({index.number, search::NewIndexer(index.definition)});
+    entries.push_back({index.number, search::NewIndexer(index.definition),
+                       QualifiedIndexName(index.dataset, index.definition.name)});
   entries_ = std::move(entries);
   if (!replays_until_) TellKeeper();
 }
@@ -62,7 +64,11 @@ void LocalIndexes::TellKeeperAfterReplay() {
 void LocalIndexes::TellKeeper() {
   std::vector<std::shared_ptr<const search::Indexer>> indexers;
   indexers.reserve(entries_.size());
-  for (const Entry& entry : entries_) indexers.push_back(entry.indexer);
+  // Equal indexes of several datasets share their companions.
+  std::set<Hash128> seen;
+  for (const Entry& entry : entries_) {
+    if (seen.insert(entry.indexer->fingerprint()).second) indexers.push_back(entry.indexer);
+  }
   keeper_->SetIndexers(std::move(indexers));
 }
 
@@ -87,7 +93,7 @@ std::vector<proto::IndexFigures> LocalIndexes::Figures() const {
 
 StatusOr<std::shared_ptr<LocalIndexes::Job>> LocalIndexes::BeginJob(const std::string& name) {
   const auto entry = std::ranges::find_if(
-      entries_, [&name](const Entry& one) { return one.indexer->definition().name == name; });
+      entries_, [&name](const Entry& one) { return one.qualified_name == name; });
   if (entry == entries_.end()) return NotFound("it does not have this index");
   if (replays_until_) return Unavailable("it is still applying its log");
   if (jobs_.size() == kJobsMax) {

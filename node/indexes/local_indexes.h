@@ -19,6 +19,11 @@
 
 namespace quadraft::node {
 
+// Returns a name that no index of another dataset has. LocalIndexes::Verify takes it.
+inline std::string QualifiedIndexName(std::string_view dataset, std::string_view name) {
+  return StrCat(dataset, dataset.empty() ? "" : "/", name);
+}
+
 class LocalIndexes {
  public:
   // Verify waits this long for a result before it answers that the job is running.
@@ -43,6 +48,7 @@ class LocalIndexes {
   struct Entry {
     uint64_t number = 0;
     std::shared_ptr<const search::Indexer> indexer;
+    std::string qualified_name;
   };
   struct Job;
 

@@ -5,6 +5,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
+#include "node/auth/access.h"
 #include "node/query/dataset_work.h"
 #include "sparql/distributed/gathered_query.h"
 #include "sparql/parser/parser.h"
@@ -95,13 +96,15 @@ Status AddWordTotals(const std::string& answer, WordTotals* totals) {
 
 Task<StatusOr<WordTotals>> CountWordsOfPredicates(const IndexParts& parts,
                                                   const std::vector<std::string>& predicates,
-                                                  MonotonicTime deadline) {
+                                                  MonotonicTime deadline,
+                                                  const std::string& dataset_id) {
   ReadRequest request{.read_set = WholeDataset(),
                       .deadline = deadline,
                       .retry_timeout = parts.leader_timeout,
                       .opens_all = true};
-  QR_CO_ASSIGN_OR_RETURN(const ReadSnapshot snapshot,
-                         co_await parts.snapshots.Take(std::move(request)));
+  QR_CO_ASSIGN_OR_RETURN(ReadSnapshot snapshot, co_await parts.snapshots.Take(std::move(request)));
+  if (HasDatasets(parts.records()))
+    snapshot.dataset = RestrictTo(std::move(snapshot.dataset), AllRightsIn(dataset_id));
   WordTotals totals;
   for (const std::string& text : WordTotalsQueries(predicates)) {
     QR_CO_ASSIGN_OR_RETURN(sparql::Query query, sparql::ParseQuery(text, {}));
@@ -117,10 +120,10 @@ Task<StatusOr<WordTotals>> CountWordsOfPredicates(const IndexParts& parts,
 
 Task<StatusOr<double>> MeasureMeanLength(const IndexParts& parts,
                                          std::vector<std::string> predicates,
-                                         MonotonicTime deadline) {
+                                         MonotonicTime deadline, std::string dataset_id) {
   StatusOr<WordTotals> totals;
   for (int snapshots = 0; snapshots < kWordTotalsSnapshotsMax; ++snapshots) {
-    totals = co_await CountWordsOfPredicates(parts, predicates, deadline);
+    totals = co_await CountWordsOfPredicates(parts, predicates, deadline, dataset_id);
     if (!sparql::IsShardFailure(totals.status()) || parts.Now() >= deadline) break;
   }
   // DeadlineExceeded would say that the outcome of the creation is unknown.

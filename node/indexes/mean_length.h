@@ -16,7 +16,7 @@ namespace quadraft::node {
 // the quads lie. The shards do the counting. No error means that anything was changed.
 Task<StatusOr<double>> MeasureMeanLength(const IndexParts& parts,
                                          std::vector<std::string> predicates,
-                                         MonotonicTime deadline);
+                                         MonotonicTime deadline, std::string dataset_id = {});
 
 }  // namespace quadraft::node
 

@@ -35,6 +35,17 @@ TransactionEnding Uncommitted(EndingKind kind, const InteractiveId& id, std::str
   return {.kind = kind, .why = sparql::WithAdvice(TransactionGone(id, what), kBeginAgain)};
 }
 
+Status CheckSameDataset(const OpenTransaction& open, const auth::Principal* by,
+                        std::string_view dataset_id) {
+  if (dataset_id == open.dataset_id) return OkStatus();
+  if (by != nullptr && by->dataset == open.dataset)
+    return TransactionGone(open.id, "has ended, because its dataset was dropped");
+  return InvalidArgument("nothing was done: transaction ", open.id.Name(),
+                         " belongs to the dataset ",
+                         open.dataset.empty() ? rdf::kFirstDataset : open.dataset,
+                         "; name that dataset in each of its requests");
+}
+
 uint64_t MillisecondsOf(Duration span) { return static_cast<uint64_t>(span / milliseconds(1)); }
 
 }  // namespace
@@ -63,6 +74,7 @@ Task<StatusOr<InteractiveId>> OpenTransactions::Begin(InteractiveOptions options
   auto workspace = std::make_shared<Workspace>(parts_.work, options);
   if (past) QR_CO_RETURN_IF_ERROR(co_await workspace->BeginAt(*past, by, deadline));
   QR_CO_RETURN_IF_ERROR(CheckMayBegin());
+  QR_CO_ASSIGN_OR_RETURN(std::string dataset_id, parts_.work.resources.access->DatasetIdOf(by));
 
   if (incarnation_ == 0)
     incarnation_ = static_cast<uint32_t>(Fingerprint64(parts_.secret(sizeof(uint64_t)))) | 1;
@@ -70,6 +82,8 @@ Task<StatusOr<InteractiveId>> OpenTransactions::Begin(InteractiveOptions options
   transaction->id = {parts_.self, incarnation_, ++last_number_,
                      HexEncode(parts_.secret(InteractiveId::kSecretBytes))};
   transaction->user = OwnerNameOf(by.get());
+  if (by != nullptr) transaction->dataset = by->dataset;
+  transaction->dataset_id = std::move(dataset_id);
   transaction->client = std::move(client);
   transaction->workspace = std::move(workspace);
   transaction->begun = transaction->idle_since = Now();
@@ -108,6 +122,10 @@ StatusOr<OpenTransactions::Entry> OpenTransactions::Find(const InteractiveId& id
         Status(absl::StatusCode::kPermissionDenied,
                StrCat("nothing was done: transaction ", id.Name(), " belongs to another user")),
         "Log in as the user who has begun it.");
+  }
+  if (is_open && !operates) {
+    QR_ASSIGN_OR_RETURN(const std::string dataset, parts_.work.resources.access->DatasetIdOf(by));
+    QR_RETURN_IF_ERROR(CheckSameDataset(*open->second, by.get(), dataset));
   }
   if (is_open) return Entry{.open = open->second, .ending = nullptr};
   return Entry{.open = nullptr, .ending = ended->second.ending};

@@ -60,6 +60,8 @@ struct OpenTransaction {
   InteractiveId id;
   // This comes from OwnerNameOf.
   std::string user;
+  // These are the name and the id of the dataset, which are both empty for `ds`.
+  std::string dataset, dataset_id;
   // The address from which the transaction was begun.
   std::string client;
   // Exactly one of these two is set.

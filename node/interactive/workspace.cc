@@ -271,8 +271,7 @@ Task<Status> Workspace::TryCommit(PrincipalPtr by, MonotonicTime deadline) {
   commit.snapshot = snapshot_.value_or(Timestamp());
   commit.reads = reads_.patterns();
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await parts_.changes.Now(deadline));
-  Access::RightsPtr rights;
-  if (by != nullptr) rights = parts_.resources.access->RightsOf(*by);
+  const Access::RightsPtr rights = parts_.resources.access->RightsOfCaller(by);
   QR_CO_RETURN_IF_ERROR(co_await CheckReadsUnchanged(parts_.changes, parts_.env.clock(), commit,
                                                      now, rights, deadline));
   // A dry run reads the data.

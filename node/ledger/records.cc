@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "core/rdf/checked_term.h"
+#include "core/rdf/dataset_graph.h"
 #include "node/saga/fields.h"
 #include "node/saga/json_value.h"
 
@@ -66,6 +67,7 @@ StatusOr<LedgerScope> LedgerScope::Parse(std::string_view json) {
 }
 
 bool LedgerScope::Covers(const rdf::Term& graph) const {
+  if (!rdf::DatasetOfGraph(graph).empty()) return false;
   if (all_graphs || graph.is_default_graph()) return all_graphs || default_graph;
   return graph.is_iri() && std::ranges::any_of(prefixes, [&graph](const std::string& prefix) {
            return graph.value.starts_with(prefix);

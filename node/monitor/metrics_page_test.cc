@@ -50,7 +50,7 @@ const std::set<std::string>& Quiet() {
 // In the elastic variant, node 1 gathers quads, and the fourth founder gives up its vote.
 bool IsQuiet(const std::string& name) {
   // The load uses none of the features for applications, and neither keys, erasures, shapes nor logins.
-  for (const char* feature : {"diff", "feed_", "interactive_", "live_", "saga", "trigger_", "erasures_", "graphs_expired_", "key_sweep_",
+  for (const char* feature : {"diff", "dropped_dataset_", "feed_", "interactive_", "live_", "saga", "trigger_", "erasures_", "graphs_expired_", "key_sweep_",
                               "ledger_", "merge_", "requests_denied_", "tls_handshakes_post_quantum_", "update_validations_",
                               "update_violations_"}) {
     if (name.starts_with(StrCat("quadraft_", feature))) return true;

@@ -105,7 +105,7 @@ StatusOr<privacy::TermSet> RestoredQuads::FindErased(const privacy::ErasedTerms&
     privacy::AnyNodeIn(term, [&](const rdf::Term& node) {
       if (node != last_other && erased.Contains(node)) {
         found.insert(node);
-        nests |= term.is_literal();
+        nests |= node != term;
       } else {
         last_other = node;
       }
@@ -137,15 +137,19 @@ Task<Status> RestoredQuads::AddNested(privacy::Selection* selection) {
   const std::shared_ptr<const store::ReadView> view = View();
   const auto add = [&](rdf::Quad quad) { return AddTo(selection, std::move(quad)); };
   for (const TermId id : nesting_) {
+    // An IRI nests a term if it is the stored name of a graph in a further dataset.
+    const bool is_graph = store::TagOf(id) == store::IdTag::kIri;
+    const size_t position = is_graph ? kGraphPosition : kObjectPosition;
     // The dictionary may have forgotten a term whose quads an earlier selection has deleted.
-    const auto scan = view->Scan({.permutation = store::Permutation::kOspg, .prefix = {id}});
+    const auto scan = view->Scan({.permutation = kOrdersByPosition[position], .prefix = {id}});
     store::ColumnBatch batch;
     QR_CO_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
     if (rows == 0) continue;
     rdf::Quad nesting;
-    QR_CO_ASSIGN_OR_RETURN(nesting.object, view->Lookup(id));
+    rdf::Term& nester = is_graph ? nesting.graph : nesting.object;
+    QR_CO_ASSIGN_OR_RETURN(nester, view->Lookup(id));
     if (privacy::NestsAny(nesting, selection->reached()))
-      QR_CO_RETURN_IF_ERROR(VisitQuadsWithId(*view, kObjectPosition, id, add));
+      QR_CO_RETURN_IF_ERROR(VisitQuadsWithId(*view, position, id, add));
   }
   co_return OkStatus();
 }

@@ -1,6 +1,19 @@
 #include "node/query/dataset_work.h"
 
+#include "core/search/definition.h"
+#include "node/auth/readable_graphs.h"
+
 namespace quadraft::node {
+
+void UseIndexesOfDataset(const auth::Rights* rights, sparql::QueryLimits* limits) {
+  const std::string_view dataset = DatasetIdIn(rights);
+  if (dataset.empty() || limits->indexes == nullptr) return;
+  const auto& catalogs = limits->indexes->of_datasets;
+  const auto own = catalogs.find(dataset);
+  // A catalog has no further ones, so a second call would otherwise lose it.
+  if (limits->indexes->dataset != dataset)
+    limits->indexes = own == catalogs.end() ? nullptr : own->second;
+}
 
 sparql::GatherOptions GatherOptionsOf(Env& env, Metrics* metrics, const DatasetView& dataset,
                                       sparql::QueryLimits limits) {
@@ -9,8 +22,8 @@ sparql::GatherOptions GatherOptionsOf(Env& env, Metrics* metrics, const DatasetV
                                 .limits = std::move(limits),
                                 .pushes = dataset.allows_fragments,
                                 .searches_at_shards = dataset.allows_searches};
-  if (dataset.rights != nullptr && !dataset.rights->graphs.Everywhere(auth::kRead)) {
-    options.grants = dataset.rights->graphs.grants();
+  if (dataset.rights != nullptr && !dataset.rights->graphs.SeesStoreAsItIs()) {
+    options.grants = dataset.rights->graphs.ForShards();
   }
   if (metrics == nullptr) return options;
   options.report = [metrics](const sparql::GatherCounts& counts) {

@@ -25,6 +25,9 @@ namespace quadraft::node {
 template <typename T>
 using DatasetWork = std::function<StatusOr<T>(const DatasetView&, const sparql::QueryLimits&)>;
 
+// Replaces the cluster's catalog of indexes in `limits` by that of the dataset of `rights`.
+void UseIndexesOfDataset(const auth::Rights* rights, sparql::QueryLimits* limits);
+
 // Returns the options for reading `dataset.shards` with `dataset.rights`. `metrics` may be null.
 sparql::GatherOptions GatherOptionsOf(Env& env, Metrics* metrics, const DatasetView& dataset,
                                       sparql::QueryLimits limits);
@@ -34,6 +37,7 @@ template <typename T>
 Task<StatusOr<T>> RunOverDataset(Env& env, Metrics* metrics, DatasetView dataset,
                                  sparql::QueryLimits limits, DatasetWork<T> work) {
   const auto result = std::make_shared<StatusOr<T>>();
+  UseIndexesOfDataset(dataset.rights.get(), &limits);
   if (dataset.shards == nullptr) {
     Closure once = [result, dataset = std::move(dataset), limits = std::move(limits),
                     work = std::move(work)] { *result = work(dataset, limits); };

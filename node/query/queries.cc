@@ -9,6 +9,7 @@
 #include "node/auth/graph_use.h"
 #include "node/base/errors.h"
 #include "node/base/traces.h"
+#include "node/query/inference.h"
 #include "node/query/query_step.h"
 #include "node/query/read_set.h"
 #include "node/query/transaction_scope.h"
@@ -235,8 +236,8 @@ Task<StatusOr<DatasetView>> Queries::ReadFor(PrincipalPtr by, Freshness freshnes
   if (by == nullptr && resources_.access->required()) {
     co_return Status(absl::StatusCode::kUnauthenticated, "this request needs a login");  // This node had not heard of it.
   }
-  if (by == nullptr) co_return std::move(snapshot->dataset);
-  QR_CO_RETURN_IF_ERROR(co_await snapshots_.AwaitAccounts(request(std::vector<txn::ReadPattern>()), snapshot->at));
+  if (DatasetView& whole = snapshot->dataset; whole.exact && whole.view != nullptr) whole.version = whole.digest;
+  if (by != nullptr) QR_CO_RETURN_IF_ERROR(co_await snapshots_.AwaitAccounts(request(std::vector<txn::ReadPattern>()), snapshot->at));
   co_return resources_.access->Restrict(std::move(snapshot->dataset), by);
 }
 
@@ -287,18 +288,21 @@ Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_
       std::vector<txn::ReadPattern> read_set;
       if (snapshots_.uses_read_set()) read_set = ReadSetOf(query, snapshots_.shard_count());
       if (!lookup) snapshots_.CountJoin(snapshots_.has_families() ? PatternsReadBy(query) : read_set);
-      QR_CO_ASSIGN_OR_RETURN(content, co_await ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(read_set), opens_all, !opens_all));
+      const bool infers = sparql::IsOnDemand(query.entailment);  // It needs the digest, too.
+      QR_CO_ASSIGN_OR_RETURN(content, co_await ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(read_set), opens_all, !opens_all && !infers));
+      if (infers) a.limits.ontologies = OntologiesOf(resources_.ontologies, content);
     }
     if (a.writer.notes().audited) a.writer.notes().read = GraphsReadBy(query, content.rights.get());
     a.at = content.at;
     a.moment = content.moment;
     // To pass over what is hidden may take long.
-    lookup = lookup && (content.rights == nullptr || content.rights->graphs.Everywhere(auth::kRead));
+    lookup = lookup && (content.rights == nullptr || content.rights->graphs.SeesStoreAsItIs());
     if (!lookup && !has_service && a.request.learns && transaction == nullptr) a.limits.plan_memory = resources_.PlanMemoryFor(query, content);
   }
   a.limits.now = env_.clock().WallNow();
   // The read barrier may have brought another catalog.
   if (a.limits.indexes != resources_.indexes) a.limits.indexes = resources_.indexes;
+  UseIndexesOfDataset(content.rights.get(), &a.limits);
   const MonotonicTime has_snapshot = env_.clock().Now();
   metrics_.SecondsOf(QueryPhase::kSnapshot).Observe(has_snapshot - began);
 

@@ -23,6 +23,7 @@ sparql::QueryLimits QueryResources::Limits(Env& env, MonotonicTime deadline) con
   limits.helpers = helpers;
   limits.observe_operators = observe_operators;
   limits.indexes = indexes;
+  limits.ontologies = ontologies;
   limits.now = env.clock().WallNow();
   return limits;
 }

@@ -44,6 +44,8 @@ struct QueryResources {
   std::shared_ptr<const sparql::OperatorObserver> observe_operators;
   // The cluster's search indexes as this node knows them now, or null if there is none.
   std::shared_ptr<const search::IndexCatalog> indexes;
+  // This has the node's cache of ontologies, and no version. It may be null.
+  std::shared_ptr<const sparql::OntologySource> ontologies;
 
   // For one that begins now.
   sparql::QueryLimits Limits(Env& env, MonotonicTime deadline) const;

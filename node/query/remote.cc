@@ -271,6 +271,7 @@ Task<Status> Remote::AnswerServices(std::shared_ptr<sparql::Query> query, std::s
   if (query->pattern == nullptr || !sparql::HasService(*query->pattern)) co_return OkStatus();
   auto asking = std::make_shared<Asking>(query, query->pattern.get(), query->variables, query->dataset, std::move(view), limits,
                                          std::move(cancelled), options_.answer_bytes_max);
+  asking->federation.set_entailment(query->entailment);
   co_return co_await Answer(std::move(asking), parent);
 }
 
@@ -280,6 +281,7 @@ Task<Status> Remote::AnswerServices(std::shared_ptr<sparql::Query> query, std::s
   auto asking = std::make_shared<Asking>(query, query->pattern.get(), query->variables, query->dataset, nullptr,
                                          gatherer->options().limits, std::move(cancelled), options_.answer_bytes_max);
   asking->gatherer = std::move(gatherer);
+  asking->federation.set_entailment(query->entailment);
   co_return co_await Answer(std::move(asking), parent);
 }
 

@@ -1,5 +1,6 @@
 #include "node/saga/owners.h"
 
+#include "core/rdf/dataset_graph.h"
 #include "core/rdf/text.h"
 #include "node/auth/access.h"
 #include "node/auth/owner_name.h"
@@ -40,6 +41,7 @@ Status CheckOwnerRight(Access& access, const auth::Principal& owner, auth::Right
 }
 
 bool OwnerMayRead(Access& access, const auth::Principal& owner, const rdf::Term& graph) {
+  if (!rdf::DatasetOfGraph(graph).empty()) return false;
   if (owner.name.empty()) return !access.required();
   return MayReadGraph(access.RightsOf(owner).get(), graph);
 }

@@ -71,6 +71,8 @@ struct DatasetView {
   std::shared_ptr<const ReadMoment> moment = nullptr;
   // If this is false, such a replica cannot search either. A transaction leaves it true.
   bool allows_searches = true;
+  // This is the exact digest of a local `view` before rights were applied. Only Queries sets it.
+  std::optional<Hash128> version = std::nullopt;
   static DatasetView Of(const store::GraphState& state) {
     return {state.LatestView(), state.content_digest(), state.quad_count()};
   }

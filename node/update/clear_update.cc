@@ -67,9 +67,12 @@ std::optional<txn::GraphClear> TakeClear(sparql::Update* update) {
   return clear;
 }
 
+std::optional<txn::GraphClear> LeadingClear(const sparql::Update& update) {
+  return update.operations.empty() ? std::nullopt : ClearOf(update.operations.front());
+}
+
 bool EmptiesMergeableGraph(const sparql::Update& update) {
-  if (update.operations.empty()) return false;
-  const auto clear = ClearOf(update.operations.front());
+  const auto clear = LeadingClear(update);
   return clear && rdf::IsMergeableGraph(clear->graph);
 }
 

@@ -18,6 +18,8 @@ inline constexpr uint64_t kClearedQuadsMax = 4'000'000;
 
 // Takes that beginning off the update; nullopt: it is none of these.
 std::optional<txn::GraphClear> TakeClear(sparql::Update* update);
+// Returns the graphs that the first operation empties, whatever follows it.
+std::optional<txn::GraphClear> LeadingClear(const sparql::Update& update);
 // Returns true if that beginning empties one mergeable graph. Its dots must go too, so the update has to read the graph.
 bool EmptiesMergeableGraph(const sparql::Update& update);
 // InvalidArgument: both are more than kClearedQuadsMax.

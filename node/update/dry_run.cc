@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "node/auth/readable_graphs.h"
 #include "node/update/dot_writes.h"
 #include "node/update/shape_checks.h"
 
@@ -12,7 +13,7 @@ namespace {
 Task<StatusOr<QuadCounts>> CountAt(UpdateEvaluation& evaluation, Queries& queries, ChangePtr change,
                                    DatasetView dataset, bool commits, MonotonicTime deadline) {
   QR_CO_ASSIGN_OR_RETURN(Evaluated done, co_await evaluation.Evaluate(change, dataset, deadline));
-  if (evaluation.dots().Concerns(*change, done)) {
+  if (DatasetIdIn(dataset.rights.get()).empty() && evaluation.dots().Concerns(*change, done)) {
     DotWrites::Source source{nullptr, dataset.at, dataset.rights};
     QR_CO_ASSIGN_OR_RETURN(done, co_await evaluation.dots().Complete(change, std::move(done),
                                                                      std::move(source), deadline));

@@ -55,6 +55,7 @@ bool MayFollow(const PendingUpdate& first, const PendingUpdate& next) {
   };
   return IsGroupable(next) && next.deadline + HotSubjects::kWaitMax >= first.deadline &&
          next.request->has_by() == first.request->has_by() &&
+         next.request->by().dataset() == first.request->by().dataset() &&
          std::ranges::all_of(next.read_set, is_read);
 }
 

@@ -32,6 +32,12 @@ bool HasTripleTerms(const sparql::Update& update) {
                      });
 }
 
+// Without a user, only an update that empties all graphs must not pass the first new dataset.
+bool DependsOnRecords(const PendingUpdate& update) {
+  return update.request->has_by() ||
+         (update.change && update.change->ok() && (**update.change)->clear);
+}
+
 // Returns true for refusals such as "there is no such graph" and "it has changed since".
 bool SpeaksOfData(const Status& status) {
   return absl::IsNotFound(status) || absl::IsAlreadyExists(status) ||
@@ -75,7 +81,7 @@ Task<StatusOr<DatasetView>> LatchedUpdate::Begin() {
   }
   // This is taken first, so that Validate sees every change of rights that begins during the waits.
   record_changes_ = shard_.record_changes();
-  if (request_.has_by()) QR_CO_RETURN_IF_ERROR(co_await shard_.WaitForRecords(deadline));
+  if (DependsOnRecords(update_)) QR_CO_RETURN_IF_ERROR(co_await shard_.WaitForRecords(deadline));
   // A new leader may not have applied the latest data, accounts and shapes yet.
   const bool is_ready = shard_.state().applied_term() == shard_.term();
   if (turn_ || ((request_.has_by() || !is_ready) && !QR_MUTANT("write-judged-by-unready-leader"))) {
@@ -122,7 +128,7 @@ Task<StatusOr<UpdateAttempt::Verdict>> LatchedUpdate::ValidateData(
           "retry");
     co_await AwaitTicket(*reader);
   }
-  const bool same_rights = !request_.has_by() || shard_.record_changes() == record_changes_;
+  const bool same_rights = !DependsOnRecords(update_) || shard_.record_changes() == record_changes_;
   co_return same_rights&& shard_.term() == term_ ? Verdict::kValid : Verdict::kAgain;
 }
 
@@ -149,7 +155,8 @@ Task<StatusOr<UpdateAttempt::Verdict>> LatchedUpdate::ValidateReads(
   evaluation_.Free(latches.TakeDropped());
   if (!result.ok()) co_return Verdict::kValid;
   const bool same_leadership = shard_.leads() && shard_.term() == term_;
-  const bool same_rights = !request_.has_by() || shard_.record_changes() == record_changes_ ||
+  const bool same_rights = !DependsOnRecords(update_) ||
+                           shard_.record_changes() == record_changes_ ||
                            QR_MUTANT("rights-changed-while-evaluated");
   SIM_SOMETIMES(conflict.has_value(), "update-conflict");
   if (!same_leadership || !same_rights || conflict || SIM_MAYBE("update-evaluated-again")) {

@@ -8,6 +8,7 @@
 #include "core/base/mutant.h"
 #include "core/rdf/internal_graph.h"
 #include "node/auth/graph_use.h"
+#include "node/auth/readable_graphs.h"
 #include "node/auth/write_rights.h"
 #include "node/base/traces.h"
 #include "node/shard/session_http.h"
@@ -19,6 +20,7 @@
 #include "node/update/prepared_commit.h"
 #include "node/update/session_change.h"
 #include "node/update/shard_update.h"
+#include "node/update/stored_names.h"
 #include "node/update/update_parts.h"
 #include "node/update/update_text.h"
 #include "sparql/protocol/shape_refusal.h"
@@ -88,6 +90,13 @@ proto::MutationResponse GraphsUsedBy(const proto::MutationRequest& request, cons
   graphs.set_graphs_read(GraphsReadBy(result->effect.reads, rights));
   graphs.set_graphs_written(GraphsWrittenBy(result->effect.writes, result->clear));
   return graphs;
+}
+
+Task<Evaluated> MoveToStoredNames(Executor& executor, Access::RightsPtr rights, Evaluated own) {
+  const auto done = std::make_shared<Evaluated>(std::move(own));
+  Closure rename = [done, rights] { *done = InStoredNames(DatasetIdIn(rights.get()), std::move(*done)); };
+  co_await RunOverWriteSets(executor, done->encoded.size(), std::move(rename));
+  co_return std::move(*done);
 }
 
 // Counts one update for as long as it is set.
@@ -324,8 +333,10 @@ Task<StatusOr<Evaluated>> Mutations::Evaluate(const PendingUpdate& update, Datas
   *rights = allowed.rights;
   const Timestamp at = allowed.at;
   const bool coordinates = update.route == UpdateRoute::kCrossShard;
-  const QuadsNeeded needed = coordinates ? QuadsNeeded::kAll : QuadsNeeded::kRepresentatives;
+  const bool renames = !DatasetIdIn(rights->get()).empty();
+  const QuadsNeeded needed = coordinates || renames ? QuadsNeeded::kAll : QuadsNeeded::kRepresentatives;
   StatusOr<Evaluated> result = co_await evaluation_.Evaluate(change, std::move(allowed), update.deadline, needed);
+  if (result.ok() && renames) co_return co_await MoveToStoredNames(parts_.env.executor(), *rights, *std::move(result));
   if (!result.ok() || !evaluation_.dots().Concerns(*change, *result)) co_return result;
   DotWrites::Source source{coordinates ? nullptr : &shard, at, *rights};
   co_return co_await evaluation_.dots().Complete(change, *std::move(result), std::move(source), update.deadline);
@@ -366,6 +377,11 @@ Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, UpdateAttemp
     if (verdict == UpdateAttempt::Verdict::kConflict) metrics.update_conflicts_total.Add();
     if (verdict != UpdateAttempt::Verdict::kValid) continue;
     if (result.ok() && (!evaluation_.dots().SparesAll(*result) || update.shapes.enforced != shapes_.enabled())) continue;
+    if (result.ok() && !update.request->by().dataset().empty()) {
+      // The dataset may have been dropped during a long evaluation.
+      const auto record = FindDataset(parts_.shards.system().state().records(), update.request->by().dataset());
+      if (!record || record->id != DatasetIdIn(rights.get())) continue;
+    }
     evaluating.Set(false);
 
     QR_CO_RETURN_IF_ERROR(Admit(update, result));
@@ -409,7 +425,7 @@ StatusOr<DatasetView> Mutations::Authorize(const Change& change, DatasetView dat
   if (!change.request->has_by() && change.optimistic != nullptr && change.optimistic->IsOnlyInternal()) return dataset;
   QR_ASSIGN_OR_RETURN(Access::RightsPtr rights, parts_.resources.access->RightsFor(*change.request));
   if (rights == nullptr) return dataset;
-  if (change.clear && !MayClear(rights)) return Unavailable("the user's rights have changed since the update was prepared");
+  if (change.clear && !(MayClear(rights) && StaysInDataset(rights, *change.clear))) return Unavailable("the user's rights have changed since the update was prepared");
   if (dataset.view != nullptr || dataset.shards != nullptr) return RestrictTo(std::move(dataset), std::move(rights));
   dataset.rights = std::move(rights);
   return dataset;

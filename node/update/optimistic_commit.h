@@ -53,6 +53,8 @@ struct OptimisticCommit {
   std::string merge;
   // The writes to mergeable graphs are done as they stand. A site uses this to remove its own copy.
   bool without_dots = false;
+  // The commit deletes quads of a dropped dataset, whose shapes no longer count.
+  bool of_dropped_dataset = false;
 };
 
 // The caller adds the user, and may add a session. A commit with only reads and internal writes

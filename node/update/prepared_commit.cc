@@ -96,7 +96,7 @@ Task<Status> CheckReadsUnchanged(Changes& changes, const Clock& clock,
   if (until <= commit.snapshot || commit.reads.empty()) co_return OkStatus();
   ChangesRequest request{.since = commit.snapshot,
                          .until = until,
-                         .patterns = commit.reads,
+                         .patterns = StoredPatterns(DatasetIdIn(rights.get()), commit.reads),
                          .order = ChangeOrder::kNet};
   request.shard_timeout = std::min<Duration>(request.shard_timeout, deadline - clock.Now());
   const std::unique_ptr<ChangeStream> stream = changes.Read(std::move(request));
@@ -113,12 +113,14 @@ Task<Status> CheckReadsUnchanged(Changes& changes, const Clock& clock,
     QR_CO_RETURN_IF_ERROR(toggles.status());
     if (toggles->empty()) co_return OkStatus();
     for (const Toggle& toggle : *toggles) {
-      if (!rdf::IsInternalGraph(toggle.quad.graph) &&
-          !MayReadGraph(rights.get(), toggle.quad.graph))
-        continue;
+      rdf::Quad renamed;
+      const bool always_counts = commit.by_cluster || rdf::IsInternalGraph(toggle.quad.graph);
+      const rdf::Quad* const shown =
+          always_counts ? &toggle.quad : ShownQuad(rights.get(), toggle.quad, &renamed);
+      if (shown == nullptr) continue;
       co_return TransactionAborted(StrCat("another update has ",
                                           toggle.added ? "inserted " : "deleted ",
-                                          ShortTextOf(toggle.quad), " where this one had read"));
+                                          ShortTextOf(*shown), " where this one had read"));
     }
   }
   co_return Unavailable(

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "node/auth/access.h"
 #include "node/base/service.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/query/dataset_work.h"
@@ -168,6 +169,7 @@ Task<StatusOr<SchemaCache::Ptr>> SchemaCache::Load(KnownSchema known, DatasetVie
     DatasetWork<SchemaPtr> read = [](const DatasetView& all, const sparql::QueryLimits& limits) {
       return sparql::shacl::ReadSchema(*all.view, limits);
     };
+    dataset = RestrictTo(std::move(dataset), AllRightsIn(dataset_id_));
     sparql::QueryLimits limits = parts_.resources.Limits(parts_.env, deadline);
     QR_CO_ASSIGN_OR_RETURN(
         known.schema,

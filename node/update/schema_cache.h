@@ -1,11 +1,13 @@
-// This node's copy of the schema (sparql/shacl/commit/schema.h). Reading it involves all shards, so
-// the node first asks one shard whether the version is still the same. Use this on the event loop.
+// This node's copy of a dataset's schema (sparql/shacl/commit/schema.h). Reading it involves all
+// shards, so the node first asks one shard whether the version, which all datasets share, is still
+// the same. Use this on the event loop.
 #ifndef QUADRAFT_NODE_UPDATE_SCHEMA_CACHE_H_
 #define QUADRAFT_NODE_UPDATE_SCHEMA_CACHE_H_
 
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "core/base/task.h"
 #include "core/env/env.h"
@@ -47,7 +49,8 @@ class SchemaCache {
     Changes* changes;
     ClusterMetadata* metadata;
   };
-  explicit SchemaCache(const Parts& parts) : parts_(parts), read_(parts.env) {}
+  SchemaCache(const Parts& parts, std::string dataset_id)
+      : parts_(parts), dataset_id_(std::move(dataset_id)), read_(parts.env) {}
 
   // Sets kShapesRecord, and returns once this node has applied it. FailedPrecondition means that
   // the upgrade is not finalized.
@@ -72,6 +75,7 @@ class SchemaCache {
   Task<StatusOr<Ptr>> Load(KnownSchema known, DatasetView dataset, MonotonicTime deadline);
 
   const Parts parts_;
+  const std::string dataset_id_;
   Ptr known_;
   // One call of Read runs at a time, and notifies the others when it ends.
   bool reading_ = false;

@@ -12,6 +12,8 @@
 #include "node/auth/access.h"
 #include "node/auth/readable_graphs.h"
 #include "node/query/dataset_work.h"
+#include "node/update/prepared_commit.h"
+#include "node/update/stored_names.h"
 #include "node/update/update_parts.h"
 #include "sparql/protocol/shape_refusal.h"
 #include "sparql/shacl/commit/commit_check.h"
@@ -24,6 +26,9 @@ namespace shacl = sparql::shacl;
 // The event loop validates an update of up to this size itself, unless that takes more scans.
 constexpr size_t kValidatedOnLoopBytesMax = 32u << 10;
 constexpr uint64_t kScansOnLoopMax = 2048;
+
+// A node keeps the schemas of at most this many datasets, and then begins anew.
+constexpr size_t kCachedSchemasMax = 16'384;
 
 bool IsBatch(const PendingUpdate& update) { return update.request->wants_unchanged(); }
 
@@ -38,6 +43,11 @@ bool IsExemptFromShapes(const proto::MutationRequest& request, const Evaluated& 
   const txn::WriteSet& writes = done.effect.writes;
   return request.restores() || (!done.clear && std::ranges::all_of(writes.inserts, is_exempt) &&
                                 std::ranges::all_of(writes.deletes, is_exempt));
+}
+
+bool RemovesDroppedDataset(const PendingUpdate& update) {
+  const auto& optimistic = (**update.change)->optimistic;
+  return optimistic != nullptr && optimistic->commit.of_dropped_dataset;
 }
 
 // Decodes only the predicates and the graphs of a write set.
@@ -110,8 +120,10 @@ struct ShapeChecks::Job {
 
   Evaluated done;
   std::shared_ptr<const proto::MutationRequest> request;
+  std::shared_ptr<SchemaCache> cache;
   SchemaCache::Ptr known;
-  DatasetView dataset;
+  // The first has the whole store, and the second all graphs of the dataset.
+  DatasetView store, dataset;
   std::shared_ptr<const auth::Rights> rights;
   MonotonicTime deadline;
   bool is_batch = false, concerned = false, changes_schema = false;
@@ -120,10 +132,41 @@ struct ShapeChecks::Job {
 };
 
 ShapeChecks::ShapeChecks(const SchemaCache::Parts& parts, Metrics& metrics)
-    : parts_(parts), metrics_(metrics), cache_(parts), random_(parts.env.random("shapes")) {}
+    : parts_(parts), metrics_(metrics), random_(parts.env.random("shapes")) {}
 
 bool ShapeChecks::Concerns(const PendingUpdate& update, const Evaluated& done) {
-  return update.shapes.enforced || shacl::InsertsIntoShapesRoot(done.effect.writes);
+  if (update.shapes.enforced) return true;
+  if (update.request->by().dataset().empty())
+    return shacl::InsertsIntoShapesRoot(done.effect.writes);
+  return std::ranges::any_of(done.effect.writes.inserts, [](const rdf::Quad& quad) {
+    return quad.graph.value.ends_with(shacl::kShapesRoot) &&
+           rdf::OwnGraphName(quad.graph).value == shacl::kShapesRoot;
+  });
+}
+
+void ShapeChecks::ForgetSchema() {
+  for (const auto& [dataset, cache] : caches_) cache->Forget();
+}
+
+std::shared_ptr<SchemaCache> ShapeChecks::CacheOf(const std::string& dataset_id) {
+  if (caches_.size() >= kCachedSchemasMax && !caches_.contains(dataset_id)) caches_.clear();
+  std::shared_ptr<SchemaCache>& cache = caches_[dataset_id];
+  if (cache == nullptr) cache = std::make_shared<SchemaCache>(parts_, dataset_id);
+  return cache;
+}
+
+ShapeChecks::JobPtr ShapeChecks::NewJob(const std::string& dataset_id, DatasetView dataset,
+                                        std::shared_ptr<const auth::Rights> rights,
+                                        MonotonicTime deadline) {
+  const auto job = std::make_shared<Job>(Job{.cache = CacheOf(dataset_id),
+                                             .store = dataset,
+                                             .dataset = std::move(dataset),
+                                             .rights = std::move(rights),
+                                             .deadline = deadline});
+  const bool has_data = job->store.view != nullptr || job->store.shards != nullptr;
+  if (has_data && HasDatasets(parts_.shards.system().state().records()))
+    job->dataset = RestrictTo(job->store, AllRightsIn(dataset_id));
+  return job;
 }
 
 std::string ShapeChecks::RandomText() {
@@ -142,31 +185,49 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Check(PendingUpdate& update, Upda
                                                      DatasetView dataset,
                                                      std::shared_ptr<const auth::Rights> rights,
                                                      Evaluated* done) {
-  if (IsExemptFromShapes(*update.request, *done)) {
+  if (IsExemptFromShapes(*update.request, *done) || RemovesDroppedDataset(update)) {
     done->claim = SchemaClaim::Exempt();
     co_return Next::kCommit;
   }
   if (!update.shapes.enforced) co_return co_await Enable(update, rights.get());
-  QR_CO_ASSIGN_OR_RETURN(SchemaCache::Ptr known, co_await SchemaFor(update, attempt));
-  done->schema = known->schema;
-  done->claim = {.seen_at = known->seen_at};
-  if (update.route == UpdateRoute::kSystemShard && !QR_MUTANT("write-passes-new-shapes"))
-    done->effect.reads.push_back(SchemaVersionPattern());
+  // Only an erasure writes to several datasets.
+  const std::set<std::string> written = DatasetsWrittenBy(*done);
+  const bool renames = written != std::set<std::string>{""};
+  std::optional<std::string> replaced_versions;
+  std::optional<Timestamp> seen_at;
+  for (const std::string& id : written) {
+    const JobPtr job = NewJob(id, dataset, rights, update.read_deadline());
+    job->done = renames ? PartInDataset(id, *done) : std::move(*done);
+    QR_CO_ASSIGN_OR_RETURN(const Next next, co_await CheckInDataset(update, attempt, job));
+    if (next != Next::kCommit) co_return next;
+    if (renames) {
+      std::ranges::move(StoredPatterns(id, std::move(job->done.effect.reads)),
+                        std::back_inserter(done->effect.reads));
+    } else {
+      *done = std::move(job->done);
+    }
+    done->schema = job->known->schema;
+    seen_at = std::min(job->known->seen_at, seen_at.value_or(job->known->seen_at));
+    if (job->changes_schema) replaced_versions = job->known->version;
+  }
+  if (replaced_versions) *done = co_await WithNewVersion(std::move(*done), *replaced_versions);
+  done->claim = {.seen_at = seen_at.value_or(Timestamp()),
+                 .changes = replaced_versions.has_value()};
+  co_return Next::kCommit;
+}
 
-  const auto job = std::make_shared<Job>(Job{.done = std::move(*done),
-                                             .request = update.request,
-                                             .known = std::move(known),
-                                             .dataset = std::move(dataset),
-                                             .rights = std::move(rights),
-                                             .deadline = update.read_deadline(),
-                                             .is_batch = IsBatch(update)});
+Task<StatusOr<ShapeChecks::Next>> ShapeChecks::CheckInDataset(PendingUpdate& update,
+                                                              UpdateAttempt& attempt, JobPtr job) {
+  QR_CO_ASSIGN_OR_RETURN(job->known, co_await SchemaFor(update, attempt, job));
+  job->request = update.request;
+  job->is_batch = IsBatch(update);
+  if (update.route == UpdateRoute::kSystemShard && !QR_MUTANT("write-passes-new-shapes"))
+    job->done.effect.reads.push_back(SchemaVersionPattern());
   Closure classify = [job] { job->classified = job->Classify(); };
   co_await RunOverWriteSets(parts_.env.executor(), job->done.encoded.size(), std::move(classify));
   QR_CO_RETURN_IF_ERROR(job->classified);
-  StatusOr<Next> next = Next::kCommit;
-  if (job->concerned) next = co_await Judge(update, attempt, job);
-  if (next.ok() && *next == Next::kCommit) *done = std::move(job->done);
-  co_return next;
+  if (!job->concerned) co_return Next::kCommit;
+  co_return co_await Judge(update, attempt, job);
 }
 
 Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Enable(const PendingUpdate& update,
@@ -174,20 +235,22 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Enable(const PendingUpdate& updat
   if (IsBatch(update)) co_return MembersMustGoAlone();
   if (rights != nullptr && !rights->graphs.Anywhere(auth::kManage))
     co_return GraphRefusal(rights->graphs, auth::kManage, shacl::kShapesRoot);
-  QR_CO_RETURN_IF_ERROR(co_await cache_.Enable(RandomText(), update.deadline));
+  const std::shared_ptr<SchemaCache> cache = CacheOf("");
+  QR_CO_RETURN_IF_ERROR(co_await cache->Enable(RandomText(), update.deadline));
   co_return Next::kEvaluateAgain;
 }
 
 Task<StatusOr<SchemaCache::Ptr>> ShapeChecks::SchemaFor(const PendingUpdate& update,
-                                                        UpdateAttempt& attempt) {
+                                                        UpdateAttempt& attempt, JobPtr job) {
   const MonotonicTime deadline = update.read_deadline();
-  if (update.route == UpdateRoute::kSystemShard) co_return co_await cache_.OfOnlyShard(deadline);
+  SchemaCache& cache = *job->cache;
+  if (update.route == UpdateRoute::kSystemShard) co_return co_await cache.OfOnlyShard(deadline);
   if (update.route == UpdateRoute::kOneShard)
-    co_return co_await cache_.AsOf(attempt.SchemaFloor(), deadline);
+    co_return co_await cache.AsOf(attempt.SchemaFloor(), deadline);
   // A coordinator is not told why a prepare was turned away, so it looks at the version after each
   // abort. If that fails, the leaders may still admit the schema that it has.
-  StatusOr<SchemaCache::Ptr> known = co_await cache_.AsOf(update.shapes.aborted_at, deadline);
-  if (!known.ok() && cache_.Latest() != nullptr) known = cache_.Latest();
+  StatusOr<SchemaCache::Ptr> known = co_await cache.AsOf(update.shapes.aborted_at, deadline);
+  if (!known.ok() && cache.Latest() != nullptr) known = cache.Latest();
   co_return known;
 }
 
@@ -215,7 +278,6 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Judge(PendingUpdate& update, Upda
       co_return AskForMore(update, std::move(verdict.reads));
     if (!verdict.violations) {
       std::ranges::move(verdict.reads, std::back_inserter(job->done.effect.reads));
-      if (job->changes_schema) co_await AddNewVersion(job);
       co_return Next::kCommit;
     }
   }
@@ -228,6 +290,7 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Judge(PendingUpdate& update, Upda
 Task<void> ShapeChecks::Validate(JobPtr job) {
   metrics_.commit_validations_total.Add();
   sparql::QueryLimits limits = LimitsOf(*job);
+  UseIndexesOfDataset(job->dataset.rights.get(), &limits);
   if (job->dataset.shards == nullptr && !job->changes_schema && !job->done.clear &&
       job->done.encoded.size() <= kValidatedOnLoopBytesMax) {
     shacl::CommitToCheck brief = job->Commit();
@@ -247,7 +310,7 @@ Task<StatusOr<bool>> ShapeChecks::HadRightSchema(const PendingUpdate& update, Jo
   const Timestamp at = job->dataset.at;
   if (job->known->since > at) co_return false;
   if (update.route == UpdateRoute::kSystemShard) co_return true;
-  QR_CO_ASSIGN_OR_RETURN(const SchemaCache::Ptr now, co_await cache_.AsOf(at, job->deadline));
+  QR_CO_ASSIGN_OR_RETURN(const SchemaCache::Ptr now, co_await job->cache->AsOf(at, job->deadline));
   co_return now->version == job->known->version && now->lineage == job->known->lineage;
 }
 
@@ -266,7 +329,7 @@ Task<Status> ShapeChecks::RefusalOf(JobPtr job) {
         .writes = job->done.effect.writes, .clear = job->done.clear, .reported = &reported};
     return shacl::CheckCommit(*schema, own.view, commit, limits);
   };
-  DatasetView own = RestrictTo(job->dataset, job->rights);
+  DatasetView own = RestrictTo(job->store, job->rights);
   const StatusOr<shacl::CommitVerdict> visible = co_await RunOverDataset<shacl::CommitVerdict>(
       parts_.env, parts_.resources.metrics, std::move(own), LimitsOf(*job), std::move(check));
   shacl::Violations shown;
@@ -274,19 +337,19 @@ Task<Status> ShapeChecks::RefusalOf(JobPtr job) {
   co_return sparql::ShapeRefusal(shown.summary, shown.report);
 }
 
-Task<void> ShapeChecks::AddNewVersion(JobPtr job) {
-  Evaluated& done = job->done;
-  for (const absl::string_view old : absl::StrSplit(job->known->version, ' ', absl::SkipEmpty()))
+Task<Evaluated> ShapeChecks::WithNewVersion(Evaluated done, std::string old_versions) {
+  for (const absl::string_view old : absl::StrSplit(old_versions, ' ', absl::SkipEmpty()))
     done.effect.writes.deletes.push_back(SchemaVersionQuad(Std(old)));
   done.effect.writes.inserts.push_back(SchemaVersionQuad(RandomText()));
-  done.claim.changes = true;
-  Closure encode = [job] {
-    Evaluated encoded = WithPayload(std::move(job->done.effect), job->done.clear);
-    job->done.effect = std::move(encoded.effect);
-    job->done.encoded = std::move(encoded.encoded);
-    job->done.footprint = std::move(encoded.footprint);
+  const auto shared = std::make_shared<Evaluated>(std::move(done));
+  Closure encode = [shared] {
+    Evaluated encoded = WithPayload(std::move(shared->effect), shared->clear);
+    shared->effect = std::move(encoded.effect);
+    shared->encoded = std::move(encoded.encoded);
+    shared->footprint = std::move(encoded.footprint);
   };
-  co_await RunOverWriteSets(parts_.env.executor(), done.encoded.size(), std::move(encode));
+  co_await RunOverWriteSets(parts_.env.executor(), shared->encoded.size(), std::move(encode));
+  co_return std::move(*shared);
 }
 
 // The first widening adds the subjects that were missing, and any later one all shards.
@@ -314,15 +377,16 @@ Task<Status> ShapeChecks::DryRun(Evaluated done, std::shared_ptr<const auth::Rig
                                  MonotonicTime deadline) {
   if (!enabled() && !shacl::InsertsIntoShapesRoot(done.effect.writes)) co_return OkStatus();
   if (IsExemptFromShapes(proto::MutationRequest(), done)) co_return OkStatus();
-  const auto job = std::make_shared<Job>(
-      Job{.done = std::move(done), .rights = std::move(rights), .deadline = deadline});
+  JobPtr job;
   do {
     ReadRequest request{.read_set = WholeDataset(), .deadline = deadline};
     QR_CO_ASSIGN_OR_RETURN(ReadSnapshot taken, co_await parts_.snapshots.Take(std::move(request)));
-    job->dataset = std::move(taken.dataset);
-    job->dataset.at = taken.at;
-    QR_CO_ASSIGN_OR_RETURN(job->known, co_await cache_.AsOf(taken.at, deadline));
+    taken.dataset.at = taken.at;
+    job =
+        NewJob(std::string(DatasetIdIn(rights.get())), std::move(taken.dataset), rights, deadline);
+    QR_CO_ASSIGN_OR_RETURN(job->known, co_await job->cache->AsOf(taken.at, deadline));
   } while (job->known->since > job->dataset.at);
+  job->done = std::move(done);
   QR_CO_RETURN_IF_ERROR(job->Classify());
   if (!job->concerned) co_return OkStatus();
   co_await Validate(job);

@@ -8,6 +8,7 @@
 #define QUADRAFT_NODE_UPDATE_SHAPE_CHECKS_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -41,31 +42,40 @@ class ShapeChecks {
                              std::shared_ptr<const auth::Rights> rights, Evaluated* done);
   void Widen(PendingUpdate& update) const;
 
-  // Returns the error that Check would give for the present data, and changes nothing.
+  // Returns the error that Check would give for the present data, and changes nothing. Here `done`
+  // has the own graph names of the dataset of `rights`.
   Task<Status> DryRun(Evaluated done, std::shared_ptr<const auth::Rights> rights,
                       MonotonicTime deadline);
 
-  void ForgetSchema() { cache_.Forget(); }
+  void ForgetSchema();
 
  private:
   struct Job;
   using JobPtr = std::shared_ptr<Job>;
 
   Task<StatusOr<Next>> Enable(const PendingUpdate& update, const auth::Rights* rights);
-  Task<StatusOr<SchemaCache::Ptr>> SchemaFor(const PendingUpdate& update, UpdateAttempt& attempt);
+  std::shared_ptr<SchemaCache> CacheOf(const std::string& dataset_id);
+  // Returns a job without writes, whose view has only that dataset.
+  JobPtr NewJob(const std::string& dataset_id, DatasetView dataset,
+                std::shared_ptr<const auth::Rights> rights, MonotonicTime deadline);
+  // Does Check for the writes of `job`, which belong to one dataset and have its own names.
+  Task<StatusOr<Next>> CheckInDataset(PendingUpdate& update, UpdateAttempt& attempt, JobPtr job);
+  Task<StatusOr<SchemaCache::Ptr>> SchemaFor(const PendingUpdate& update, UpdateAttempt& attempt,
+                                             JobPtr job);
   Task<StatusOr<Next>> Judge(PendingUpdate& update, UpdateAttempt& attempt, JobPtr job);
   // Sets the verdict of the job.
   Task<void> Validate(JobPtr job);
   // Returns true if the job's schema was that of its dataset, which no leader checks for a refusal.
   Task<StatusOr<bool>> HadRightSchema(const PendingUpdate& update, JobPtr job);
   Task<Status> RefusalOf(JobPtr job);
-  Task<void> AddNewVersion(JobPtr job);
+  Task<Evaluated> WithNewVersion(Evaluated done, std::string old_versions);
   sparql::QueryLimits LimitsOf(const Job& job);
   std::string RandomText();
 
   const SchemaCache::Parts parts_;
   Metrics& metrics_;
-  SchemaCache cache_;
+  // These are by the id of the dataset.
+  std::map<std::string, std::shared_ptr<SchemaCache>> caches_;
   Random& random_;
 };
 

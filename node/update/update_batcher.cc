@@ -39,7 +39,7 @@ bool HaveSameRights(const proto::MutationRequest& first, const proto::MutationRe
   const proto::Principal &a = first.by(), &b = second.by();
   return a.name() == b.name() && a.proof() == b.proof() && a.limit() == b.limit() &&
          a.login() == b.login() && a.purpose() == b.purpose() && a.session() == b.session() &&
-         std::ranges::equal(a.groups(), b.groups());
+         a.dataset() == b.dataset() && std::ranges::equal(a.groups(), b.groups());
 }
 
 // Returns true for the errors which say that nothing was done.

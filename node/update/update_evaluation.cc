@@ -6,6 +6,7 @@
 #include "core/base/bytes.h"
 #include "core/base/sim_points.h"
 #include "core/rdf/internal_graph.h"
+#include "node/auth/readable_graphs.h"
 #include "node/auth/write_rights.h"
 #include "node/base/service.h"
 #include "node/base/traces.h"
@@ -14,6 +15,7 @@
 #include "node/update/clear_update.h"
 #include "node/update/dot_writes.h"
 #include "node/update/prepared_commit.h"
+#include "node/update/stored_names.h"
 #include "node/update/update_text.h"
 #include "sparql/federation/virtual_graph.h"
 
@@ -127,7 +129,11 @@ bool ReadsDataset(const Change& change) {
 StatusOr<Evaluated> EvaluateChange(const Change& change, const DatasetView& dataset,
                                    std::string_view blank_prefix, const sparql::QueryLimits& limits,
                                    QuadsNeeded needed) {
-  if (change.optimistic != nullptr) return EvaluateCommit(change, dataset, blank_prefix, limits);
+  if (change.optimistic != nullptr) {
+    if (change.clear && !change.optimistic->commit.by_cluster)
+      QR_RETURN_IF_ERROR(CheckOwnNames({}, {}, change.clear));
+    return EvaluateCommit(change, dataset, blank_prefix, limits);
+  }
   std::vector<txn::ReadPattern> reads;
   QR_RETURN_IF_ERROR(CheckCondition(change.request->condition(), dataset, &reads));
   auto done =
@@ -141,7 +147,11 @@ StatusOr<Evaluated> EvaluateChange(const Change& change, const DatasetView& data
     if (!change.update.operations.empty() && quad.graph.value == kSystemGraph)
       return SystemGraphInUpdate();
   }
-  if (change.guards_internal_graphs) QR_RETURN_IF_ERROR(CheckNotInternal(done->effect.writes));
+  if (change.guards_internal_graphs) {
+    QR_RETURN_IF_ERROR(CheckNotInternal(done->effect.writes));
+    QR_RETURN_IF_ERROR(
+        CheckOwnNames(DatasetIdIn(dataset.rights.get()), done->effect.writes, change.clear));
+  }
   if (dataset.rights != nullptr)
     QR_RETURN_IF_ERROR(CheckWrites(done->effect.writes, change.clear, dataset.rights->graphs));
   done->effect.reads.insert(done->effect.reads.end(), reads.begin(), reads.end());
@@ -209,6 +219,7 @@ Task<StatusOr<std::shared_ptr<Change>>> UpdateEvaluation::PrepareStep(
 }
 
 Task<StatusOr<bool>> UpdateEvaluation::MayClearUnread(const proto::MutationRequest& request,
+                                                      const sparql::Update& update,
                                                       MonotonicTime deadline) {
   auto rights = resources_.access->RightsFor(request);
   if (!rights.ok()) {
@@ -220,11 +231,18 @@ Task<StatusOr<bool>> UpdateEvaluation::MayClearUnread(const proto::MutationReque
   // Every program that knows several shards can empty graphs in the state.
   const bool known = shards_.stamped() || shards_.system().AllSpeak(replica::kWireVersionPieces);
   if (!known) co_return false;
-  co_return MayClear(*rights);
+  const std::optional<txn::GraphClear> clear = LeadingClear(update);
+  co_return clear&& MayClear(*rights) && StaysInDataset(*rights, *clear);
 }
 
 // The size of a remote shard is checked when the update is cut into parts.
-Status UpdateEvaluation::CheckClearOfLocalShards(const txn::GraphClear& clear) const {
+Status UpdateEvaluation::CheckClearOfLocalShards(const Change& change) const {
+  txn::GraphClear clear = change.clear.value_or(txn::GraphClear());
+  if (const std::string& name = change.request->by().dataset(); !name.empty()) {
+    const auto record = FindDataset(shards_.system().state().records(), name);
+    if (!record) return NoSuchDataset(name);
+    clear.graph = rdf::StoredGraph(record->id, clear.graph);
+  }
   for (const Shards::Part& part : shards_.all()) {
     if (part.shard->is_local()) QR_RETURN_IF_ERROR(CheckClear(clear, part.shard->state()));
   }
@@ -238,10 +256,11 @@ Task<StatusOr<ChangePtr>> UpdateEvaluation::Prepare(
   if (request->update().empty()) co_return NewChange(std::move(request));
   QR_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Change> change,
                          co_await PrepareStep(request, deadline));
-  QR_CO_ASSIGN_OR_RETURN(const bool may_clear, co_await MayClearUnread(*request, deadline));
+  QR_CO_ASSIGN_OR_RETURN(const bool may_clear,
+                         co_await MayClearUnread(*request, change->update, deadline));
   if (may_clear && !EmptiesMergeableGraph(change->update))
     change->clear = TakeClear(&change->update);
-  if (change->clear) QR_CO_RETURN_IF_ERROR(CheckClearOfLocalShards(*change->clear));
+  if (change->clear) QR_CO_RETURN_IF_ERROR(CheckClearOfLocalShards(*change));
   co_return change;
 }
 
@@ -263,6 +282,8 @@ Task<StatusOr<ChangePtr>> UpdateEvaluation::PrepareOptimistic(
     QR_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Change> step,
                            co_await PrepareStep(std::move(shared), deadline));
     change->fetched |= step->fetched;
+    // An erasure deletes quads of all datasets under their stored names.
+    if (prepared->commit.by_cluster) step->guards_internal_graphs = false;
     only_data_follows &= first == nullptr || IsDataOnly(step->update);
     if (first == nullptr) first = step;
     prepared->tail.push_back(step);
@@ -270,12 +291,12 @@ Task<StatusOr<ChangePtr>> UpdateEvaluation::PrepareOptimistic(
   if (first == nullptr) co_return change;
   bool may_clear = prepared->commit.by_cluster;
   if (!may_clear) {
-    QR_CO_ASSIGN_OR_RETURN(may_clear, co_await MayClearUnread(*request, deadline));
+    QR_CO_ASSIGN_OR_RETURN(may_clear, co_await MayClearUnread(*request, first->update, deadline));
   }
   may_clear &= prepared->commit.without_dots || !EmptiesMergeableGraph(first->update);
   if (may_clear && only_data_follows && prepared->commit.writes.empty() && !prepared->requirement)
     change->clear = TakeClear(&first->update);
-  if (change->clear) QR_CO_RETURN_IF_ERROR(CheckClearOfLocalShards(*change->clear));
+  if (change->clear) QR_CO_RETURN_IF_ERROR(CheckClearOfLocalShards(*change));
   co_return change;
 }
 

@@ -126,10 +126,11 @@ class UpdateEvaluation {
  private:
   Task<StatusOr<ChangePtr>> PrepareOptimistic(std::shared_ptr<const proto::MutationRequest> request,
                                               MonotonicTime deadline);
-  // Returns true if the request's user may empty graphs without reading them.
+  // Returns true if the request's user may empty the graphs that `update` begins with, without
+  // reading them.
   Task<StatusOr<bool>> MayClearUnread(const proto::MutationRequest& request,
-                                      MonotonicTime deadline);
-  Status CheckClearOfLocalShards(const txn::GraphClear& clear) const;
+                                      const sparql::Update& update, MonotonicTime deadline);
+  Status CheckClearOfLocalShards(const Change& change) const;
   bool GuardsInternalGraphs(const proto::MutationRequest& request) const;
   // Returns a change that has only the request's write set so far.
   std::shared_ptr<Change> NewChange(std::shared_ptr<const proto::MutationRequest> request) const;

@@ -4,7 +4,10 @@
 
 #include "core/base/mutant.h"
 #include "node/auth/access.h"
+#include "node/auth/readable_graphs.h"
+#include "node/query/dataset_work.h"
 #include "node/update/dot_writes.h"
+#include "node/update/stored_names.h"
 #include "sparql/shacl/commit/schema.h"
 #include "sparql/update/overlay_view.h"
 #include "sparql/update/read_patterns.h"
@@ -84,12 +87,15 @@ StatusOr<UpdateGroup> EvaluateGroup(const Evaluated& first, const std::vector<Gr
   for (const GroupMember& member : members) {
     DatasetView dataset{.view = group.view(), .exact = false};
     if (member.rights != nullptr) dataset = RestrictTo(std::move(dataset), member.rights);
-    const StatusOr<Evaluated> one =
-        EvaluateChange(*member.change, dataset, member.blank_prefix, member.limits);
+    sparql::QueryLimits limits = member.limits;
+    UseIndexesOfDataset(member.rights.get(), &limits);
+    StatusOr<Evaluated> one = EvaluateChange(*member.change, dataset, member.blank_prefix, limits);
     if (!one.ok() || WritesMergeableGraph(one->effect.writes) ||
         NeedsValidation(one->effect.writes, first.schema.get()) ||
         !group.HasRoomFor(*one, bytes_max))
       break;
+    if (const std::string_view id = DatasetIdIn(member.rights.get()); !id.empty())
+      one = InStoredNames(id, *std::move(one));
     QR_RETURN_IF_ERROR(group.Add(*one));
   }
   return group.Take();

@@ -67,7 +67,9 @@ class LookedAtSubjects {
 
   bool AddOperation(const sparql::UpdateOperation& operation) {
     if (IsData(operation)) return AddQuads(operation.quads);
-    if (operation.kind != sparql::UpdateKind::kModify) return false;
+    // The premises of an inference may have any subject.
+    if (operation.kind != sparql::UpdateKind::kModify || sparql::IsOnDemand(operation.entailment))
+      return false;
     sparql::ReadPatterns where;
     where.AddWhere(*operation.where, operation.dataset);
     const auto add_template = [this](const sparql::QuadTemplate& quad) {

@@ -14,6 +14,7 @@ std::vector<ScenarioRow> FeedScenarios();
 std::vector<ScenarioRow> SagaScenarios();
 std::vector<ScenarioRow> BatchScenarios();
 std::vector<ScenarioRow> ShapesScenarios();
+std::vector<ScenarioRow> DatasetsScenarios();
 
 }  // namespace quadraft::sim
 

@@ -162,6 +162,9 @@ constexpr InvariantRow kRows[] = {
     {"conformance",
      "every committed state conforms to its shapes, and a refused update would have violated them",
      "at the end", "sim/applications/shapes_workload.cc"},
+    {"dataset alone",
+     "a dataset has all that was written to it since it was last emptied, and nothing else",
+     "at each read", "sim/applications/datasets_workload.cc"},
     {"convergence",
      "a site shows exactly what follows from the inserts and deletes of a mergeable graph that it "
      "has heard of, and sites that have met have the predicted digest",

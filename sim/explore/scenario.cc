@@ -45,7 +45,7 @@ std::vector<ScenarioRow> AllScenarios() {
        BackupsSettings, MakeBackupsScenario},
   };
   for (const auto& more : {PastScenarios(), InteractiveScenarios(), FeedScenarios(), SagaScenarios(), EraseScenarios(), ProofsScenarios(),
-                           BatchScenarios(), ShapesScenarios()})
+                           BatchScenarios(), ShapesScenarios(), DatasetsScenarios()})
     table.insert(table.end(), more.begin(), more.end());
   return table;
 }

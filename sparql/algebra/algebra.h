@@ -140,7 +140,9 @@ struct Dataset {  // FROM and FROM NAMED, or the protocol's parameters; unset: t
 };
 
 // What a query's patterns match: what a graph says, or all that follows from it (sparql/entailment).
-enum class Entailment : uint8_t { kSimple, kRdf, kRdfs, kDatatypes, kOwlDirect };
+// The keyword ENTAILMENT names the first five. The setting and the parameter `entailment` name the last two.
+enum class Entailment : uint8_t { kSimple, kRdf, kRdfs, kDatatypes, kOwlDirect, kRdfsOnDemand, kOwlRlOnDemand };
+constexpr bool IsOnDemand(Entailment entailment) { return entailment >= Entailment::kRdfsOnDemand; }
 
 enum class QueryForm : uint8_t { kSelect, kConstruct, kAsk, kDescribe };
 
@@ -181,6 +183,7 @@ struct UpdateOperation {
   bool silent = false;
   GraphTarget target = GraphTarget::kOne;       // kClear, kDrop.
   rdf::Term source, destination;                // Graphs of kLoad (source: document), kCreate, kClear, kDrop, kAdd, kMove, kCopy.
+  Entailment entailment = Entailment::kSimple;  // kModify: `where` matches under it. It is simple or on demand.
 };
 
 struct Update {

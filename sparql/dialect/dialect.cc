@@ -7,6 +7,7 @@
 
 #include "sparql/algebra/graph_sets.h"
 #include "sparql/dialect/visit.h"
+#include "sparql/entailment/regimes.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -22,7 +23,7 @@ class NameTranslator {
     return changed_;
   }
 
-  void TranslateWhere(Pattern* where, Dataset* dataset) {
+  void TranslateWhere(Pattern* where, Dataset* dataset, bool infers) {
     Note(TranslateDataset(vendor_, dataset));
     const bool has_default = !dataset->set || dataset->default_graphs == std::vector{rdf::Term()};
     VisitPatterns(where, [&](Pattern* pattern) {
@@ -30,6 +31,7 @@ class NameTranslator {
       if (pattern->kind != PatternKind::kGraph || graph == nullptr) {
         return pattern->kind != PatternKind::kService;
       }
+      if (infers && graph->is_iri() && graph->value == kExplicitGraph) return true;
       Translate(GraphUse::kMatch, graph);
       if (graph->is_default_graph() && !has_default) {
         status_.Update(Unimplemented(
@@ -42,7 +44,9 @@ class NameTranslator {
 
   void TranslateOperation(UpdateOperation* operation) {
     const UpdateKind kind = operation->kind;
-    if (kind == UpdateKind::kModify) TranslateWhere(operation->where.get(), &operation->dataset);
+    if (kind == UpdateKind::kModify)
+      TranslateWhere(operation->where.get(), &operation->dataset,
+                     IsOnDemand(operation->entailment));
     TranslateTemplates(GraphUse::kDelete, &operation->deletes);
     TranslateTemplates(GraphUse::kInsert, &operation->inserts);
     const bool removes =
@@ -99,17 +103,46 @@ bool DeleteFromEveryGraph(UpdateOperation* operation) {
   return changed;
 }
 
+// Returns what GraphDB's pseudo-graphs in FROM or USING leave of a regime on demand. They are
+// ordinary names on other paths than RDF4J's, as long as inference is off.
+StatusOr<Entailment> RegimeLeftBy(Vendor vendor, Entailment regime, Dataset* dataset) {
+  std::vector<rdf::Term>& graphs = dataset->default_graphs;
+  const auto has = [&graphs](std::string_view iri) {
+    return std::ranges::count(graphs, rdf::Term::Iri(iri)) > 0;
+  };
+  if (!has(kExplicitGraph)) {
+    if (regime != Entailment::kOwlRlOnDemand || !has("http://www.ontotext.com/disable-sameAs"))
+      return regime;
+    return Unimplemented("owl2-rl cannot be used without owl:sameAs; use entailment=rdfs or FROM <",
+                         kExplicitGraph, ">");
+  }
+  if (vendor == Vendor::kRdf4j) return Entailment::kSimple;
+  std::erase(graphs, rdf::Term::Iri(kExplicitGraph));
+  if (graphs.empty() && dataset->named_graphs.empty()) dataset->set = false;
+  if (graphs.empty() && dataset->set) graphs.push_back(rdf::Term::DefaultGraph());
+  return Entailment::kSimple;
+}
+
+bool MatchesTriples(const UpdateOperation& operation) {
+  const Pattern* const where = operation.where.get();
+  return where != nullptr && (where->kind != PatternKind::kBasic || !where->triples.empty());
+}
+
 }  // namespace
 
 Status ApplyDialect(const Dialect& dialect, Query* query) {
   query->dataset.union_default_graph = dialect.union_default_graph;
+  if (IsOnDemand(query->entailment)) {
+    QR_ASSIGN_OR_RETURN(query->entailment,
+                        RegimeLeftBy(dialect.vendor, query->entailment, &query->dataset));
+  }
   QR_RETURN_IF_ERROR(BindVariables(dialect.bindings, query));
   QR_RETURN_IF_ERROR(ApplyResultWindow(dialect.window, query));
   if (dialect.vendor == Vendor::kNone) return OkStatus();
   NameTranslator translator(dialect.vendor);
-  translator.TranslateWhere(query->pattern.get(), &query->dataset);
+  translator.TranslateWhere(query->pattern.get(), &query->dataset, IsOnDemand(query->entailment));
   QR_ASSIGN_OR_RETURN(const bool special, translator.result());
-  if (special && query->entailment != Entailment::kSimple) {
+  if (special && query->entailment != Entailment::kSimple && !IsOnDemand(query->entailment)) {
     return Unimplemented("ENTAILMENT is not supported together with special graph names");
   }
   const std::vector<rdf::Term>& from = query->dataset.default_graphs;
@@ -134,6 +167,11 @@ StatusOr<bool> ApplyDialect(const Dialect& dialect, Update* update) {
   for (UpdateOperation& operation : update->operations) {
     // This comes first: a DELETE that names the default graph, as rdf4j:nil, stays in that graph.
     if (dialect.vendor == Vendor::kRdf4j) changed |= DeleteFromEveryGraph(&operation);
+    if (IsOnDemand(dialect.entailment) && MatchesTriples(operation)) {
+      QR_ASSIGN_OR_RETURN(operation.entailment,
+                          RegimeLeftBy(dialect.vendor, dialect.entailment, &operation.dataset));
+      changed = true;
+    }
     if (dialect.vendor != Vendor::kNone) translator.TranslateOperation(&operation);
     if (dialect.union_default_graph && MatchesOnlyDefaultGraph(operation)) {
       operation.dataset.union_default_graph = true;

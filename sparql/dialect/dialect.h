@@ -27,6 +27,9 @@ struct Dialect {
   Bindings bindings;
   // An update must leave this as it is.
   ResultWindow window = {};
+  // The WHERE of an update matches under this regime, which is simple or on demand. A query gets
+  // its regime from ParseOptions instead, because its own text may override it.
+  Entailment entailment = Entailment::kSimple;
 };
 
 // Both return the errors of bindings.h, graph_names.h and result_window.h, and leave the tree

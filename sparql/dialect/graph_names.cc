@@ -11,7 +11,7 @@ enum class NameMeaning : uint8_t {
   kOrdinary,
   kDefaultGraph,
   kNamedGraphs,
-  kNoInference,  // In FROM it limits inference, of which the store keeps none.
+  kNoInference,  // In FROM it limits inference (dialect.cc).
   kUnsupported,
 };
 

@@ -9,7 +9,6 @@
 #include "sparql/fragment/locality.h"
 #include "sparql/gather/gathered_view.h"
 #include "store/read/forwarding_view.h"
-#include "store/read/restricted_view.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -88,7 +87,8 @@ StepEvaluation::StepEvaluation(SiteData* site, const StepRequest& request,
       limits_(limits),
       budget_(nullptr, limits),
       texts_(&budget_, budget_.limits().memory_bytes_max / kInputTextShare),
-      terms_(reads_quads_ ? site->view.get() : nullptr, &budget_, &texts_),
+      restriction_(reads_quads_ ? site->view : nullptr, fragment.grants),
+      terms_(restriction_.dictionary().get(), &budget_, &texts_),
       fragment_(std::move(fragment)) {}
 
 Status StepEvaluation::AddInputs(const std::vector<StepInput>& inputs) {
@@ -114,10 +114,8 @@ Status StepEvaluation::AddInputs(const std::vector<StepInput>& inputs) {
 std::shared_ptr<const store::ReadView> StepEvaluation::View() {
   std::shared_ptr<const store::ReadView> view = site_->view;
   if (!reads_quads_) return NewTermsView({std::shared_ptr<void>(), &terms_}, view->timestamp());
-  if (fragment_.grants && !QR_MUTANT("join-step-without-rights")) {
-    view = store::Restrict(std::move(view), auth::GraphRights(*fragment_.grants),
-                           [this] { return CheckInterrupted(limits_); });
-  }
+  if (!QR_MUTANT("join-step-without-rights"))
+    view = restriction_.Of(std::move(view), [this] { return CheckInterrupted(limits_); });
   if (tables_.empty()) return view;
   return std::make_shared<ViewWithInputs>(std::move(view), &terms_, budget_.spilled_bytes() > 0);
 }

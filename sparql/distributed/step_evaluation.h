@@ -11,6 +11,7 @@
 #include "sparql/distributed/late_texts.h"
 #include "sparql/distributed/page_cursor.h"
 #include "sparql/distributed/row_partitioner.h"
+#include "store/read/restricted_view.h"
 
 namespace quadraft::sparql {
 
@@ -57,6 +58,7 @@ class StepEvaluation {
   // The tables and their terms give their memory back to this.
   ExecContext budget_;
   PageStore texts_;
+  const store::Restriction restriction_;
   GatheredTerms terms_;
   Fragment fragment_;
   std::vector<std::shared_ptr<StageTable>> tables_;

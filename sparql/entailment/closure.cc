@@ -39,7 +39,7 @@ bool Unify(const Atom& atom, const Closure::Triple& triple, std::array<TermId, k
 }  // namespace
 
 Status Closure::Add(const Triple& triple) {
-  if (!any_subject_ && !IsNode(triple[0])) return OkStatus();
+  if ((!any_subject_ && !IsNode(triple[0])) || !listener_->Admits(triple)) return OkStatus();
   if (!known_.insert(triple).second) return OkStatus();
   if (all_.size() % kTriplesPerCharge == 0) {
     if (all_.size() + kTriplesPerCharge >= kNone) return OverOwnLimit("entailment: more than ", kNone, " triples follow");
@@ -102,7 +102,9 @@ Status Closure::Match(const RulePlan& plan, size_t step, const Bindings& binding
   }
   const auto& [atom, access] = plan.steps[step];
   const Triple wanted = Ground(atom, bindings);
-  if (access == Access::kKnown) return known_.contains(wanted) ? Match(plan, step + 1, bindings, last) : OkStatus();
+  // A rule with three premises may be triggered by its axiom, but the message should name an individual.
+  const Triple& named = plan.steps.size() > 1 ? wanted : last;
+  if (access == Access::kKnown) return known_.contains(wanted) ? Match(plan, step + 1, bindings, named) : OkStatus();
   const Index* const index = access == Access::kAll ? nullptr : &indexes_[static_cast<size_t>(access)];
   uint32_t at = taken_;
   if (index != nullptr) {

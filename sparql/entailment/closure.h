@@ -32,6 +32,8 @@ class Closure {
     // Each triple once, in the order in which they are taken; it may add more.
     virtual Status OnTriple(const Triple& triple, Closure* closure) = 0;
     virtual Status OnContradiction(std::string_view rule, const Triple& last) = 0;  // An error.
+    // A triple for which this returns false is left out, and nothing follows from it.
+    virtual bool Admits(const Triple& triple) const { return true; }
   };
 
   // All must outlive the closure. `any_subject`: literals and triple terms may be subjects; else what follows of them is left

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "sparql/entailment/axioms.h"
 #include "sparql/entailment/class_expressions.h"
 #include "sparql/entailment/closure.h"
 #include "sparql/entailment/meanings.h"
@@ -16,59 +17,6 @@
 
 namespace quadraft::sparql {
 namespace {
-
-constexpr std::string_view kRdf = "http://www.w3.org/1999/02/22-rdf-syntax-ns#";
-
-// The axiomatic triples (RDF 1.2 Semantics, sections 8 and 9) but for those of rdf:_1, rdf:_2, ...; names without a
-// prefix are those of RDF.
-struct Axiom {
-  std::string_view subject, predicate, object;
-};
-constexpr Axiom kRdfAxioms[] = {
-    {"type", "type", "Property"},  {"subject", "type", "Property"}, {"predicate", "type", "Property"},
-    {"object", "type", "Property"}, {"first", "type", "Property"},  {"rest", "type", "Property"},
-    {"value", "type", "Property"}, {"reifies", "type", "Property"}, {"nil", "type", "List"},
-};
-constexpr Axiom kRdfsAxioms[] = {
-    {"type", "rdfs:domain", "rdfs:Resource"},          {"type", "rdfs:range", "rdfs:Class"},
-    {"rdfs:domain", "rdfs:domain", "Property"},        {"rdfs:domain", "rdfs:range", "rdfs:Class"},
-    {"rdfs:range", "rdfs:domain", "Property"},         {"rdfs:range", "rdfs:range", "rdfs:Class"},
-    {"rdfs:subPropertyOf", "rdfs:domain", "Property"}, {"rdfs:subPropertyOf", "rdfs:range", "Property"},
-    {"rdfs:subClassOf", "rdfs:domain", "rdfs:Class"},  {"rdfs:subClassOf", "rdfs:range", "rdfs:Class"},
-    {"subject", "rdfs:domain", "Statement"},           {"subject", "rdfs:range", "rdfs:Resource"},
-    {"predicate", "rdfs:domain", "Statement"},         {"predicate", "rdfs:range", "rdfs:Resource"},
-    {"object", "rdfs:domain", "Statement"},            {"object", "rdfs:range", "rdfs:Resource"},
-    {"rdfs:member", "rdfs:domain", "rdfs:Resource"},   {"rdfs:member", "rdfs:range", "rdfs:Resource"},
-    {"first", "rdfs:domain", "List"},                  {"first", "rdfs:range", "rdfs:Resource"},
-    {"rest", "rdfs:domain", "List"},                   {"rest", "rdfs:range", "List"},
-    {"rdfs:seeAlso", "rdfs:domain", "rdfs:Resource"},  {"rdfs:seeAlso", "rdfs:range", "rdfs:Resource"},
-    {"rdfs:isDefinedBy", "rdfs:domain", "rdfs:Resource"}, {"rdfs:isDefinedBy", "rdfs:range", "rdfs:Resource"},
-    {"rdfs:comment", "rdfs:domain", "rdfs:Resource"},  {"rdfs:comment", "rdfs:range", "rdfs:Literal"},
-    {"rdfs:label", "rdfs:domain", "rdfs:Resource"},    {"rdfs:label", "rdfs:range", "rdfs:Literal"},
-    {"value", "rdfs:domain", "rdfs:Resource"},         {"value", "rdfs:range", "rdfs:Resource"},
-    {"reifies", "rdfs:domain", "rdfs:Resource"},       {"reifies", "rdfs:range", "rdfs:Proposition"},
-    {"Alt", "rdfs:subClassOf", "rdfs:Container"},      {"Bag", "rdfs:subClassOf", "rdfs:Container"},
-    {"Seq", "rdfs:subClassOf", "rdfs:Container"},
-    {"rdfs:ContainerMembershipProperty", "rdfs:subClassOf", "Property"},
-    {"rdfs:isDefinedBy", "rdfs:subPropertyOf", "rdfs:seeAlso"},
-    {"rdfs:Datatype", "rdfs:subClassOf", "rdfs:Class"},
-    {"langString", "type", "rdfs:Datatype"},           {"dirLangString", "type", "rdfs:Datatype"},
-};
-constexpr Axiom kOwlAxioms[] = {{"owl:Thing", "type", "owl:Class"}, {"owl:Nothing", "type", "owl:Class"}};
-
-// A name of an axiom or a rule.
-rdf::Term NameOf(std::string_view name) {
-  constexpr std::pair<std::string_view, std::string_view> kPrefixes[] = {{"rdf:", kRdf},
-                                                                         {"rdfs:", "http://www.w3.org/2000/01/rdf-schema#"},
-                                                                         {"owl:", "http://www.w3.org/2002/07/owl#"},
-                                                                         {"q:", "urn:quadraft:entailment:"}};
-  if (name == "a") return rdf::Term::Iri(rdf::kRdfType);
-  if (name.find_first_not_of("0123456789") == std::string_view::npos) return rdf::Term::Literal(name, rdf::kXsdInteger);
-  for (const auto& [prefix, space] : kPrefixes) {
-    if (name.starts_with(prefix)) return rdf::Term::Iri(StrCat(space, name.substr(prefix.size())));
-  }
-  return rdf::Term::Iri(StrCat(kRdf, name));
-}
 
 constexpr size_t kBytesPerAddedQuad = (1 + store::kPermutationCount) * sizeof(OverlayView::Key);
 
@@ -127,7 +75,11 @@ class Maker {
     QR_RETURN_IF_ERROR(InternExpressions());
     if (about_graph_ && HasSchema()) QR_RETURN_IF_ERROR(AddResourcesOf(query));
     QR_ASSIGN_OR_RETURN(const std::vector<TermId> graphs, Graphs(query->dataset));
-    for (const TermId graph : graphs) QR_RETURN_IF_ERROR(AddGraph(graph));
+    for (const TermId graph : graphs) {
+      const bool merges = graph == store::kDefaultGraphId && query->dataset.MergesAll();
+      QR_RETURN_IF_ERROR(AddGraph(graph, merges ? std::span(graphs) : std::span(&graph, 1)));
+    }
+    if (query->dataset.set && query->dataset.default_graphs.size() > 1) QR_RETURN_IF_ERROR(AddMergeOfFrom(&query->dataset));
     if (replaces_) QR_RETURN_IF_ERROR(UseMeanings(query));
     return std::shared_ptr<const store::ReadView>(std::make_shared<EntailedView>(terms_, added_));
   }
@@ -244,11 +196,7 @@ class Maker {
   // The default graph first: it is there even when it is empty.
   StatusOr<std::vector<TermId>> Graphs(const Dataset& dataset) {
     std::vector<TermId> graphs;
-    if (dataset.MergesAll()) return Unimplemented("entailment over a default graph that is the merge of all graphs is not supported; name one with FROM");
     if (dataset.set) {
-      if (dataset.default_graphs.size() > 1) {
-        return Unimplemented("entailment over a default graph that merges several FROM graphs is not supported");
-      }
       for (const auto* named : {&dataset.default_graphs, &dataset.named_graphs}) {
         for (const rdf::Term& graph : *named) {
           QR_ASSIGN_OR_RETURN(graphs.emplace_back(), terms_->Intern(graph));
@@ -272,25 +220,42 @@ class Maker {
     }
   }
 
-  Status AddGraph(TermId graph) {
-    meanings_.StartGraph();
-    anonymous_classes_.clear();
-    Closure closure(&context_, &rules_, &meanings_, replaces_ || about_graph_);
+  // What follows from several FROM graphs together goes into one more of them.
+  Status AddMergeOfFrom(Dataset* dataset) {
+    std::vector<TermId> sources;
+    for (const rdf::Term& graph : dataset->default_graphs) {
+      QR_ASSIGN_OR_RETURN(sources.emplace_back(), terms_->Intern(graph));
+    }
+    // No parser produces an IRI with spaces.
+    dataset->default_graphs.push_back(rdf::Term::Iri("merge of the FROM graphs"));
+    QR_ASSIGN_OR_RETURN(const TermId merge, terms_->Intern(dataset->default_graphs.back()));
+    return AddGraph(merge, sources);
+  }
+
+  Status ReadGraph(TermId graph, Closure* closure, std::vector<TermId>* memberships) {
     const auto scan = base_->Scan({store::Permutation::kGspo, {graph}});
     store::ColumnBatch batch;
-    std::vector<TermId> memberships;
     while (true) {
       QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
-      if (rows == 0) break;
+      if (rows == 0) return OkStatus();
       for (size_t row = 0; row < rows; ++row) {
         const TermId subject = batch.columns[0][row], predicate = batch.columns[1][row];
         QR_ASSIGN_OR_RETURN(const TermId object, meanings_.Of(batch.columns[2][row]));
-        QR_RETURN_IF_ERROR(closure.Add({subject, predicate, object}));
+        QR_RETURN_IF_ERROR(closure->Add({subject, predicate, object}));
         QR_ASSIGN_OR_RETURN(const PredicateUse use, UseOf(predicate));
-        if (use.is_membership && (memberships.empty() || memberships.back() != predicate)) memberships.push_back(predicate);
+        if (use.is_membership && (memberships->empty() || memberships->back() != predicate)) memberships->push_back(predicate);
         if (use.describes && store::TagOf(subject) == store::IdTag::kBlank) anonymous_classes_.insert(subject);
       }
     }
+  }
+
+  // Adds what follows from the merge of `sources` to `graph`.
+  Status AddGraph(TermId graph, std::span<const TermId> sources) {
+    meanings_.StartGraph();
+    anonymous_classes_.clear();
+    Closure closure(&context_, &rules_, &meanings_, replaces_ || about_graph_);
+    std::vector<TermId> memberships;
+    for (const TermId source : sources) QR_RETURN_IF_ERROR(ReadGraph(source, &closure, &memberships));
     const size_t given = replaces_ ? 0 : closure.all().size();
     for (const Closure::Triple& axiom : axioms_) QR_RETURN_IF_ERROR(closure.Add(axiom));
     for (const auto& [subject, predicate, object] : definitions_) {
@@ -327,7 +292,7 @@ class Maker {
     const auto [place, fresh] = uses_.try_emplace(predicate);
     if (fresh) {
       QR_ASSIGN_OR_RETURN(const rdf::Term term, terms_->Lookup(predicate));
-      place->second.is_membership = HasSchema() && std::string_view(term.value).starts_with(StrCat(kRdf, "_"));
+      place->second.is_membership = HasSchema() && IsMembershipProperty(term);
       place->second.describes = regime_ == Entailment::kOwlDirect && DescribesExpression(term.value);
     }
     return place->second;

@@ -4,7 +4,7 @@
 //   QR_ASSIGN_OR_RETURN(view, Entail(view, &query, limits));
 //
 // The triples that follow are made once, in memory, for each graph of the dataset by itself; why so, and what it costs:
-// docs/adr/0007-entailment.md.
+// docs/adr/0007-entailment.md. This serves the keyword ENTAILMENT, and inferred_view.h serves the regimes on demand.
 #ifndef QUADRAFT_SPARQL_ENTAILMENT_ENTAILMENT_H_
 #define QUADRAFT_SPARQL_ENTAILMENT_ENTAILMENT_H_
 
@@ -26,7 +26,7 @@ struct EntailOptions {
 
 // What `query` says is brought into the view's terms: literals that mean the same are one, OWL's class expressions have names.
 // InvalidArgument: the data contradicts itself under the regime (IsInconsistency). ResourceExhausted: more follows than
-// limits.memory_bytes_max holds. Unimplemented: a default graph merged of several; a class expression with variables.
+// limits.memory_bytes_max holds. Unimplemented: a class expression with variables.
 StatusOr<std::shared_ptr<const store::ReadView>> Entail(std::shared_ptr<const store::ReadView> view, Query* query,
                                                         const QueryLimits& limits, const EntailOptions& options = {});
 

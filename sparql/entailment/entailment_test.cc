@@ -72,7 +72,8 @@ TEST(EntailmentTest, EachGraphByItself) {
   constexpr std::string_view kData = ":a rdfs:subClassOf :b . :g { :x a :a } :h { :y a :a . :a rdfs:subClassOf :b }";
   EXPECT_EQ(Csv(kData, "SELECT ?g ?x { GRAPH ?g { ?x a :b } }"), "g,x\nhttp://e/h,http://e/y\n");
   EXPECT_EQ(Csv(kData, "SELECT ?x FROM :h { ?x a :b }"), "x\nhttp://e/y\n");
-  EXPECT_NE(Csv(kData, "SELECT ?x FROM :h FROM :g { ?x a :b }").find("merges several FROM graphs"), std::string::npos);
+  EXPECT_EQ(Csv(kData, "SELECT ?x FROM :h FROM :g { ?x a :b } ORDER BY ?x"), "x\nhttp://e/x\nhttp://e/y\n");
+  EXPECT_EQ(Csv(kData, "SELECT ?x FROM :h FROM :g FROM NAMED :g { GRAPH ?g { ?x a :b } }"), "x\n");
 }
 
 TEST(EntailmentTest, TheQueryMaySaySo) {

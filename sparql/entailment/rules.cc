@@ -101,21 +101,26 @@ int CostOf(Access access) {
 
 const std::span<const Rule> kRdfRules = kRdf, kRdfsRules = kRdfs, kEqualityRules = kEquality;
 
+StatusOr<ParsedRule> ParseRule(const Rule& rule, absl::FunctionRef<StatusOr<TermId>(std::string_view)> id_of) {
+  const auto sides = Split(rule.text, " -> ");
+  if (sides.size() != 2) return Internal("the rule ", rule.name, " has not one '->'");
+  Names names;
+  ParsedRule parsed;
+  QR_ASSIGN_OR_RETURN(parsed.body, ParseAtoms(sides[0], &names, id_of));
+  const size_t bound = names.size();
+  if (sides[1] != "false") {
+    QR_ASSIGN_OR_RETURN(parsed.head, ParseAtoms(sides[1], &names, id_of));
+  }
+  if (names.size() > bound || bound > kRuleVariablesMax) {
+    return Internal("the rule ", rule.name, " has too many variables, or one in its head alone");
+  }
+  return parsed;
+}
+
 Status RuleSet::Add(std::span<const Rule> rules, absl::FunctionRef<StatusOr<TermId>(std::string_view)> id_of) {
   for (const Rule& rule : rules) {
-    const auto sides = Split(rule.text, " -> ");
-    if (sides.size() != 2) return Internal("the rule ", rule.name, " has not one '->'");
-    Names names;
-    QR_ASSIGN_OR_RETURN(const std::vector<Atom> body, ParseAtoms(sides[0], &names, id_of));
-    const size_t bound = names.size();
-    std::vector<Atom> head;
-    if (sides[1] != "false") {
-      QR_ASSIGN_OR_RETURN(head, ParseAtoms(sides[1], &names, id_of));
-    }
-    if (names.size() > bound || bound > kRuleVariablesMax) {
-      return Internal("the rule ", rule.name, " has too many variables, or one in its head alone");
-    }
-    AddPlans(rule.name, body, head);
+    QR_ASSIGN_OR_RETURN(const ParsedRule parsed, ParseRule(rule, id_of));
+    AddPlans(rule.name, parsed.body, parsed.head);
   }
   return OkStatus();
 }

@@ -32,6 +32,12 @@ struct Slot {
 };
 using Atom = std::array<Slot, 3>;
 
+struct ParsedRule {
+  std::vector<Atom> body, head;  // The head of a contradiction is empty.
+};
+// Variables are numbered in the order of their first mention. Internal: the rule is not well formed.
+StatusOr<ParsedRule> ParseRule(const Rule& rule, absl::FunctionRef<StatusOr<TermId>(std::string_view name)> id_of);
+
 // By which terms triples are found.
 enum class Access : uint8_t { kPredicate, kPredicateSubject, kPredicateObject, kSubject, kObject, kAll, kKnown };
 inline constexpr size_t kIndexes = 5;  // The first five have an index.

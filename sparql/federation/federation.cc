@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/rdf/syntax.h"
+#include "sparql/entailment/inferred_view.h"
 #include "sparql/exec/solutions.h"
 #include "sparql/own_limit.h"
 #include "sparql/planner/variables.h"
@@ -95,6 +96,13 @@ std::optional<Federation::Place> Federation::Find(Pattern* pattern, const std::v
   return std::nullopt;
 }
 
+StatusOr<std::unique_ptr<Solutions>> Federation::Evaluate(const Pattern& pattern, const std::vector<Var>& columns) const {
+  if (!IsOnDemand(entailment_)) return Solutions::Open(pattern, variables_, dataset_, view_, limits_, columns);
+  Dataset dataset = dataset_;
+  QR_ASSIGN_OR_RETURN(auto inferred, InferredView::Open(view_, {entailment_, &pattern}, &dataset, limits_));
+  return Solutions::Open(pattern, variables_, dataset, std::move(inferred), limits_, columns);
+}
+
 StatusOr<bool> Federation::Settle(Pattern* pattern) const {
   if (pattern->kind == PatternKind::kValues || IsRepeatable(*pattern)) return true;
   Pattern table;
@@ -102,7 +110,7 @@ StatusOr<bool> Federation::Settle(Pattern* pattern) const {
   for (const Var var : InScope(*pattern)) {
     if (!variables_[var.index].starts_with('.')) table.value_variables.push_back(var);
   }
-  QR_ASSIGN_OR_RETURN(const auto solutions, Solutions::Open(*pattern, variables_, dataset_, view_, limits_, table.value_variables));
+  QR_ASSIGN_OR_RETURN(const auto solutions, Evaluate(*pattern, table.value_variables));
   sparql::Batch batch;
   while (true) {
     QR_ASSIGN_OR_RETURN(const size_t count, solutions->Next(&batch));
@@ -137,7 +145,7 @@ StatusOr<std::optional<std::vector<Federation::Row>>> Federation::Values(const P
     }
     return std::optional(std::vector<Row>(rows.begin(), rows.end()));
   }
-  QR_ASSIGN_OR_RETURN(const auto solutions, Solutions::Open(pattern, variables_, dataset_, view_, limits_, columns));
+  QR_ASSIGN_OR_RETURN(const auto solutions, Evaluate(pattern, columns));
   std::set<std::vector<TermId>> seen;
   std::vector<TermId> ids(columns.size());
   sparql::Batch batch;

@@ -30,6 +30,8 @@
 
 namespace quadraft::sparql {
 
+class Solutions;
+
 inline constexpr size_t kServiceBatchRows = 256;         // Values that go along with one call.
 inline constexpr size_t kServiceCallsMax = 64;           // For one SERVICE pattern.
 inline constexpr size_t kServiceBatchBytesMax = 1 << 20;  // Of the values in one call.
@@ -47,6 +49,9 @@ class Federation {
   // meanwhile) only VALUES before a SERVICE count.
   Federation(Pattern* pattern, const std::vector<std::string>& variables, const Dataset& dataset,
              std::shared_ptr<const store::ReadView> view, const QueryLimits& limits);
+
+  // The patterns before a SERVICE match under this regime if it is one on demand.
+  void set_entailment(Entailment entailment) { entailment_ = entailment; }
 
   // What to ask next; none: every SERVICE has its answer. InvalidArgument: nothing binds the variable that names an endpoint.
   StatusOr<std::vector<ServiceCall>> Next();
@@ -76,6 +81,7 @@ class Federation {
   // Queries for one endpoint: `rows` are of `columns`, from the first on that are not the endpoint's name.
   std::vector<std::string> Queries(const Pattern& service, const std::vector<Var>& columns, const std::vector<Row>& rows,
                                    size_t first) const;
+  StatusOr<std::unique_ptr<Solutions>> Evaluate(const Pattern& pattern, const std::vector<Var>& columns) const;
   Status AddRows(const Results& results, const rdf::Term* endpoint);
   void Replace();
 
@@ -85,6 +91,7 @@ class Federation {
   std::shared_ptr<const store::ReadView> view_;
   std::function<bool()> missed_ = [] { return false; };
   const QueryLimits limits_;
+  Entailment entailment_ = Entailment::kSimple;
 
   // The pattern that is being asked for.
   Pattern* service_ = nullptr;

@@ -42,7 +42,7 @@ ReadGrants FieldReader::Grants() {
     auth::Grant grant;
     grant.deny = Flag();
     grant.actions = static_cast<uint8_t>(Number(UINT8_MAX));
-    grant.scope = Choice(auth::Grant::Scope::kPrefix);
+    grant.scope = Choice(auth::Grant::Scope::kStoredIn);
     grant.iri = Bytes();
     return grant;
   });

@@ -5,19 +5,26 @@
 
 #include "absl/strings/cord.h"
 #include "sparql/gather/id_patterns.h"
+#include "store/read/dataset_names.h"
 #include "store/read/gathered_ids.h"
-#include "store/read/restricted_view.h"
 
 namespace quadraft::sparql {
 namespace {
 
-std::map<size_t, std::shared_ptr<const store::ReadView>> LocalViews(const GatherOptions& options) {
+std::shared_ptr<const store::ReadView> FirstLocalView(const ShardSource& shards) {
+  for (size_t shard = 0; shard < shards.shard_count(); ++shard) {
+    if (auto view = shards.LocalView(shard)) return view;
+  }
+  return nullptr;
+}
+
+std::map<size_t, std::shared_ptr<const store::ReadView>> LocalViews(
+    const GatherOptions& options, const store::Restriction& restriction) {
   std::map<size_t, std::shared_ptr<const store::ReadView>> views;
   for (size_t shard = 0; shard < options.shards->shard_count(); ++shard) {
     auto view = options.shards->LocalView(shard);
     if (view == nullptr) continue;
-    if (options.grants) view = store::Restrict(std::move(view), auth::GraphRights(*options.grants));
-    views.emplace(shard, std::move(view));
+    views.emplace(shard, restriction.Of(std::move(view)));
   }
   return views;
 }
@@ -41,9 +48,10 @@ QueryLimits WithoutProgress(QueryLimits limits) {
 GatheredData::GatheredData(const GatherOptions& options)
     : shards(options.shards),
       owner(options.owner),
-      local(LocalViews(options)),
+      restriction(FirstLocalView(*shards), options.grants),
+      local(LocalViews(options, restriction)),
       remote(RemoteShards(*shards)),
-      dictionary(local.empty() ? nullptr : shards->LocalView(local.begin()->first)),
+      dictionary(restriction.dictionary()),
       budget(nullptr, WithoutProgress(options.limits)),
       pages(&budget, budget.limits().memory_bytes_max / 2),
       terms(dictionary.get(), &budget, &pages),
@@ -63,7 +71,8 @@ StatusOr<QuadSelection> GatheredData::SelectionOf(const IdQuad& pattern) const {
 StatusOr<std::vector<size_t>> GatheredData::ShardsOf(const IdQuad& pattern) const {
   // Only the dictionary is sure to hash as the partitioner does (Partitioner::WithFingerprint).
   if (shards->partitioner().is_hash() && store::TagOf(pattern[kSubjectAt]) == store::IdTag::kIri &&
-      !store::IsGatheredId(pattern[kSubjectAt])) {
+      !store::IsGatheredId(pattern[kSubjectAt]) &&
+      !store::DatasetNames::IsAlias(pattern[kSubjectAt])) {
     QR_ASSIGN_OR_RETURN(const uint32_t bucket, terms.BucketOfSubject(pattern[kSubjectAt]));
     return std::vector<size_t>{shards->ShardOfBucket(bucket)};
   }

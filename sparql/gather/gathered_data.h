@@ -19,6 +19,7 @@
 #include "sparql/gather/look_ahead.h"
 #include "sparql/gather/page_store.h"
 #include "sparql/gather/shard_link.h"
+#include "store/read/restricted_view.h"
 
 namespace quadraft::sparql {
 
@@ -44,6 +45,7 @@ struct GatheredData {
 
   const std::shared_ptr<const ShardSource> shards;
   const std::shared_ptr<const void> owner;
+  const store::Restriction restriction;
   // The views of the local shards, by shard. They hide what the user may not read.
   const std::map<size_t, std::shared_ptr<const store::ReadView>> local;
   const std::vector<size_t> remote;

@@ -276,7 +276,8 @@ std::shared_ptr<const store::ReadView> NewTermsView(std::shared_ptr<const Gather
 std::shared_ptr<const store::ReadView> NewGatheredView(
     std::shared_ptr<GatheredData> data, const std::optional<std::vector<auth::Grant>>& grants) {
   auto all = std::make_shared<GatheredView>(data, nullptr);
-  if (!grants) return all;
+  // The shards have applied the dataset already.
+  if (!grants || auth::GraphRights(*grants).Everywhere(auth::kRead)) return all;
   auto visible =
       std::make_shared<store::VisibleGraphs>(std::move(all), auth::GraphRights(*grants), nullptr);
   return std::make_shared<GatheredView>(std::move(data), std::move(visible));

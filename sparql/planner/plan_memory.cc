@@ -50,8 +50,8 @@ void PlanMemory::Learn(uint64_t shape, std::span<const ObservedRows> rows,
 }
 
 std::shared_ptr<PlanMemory> PlanMemories::For(const auth::GraphRights* rights) {
-  if (rights == nullptr || rights->Everywhere(auth::kRead)) return unrestricted_;
-  Hash128 grants;
+  if (rights == nullptr || rights->SeesStoreAsItIs()) return unrestricted_;
+  Hash128 grants = Fingerprint(rights->dataset().value_or(""));
   for (const auth::Grant& grant : rights->grants()) grants.Add(Fingerprint(grant.Text()));
   const std::lock_guard lock(mutex_);
   const auto found =

@@ -42,7 +42,10 @@ std::vector<rdf::Quad> DescribeService(const ServiceFacts& facts) {
   }
   if (facts.union_default_graph) add(service, sd("feature"), sd("UnionDefaultGraph"));
   if (facts.federates) add(service, sd("feature"), sd("BasicFederatedQuery"));
-  add(service, sd("defaultEntailmentRegime"), rdf::Term::Iri("http://www.w3.org/ns/entailment/Simple"));
+  const bool owl = facts.entailment == Entailment::kOwlRlOnDemand;
+  const std::string_view regime = owl ? "OWL-RDF-Based" : IsOnDemand(facts.entailment) ? "RDFS" : "Simple";
+  add(service, sd("defaultEntailmentRegime"), rdf::Term::Iri(StrCat("http://www.w3.org/ns/entailment/", regime)));
+  if (owl) add(service, sd("defaultSupportedEntailmentProfile"), rdf::Term::Iri("http://www.w3.org/ns/owl-profile/RL"));
   add(service, sd("defaultDataset"), dataset);
   add(dataset, type, sd("Dataset"));
   add(dataset, sd("defaultGraph"), graph);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/rdf/term.h"
+#include "sparql/algebra/algebra.h"
 
 namespace quadraft::sparql {
 
@@ -17,6 +18,7 @@ struct ServiceFacts {
   bool federates = false;  // SERVICE is allowed somewhere.
   bool loads = false;      // So is LOAD.
   bool union_default_graph = false;  // What a query sees that does not say otherwise.
+  Entailment entailment = Entailment::kSimple;  // The regime of such a query.
 };
 
 // Triples of the default graph.

@@ -31,6 +31,8 @@ constexpr Row kParameters[] = {
     {"estimate", kQuery},
     {"union-default-graph", kQuery | kGraphRead},
     {"dry-run", kUpdate},
+    {"entailment", kQuery | kUpdate},
+    {"infer", kQuery | kUpdate},
     {"graph", kGraphs},
     {"default", kGraphs},
     {"all", kGraphs},

@@ -5,6 +5,7 @@
 
 #include "core/rdf/chars.h"
 #include "core/rdf/iri.h"
+#include "sparql/entailment/regimes.h"
 #include "sparql/protocol/form.h"
 #include "sparql/protocol/moment.h"
 #include "sparql/protocol/multipart.h"
@@ -48,7 +49,26 @@ struct OwnFields {
   bool estimate = false;
   std::optional<Moment> at;
   std::optional<Timestamp> after;
+  std::optional<Entailment> entailment;
+  bool infers = true;
 };
+
+// Clients of RDF4J write `infer` as their language prints a boolean.
+Status DecodeInference(std::string_view name, const std::string& value, OwnFields* fields) {
+  if (name == "infer") {
+    const bool off = value == "false" || value == "False" || value == "FALSE" || value == "0";
+    const bool on = value.empty() || value == "true" || value == "True" || value == "TRUE" || value == "1";
+    if (!on && !off) return InvalidArgument("the parameter infer is '", value, "', expected true or false");
+    fields->infers = fields->infers && on;
+    return OkStatus();
+  }
+  const std::optional<Entailment> regime = OnDemandRegimeNamed(value);
+  if (!regime) return InvalidArgument("the parameter entailment is '", value, "', expected none, rdfs or owl2-rl");
+  if (fields->entailment && fields->entailment != regime)
+    return InvalidArgument("the parameter entailment has two different values, expected one");
+  fields->entailment = regime;
+  return OkStatus();
+}
 
 // True when the field was one of our own.
 StatusOr<bool> DecodeOption(std::string_view name, const std::string& value, OwnFields* fields) {
@@ -69,6 +89,10 @@ StatusOr<bool> DecodeOption(std::string_view name, const std::string& value, Own
   }
   if (name == "after") {
     QR_ASSIGN_OR_RETURN(fields->after, DecodeTimestamp(name, value));
+    return true;
+  }
+  if (name == "entailment" || name == "infer") {
+    QR_RETURN_IF_ERROR(DecodeInference(name, value, fields));
     return true;
   }
   if (name == "explain") {
@@ -109,6 +133,7 @@ StatusOr<bool> DecodeOption(std::string_view name, const std::string& value, Own
 StatusOr<RequestOptions> Combine(const OwnFields& fields) {
   RequestOptions options{.timeout_ms = fields.timeout_ms, .explain = fields.explain, .dry_run = fields.dry_run, .union_default_graph = fields.union_default_graph};
   options.estimate = fields.estimate;
+  options.entailment = fields.infers ? fields.entailment : Entailment::kSimple;
   if (options.estimate && !options.explain) options.explain = ExplainForm::kText;
   const Moment at = fields.at.value_or(Moment());
   if (fields.after && (at.timestamp || at.time))

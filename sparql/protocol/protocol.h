@@ -59,6 +59,8 @@ struct RequestOptions {
   std::optional<WallTime> at_time;
   // This is zero without the parameter `after`.
   Timestamp after;
+  // The parameter `entailment` sets this, and `infer=false` sets it to kSimple.
+  std::optional<Entailment> entailment;
 };
 
 // Reads the value of the parameter `timeout`. It returns nullopt for an empty one and for zero.

@@ -11,6 +11,7 @@
 #include "core/base/mutant.h"
 #include "core/rdf/internal_graph.h"
 #include "sparql/engine.h"
+#include "sparql/entailment/inferred_view.h"
 #include "sparql/exec/fetching_view.h"
 #include "sparql/exec/solutions.h"
 #include "sparql/update/every_graph.h"
@@ -140,10 +141,16 @@ class Evaluation {
   Status Modify(const UpdateOperation& operation) {
     reads_.AddWhere(*operation.where, operation.dataset);
     const std::vector<Var> columns = VariablesOf(operation.deletes, operation.inserts);
-    QR_ASSIGN_OR_RETURN(auto view, View());
+    QR_ASSIGN_OR_RETURN(const auto view, View());
+    std::optional<Dataset> dataset;
+    std::shared_ptr<const InferredView> inferred;
+    if (IsOnDemand(operation.entailment)) {
+      const InferenceRequest request{operation.entailment, operation.where.get(), /*locks=*/true};
+      QR_ASSIGN_OR_RETURN(inferred, InferredView::Open(view, request, &dataset.emplace(operation.dataset), limits_));
+    }
     QR_ASSIGN_OR_RETURN(auto solutions,
-                        Solutions::Open(*operation.where, operation.variables, operation.dataset,
-                                        std::move(view), OperationLimits(), columns));
+                        Solutions::Open(*operation.where, operation.variables, dataset ? *dataset : operation.dataset,
+                                        inferred != nullptr ? inferred : view, OperationLimits(), columns));
     Templates deletes(&operation.deletes, "");
     Templates inserts(&operation.inserts, StrCat(blank_prefix_, "t", operations_));
     NetWrites inserted(limits_.memory_bytes_max);  // All deletes come before all inserts.
@@ -155,7 +162,7 @@ class Evaluation {
       for (size_t row = 0; row < rows; ++row) {
         solution.MoveTo(row);
         QR_RETURN_IF_ERROR(deletes.Instantiate(solution, [&](rdf::Quad quad) {
-          return DeleteInstance(std::move(quad), solutions->context().view(), &reads_, &writes_);
+          return DeleteInstance(std::move(quad), *view, &reads_, &writes_);
         }));
         QR_RETURN_IF_ERROR(inserts.Instantiate(solution, [&](rdf::Quad quad) {
           if (QR_MUTANT("insert-before-later-delete")) return writes_.Insert(std::move(quad));
@@ -165,6 +172,9 @@ class Evaluation {
     }
     for (rdf::Quad& quad : inserted.Take().inserts)
       QR_RETURN_IF_ERROR(writes_.Insert(std::move(quad)));
+    if (inferred == nullptr || QR_MUTANT("premise-not-locked")) return OkStatus();
+    QR_ASSIGN_OR_RETURN(std::vector<txn::ReadPattern> premises, inferred->Reads());
+    for (txn::ReadPattern& premise : premises) reads_.Add(std::move(premise));
     return OkStatus();
   }
 
@@ -311,7 +321,7 @@ StatusOr<UpdateEffect> EvaluateUpdate(const Update& update,
   QR_CHECK(!blank_prefix.empty()) << "new blank nodes need a prefix that no other update has";
   if (const FetchingView* const fetching = view == nullptr ? nullptr : FetchingView::Of(*view)) {
     for (const UpdateOperation& operation : update.operations) {
-      if (operation.where != nullptr) fetching->Announce(*operation.where);
+      if (operation.where != nullptr && !IsOnDemand(operation.entailment)) fetching->Announce(*operation.where);
     }
   }
   std::shared_ptr<ScanRecorder> recorder;

@@ -16,7 +16,8 @@ using Rows = OverlayView::Rows;
 
 // Sequences from here on are never the dictionary's.
 constexpr uint64_t kOverlaySequence = uint64_t{1} << (store::kIdValueBits - store::kBucketBits - 1);
-constexpr uint64_t kFirstNumberBeneath = kOverlaySequence / 2;
+constexpr uint64_t kNumbersPerOverlay = kOverlaySequence / 4;
+constexpr uint64_t kFirstNumberAbove = kNumbersPerOverlay, kFirstNumberBeneath = 2 * kNumbersPerOverlay;
 
 bool IsOverlayId(TermId id) {
   const store::IdTag tag = store::TagOf(id);
@@ -183,6 +184,12 @@ OverlayTerms OverlayTerms::Beneath(std::shared_ptr<const store::ReadView> base) 
   return terms;
 }
 
+OverlayTerms OverlayTerms::Above(std::shared_ptr<const store::ReadView> base) {
+  OverlayTerms terms(std::move(base));
+  terms.first_number_ = kFirstNumberAbove;
+  return terms;
+}
+
 StatusOr<std::optional<TermId>> OverlayTerms::Find(const rdf::Term& term) const {
   // The overlay's own ids come first: the dictionary is shared, and may learn a term at any time.
   if (!ids_.empty()) {
@@ -204,7 +211,7 @@ StatusOr<TermId> OverlayTerms::Intern(const rdf::Term& term) {
 StatusOr<rdf::Term> OverlayTerms::Lookup(TermId id) const {
   if (!IsOverlayId(id)) return base_->Lookup(id);
   const uint64_t number = (store::IdValueOf(id) & (kOverlaySequence - 1)) - first_number_;
-  if (number >= kFirstNumberBeneath) return base_->Lookup(id);
+  if (number >= kNumbersPerOverlay) return base_->Lookup(id);
   if (number >= terms_.size()) return DataLoss("no term has the id ", id);
   return terms_[number];
 }

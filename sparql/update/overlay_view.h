@@ -30,6 +30,8 @@ class OverlayTerms {
   explicit OverlayTerms(std::shared_ptr<const store::ReadView> base) : base_(std::move(base)) {}
   // Returns terms for a view that ordinary overlays may lie on, because their ids stay apart.
   static OverlayTerms Beneath(std::shared_ptr<const store::ReadView> base);
+  // Returns terms for a view that may lie on overlays of both other kinds.
+  static OverlayTerms Above(std::shared_ptr<const store::ReadView> base);
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const;
   StatusOr<TermId> Intern(const rdf::Term& term);  // Find, or a new id.
   StatusOr<rdf::Term> Lookup(TermId id) const;

@@ -32,11 +32,10 @@ class ReadPatterns {
   void AddGraph(const rdf::Term& graph);  // All of one graph; kDefaultGraph for the default one.
   void AddTriple(const rdf::Quad& quad);  // The quad's triple, in any graph.
   void AddAll();
+  void Add(txn::ReadPattern pattern);
   std::vector<txn::ReadPattern> Take();
 
  private:
-  friend class WhereReader;
-  void Add(txn::ReadPattern pattern);
   std::vector<txn::ReadPattern> patterns_;
   bool all_ = false;
 };

@@ -2,10 +2,11 @@
 // the engine must pass there.
 //
 //   w3c_cluster_test [--cluster NAME,... (crashing)] [--shards N (7)] [--seed N (1)]
-//       [--endpoints HOST:PORT,...] [--suite PREFIX]
+//       [--endpoints HOST:PORT,...] [--suite PREFIX] [--dataset NAME]
 //
 // Without --endpoints the clusters are simulated, and kSetups has their names. Those without faults
 // also run the suites of the SPARQL Protocol and the Graph Store Protocol.
+// With --dataset, the tests run in that dataset of a simulated cluster while another one changes.
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
@@ -22,6 +23,7 @@
 #include "sparql/testing/memory_view.h"
 #include "sparql/testing/w3c_data.h"
 #include "sparql/w3c/clusters.h"
+#include "sparql/w3c/dataset_client.h"
 #include "sparql/w3c/evaluate.h"
 #include "sparql/w3c/report.h"
 #include "sparql/w3c/simulated_nodes.h"
@@ -192,7 +194,7 @@ StatusOr<bool> RunTests(const std::string& prefix, bool with_protocols, LiveNode
 }
 
 StatusOr<bool> RunSimulated(const std::string& name, SimulatedNodes::Options options,
-                            const std::string& prefix) {
+                            const std::string& prefix, const std::string& dataset) {
   const Setup* const setup = std::find_if(std::begin(kSetups), std::end(kSetups),
                                           [&name](const Setup& one) { return one.name == name; });
   if (setup == std::end(kSetups)) {
@@ -206,7 +208,14 @@ StatusOr<bool> RunSimulated(const std::string& name, SimulatedNodes::Options opt
   SimulatedNodes cluster(options);
   if (setup->name == "empty-node") cluster.SendTo(SimulatedNodes::kEmptyNode);
   std::printf("cluster %s:\n", name.c_str());
-  QR_ASSIGN_OR_RETURN(const bool passed, RunTests(prefix, !setup->faults, cluster));
+  std::unique_ptr<LiveNode> in_dataset;
+  if (!dataset.empty()) {
+    QR_ASSIGN_OR_RETURN(in_dataset, BesideAnotherDataset(cluster, dataset));
+  }
+  QR_ASSIGN_OR_RETURN(const bool passed,
+                      in_dataset == nullptr
+                          ? RunTests(prefix, !setup->faults, cluster)
+                          : RunTests(prefix, /*with_protocols=*/false, *in_dataset));
   QR_ASSIGN_OR_RETURN(const std::string summary, cluster.Summary());
   std::printf("%s\n", summary.c_str());
   return passed;
@@ -233,7 +242,8 @@ StatusOr<bool> Run(const std::map<std::string, std::string>& options) {
       .shards = static_cast<uint32_t>(std::atoi(option("--shards", "7").c_str()))};
   bool all_passed = true;
   for (const std::string& name : SplitAtCommas(option("--cluster", "crashing"))) {
-    QR_ASSIGN_OR_RETURN(const bool passed, RunSimulated(name, simulated, prefix));
+    QR_ASSIGN_OR_RETURN(const bool passed,
+                        RunSimulated(name, simulated, prefix, option("--dataset", "")));
     all_passed = all_passed && passed;
   }
   return all_passed;
@@ -255,7 +265,7 @@ int main(int argc, char** argv) {
   for (int i = 1; i + 1 < argc; i += 2) options[argv[i]] = argv[i + 1];
   for (const auto& [name, value] : options) {
     if (name != "--shards" && name != "--seed" && name != "--endpoints" && name != "--suite" &&
-        name != "--cluster")
+        name != "--cluster" && name != "--dataset")
       return std::fprintf(stderr, "w3c: %s: unknown\n", name.c_str()), 2;
   }
   if (argc % 2 == 0)

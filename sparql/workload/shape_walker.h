@@ -449,6 +449,8 @@ class ShapeWalker {
       case Entailment::kRdfs: return " [RDFS entailment]";
       case Entailment::kDatatypes: return " [D entailment]";
       case Entailment::kOwlDirect: return " [OWL entailment]";
+      case Entailment::kRdfsOnDemand: return " [rdfs inference]";
+      case Entailment::kOwlRlOnDemand: return " [owl2-rl inference]";
       case Entailment::kSimple: break;
     }
     return "";

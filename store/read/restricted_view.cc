@@ -8,6 +8,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "store/read/companion_request.h"
+#include "store/read/dataset_view.h"
 #include "store/read/full_batches.h"
 #include "store/read/quad_sample.h"
 #include "store/read/sampled_sets.h"
@@ -176,14 +177,41 @@ class RestrictedView : public ReadView {
   mutable std::map<TermId, std::shared_ptr<const CharacteristicSets>> sets_;  // By graph.
 };
 
+std::shared_ptr<const ReadView> HideGraphs(std::shared_ptr<const ReadView> view,
+                                           auth::GraphRights rights,
+                                           std::function<Status()> interrupted) {
+  if (rights.Everywhere(auth::kRead)) return view;
+  return std::make_shared<RestrictedView>(
+      std::make_shared<VisibleGraphs>(std::move(view), std::move(rights), std::move(interrupted)));
+}
+
 }  // namespace
 
 std::shared_ptr<const ReadView> Restrict(std::shared_ptr<const ReadView> view,
                                          auth::GraphRights rights,
                                          std::function<Status()> interrupted) {
-  if (rights.Everywhere(auth::kRead)) return view;
-  return std::make_shared<RestrictedView>(
-      std::make_shared<VisibleGraphs>(std::move(view), std::move(rights), std::move(interrupted)));
+  if (const std::optional<std::string>& dataset = rights.dataset()) {
+    auto names = std::make_shared<DatasetNames>(view, *dataset);
+    view = ViewOfDataset(std::move(view), std::move(names), interrupted);
+  }
+  return HideGraphs(std::move(view), std::move(rights), std::move(interrupted));
+}
+
+Restriction::Restriction(std::shared_ptr<const ReadView> any,
+                         const std::optional<std::vector<auth::Grant>>& grants)
+    : dictionary_(std::move(any)) {
+  if (!grants || dictionary_ == nullptr) return;
+  const std::optional<std::string>& dataset = rights_.emplace(*grants).dataset();
+  if (!dataset) return;
+  names_ = std::make_shared<DatasetNames>(dictionary_, *dataset);
+  if (names_->renames()) dictionary_ = DictionaryOfDataset(dictionary_, names_);
+}
+
+std::shared_ptr<const ReadView> Restriction::Of(std::shared_ptr<const ReadView> view,
+                                                std::function<Status()> interrupted) const {
+  if (!rights_) return view;
+  if (names_ != nullptr) view = ViewOfDataset(std::move(view), names_, interrupted);
+  return HideGraphs(std::move(view), *rights_, std::move(interrupted));
 }
 
 }  // namespace quadraft::store

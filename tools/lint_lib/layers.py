@@ -48,11 +48,13 @@ NODE_ROOMS = {
     "privacy": ["base", "shard", "audit", "cluster", "txn", "auth", "backup", "query", "update", "history", "feed", "saga", "ledger"],
     "compliance": ["base", "shard", "audit", "cluster", "txn", "auth", "query"],
     "indexes": ["base", "shard", "cluster", "txn", "auth", "query"],
+    "datasets": ["base", "shard", "cluster", "txn", "auth", "backup", "query", "update"],
     "merge": ["base", "shard", "audit", "cluster", "txn", "auth", "backup", "query", "update", "privacy"],
     "monitor": ["base", "shard", "audit", "cluster", "txn", "placement", "auth", "alerts", "backup", "query", "update"],
     "operations": ["base", "shard", "cluster", "txn", "placement", "auth", "alerts", "query", "monitor"],
     "http": ["base", "shard", "audit", "cluster", "txn", "placement", "auth", "alerts", "backup", "query", "update", "monitor",
-             "history", "interactive", "feed", "saga", "ledger", "keys", "privacy", "compliance", "indexes", "merge", "operations"],
+             "history", "interactive", "feed", "saga", "ledger", "keys", "privacy", "compliance", "indexes", "datasets", "merge",
+             "operations"],
 }
 for room, below in NODE_ROOMS.items():
     LAYERS[f"node/{room}"] = ["core", "store", "sparql", "net/http"] + [f"node/{one}" for one in [room, *below]]
@@ -61,7 +63,7 @@ for room, below in NODE_ROOMS.items():
 CLI_ROOMS = {
     "common": [],
     "keys": ["common"],
-    "backup": ["common", "keys"],
+    "backup": ["common", "keys", "data"],
     "discovery": ["common", "backup"],
     "server": ["common", "keys", "discovery"],
     "data": ["common"],
@@ -132,6 +134,11 @@ UPWARD_USES = {
 for room in ("results", "protocol", "exec", "update", "entailment", "federation", "fragment", "shacl", "gather",
              "distributed"):
     UPWARD_USES[f"sparql/{room}"] = ENGINE_INTERFACE
+
+REGIMES = UPWARD_USES["sparql/parser"]
+INFERENCE = ["sparql/entailment/inferred_view.h", "//sparql/entailment:inference"]
+for room, uses in (("dialect", REGIMES), ("protocol", REGIMES), ("update", INFERENCE), ("federation", INFERENCE)):
+    UPWARD_USES[f"sparql/{room}"] = UPWARD_USES.get(f"sparql/{room}", []) + uses
 
 # The tests of a room in these folders run a whole node, store or engine, so they may use all of its rooms.
 TESTED_AS_A_WHOLE = ("node", "store", "sparql")

@@ -207,7 +207,7 @@ class GatherCase {
   void CompareQuery(std::string_view text, sparql::Entailment entailment) {
     sparql::Query query = Parse(text);
     query.entailment = entailment;
-    // The engine refuses entailment over the merge of all graphs.
+    // sim/oracle/knowledge tests entailment over the merge of all graphs.
     if (entailment != sparql::Entailment::kSimple) query.dataset.union_default_graph = false;
     const bool table =
         query.form == sparql::QueryForm::kSelect || query.form == sparql::QueryForm::kAsk;

@@ -19,6 +19,7 @@ constexpr std::string_view kDeclarations =
     "PREFIX : <urn:q:> PREFIX sh: <http://www.w3.org/ns/shacl#> "
     "PREFIX rdf: <http://www.w3.org/1999/02/22-rdf-syntax-ns#> "
     "PREFIX rdfs: <http://www.w3.org/2000/01/rdf-schema#> "
+    "PREFIX owl: <http://www.w3.org/2002/07/owl#> PREFIX onto: <http://www.ontotext.com/> "
     "PREFIX xsd: <http://www.w3.org/2001/XMLSchema#> PREFIX qr: <urn:quadraft:> "
     "PREFIX path: <http://www.ontotext.com/path#> PREFIX gas: <http://www.bigdata.com/rdf/gas#> ";
 
@@ -37,7 +38,9 @@ std::vector<rdf::Quad> Trig(std::string_view text) {
   return *std::move(quads);
 }
 
-KnowledgeBed::KnowledgeBed(const std::vector<rdf::Quad>& quads, const BedOptions& options) {
+KnowledgeBed::KnowledgeBed(const std::vector<rdf::Quad>& quads, const BedOptions& options)
+    : dialect_{.union_default_graph = options.union_default_graph,
+               .entailment = options.entailment} {
   limits_.fast_paths.eager = options.eager;
   limits_.memory_bytes_max = options.memory_bytes_max;
   if (options.hides_graph) {
@@ -76,7 +79,9 @@ StatusOr<std::string> KnowledgeBed::Answer(sparql::Query query, sparql::ResultFo
 }
 
 StatusOr<Rows> KnowledgeBed::Select(std::string_view text) {
-  QR_ASSIGN_OR_RETURN(sparql::Query query, sparql::ParseQuery(StrCat(kDeclarations, text), {}));
+  QR_ASSIGN_OR_RETURN(sparql::Query query, sparql::ParseQuery(StrCat(kDeclarations, text),
+                                                              {.entailment = dialect_.entailment}));
+  QR_RETURN_IF_ERROR(sparql::ApplyDialect(dialect_, &query));
   QR_ASSIGN_OR_RETURN(const std::string json,
                       Answer(std::move(query), sparql::ResultFormat::kJson));
   QR_ASSIGN_OR_RETURN(const sparql::JsonResults results, sparql::ReadJsonResults(json));
@@ -86,6 +91,22 @@ StatusOr<Rows> KnowledgeBed::Select(std::string_view text) {
     for (const auto& term : row) StrAppend(&line, line.empty() ? "" : " ", CellOf(term));
   }
   return rows;
+}
+
+StatusOr<sparql::UpdateEffect> KnowledgeBed::Evaluate(std::string_view update) {
+  QR_ASSIGN_OR_RETURN(sparql::Update parsed,
+                      sparql::ParseUpdate(StrCat(kDeclarations, update), {}));
+  QR_RETURN_IF_ERROR(sparql::ApplyDialect(dialect_, &parsed).status());
+  if (shards_ == nullptr) return sparql::EvaluateUpdate(parsed, view_, "new", limits_);
+  sparql::GatherOptions options = shards_->Options(limits_);
+  options.grants = grants_;
+  sparql::Gatherer gatherer(std::move(options));
+  StatusOr<sparql::UpdateEffect> effect;
+  QR_RETURN_IF_ERROR(shards_->Await(gatherer.Evaluate([&](const sparql::GatherRun& run) {
+    effect = sparql::EvaluateUpdate(parsed, run.view, "new", run.limits);
+    return effect.status();
+  })));
+  return effect;
 }
 
 StatusOr<sparql::shacl::CommitVerdict> KnowledgeBed::CheckCommit(

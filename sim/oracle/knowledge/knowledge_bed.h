@@ -13,6 +13,7 @@
 
 #include "core/base/status.h"
 #include "core/rdf/term.h"
+#include "sparql/dialect/dialect.h"
 #include "sparql/shacl/commit/commit_check.h"
 #include "sparql/shacl/validation.h"
 #include "sparql/testing/memory_shards.h"
@@ -23,7 +24,7 @@ namespace quadraft::sim::oracle {
 // a literal as its lexical form, and an unbound value as a hyphen.
 using Rows = std::vector<std::string>;
 
-// Returns the quads of a TriG text, in which `:`, `sh:`, `rdf:`, `rdfs:` and `xsd:` are declared.
+// Returns the quads of a TriG text, which may use `:`, `sh:`, `rdf:`, `rdfs:`, `owl:` and `xsd:`.
 std::vector<rdf::Quad> Trig(std::string_view text);
 
 struct BedOptions {
@@ -36,6 +37,9 @@ struct BedOptions {
   // The user may not read the graph `:hidden`.
   bool hides_graph = false;
   size_t memory_bytes_max = sparql::QueryLimits().memory_bytes_max;
+  // Queries and updates match under this regime, and in the merge of all graphs if the flag is set.
+  sparql::Entailment entailment = sparql::Entailment::kSimple;
+  bool union_default_graph = false;
 };
 
 class KnowledgeBed {
@@ -44,6 +48,8 @@ class KnowledgeBed {
 
   // The query may use the prefixes of Trig, and `qr:`, `path:` and `gas:`.
   StatusOr<Rows> Select(std::string_view text);
+  // Returns what the update would write and lock, and changes nothing.
+  StatusOr<sparql::UpdateEffect> Evaluate(std::string_view update);
   // Returns the triples of the report.
   StatusOr<std::vector<rdf::Quad>> Validate(const std::vector<rdf::Quad>& shapes,
                                             sparql::shacl::ValidationOptions options = {});
@@ -57,6 +63,7 @@ class KnowledgeBed {
   StatusOr<std::string> Answer(sparql::Query query, sparql::ResultFormat format);
 
   sparql::QueryLimits limits_;
+  const sparql::Dialect dialect_;
   std::optional<std::vector<auth::Grant>> grants_;
   std::shared_ptr<const store::ReadView> view_;
   std::shared_ptr<sparql::MemoryShards> shards_;

@@ -1,7 +1,8 @@
 // Decides whether the state after an update conforms to the shapes in that state, given that the
 // state before it conformed (docs/adr/0053-shapes-at-commit.md).
 //
-//   QR_ASSIGN_OR_RETURN(CommitVerdict verdict, CheckCommit(schema, view, {.writes = writes}, limits));
+//   QR_ASSIGN_OR_RETURN(CommitVerdict verdict,
+//                       CheckCommit(schema, view, {.writes = writes}, limits));
 //   if (verdict.violations) refuse the update;
 //   else commit it, with verdict.reads among the patterns that it has read.
 //

@@ -1,0 +1,17 @@
+// The planted bugs of inference on demand, in order of name.
+// These are rows of the table in mutant_table.cc, which describes the columns.
+{"hidden-premise-used",
+ "a user gets the ontology that was compiled for a user with other rights",
+ "shapes", "", "//sim/oracle/knowledge:inference_test"},
+{"inferred-twice",
+ "a triple that is stored and also follows from others matches a pattern twice",
+ "shapes", "", "//sim/oracle/knowledge:inference_test"},
+{"premise-not-locked",
+ "an update locks the patterns of its WHERE, but not the triples from which their matches follow",
+ "shapes", "", "//sim/oracle/knowledge:inference_test"},
+{"same-as-one-step",
+ "a name gets the stored triples of its direct aliases, but not those of their aliases",
+ "shapes", "", "//sim/oracle/knowledge:inference_test"},
+{"schema-outlives-change",
+ "a compiled ontology is used although the data has changed since",
+ "shapes", "", "//sim/oracle/knowledge:inference_test"},

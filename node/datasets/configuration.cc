@@ -1,0 +1,164 @@
+#include "node/datasets/configuration.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/base/strings.h"
+#include "core/rdf/syntax.h"
+#include "core/rdf/text.h"
+#include "nlohmann/json.hpp"
+#include "sparql/protocol/form.h"
+#include "sparql/protocol/multipart.h"
+#include "sparql/protocol/negotiate.h"
+
+namespace quadraft::node {
+namespace {
+
+// GraphDB's rule sets between RDFS and OWL 2 RL become the latter, which draws their conclusions
+// about instances.
+constexpr std::pair<std::string_view, std::string_view> kRuleSets[] = {
+    {"empty", "none"},       {"none", "none"},         {"rdfs", "rdfs"},
+    {"rdfsplus", "owl2-rl"}, {"owl-horst", "owl2-rl"}, {"owl-max", "owl2-rl"},
+    {"owl2-rl", "owl2-rl"}};
+
+Status SetRuleSet(std::string_view rule_set, DatasetConfiguration* out) {
+  constexpr std::string_view kOptimized = "-optimized";
+  std::string_view plain = rule_set;
+  if (plain.ends_with(kOptimized)) plain.remove_suffix(kOptimized.size());
+  for (const auto& [name, entailment] : kRuleSets) {
+    if (name != plain) continue;
+    out->entailment = entailment;
+    return OkStatus();
+  }
+  return InvalidArgument("nothing was done: the rule set ", rdf::DescribeText(rule_set),
+                         " is not supported; choose empty, rdfs or owl2-rl");
+}
+
+Status SetName(std::string_view name, DatasetConfiguration* out) {
+  // Fuseki's names may begin with a slash.
+  if (name.starts_with('/')) name.remove_prefix(1);
+  if (!out->name.empty() && out->name != name)
+    return InvalidArgument("nothing was done: the configuration names more than one dataset");
+  out->name = name;
+  return OkStatus();
+}
+
+Status ReadForm(std::string_view form, DatasetConfiguration* out) {
+  QR_ASSIGN_OR_RETURN(const sparql::FormFields fields, sparql::DecodeForm(form));
+  for (const auto& [name, value] : fields) {
+    if (name == "dbName") {
+      QR_RETURN_IF_ERROR(SetName(value, out));
+    } else if (name == "entailment") {
+      out->entailment = value;
+    } else if (name != "dbType" && name != "location") {
+      return InvalidArgument("nothing was done: there is no parameter ", rdf::DescribeText(name),
+                             "; expected dbName, dbType or entailment");
+    }
+  }
+  return OkStatus();
+}
+
+// A parameter is a text, or an object with that text as its `value`.
+std::string TextOfMember(const nlohmann::json& object, const char* name) {
+  const auto found = object.find(name);
+  if (found == object.end()) return {};
+  const nlohmann::json& value = found->contains("value") ? found->at("value") : *found;
+  if (value.is_boolean()) return value.get<bool>() ? "true" : "false";
+  return value.is_string() ? value.get<std::string>() : std::string();
+}
+
+Status ReadJson(std::string_view body, DatasetConfiguration* out) {
+  const nlohmann::json object = nlohmann::json::parse(body, nullptr, /*allow_exceptions=*/false);
+  if (!object.is_object())
+    return InvalidArgument("nothing was done: the configuration is not a JSON object");
+  QR_RETURN_IF_ERROR(SetName(TextOfMember(object, "id"), out));
+  const auto parameters = object.find("params");
+  if (parameters == object.end()) return OkStatus();
+  out->text_index = TextOfMember(*parameters, "enableFtsIndex") == "true";
+  const std::string rule_set = TextOfMember(*parameters, "ruleset");
+  return rule_set.empty() ? OkStatus() : SetRuleSet(rule_set, out);
+}
+
+// The vocabularies have changed their namespaces between versions, so only local names count.
+Status ReadStatement(const rdf::Quad& quad, DatasetConfiguration* out) {
+  const std::string_view predicate = quad.predicate.value, value = quad.object.value;
+  const std::string_view local = predicate.substr(predicate.find_last_of("#/") + 1);
+  if (local == "repositoryID" || local == "rep.id") return SetName(value, out);
+  if (local == "ruleset") return SetRuleSet(value, out);
+  if (local == "enable-fts-index") out->text_index |= value == "true";
+  if (local == "type") out->text_index |= value.ends_with("text#TextDataset");
+  if (local == "sailType" || local == "sail.type") {
+    out->text_index |= value.ends_with("LuceneSail");
+    if (value.ends_with("RDFSInferencer")) out->entailment = "rdfs";
+  }
+  if (local == "reasonerURL") {
+    const std::string_view reasoner = value.substr(value.rfind('/') + 1);
+    if (reasoner.starts_with("OWL")) return SetRuleSet("owl2-rl", out);
+    return SetRuleSet(reasoner.starts_with("RDFS") ? "rdfs" : reasoner, out);
+  }
+  return OkStatus();
+}
+
+Status ReadDocument(rdf::Syntax syntax, std::string_view body, DatasetConfiguration* out) {
+  constexpr std::string_view kFuseki = "http://jena.apache.org/fuseki#";
+  // Fuseki's endpoints have names as well, but only a service has a dataset.
+  std::vector<rdf::Term> services;
+  std::vector<rdf::Quad> names;
+  const auto reader = rdf::NewReader(syntax, {.base = "urn:quadraft:configuration"});
+  reader->OnQuad([&](rdf::Quad&& quad) {
+    if (quad.predicate.value == StrCat(kFuseki, "dataset")) services.push_back(quad.subject);
+    if (quad.predicate.value == StrCat(kFuseki, "name")) names.push_back(quad);
+    return ReadStatement(quad, out);
+  });
+  QR_RETURN_IF_ERROR(reader->Feed(body));
+  QR_RETURN_IF_ERROR(reader->Finish());
+  for (const rdf::Quad& name : names) {
+    if (std::ranges::count(services, name.subject) > 0)
+      QR_RETURN_IF_ERROR(SetName(name.object.value, out));
+  }
+  return OkStatus();
+}
+
+Status ReadParts(std::string_view content_type, std::string_view body, DatasetConfiguration* out) {
+  const std::string boundary = sparql::MediaTypeParameter(content_type, "boundary").value_or("");
+  QR_ASSIGN_OR_RETURN(const std::vector<sparql::BodyPart> parts,
+                      sparql::SplitMultipart(body, boundary));
+  for (const sparql::BodyPart& part : parts) {
+    std::optional<rdf::Syntax> syntax = rdf::SyntaxByExtension(part.file_name);
+    if (!syntax && part.file_name.empty()) continue;
+    QR_RETURN_IF_ERROR(ReadDocument(syntax.value_or(rdf::Syntax::kTurtle), part.body, out));
+  }
+  return OkStatus();
+}
+
+}  // namespace
+
+StatusOr<DatasetConfiguration> ParseDatasetConfiguration(std::string_view content_type,
+                                                         std::string_view body,
+                                                         std::string_view query) {
+  if (body.size() > kConfigurationBytesMax) {
+    return InvalidArgument("nothing was done: a configuration has at most ", kConfigurationBytesMax,
+                           " bytes");
+  }
+  DatasetConfiguration out;
+  QR_RETURN_IF_ERROR(ReadForm(query, &out));
+  if (body.empty()) return out;
+  const std::string type = sparql::MediaTypeOf(content_type);
+  if (type == "application/x-www-form-urlencoded") {
+    QR_RETURN_IF_ERROR(ReadForm(body, &out));
+  } else if (type == "application/json") {
+    QR_RETURN_IF_ERROR(ReadJson(body, &out));
+  } else if (type == "multipart/form-data") {
+    QR_RETURN_IF_ERROR(ReadParts(content_type, body, &out));
+  } else if (const std::optional<rdf::Syntax> syntax = rdf::SyntaxByMediaType(type)) {
+    QR_RETURN_IF_ERROR(ReadDocument(*syntax, body, &out));
+  } else {
+    return InvalidArgument("nothing was done: a configuration is a form, JSON or RDF, and not ",
+                           rdf::DescribeText(type));
+  }
+  return out;
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,66 @@
+// Creates, changes, lists and drops the datasets of a cluster (docs/adr/0055-datasets.md). The
+// caller has checked that the user may do so. Use this on the event loop only.
+//
+//   QR_CO_RETURN_IF_ERROR(co_await datasets.Create("books", "rdfs"));
+#ifndef QUADRAFT_NODE_DATASETS_DATASETS_H_
+#define QUADRAFT_NODE_DATASETS_DATASETS_H_
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/auth/access.h"
+#include "node/base/service.h"
+#include "node/cluster/dataset_records.h"
+#include "node/datasets/parts.h"
+#include "node/datasets/sweeper.h"
+
+namespace quadraft::node {
+
+class Datasets : public Service {
+ public:
+  // This counts `ds` too.
+  static constexpr size_t kDatasetsMax = 10'000;
+  // A list waits this long for the newest records, and then shows what the node has.
+  static constexpr Duration kListTimeout = seconds(1);
+
+  explicit Datasets(const DatasetParts& parts) : parts_(parts), sweeper_(parts_) {}
+
+  void Start() override;
+  void AddGauges(std::vector<Gauge>* out) const override;
+  void AddStatusOfData(JsonObject* status) const override;
+
+  struct Listed {
+    std::string name, entailment;
+    // This is the caller in that dataset.
+    PrincipalPtr by;
+  };
+  // Returns `ds` and then the other datasets by name, as far as `by` may know of them. If `only`
+  // is not empty, the result has no dataset with another name.
+  Task<StatusOr<std::vector<Listed>>> List(PrincipalPtr by, std::string only = {});
+
+  // `entailment` is a value of that setting, or empty for the cluster's. Returns AlreadyExists if
+  // the name is taken, and the errors of ClusterMetadata::Change.
+  Task<Status> Create(std::string name, std::string entailment);
+  // These two return NotFound for a missing dataset, and InvalidArgument for `ds`.
+  Task<Status> SetEntailment(std::string name, std::string entailment);
+  Task<Status> Drop(std::string name);
+
+ private:
+  Task<Status> Freshen();
+  // Makes sure that every node hides the graphs of further datasets before there are any.
+  Task<Status> PrepareCluster();
+  Task<StatusOr<DatasetRecord>> Find(std::string name);
+  // Sets or removes the record of a dataset, on condition that it is as this node knows it.
+  txn::RecordChange ChangeOf(std::string_view name, std::optional<DatasetRecord> record) const;
+  size_t Count(std::string_view folder) const;
+
+  const DatasetParts parts_;
+  DatasetSweeper sweeper_;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_DATASETS_DATASETS_H_

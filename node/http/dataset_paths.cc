@@ -1,0 +1,142 @@
+// The paths that create, list and drop datasets, and their description.
+#include "node/http/dataset_handler.h"
+#include "node/http/path_rows.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr Path kDatasetPaths[] = {
+    {"/$/datasets",
+     "GET, POST",
+     auth::kSee,
+     auth::kAdmin,
+     Call<&DatasetHandler::DatasetsPage>,
+     "Lists and creates datasets, as Fuseki does.",
+     kPlain,
+     {openapi::OnGet("Lists the datasets in which the caller has a right.")
+          .Returns("FusekiDatasets")
+          .See("datasets.md"),
+      openapi::OnPost("Creates a dataset.")
+          .Takes("DatasetConfiguration")
+          .Returns("DatasetChanged 400 422 @commit")
+          .See("datasets.md")}},
+    {"/$/datasets/NAME",
+     "GET, PUT, DELETE",
+     auth::kSee,
+     auth::kAdmin,
+     Call<&DatasetHandler::DatasetsPage>,
+     "Shows, changes or drops a dataset.",
+     kPlain,
+     {openapi::OnGet("Describes a dataset.").Returns("FusekiDataset 400 404").See("datasets.md"),
+      openapi::OnPut("Sets the entailment of a dataset.")
+          .Takes("DatasetConfiguration")
+          .Returns("DatasetChanged 400 404 @commit")
+          .See("datasets.md"),
+      openapi::OnDelete("Drops a dataset with all of its data.")
+          .Returns("DatasetChanged 400 404 @commit")
+          .See("datasets.md")}},
+    {"/$/ping",
+     "GET",
+     auth::kOpen,
+     auth::kOpen,
+     Call<&DatasetHandler::Ping>,
+     "Returns the node's time, as Fuseki does.",
+     kPlain,
+     {openapi::OnGet().Returns("Text")}},
+    {"/$/server",
+     "GET",
+     auth::kSee,
+     auth::kSee,
+     Call<&DatasetHandler::DatasetsPage>,
+     "Returns the node's version and the datasets, as Fuseki does.",
+     kPlain,
+     {openapi::OnGet().Returns("FusekiDatasets")}},
+    {"/rest/repositories",
+     "GET, POST",
+     auth::kSee,
+     auth::kAdmin,
+     Call<&DatasetHandler::DatasetsPage>,
+     "Lists and creates datasets, as GraphDB does.",
+     kPlain,
+     {openapi::OnGet("Lists the datasets in which the caller has a right.")
+          .Returns("GraphDbRepositories")
+          .See("datasets.md"),
+      openapi::OnPost("Creates a dataset.")
+          .Takes("DatasetConfiguration")
+          .Returns("DatasetCreated 400 422 @commit")
+          .See("datasets.md")}},
+    {"/rest/repositories/ID",
+     "GET, PUT, DELETE",
+     auth::kSee,
+     auth::kAdmin,
+     Call<&DatasetHandler::DatasetsPage>,
+     "Shows, creates or drops a dataset, as GraphDB does.",
+     kPlain,
+     {openapi::OnGet("Describes a dataset.")
+          .Returns("GraphDbRepository 400 404")
+          .See("datasets.md"),
+      openapi::OnPut("Creates a dataset.")
+          .Takes("DatasetConfiguration")
+          .Returns("DatasetCreated 400 422 @commit")
+          .See("datasets.md"),
+      openapi::OnDelete("Drops a dataset with all of its data.")
+          .Returns("DatasetChanged 400 404 @commit")
+          .See("datasets.md")}},
+};
+
+constexpr openapi::Parameter kDatasetParameters[] = {
+    {"Quadraft-Dataset", "header", "string",
+     "The name of the dataset. The default is `ds`. The name may also stand before the path, or "
+     "in the place of its `ds`."},
+};
+
+constexpr openapi::RequestBody kDatasetBodies[] = {
+    {"DatasetConfiguration",
+     "The body is a form with `dbName` and `entailment`, or a configuration of Fuseki, RDF4J or "
+     "GraphDB. Only the name, the rule set and the text index are used.",
+     "application/x-www-form-urlencoded application/json multipart/form-data @rdf"},
+};
+
+constexpr openapi::Response kDatasetResponses[] = {
+    {"DatasetChanged", 200, "The dataset has been created, changed or dropped."},
+    {"DatasetCreated", 201, "The dataset has been created."},
+    {"FusekiDatasets", 200, "The body lists the datasets.", "application/json=FusekiServer"},
+    {"FusekiDataset", 200, "The body describes the dataset.", "application/json=FusekiDataset"},
+    {"GraphDbRepositories", 200, "The body lists the datasets.",
+     "application/json=GraphDbRepository[]"},
+    {"GraphDbRepository", 200, "The body describes the dataset.",
+     "application/json=GraphDbRepository"},
+};
+
+constexpr openapi::Schema kDatasetSchemas[] = {
+    {"FusekiServer",
+     "The datasets. Only `/$/server` has the version and the seconds since the start.",
+     "version?:string uptime?:integer datasets:FusekiDataset[]"},
+    {"FusekiDataset",
+     "A dataset, whose name begins with a slash. Without an entailment it follows the setting.",
+     "ds.name:string ds.state:boolean ds.services:FusekiService[] quadraft.entailment?:string"},
+    {"FusekiService", "A protocol, and the paths below the dataset's at which it is served.",
+     "srv.type:string srv.description:string srv.endpoints:string[]"},
+    {"GraphDbRepository", "A dataset, with what the caller may do in it.",
+     "id:string title:string uri:string externalUrl:string local:boolean type:string "
+     "sesameType:string location:string readable:boolean writable:boolean state:string "
+     "params:GraphDbParameters"},
+    {"GraphDbParameters", "The rule set of a dataset that does not follow the setting.",
+     "ruleset?:GraphDbParameter"},
+    {"GraphDbParameter", "A parameter with its value.", "name:string label:string value:string"},
+};
+
+constexpr openapi::Placeholder kDatasetPlaceholders[] = {{"datasets", "The name of the dataset."}};
+
+}  // namespace
+
+ApiPart DatasetApi() {
+  return {.paths = kDatasetPaths,
+          .parameters = kDatasetParameters,
+          .bodies = kDatasetBodies,
+          .responses = kDatasetResponses,
+          .schemas = kDatasetSchemas,
+          .placeholders = kDatasetPlaceholders};
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,252 @@
+// Directed tests of inference on demand. They kill the bugs of core/base/inference_mutants.inc.
+#include <algorithm>
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/base/mutant.h"
+#include "gtest/gtest.h"
+#include "sim/oracle/knowledge/knowledge_bed.h"
+#include "sparql/entailment/ontology_cache.h"
+
+namespace quadraft::sim::oracle {
+namespace {
+
+constexpr auto kRdfs = sparql::Entailment::kRdfsOnDemand, kOwl = sparql::Entailment::kOwlRlOnDemand;
+constexpr size_t kLayouts[] = {0, 5};
+
+const char* const kPets =
+    ":ontology { :Cat rdfs:subClassOf :Pet . :owns rdfs:range :Pet } :tom a :Cat . ";
+
+Rows Sorted(const StatusOr<Rows>& answer) {
+  Rows rows = answer.ok() ? *answer : Rows{std::string(Message(answer.status()))};
+  std::ranges::sort(rows);
+  return rows;
+}
+
+Rows Ask(std::string_view data, std::string_view query, const BedOptions& options) {
+  return Sorted(KnowledgeBed(Trig(data), options).Select(query));
+}
+
+void ExpectKilled(const std::string& bug, const std::function<bool()>& is_right) {
+  EXPECT_TRUE(is_right());
+  SetActiveMutants({bug});
+  EXPECT_FALSE(is_right()) << bug;
+  SetActiveMutants({});
+}
+
+// Answers queries like a node, with one cache for all versions of the data and all users.
+class CachingNode {
+ public:
+  Rows Pets(const std::string& data, const std::string& scope = "", bool hides_graph = false) {
+    return Pets(data, Fingerprint(data), scope, hides_graph);
+  }
+  Rows Pets(const std::string& data, Hash128 version, const std::string& scope,
+            bool hides_graph = false) {
+    KnowledgeBed bed(Trig(data), {.hides_graph = hides_graph, .entailment = kRdfs});
+    bed.limits().ontologies = std::make_shared<const sparql::OntologySource>(
+        sparql::OntologySource{cache_, scope, hides_graph ? "some" : "", version});
+    return Sorted(bed.Select("SELECT ?x { ?x a :Pet }"));
+  }
+  sparql::OntologyCache& cache() { return *cache_; }
+
+ private:
+  const std::shared_ptr<sparql::OntologyCache> cache_ = std::make_shared<sparql::OntologyCache>();
+};
+
+bool Locks(const sparql::UpdateEffect& effect, std::string_view quad_text) {
+  const rdf::Quad quad = Trig(quad_text).front();
+  return std::ranges::any_of(effect.reads, [&quad](const txn::ReadPattern& read) {
+    return read.subject.value_or(quad.subject) == quad.subject &&
+           read.predicate.value_or(quad.predicate) == quad.predicate &&
+           read.object.value_or(quad.object) == quad.object &&
+           read.graph.value_or(quad.graph) == quad.graph;
+  });
+}
+
+TEST(InferenceTest, AnOntologyAppliesToOtherGraphsButTheirFactsDoNot) {
+  const std::string data =
+      ":o { :in a owl:TransitiveProperty } :g { :a :in :b . :b :in :c } :h { :c :in :d }";
+  for (const size_t shards : kLayouts) {
+    const BedOptions options{.shards = shards, .entailment = kOwl};
+    EXPECT_EQ(Ask(data, "SELECT ?g ?y { GRAPH ?g { :a :in ?y } }", options), Rows({"g b", "g c"}));
+    EXPECT_EQ(Ask(data, "SELECT ?y { :a :in ?y }", options), Rows());
+    EXPECT_EQ(Ask(data, "SELECT ?y FROM :g FROM :h { :a :in ?y }", options), Rows({"b", "c", "d"}));
+    EXPECT_EQ(Ask(data, "SELECT ?t { GRAPH :absent { :in a ?t } }", options), Rows());
+    EXPECT_EQ(Ask(data, "SELECT ?g { GRAPH ?g { } }", options), Rows({"g", "h", "o"}));
+    EXPECT_EQ(Ask(data, "SELECT ?y { :a :in ?y }",
+                  {.shards = shards, .entailment = kOwl, .union_default_graph = true}),
+              Rows({"b", "c", "d"}));
+  }
+}
+
+TEST(InferenceTest, TheKeywordMergesAllGraphs) {
+  const std::string query =
+      "ENTAILMENT <http://www.w3.org/ns/entailment/RDFS> SELECT ?x { ?x a :Pet }";
+  for (const size_t shards : kLayouts) {
+    EXPECT_EQ(Ask(kPets, query, {.shards = shards, .entailment = kOwl}), Rows());
+    EXPECT_EQ(Ask(kPets, query, {.shards = shards, .union_default_graph = true}), Rows({"tom"}));
+  }
+}
+
+TEST(InferenceTest, TheQueryMayTurnItOff) {
+  const BedOptions options{.entailment = kRdfs};
+  EXPECT_EQ(Ask(kPets, "SELECT ?c FROM onto:explicit { :tom a ?c }", options), Rows({"Cat"}));
+  EXPECT_EQ(Ask(kPets, "SELECT ?c { GRAPH onto:explicit { :tom a ?c } }", options), Rows({"Cat"}));
+  EXPECT_EQ(
+      Ask(kPets, "ENTAILMENT <http://www.w3.org/ns/entailment/Simple> SELECT ?c { :tom a ?c }",
+          options),
+      Rows({"Cat"}));
+  EXPECT_EQ(Ask(kPets, "SELECT ?c { :tom a ?c }", options).size(), 3u);
+  KnowledgeBed bed(Trig(kPets), {.entailment = kOwl});
+  EXPECT_TRUE(
+      absl::IsUnimplemented(bed.Select("SELECT * FROM onto:disable-sameAs { ?s ?p ?o }").status()));
+}
+
+TEST(InferenceTest, EachTripleCountsOnce) {
+  ExpectKilled("inferred-twice", [] {
+    return Ask(StrCat(kPets, ":tom a :Pet . :ann :owns :tom ."), "SELECT ?x { ?x a :Pet }",
+               {.entailment = kRdfs}) == Rows({"tom"});
+  });
+  EXPECT_EQ(Ask(":g { :a :name 'A' } :h { :a :name 'A' }", "SELECT ?n { ?x :name ?n }",
+                {.entailment = kRdfs, .union_default_graph = true}),
+            Rows({"A"}));
+}
+
+TEST(InferenceTest, NothingFollowsFromADeletedAxiom) {
+  ExpectKilled("schema-outlives-change", [] {
+    CachingNode node;
+    return node.Pets(kPets) == Rows({"tom"}) && node.Pets(":tom a :Cat .").empty();
+  });
+}
+
+TEST(InferenceTest, NothingFollowsFromAHiddenQuad) {
+  ExpectKilled("hidden-premise-used", [] {
+    const std::string data = ":hidden { :Cat rdfs:subClassOf :Pet } :tom a :Cat .";
+    CachingNode node;
+    return node.Pets(data) == Rows({"tom"}) && node.Pets(data, "", /*hides_graph=*/true).empty();
+  });
+  for (const size_t shards : kLayouts) {
+    const BedOptions options{
+        .shards = shards, .hides_graph = true, .entailment = kOwl, .union_default_graph = true};
+    EXPECT_EQ(Ask(StrCat(kPets, ":hidden { :ann :owns :rex . :tom owl:sameAs :max }"),
+                  "SELECT ?x { ?x a :Pet }", options),
+              Rows({"tom"}));
+  }
+}
+
+TEST(InferenceTest, AVersionSparesTheReadingOnlyInItsScope) {
+  CachingNode node;
+  const Hash128 version = Fingerprint("one");
+  EXPECT_EQ(node.Pets(kPets, version, "a"), Rows({"tom"}));
+  EXPECT_EQ(node.Pets(":tom a :Cat .", version, "a"), Rows({"tom"}))
+      << "the ontology is not read again";
+  EXPECT_EQ(node.Pets(":tom a :Cat .", version, "b"), Rows());
+  node.cache().Clear();
+  EXPECT_EQ(node.Pets(":tom a :Cat .", version, "a"), Rows());
+}
+
+TEST(InferenceTest, AliasesAreFollowedToTheEnd) {
+  const std::string data =
+      ":a owl:sameAs :b . :c owl:sameAs :b . :mail a owl:InverseFunctionalProperty . :c :mail 'm' "
+      ". :d :mail 'm' ; :age 41 .";
+  for (const size_t shards : kLayouts) {
+    ExpectKilled("same-as-one-step", [&] {
+      return Ask(data, "SELECT ?n { :a :age ?n }", {.shards = shards, .entailment = kOwl}) ==
+             Rows({"41"});
+    });
+  }
+}
+
+TEST(InferenceTest, EachLimitToOneValueMakesAliases) {
+  for (const char* const limit : {"owl:maxCardinality '01'^^xsd:int", "owl:cardinality 1",
+                                  "owl:allValuesFrom [ owl:oneOf ( :m ) ]"}) {
+    const std::string data =
+        StrCat(":x a [ owl:onProperty :p ; ", limit, " ] ; :p :a , :b . :b :age 41 .");
+    EXPECT_EQ(Ask(data, "SELECT ?n { :a :age ?n }", {.entailment = kOwl}), Rows({"41"})) << limit;
+  }
+}
+
+TEST(InferenceTest, AnAliasOfAClassJoinsItsAxioms) {
+  EXPECT_EQ(Ask(":A rdfs:subClassOf :B . :B owl:sameAs :C . :C rdfs:subClassOf :D .",
+                "SELECT ?c { :A rdfs:subClassOf ?c }", {.entailment = kOwl}),
+            Rows({"B", "C", "D"}));
+}
+
+TEST(InferenceTest, ContradictionsAreIgnoredAndLiteralsStayApart) {
+  const std::string data =
+      ":age a owl:FunctionalProperty . :a :age 1 , 2 ; a owl:Nothing . :b :size 1 .";
+  EXPECT_EQ(Ask(data, "SELECT ?n { :b :size ?n }", {.entailment = kOwl}), Rows({"1"}));
+}
+
+TEST(InferenceTest, AListWithACycleEnds) {
+  const std::string data = ":U owl:unionOf :l . :l rdf:first :A ; rdf:rest :l . :x a :A .";
+  EXPECT_EQ(Ask(data, "SELECT ?x { ?x a :U }", {.entailment = kOwl}), Rows({"x"}));
+}
+
+TEST(InferenceTest, AnUpdateLocksThePremises) {
+  for (const size_t shards : kLayouts) {
+    const auto evaluate = [shards](std::string_view subject) {
+      KnowledgeBed bed(Trig(kPets), {.shards = shards, .entailment = kRdfs});
+      return bed.Evaluate(StrCat("INSERT { :log :saw 1 } WHERE { ", subject, " a :Pet }")).value();
+    };
+    EXPECT_EQ(evaluate(":tom").writes.inserts.size(), 1u);
+    EXPECT_FALSE(Locks(evaluate(":tom"), ":rex :name 'Rex' ."));
+    for (const char* const premise : {":tom a :Cat .", ":ontology { :Cat rdfs:subClassOf :Pet }",
+                                      ":new { :eats rdfs:domain :Pet }"})
+      ExpectKilled("premise-not-locked", [&] { return Locks(evaluate(":tom"), premise); });
+    EXPECT_TRUE(Locks(evaluate(":unknown"), ":ann :owns :unknown ."));
+  }
+}
+
+TEST(InferenceTest, AnOperationSeesTheAxiomsOfEarlierOnes) {
+  for (const size_t shards : kLayouts) {
+    KnowledgeBed bed(Trig(":tom a :Cat ."), {.shards = shards, .entailment = kRdfs});
+    const auto effect = bed.Evaluate(
+        "INSERT DATA { :Cat rdfs:subClassOf :Pet } ; INSERT { :tom :is ?c ; :tag [] } WHERE { :tom "
+        "a ?c MINUS { GRAPH onto:explicit { :tom a ?c } } }");
+    ASSERT_TRUE(effect.ok()) << effect.status();
+    const std::vector<rdf::Quad>& inserts = effect->writes.inserts;
+    for (const rdf::Quad& quad : Trig(":tom :is :Pet , rdfs:Resource ."))
+      EXPECT_EQ(std::ranges::count(inserts, quad), 1);
+    EXPECT_EQ(inserts.size(), 5u);
+  }
+}
+
+std::string ManyPets(int count) {
+  std::string data = StrCat(kPets,
+                            ":chip a owl:InverseFunctionalProperty . :owns a owl:ObjectProperty , "
+                            "owl:FunctionalProperty . ");
+  for (int i = 0; i < count; ++i)
+    StrAppend(&data, ":c", i, " a :Cat ; :chip ", i, " ; :likes :c", i + 1, " . :p", i, " :owns :c",
+              i, " . ");
+  return data;
+}
+
+TEST(InferenceTest, ALookUpReadsOnlyTheNeighbourhood) {
+  const std::vector<rdf::Quad> quads = Trig(ManyPets(2000));
+  for (const sparql::Entailment regime : {kRdfs, kOwl}) {
+    KnowledgeBed bed(quads, {.shards = 5, .entailment = regime});
+    EXPECT_EQ(Sorted(bed.Select("SELECT ?c { :c7 a ?c FILTER(STRSTARTS(STR(?c), 'urn:')) }")),
+              Rows({"Cat", "Pet"}));
+    EXPECT_LT(bed.moved(), 100u);
+  }
+}
+
+TEST(InferenceTest, TheWorkCountsAgainstTheLimits) {
+  const std::vector<rdf::Quad> quads = Trig(ManyPets(5000));
+  KnowledgeBed bed(quads, {.memory_bytes_max = 1 << 20, .entailment = kRdfs});
+  EXPECT_EQ(Sorted(bed.Select("SELECT ?p { ?p :owns :c7 . :c7 a :Pet }")), Rows({"p7"}));
+  EXPECT_EQ(Sorted(bed.Select("SELECT (COUNT(*) AS ?n) { ?c :likes ?d }")), Rows({"5000"}))
+      << "no rule derives it";
+  EXPECT_TRUE(absl::IsResourceExhausted(bed.Select("SELECT ?x { ?x a :Pet }").status()));
+  const std::atomic<bool> cancelled = true;
+  bed.limits().cancelled = &cancelled;
+  EXPECT_TRUE(absl::IsCancelled(bed.Select("SELECT ?c { :c7 a ?c }").status()));
+}
+
+}  // namespace
+
+}  // namespace quadraft::sim::oracle

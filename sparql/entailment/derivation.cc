@@ -1,0 +1,389 @@
+#include "sparql/entailment/derivation.h"
+
+#include <algorithm>
+
+#include "core/base/mutant.h"
+#include "sparql/entailment/axioms.h"
+#include "sparql/own_limit.h"
+
+namespace quadraft::sparql {
+namespace {
+
+// These include the entries in the hash tables.
+constexpr size_t kBytesPerFact = 200, kBytesPerGoal = 96, kBytesPerWaiter = 160;
+constexpr size_t kChargeStepBytes = 16u << 10;
+// One step of a rule counts as this much work (ExecContext::CountWork).
+constexpr size_t kWorkPerRuleStep = 32;
+// Facts, goals and waiters have numbers of 32 bits.
+constexpr size_t kDerivationBytesMax = size_t{UINT32_MAX} * kBytesPerGoal;
+
+constexpr size_t kWithPredicate = 2, kWithAll = 7;
+// The cost of a goal by its shape, in matches of a premise in the ontology.
+constexpr uint64_t kScanCost = uint64_t{1} << 32;
+constexpr uint64_t kGoalCosts[] = {4 * kScanCost, 8, 2 * kScanCost, 2, 16, 4, 12, 1};
+// A class may have very many instances, but fewer than a predicate has triples.
+constexpr uint64_t kInstancesCost = kScanCost / 2;
+
+size_t ShapeOf(const IdTriple& pattern) {
+  size_t shape = 0;
+  for (size_t i = 0; i < 3; ++i) shape |= size_t{pattern[i] != store::kNoTerm} << i;
+  return shape;
+}
+
+// `predicate` is that of the premise in the ids of the ontology, or kNoTerm for a variable.
+uint64_t CostOfGoal(const IdTriple& goal, TermId predicate, const Ontology::Names& names) {
+  const bool has_subject = goal[0] != store::kNoTerm, has_object = goal[2] != store::kNoTerm;
+  // Few terms have aliases. Any other premise of eq-rep-p would read all neighbours of a subject.
+  if (predicate == names.same) return has_subject || has_object ? 1 : kScanCost;
+  // The other relations of the rules are like types, whose objects belong to the ontology.
+  const bool is_type = predicate == names.type || IsRuleId(predicate);
+  if (is_type && !has_subject && has_object) return kInstancesCost;
+  return kGoalCosts[ShapeOf(goal)] + 1;
+}
+
+IdTriple Masked(IdTriple triple, size_t shape) {
+  for (size_t i = 0; i < 3; ++i) {
+    if ((shape >> i & 1) == 0) triple[i] = store::kNoTerm;
+  }
+  return triple;
+}
+
+// A variable predicate does not stand for the relations that only rules know.
+bool ShapeFits(size_t shape, const IdTriple& triple) {
+  return (shape & kWithPredicate) != 0 || !IsRuleId(triple[1]);
+}
+
+// Binds the variables of `atom` to the given terms of `triple`. Returns false if one is bound to
+// another term. It does not look at the atom's constants.
+bool BindVariables(const Atom& atom, const IdTriple& triple, RuleBindings* bindings) {
+  for (size_t i = 0; i < 3; ++i) {
+    if (atom[i].variable < 0 || triple[i] == store::kNoTerm) continue;
+    TermId& bound = (*bindings)[static_cast<size_t>(atom[i].variable)];
+    if (bound != store::kNoTerm && bound != triple[i]) return false;
+    bound = triple[i];
+  }
+  return true;
+}
+
+// `own` is the goal in the ids of the ontology.
+bool ConstantsFit(const Atom& head, const IdTriple& goal, const IdTriple& own) {
+  for (size_t i = 0; i < 3; ++i) {
+    if (head[i].variable >= 0) continue;
+    if (goal[i] == store::kNoTerm ? IsRuleId(head[i].constant) : head[i].constant != own[i])
+      return false;
+  }
+  return true;
+}
+
+bool IsRdfTriple(const IdTriple& triple) {
+  return store::TagOf(triple[1]) == store::IdTag::kIri && !IsRuleId(triple[2]);
+}
+
+}  // namespace
+
+Status Derivation::ForEach(const IdTriple& pattern, StoredTriples::Use use) {
+  if (status_.ok()) status_ = Solve(pattern);
+  QR_RETURN_IF_ERROR(status_);
+  return ForEachFact(
+      pattern, [&](const IdTriple& fact) { return IsRdfTriple(fact) ? use(fact) : OkStatus(); });
+}
+
+Status Derivation::Solve(const IdTriple& pattern) {
+  if (has_whole_closure_) return OkStatus();
+  needs_whole_closure_ = ontology_.depends_on_data();
+  QR_RETURN_IF_ERROR(Demand(pattern).status());
+  // Goals come first, so that a wide one can spare the narrow ones that facts would raise.
+  while (!needs_whole_closure_ && (expanded_ < goals_.size() || taken_ < facts_.size())) {
+    if (expanded_ == goals_.size()) {
+      QR_RETURN_IF_ERROR(TakeNextFact());
+      continue;
+    }
+    const IdTriple goal = goals_[expanded_++];
+    const bool is_further_alias =
+        IsRuleId(goal[1]) && goal[0] != pattern[0] && goal[2] != pattern[0];
+    if (QR_MUTANT("same-as-one-step") && is_further_alias) continue;
+    if (GoalOver(goal, /*strictly=*/true) == kEnd) QR_RETURN_IF_ERROR(Expand(goal));
+  }
+  solved_ = expanded_;
+  used_bytes_ -= waiters_.size() * kBytesPerWaiter;
+  waiters_.clear();
+  last_waiter_.clear();
+  waiter_shapes_ = 0;
+  return needs_whole_closure_ ? ComputeWholeClosure() : OkStatus();
+}
+
+Status Derivation::Charge(size_t bytes) {
+  used_bytes_ += bytes;
+  if (used_bytes_ <= charge_.bytes()) return OkStatus();
+  if (used_bytes_ > kDerivationBytesMax)
+    return OverOwnLimit("inference needs more than ", kDerivationBytesMax, " bytes");
+  // The steps grow, because a query may have a small derivation for each of many graphs.
+  return charge_.Set(used_bytes_ + std::min(used_bytes_, kChargeStepBytes));
+}
+
+uint32_t Derivation::GoalOver(const IdTriple& pattern, bool strictly) const {
+  const size_t own = ShapeOf(pattern);
+  uint32_t earliest = kEnd;
+  for (size_t shape = 0; shape < kShapes; ++shape) {
+    if ((goal_shapes_ >> shape & 1) == 0 || (shape & ~own) != 0) continue;
+    if ((strictly && shape == own) || !ShapeFits(shape, pattern)) continue;
+    const auto found = goal_numbers_.find(Masked(pattern, shape));
+    if (found != goal_numbers_.end()) earliest = std::min(earliest, found->second);
+  }
+  return earliest;
+}
+
+StatusOr<bool> Derivation::Demand(const IdTriple& pattern) {
+  const auto [subject, predicate, object] = pattern;
+  const bool needs_node = predicate == ontology_.names().same;
+  if ((subject != store::kNoTerm && !IsNodeId(subject)) || IsRuleId(object) ||
+      (needs_node && object != store::kNoTerm && !IsNodeId(object))) {
+    return true;
+  }
+  if (const uint32_t goal = GoalOver(pattern, /*strictly=*/false); goal != kEnd)
+    return goal < solved_;
+  QR_RETURN_IF_ERROR(Charge(kBytesPerGoal));
+  goal_numbers_.emplace(pattern, static_cast<uint32_t>(goals_.size()));
+  goals_.push_back(pattern);
+  goal_shapes_ |= 1u << ShapeOf(pattern);
+  return false;
+}
+
+Status Derivation::AddGivenFacts(const IdTriple& goal) {
+  IdTriple wanted = goal;
+  if (goal[1] == ontology_.names().stored_same_as) {
+    QR_ASSIGN_OR_RETURN(wanted[1], stored_->FromOntology(ontology_.names().same_as));
+  }
+  if (wanted[1] != store::kNoTerm && store::TagOf(wanted[1]) != store::IdTag::kIri)
+    return OkStatus();
+  return stored_->ForEach(graphs_, wanted, [&](const IdTriple& triple) {
+    has_read_any_ = true;
+    return AddFact({triple[0], IsRuleId(goal[1]) ? goal[1] : triple[1], triple[2]});
+  });
+}
+
+Status Derivation::Expand(const IdTriple& goal) {
+  QR_RETURN_IF_ERROR(AddGivenFacts(goal));
+  // A goal without variables needs no second proof.
+  if (goal[1] == ontology_.names().stored_same_as || known_.contains(goal)) return OkStatus();
+  IdTriple own{};
+  for (size_t i = 0; i < 3; ++i) {
+    if (goal[i] == store::kNoTerm) continue;
+    QR_ASSIGN_OR_RETURN(own[i], stored_->ToOntology(goal[i]));
+  }
+  const size_t shape = ShapeOf(goal);
+  for (const IdTriple& axiom :
+       ShapeOf(own) == shape ? ontology_.Match(own) : std::span<const IdTriple>()) {
+    if (!ShapeFits(shape, axiom) || IsRuleId(axiom[2])) continue;
+    QR_ASSIGN_OR_RETURN(const IdTriple fact, FromOntology(axiom));
+    QR_RETURN_IF_ERROR(AddFact(fact));
+  }
+  for (const DemandRule& rule : ontology_.rules()) {
+    RuleBindings bindings{};
+    if (!ConstantsFit(rule.head, goal, own) || !BindVariables(rule.head, goal, &bindings)) continue;
+    QR_RETURN_IF_ERROR(Continue(rule, (1u << rule.body.size()) - 1, bindings));
+  }
+  return OkStatus();
+}
+
+Status Derivation::AddFact(const IdTriple& triple) {
+  const bool is_alias = triple[1] == ontology_.names().same;
+  if (!IsNodeId(triple[0]) || (is_alias && !IsNodeId(triple[2]))) return OkStatus();
+  if (!known_.insert(triple).second) return OkStatus();
+  facts_.push_back(triple);
+  if (is_alias && triple[0] != triple[2]) {
+    for (const TermId term : {triple[0], triple[2]}) {
+      QR_ASSIGN_OR_RETURN(const TermId own, stored_->ToOntology(term));
+      needs_whole_closure_ |= ontology_.IsAxiomTerm(own);
+    }
+  }
+  return Charge(kBytesPerFact);
+}
+
+void Derivation::AddToIndex(size_t shape, uint32_t fact) {
+  FactIndex& index = indexes_[shape];
+  uint32_t before = kEnd;
+  if (ShapeFits(shape, facts_[fact])) {
+    before = std::exchange(index.last.try_emplace(Masked(facts_[fact], shape), kEnd).first->second,
+                           fact);
+  }
+  index.before.push_back(before);
+}
+
+// A waiter that is added meanwhile finds the fact in the indexes.
+Status Derivation::TakeNextFact() {
+  const uint32_t number = taken_++;
+  const IdTriple fact = facts_[number];
+  for (size_t shape = 0; shape < kShapes; ++shape) {
+    if (indexes_[shape].built) AddToIndex(shape, number);
+  }
+  for (size_t shape = 0; shape < kShapes; ++shape) {
+    if ((waiter_shapes_ >> shape & 1) == 0 || !ShapeFits(shape, fact)) continue;
+    const auto found = last_waiter_.find(Masked(fact, shape));
+    for (uint32_t at = found == last_waiter_.end() ? kEnd : found->second; at != kEnd;) {
+      const Waiter waiter = waiters_[at];
+      QR_RETURN_IF_ERROR(Resume(waiter, fact));
+      at = waiter.before;
+    }
+  }
+  return OkStatus();
+}
+
+Status Derivation::ForEachFact(const IdTriple& pattern, StoredTriples::Use use) {
+  const size_t shape = ShapeOf(pattern);
+  if (shape == kWithAll) return known_.contains(pattern) ? use(pattern) : OkStatus();
+  FactIndex& index = indexes_[shape];
+  if (!std::exchange(index.built, true)) {
+    for (uint32_t fact = 0; fact < taken_; ++fact) AddToIndex(shape, fact);
+  }
+  const auto found = index.last.find(pattern);
+  for (uint32_t at = found == index.last.end() ? kEnd : found->second; at != kEnd;
+       at = index.before[at]) {
+    // The call may move the facts.
+    const IdTriple fact = facts_[at];
+    QR_RETURN_IF_ERROR(use(fact));
+  }
+  return OkStatus();
+}
+
+StatusOr<IdTriple> Derivation::FromOntology(const IdTriple& triple) {
+  IdTriple in_view;
+  for (size_t i = 0; i < 3; ++i) {
+    QR_ASSIGN_OR_RETURN(in_view[i], stored_->FromOntology(triple[i]));
+  }
+  return in_view;
+}
+
+StatusOr<IdTriple> Derivation::Instantiate(const Atom& atom, const RuleBindings& bindings) {
+  IdTriple pattern;
+  for (size_t i = 0; i < 3; ++i) {
+    if (atom[i].variable >= 0) {
+      pattern[i] = bindings[static_cast<size_t>(atom[i].variable)];
+    } else {
+      QR_ASSIGN_OR_RETURN(pattern[i], stored_->FromOntology(atom[i].constant));
+    }
+  }
+  return pattern;
+}
+
+StatusOr<std::span<const IdTriple>> Derivation::MatchInOntology(const Atom& atom,
+                                                                const RuleBindings& bindings) {
+  IdTriple pattern = {atom[0].constant, atom[1].constant, atom[2].constant};
+  for (size_t i = 0; i < 3; ++i) {
+    const TermId bound =
+        atom[i].variable < 0 ? store::kNoTerm : bindings[static_cast<size_t>(atom[i].variable)];
+    if (bound == store::kNoTerm) continue;
+    QR_ASSIGN_OR_RETURN(pattern[i], stored_->ToOntology(bound));
+    if (pattern[i] == store::kNoTerm) return std::span<const IdTriple>();
+  }
+  return ontology_.Match(pattern);
+}
+
+// Aliases are sought for every term of an answer, so their rules read the ontology first. They then
+// look only at the few properties that can make terms equal.
+StatusOr<Derivation::Choice> Derivation::Choose(const DemandRule& rule, uint32_t open,
+                                                const RuleBindings& bindings) {
+  const Ontology::Names& names = ontology_.names();
+  const bool ontology_first =
+      rule.head[1].constant == names.same && (open & rule.ontology_premises) != 0;
+  Choice best;
+  for (uint32_t i = 0; i < rule.body.size() && best.cost > 0; ++i) {
+    if ((open >> i & 1) == 0) continue;
+    Choice choice{.premise = i};
+    if ((rule.ontology_premises >> i & 1) != 0) {
+      QR_ASSIGN_OR_RETURN(choice.matches, MatchInOntology(rule.body[i], bindings));
+      choice.cost = choice.matches.size();
+    } else if (!ontology_first) {
+      QR_ASSIGN_OR_RETURN(const IdTriple pattern, Instantiate(rule.body[i], bindings));
+      choice.cost = CostOfGoal(pattern, rule.body[i][1].constant, names);
+    }
+    if (choice.cost < best.cost) best = choice;
+  }
+  return best;
+}
+
+// It is as deep as a rule's body is long.
+Status Derivation::Continue(const DemandRule& rule, uint32_t open, const RuleBindings& bindings) {
+  QR_RETURN_IF_ERROR(stored_->context()->CountWork(kWorkPerRuleStep));
+  if (open == 0) return Conclude(rule, bindings);
+  QR_ASSIGN_OR_RETURN(const Choice choice, Choose(rule, open, bindings));
+  Waiter waiter{&rule, bindings, choice.premise, open & ~(1u << choice.premise), kEnd};
+  if ((rule.ontology_premises >> choice.premise & 1) != 0) {
+    for (const IdTriple& axiom : choice.matches) {
+      IdTriple fact{};
+      for (size_t i = 0; i < 3; ++i) {
+        if (rule.body[choice.premise][i].variable < 0) continue;
+        QR_ASSIGN_OR_RETURN(fact[i], stored_->FromOntology(axiom[i]));
+      }
+      QR_RETURN_IF_ERROR(Resume(waiter, fact));
+    }
+    return OkStatus();
+  }
+  QR_ASSIGN_OR_RETURN(const IdTriple pattern, Instantiate(rule.body[choice.premise], bindings));
+  QR_ASSIGN_OR_RETURN(const bool complete, Demand(pattern));
+  if (!complete) {
+    QR_RETURN_IF_ERROR(Charge(kBytesPerWaiter));
+    uint32_t& last = last_waiter_.try_emplace(pattern, kEnd).first->second;
+    waiter.before = std::exchange(last, static_cast<uint32_t>(waiters_.size()));
+    waiters_.push_back(waiter);
+    waiter_shapes_ |= 1u << ShapeOf(pattern);
+  }
+  return ForEachFact(pattern, [&](const IdTriple& fact) { return Resume(waiter, fact); });
+}
+
+Status Derivation::Resume(const Waiter& waiter, const IdTriple& fact) {
+  RuleBindings bindings = waiter.bindings;
+  if (!BindVariables(waiter.rule->body[waiter.premise], fact, &bindings)) return OkStatus();
+  return Continue(*waiter.rule, waiter.open, bindings);
+}
+
+Status Derivation::Conclude(const DemandRule& rule, const RuleBindings& bindings) {
+  if (rule.needs_membership) {
+    const TermId predicate = bindings[static_cast<size_t>(rule.body[0][1].variable)];
+    QR_ASSIGN_OR_RETURN(const bool fires, IsMembership(predicate));
+    if (!fires) return OkStatus();
+  }
+  QR_ASSIGN_OR_RETURN(const IdTriple fact, Instantiate(rule.head, bindings));
+  return AddFact(fact);
+}
+
+StatusOr<bool> Derivation::IsMembership(TermId predicate) {
+  if (const auto known = memberships_.find(predicate); known != memberships_.end())
+    return known->second;
+  QR_ASSIGN_OR_RETURN(const rdf::Term term, stored_->terms().Lookup(predicate));
+  return memberships_[predicate] = IsMembershipProperty(term);
+}
+
+Status Derivation::ComputeWholeClosure() {
+  RuleSet rules;
+  const auto id_of = [this](std::string_view name) {
+    return stored_->FromOntology(ontology_.IdOfName(name));
+  };
+  for (const auto table : RuleTablesOf(ontology_.regime()))
+    QR_RETURN_IF_ERROR(rules.Add(table, id_of));
+  LenientListener listener(ontology_.names().same);
+  Closure closure(stored_->context(), &rules, &listener, /*any_subject=*/false);
+  for (const IdTriple& axiom : ontology_.Match({})) {
+    QR_ASSIGN_OR_RETURN(const IdTriple fact, FromOntology(axiom));
+    QR_RETURN_IF_ERROR(closure.Add(fact));
+  }
+  QR_ASSIGN_OR_RETURN(const TermId type, stored_->FromOntology(ontology_.names().type));
+  QR_ASSIGN_OR_RETURN(const TermId membership,
+                      stored_->FromOntology(ontology_.names().membership_class));
+  QR_RETURN_IF_ERROR(stored_->ForEach(graphs_, {}, [&](const IdTriple& triple) -> Status {
+    has_read_any_ = true;
+    QR_RETURN_IF_ERROR(closure.Add(triple));
+    if (ontology_.regime() != Entailment::kRdfsOnDemand) return OkStatus();
+    QR_ASSIGN_OR_RETURN(const bool is_membership, IsMembership(triple[1]));
+    return is_membership ? closure.Add({triple[1], type, membership}) : OkStatus();
+  }));
+  QR_RETURN_IF_ERROR(closure.Run());
+  for (const IdTriple& triple : closure.all()) {
+    if (IsRdfTriple(triple)) QR_RETURN_IF_ERROR(AddFact(triple));
+  }
+  while (taken_ < facts_.size()) QR_RETURN_IF_ERROR(TakeNextFact());
+  has_whole_closure_ = true;
+  return OkStatus();
+}
+
+}  // namespace quadraft::sparql

@@ -1,0 +1,121 @@
+// Derives those triples of one graph's closure that a query asks for, and little else.
+//
+//   Derivation derivation(&stored, GraphMerge::All());
+//   QR_RETURN_IF_ERROR(derivation.ForEach({subject, type, kNoTerm}, use));
+//
+// A GOAL is a pattern whose matches are wanted. It is answered by the stored triples, by the
+// ontology's closure, and by each rule whose conclusion fits it. Such a rule makes one premise
+// after another a goal, with the terms that it has bound so far, and waits for its matches. This is
+// tabled resolution, which derives what magic sets would. Goals and facts are kept for later calls.
+#ifndef QUADRAFT_SPARQL_ENTAILMENT_DERIVATION_H_
+#define QUADRAFT_SPARQL_ENTAILMENT_DERIVATION_H_
+
+#include <array>
+#include <cstdint>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
+#include "sparql/entailment/ontology.h"
+#include "sparql/entailment/stored_triples.h"
+
+namespace quadraft::sparql {
+
+class Derivation {
+ public:
+  // `stored` has an ontology, and outlives this object.
+  Derivation(StoredTriples* stored, GraphMerge graphs)
+      : stored_(stored),
+        ontology_(stored->ontology()),
+        graphs_(std::move(graphs)),
+        charge_(stored->context()) {}
+
+  // Calls `use` once for each RDF triple of the closure that matches. After an error, which may be
+  // one of the query's limits, all later calls fail, too.
+  Status ForEach(const IdTriple& pattern, StoredTriples::Use use);
+  // Returns true once a stored triple was read.
+  bool has_read_any() const { return has_read_any_; }
+
+ private:
+  static constexpr uint32_t kEnd = UINT32_MAX;
+  // The SHAPE of a pattern has bit i set if position i is given.
+  static constexpr size_t kShapes = 8;
+
+  // A rule that has come as far as its premise `premise`, and has the premises in `open` left.
+  struct Waiter {
+    const DemandRule* rule;
+    RuleBindings bindings;
+    uint32_t premise, open;
+    // This is the previous waiter for the same pattern.
+    uint32_t before;
+  };
+  // The facts with the same terms in the positions of one shape form a list, newest first.
+  struct FactIndex {
+    bool built = false;
+    absl::flat_hash_map<IdTriple, uint32_t> last;
+    std::vector<uint32_t> before;
+  };
+  // The premise that a rule takes next. One of the ontology has its matches.
+  struct Choice {
+    uint32_t premise = 0;
+    uint64_t cost = UINT64_MAX;
+    std::span<const IdTriple> matches;
+  };
+
+  Status Solve(const IdTriple& pattern);
+  // Returns the number of the earliest goal that includes `pattern`, or kEnd.
+  uint32_t GoalOver(const IdTriple& pattern, bool strictly) const;
+  // Returns true if all matches of the pattern are known already.
+  StatusOr<bool> Demand(const IdTriple& pattern);
+  Status Expand(const IdTriple& goal);
+  Status AddGivenFacts(const IdTriple& goal);
+  Status AddFact(const IdTriple& triple);
+  Status TakeNextFact();
+  void AddToIndex(size_t shape, uint32_t fact);
+  // Calls `use` for the facts that have been taken and match.
+  Status ForEachFact(const IdTriple& pattern, StoredTriples::Use use);
+
+  Status Continue(const DemandRule& rule, uint32_t open, const RuleBindings& bindings);
+  Status Resume(const Waiter& waiter, const IdTriple& fact);
+  Status Conclude(const DemandRule& rule, const RuleBindings& bindings);
+  StatusOr<Choice> Choose(const DemandRule& rule, uint32_t open, const RuleBindings& bindings);
+  StatusOr<std::span<const IdTriple>> MatchInOntology(const Atom& atom,
+                                                      const RuleBindings& bindings);
+  StatusOr<IdTriple> Instantiate(const Atom& atom, const RuleBindings& bindings);
+  StatusOr<IdTriple> FromOntology(const IdTriple& triple);
+  StatusOr<bool> IsMembership(TermId predicate);
+  Status ComputeWholeClosure();
+  Status Charge(size_t bytes);
+
+  StoredTriples* const stored_;
+  const Ontology& ontology_;
+  const GraphMerge graphs_;
+  MemoryCharge charge_;
+  size_t used_bytes_ = 0;
+  Status status_;
+  bool has_read_any_ = false;
+  // The first is set when an axiom has turned out to depend on the data.
+  bool needs_whole_closure_ = false, has_whole_closure_ = false;
+
+  // The first `taken_` facts are in the indexes, and their waiters have seen them.
+  std::vector<IdTriple> facts_;
+  uint32_t taken_ = 0;
+  std::array<FactIndex, kShapes> indexes_;
+  // The first `solved_` goals belong to earlier calls, and the first `expanded_` have their rules.
+  std::vector<IdTriple> goals_;
+  uint32_t solved_ = 0, expanded_ = 0;
+  std::vector<Waiter> waiters_;
+  // Bit i is set if some goal, or some waiter, has the shape i.
+  uint32_t goal_shapes_ = 0, waiter_shapes_ = 0;
+
+  // No hash table of this class is ever iterated.
+  absl::flat_hash_set<IdTriple> known_;
+  absl::flat_hash_map<IdTriple, uint32_t> goal_numbers_, last_waiter_;
+  absl::flat_hash_map<TermId, bool> memberships_;
+};
+
+}  // namespace quadraft::sparql
+
+#endif  // QUADRAFT_SPARQL_ENTAILMENT_DERIVATION_H_
