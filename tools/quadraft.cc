@@ -1,6 +1,7 @@
 // quadraft: one binary, node and client. This file is the command line; the commands are in tools/cli.
 #include <CLI/CLI.hpp>
 
+#include <cstdlib>
 #include <iostream>
 #include <sstream>
 #include <string>
@@ -14,12 +15,18 @@
 #include "tools/cli/applications/commands.h"
 #include "tools/cli/backup/flags.h"
 #include "tools/cli/common/commands.h"
+#include "tools/cli/common/dataset_flag.h"
+#include "tools/cli/common/datasets.h"
+#include "tools/cli/common/login.h"
 #include "tools/cli/common/terminal.h"
 #include "tools/cli/common/usage.h"
 #include "tools/cli/common/version.h"
+#include "tools/cli/common/world.h"
+#include "tools/cli/data/infer.h"
 #include "tools/cli/data/validate.h"
 #include "tools/cli/gen/command_line.h"
 #include "tools/cli/operations/commands.h"
+#include "tools/cli/operations/dataset_command.h"
 #include "tools/cli/operations/index_command.h"
 #include "tools/cli/operations/merge_command.h"
 #include "tools/cli/partition/command.h"
@@ -254,10 +261,11 @@ void AddBackup(CLI::App* app, quadraft::cli::BackupOptions* options) {
   backup->add_option("--cluster-name", options->cluster_name, "restore: the name of the new cluster (default: a generated name)");
   backup->add_option("--into", options->into, "restore: fill the running, empty elastic cluster at these URLs instead of a folder")
       ->excludes("--data", "--node", "--shards", "--cluster-name");
+  quadraft::cli::AddBackupDatasetFlags(backup, options);
   backup->add_option("--to-time", options->to_time, "restore: the point in time to restore: 2026-12-22T10:47:56Z, or with an offset such as +01:00; needs the log or the increments that schedule archives")
       ->check([](const std::string& text) { return std::string(text.empty() ? "the value is empty; without this flag the newest moment is restored" : ""); });
   backup->add_option("--to-index", options->to_index, "restore: up to the update with that log_index")->excludes("--to-time")->check(Positive());
-  backup->add_option("--scratch", options->scratch, "verify, and restore --into with the archived log: folder with room for the data (default: the system's temporary folder)");
+  backup->add_option("--scratch", options->scratch, "verify, and restore --into with the archived log or --dataset: folder with room for the data (default: the system's temporary folder)");
   backup->add_option("--every", options->every_s, "schedule: seconds from one backup to the next")->capture_default_str()->check(Positive());
   backup->add_option("--full-every", options->full_every, "schedule: the length of a chain of backups, including the full one")->capture_default_str()->check(Positive());
   backup->add_option("--keep", options->keep, "schedule, prune: the number of backups to keep, along with those that they depend on (prune has no default)")->capture_default_str()->check(Positive())
@@ -357,6 +365,14 @@ void AddQuery(CLI::App* app, quadraft::cli::QueryOptions* query) {
   query_command->add_flag("--estimate", query->estimate, "Show its plan with the expected rows and cost, without running it");
 }
 
+void AddInfer(CLI::App* app, quadraft::cli::InferOptions* options) {
+  CLI::App* command = app->add_subcommand("infer", "Look for contradictions in the merge of all graphs, or store what follows from it (docs/inference.md)");
+  AddCommon(command, &options->common);
+  command->add_flag("--check", options->check, "Look for a contradiction; exits with 1 if there is one");
+  command->add_option("--into", options->into, "Store the triples that follow and are not stored yet in the graph with this IRI")->check(NotEmpty)->excludes("--check");
+  command->add_option("--entailment", options->entailment, "rdfs or owl2-rl")->capture_default_str()->check(CLI::IsMember({"rdfs", "owl2-rl"}));
+}
+
 void AddValidate(CLI::App* app, quadraft::cli::ValidateOptions* options) {
   CLI::App* command = app->add_subcommand("validate", "Validate a graph against SHACL shapes; exits with 1 if it does not conform (docs/shacl.md)");
   AddCommon(command, &options->common);
@@ -387,6 +403,7 @@ struct AllOptions {
   quadraft::cli::ConvertOptions convert;
   quadraft::cli::QueryOptions query, update;
   quadraft::cli::ValidateOptions validate;
+  quadraft::cli::InferOptions infer;
   quadraft::cli::StatusOptions status;
   quadraft::cli::MemberOptions member;
   quadraft::cli::QueriesOptions queries;
@@ -418,10 +435,12 @@ void AddCommands(CLI::App* app, AllOptions* all) {
   CLI::App* update_command = app->add_subcommand("update", "Run a SPARQL update");
   AddQueryOptions(update_command, &all->update, "The update");
   AddValidate(app, &all->validate);
+  AddInfer(app, &all->infer);
   quadraft::cli::AddTransactionCommands(app, AddCommon, &all->others);
   quadraft::cli::AddHistoryCommands(app, AddCommon, &all->others);
   quadraft::cli::AddFeedCommands(app, AddCommon, &all->others);
   quadraft::cli::AddSagaCommands(app, AddCommon, &all->others);
+  quadraft::cli::AddDatasetCommand(app, AddCommon, &all->others);
   quadraft::cli::AddIndexCommand(app, AddCommon, &all->others);
   quadraft::cli::AddMergeCommand(app, AddCommon, &all->others);
   AddStatus(app, &all->status);
@@ -450,6 +469,7 @@ void AddCommands(CLI::App* app, AllOptions* all) {
   quadraft::cli::AddLedgerCommand(app, AddCommon, &all->others);
   quadraft::cli::AddComplianceCommands(app, AddCommon, &all->others);
   app->add_subcommand("check", "Check a history for linearizability (quadraft check --help)");
+  quadraft::cli::AddDatasetFlags(app);
   quadraft::cli::AddExamples(app);
 }
 
@@ -462,6 +482,7 @@ int RunCommand(CLI::App* app, const std::string& name, const AllOptions& all) {
   if (name == "query") return RunQuery(all.query);
   if (name == "update") return RunUpdate(all.update);
   if (name == "validate") return RunValidate(all.validate);
+  if (name == "infer") return RunInfer(all.infer);
   if (name == "member") return RunMember(all.member);
   if (name == "queries") return RunQueries(all.queries);
   if (name == "debug") return RunBundle(all.bundle);
@@ -504,6 +525,10 @@ int main(int argc, char** argv) {
   AddCommands(&app, &all);
   if (const auto code = quadraft::cli::ParseCommandLine(&app, argc, argv)) return *code;
   const std::string name = app.get_subcommands().front()->get_name();
+  const char* const variable = std::getenv(quadraft::cli::kDatasetVariable);
+  const auto dataset = quadraft::cli::ChosenDataset(*app.get_subcommands().front(), variable == nullptr ? "" : variable);
+  if (!dataset.ok()) return quadraft::cli::Complain(dataset.status()), 2;
+  quadraft::cli::SelectDataset(*dataset);
   if (name == "query" || name == "watch" || name == "convert" || name == "audit" || name == "diff" || name == "export" || name == "ledger") terminal.KeepRedirectedOutputExact();
   return RunCommand(&app, name, all);
 }

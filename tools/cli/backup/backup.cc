@@ -10,7 +10,9 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
+#include "core/rdf/dataset_graph.h"
 #include "tools/cli/backup/create.h"
+#include "tools/cli/backup/dataset_restore.h"
 #include "tools/cli/backup/erasure_commands.h"
 #include "tools/cli/backup/erasure_restore.h"
 #include "tools/cli/backup/place.h"
@@ -218,7 +220,7 @@ std::string IncrementsReachText(const RestoreResult& result) {
                 TimeText(result.increments_before_ms));
 }
 
-void PrintRestored(const RestoreResult& result) {
+void WarnOfUnusedArchive(const RestoreResult& result) {
   const node::Restored& restored = result.restored;
   if (restored.behind_gap != LogIndex{}) {
     std::cerr << "quadraft: the entries " << restored.index.Next() << " to "
@@ -230,14 +232,24 @@ void PrintRestored(const RestoreResult& result) {
     std::cerr << "quadraft: the archived log is left out; without --number the newest moment is "
                  "restored\n";
   }
-  std::cout << "restored backup " << result.number << ": " << restored.quads
-            << " quads with digest " << restored.digest.ToHex() << ", as of index "
+}
+
+// `content` says what was restored.
+void PrintRestored(const RestoreResult& result, std::string_view content) {
+  const node::Restored& restored = result.restored;
+  WarnOfUnusedArchive(result);
+  std::cout << "restored backup " << result.number << ": " << content << ", as of index "
             << restored.index << " of the old cluster"
             << (restored.last_time_ms == 0
                     ? std::string()
                     : ", with the archived log up to " + TimeText(restored.last_time_ms))
             << IncrementsReachText(result) << "\n"
             << ErasuresAppliedText(restored.erasures);
+}
+
+void PrintRestored(const RestoreResult& result) {
+  PrintRestored(
+      result, StrCat(result.restored.quads, " quads with digest ", result.restored.digest.ToHex()));
 }
 
 void WarnOfPlainCopy(const BackupOptions& options, const RestoreResult& result,
@@ -258,6 +270,29 @@ Task<int> AskIfEncrypted(Env& env, std::vector<std::string> endpoints, bool* enc
   co_return 0;
 }
 
+int RestoreOneDataset(const BackupOptions& options, const RestoreRequest& request,
+                      const std::vector<std::string>& endpoints, bool is_encrypted) {
+  const std::string& name = options.new_dataset.empty() ? options.dataset : options.new_dataset;
+  const auto result = RestoreDataset(request, {.endpoints = endpoints,
+                                               .name = options.dataset,
+                                               .new_name = name,
+                                               .scratch = options.scratch});
+  if (!result.ok()) return ComplainOfRead(result.status());
+  PrintRestored(result->backup, StrCat(result->quads, " quads of the dataset ", options.dataset));
+  std::cout << "The dataset " << name << " has them now. Prefixes: " << result->prefixes
+            << ". Indexes, which are built in the background: " << result->indexes << ".\n"
+            << "Grants, named feeds and the history are not restored"
+            << (options.dataset == rdf::kFirstDataset
+                    ? ", nor are sagas, ledgers, expiry rules and the merging of graphs.\n"
+                    : ".\n");
+  if (!is_encrypted)
+    WarnOfPlainCopy(options, result->backup, "dataset", "restore into an encrypted cluster");
+  if (result->refused.empty()) return 0;
+  for (const Status& refusal : result->refused) ComplainOfRead(refusal);
+  std::cerr << "quadraft: next: the data is complete; add those prefixes and indexes yourself\n";
+  return 1;
+}
+
 int RestoreInto(const BackupOptions& options, const RestoreRequest& request) {
   const auto endpoints = ParseEndpoints(options.into);
   if (!endpoints.ok()) return Complain(Annotate(endpoints.status(), "--into")), 2;
@@ -266,6 +301,8 @@ int RestoreInto(const BackupOptions& options, const RestoreRequest& request) {
   const int asked = RunFlow(
       options.common, [&](Env& env) { return AskIfEncrypted(env, *endpoints, &is_encrypted); });
   if (asked != 0) return asked;
+  if (!options.dataset.empty())
+    return RestoreOneDataset(options, request, *endpoints, is_encrypted);
   const auto result = RestoreIntoCluster(request, *endpoints, options.scratch);
   if (!result.ok()) return ComplainOfRead(result.status());
   PrintRestored(*result);
@@ -356,6 +393,10 @@ int RunBackup(const BackupOptions& options) {
     return Complain(InvalidArgument("--master-key goes with backup restore only; --backup-key "
                                     "names the key that seals backups")),
            2;
+  }
+  if (options.verb != "restore" && !options.dataset.empty()) {
+    Complain(InvalidArgument("--dataset goes with backup restore only; a backup has all datasets"));
+    return 2;
   }
   if (const Status fit = CheckErasureFlags(options); !fit.ok()) return Complain(fit), 2;
   if (options.verb != "restore") setpriority(PRIO_PROCESS, 0, kNice);

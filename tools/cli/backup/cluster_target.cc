@@ -14,7 +14,7 @@ constexpr Duration kTargetProgressInterval = milliseconds(500);
 constexpr std::string_view kClearLine = "\r\x1b[K";
 
 // Returns an empty list unless `answer` has buckets that ascend from 0.
-std::vector<uint32_t> FirstBucketsIn(const nlohmann::json& answer) {
+std::vector<uint32_t> FirstBucketsOfTarget(const nlohmann::json& answer) {
   std::vector<uint32_t> begins;
   if (!answer.is_object() || !answer.contains("first_buckets")) return begins;
   for (const nlohmann::json& bucket : answer["first_buckets"]) {
@@ -67,7 +67,7 @@ Task<Status> ClusterTarget::Begin(node::RestoredContent content) {
   }
   QR_CO_RETURN_IF_ERROR(body.status());
   const auto answer = nlohmann::json::parse(*body, nullptr, /*allow_exceptions=*/false);
-  std::vector<uint32_t> begins = FirstBucketsIn(answer);
+  std::vector<uint32_t> begins = FirstBucketsOfTarget(answer);
   if (begins.empty()) co_return DataLoss("the answer to POST /restore does not list the shards");
   verified_ = answer.contains("verified") && answer["verified"] == true;
   const std::string plan = answer.contains("partitioner") ? answer["partitioner"].dump() : "";

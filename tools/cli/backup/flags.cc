@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "core/base/strings.h"
+#include "tools/cli/common/datasets.h"
 
 namespace quadraft::cli {
 namespace {
@@ -45,6 +46,23 @@ std::string BackupVerbsHelp() {
     if (!verb.help.empty()) StrAppend(&text, " (", verb.help, ")");
   }
   return text;
+}
+
+void AddBackupDatasetFlags(CLI::App* backup, BackupOptions* options) {
+  const auto is_name = [](const std::string& name) {
+    return std::string(Message(CheckDatasetArgument(name)));
+  };
+  backup
+      ->add_option("--dataset", options->dataset,
+                   "restore: bring back only this dataset, as a new dataset of the cluster at "
+                   "--into, which may be any running cluster")
+      ->check(is_name)
+      ->needs("--into");
+  backup
+      ->add_option("--as", options->new_dataset,
+                   "restore: the name of the new dataset (default: the name in the backup)")
+      ->check(is_name)
+      ->needs("--dataset");
 }
 
 void AddBackupProtectionFlags(CLI::App* backup, BackupOptions* options) {

@@ -14,6 +14,9 @@ std::string BackupVerbsHelp();
 
 void AddBackupProtectionFlags(CLI::App* backup, BackupOptions* options);
 
+// Adds --dataset and --as. The command must have --into already.
+void AddBackupDatasetFlags(CLI::App* backup, BackupOptions* options);
+
 }  // namespace quadraft::cli
 
 #endif  // QUADRAFT_TOOLS_CLI_BACKUP_FLAGS_H_

@@ -412,7 +412,32 @@ StatusOr<node::Restored> FillCluster(const RestoreRequest& request, const Plan& 
                   "command has succeeded");
 }
 
+StatusOr<RestoreResult> AssembleAndUse(const RestoreRequest& request, const std::string& folder,
+                                       const RestoredStateUse& use) {
+  QR_ASSIGN_OR_RETURN(const auto world, RestoreWorld::Open(folder, request));
+  QR_ASSIGN_OR_RETURN(const Plan plan, world->Run(MakePlan(world->plain(), request)));
+  QR_RETURN_IF_ERROR(world->Protect(RestoreWorld::Use::kScratch));
+  Restoration restoration(*world, request, plan);
+  const StatusOr<node::Restored> restored = world->Run(restoration.Assemble());
+  const Status used = restored.ok() ? world->Run(use(world->plain(), restoration.restore().state()))
+                                    : restored.status();
+  world->Shutdown();
+  QR_RETURN_IF_ERROR(used);
+  RestoreResult result = plan.Outline();
+  result.restored = *restored;
+  return result;
+}
+
 }  // namespace
+
+StatusOr<RestoreResult> UseRestoredState(const RestoreRequest& request, const std::string& scratch,
+                                         const RestoredStateUse& use) {
+  QR_ASSIGN_OR_RETURN(const std::string folder, MakeScratchFolder(scratch, "restore"));
+  StatusOr<RestoreResult> result = AssembleAndUse(request, folder, use);
+  std::error_code error;
+  std::filesystem::remove_all(folder, error);
+  return result;
+}
 
 StatusOr<std::string> MakeScratchFolder(const std::string& parent, std::string_view purpose) {
   std::error_code error;

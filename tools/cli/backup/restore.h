@@ -3,6 +3,7 @@
 #ifndef QUADRAFT_TOOLS_CLI_BACKUP_RESTORE_H_
 #define QUADRAFT_TOOLS_CLI_BACKUP_RESTORE_H_
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -59,6 +60,12 @@ StatusOr<RestoreResult> RestoreBackup(const RestoreRequest& request);
 StatusOr<RestoreResult> RestoreIntoCluster(const RestoreRequest& request,
                                            const std::vector<std::string>& endpoints,
                                            const std::string& scratch);
+
+// Puts the backup together in a temporary folder below `scratch`, applies the erasure list, and
+// runs `use` on the resulting state.
+using RestoredStateUse = std::function<Task<Status>(Env& env, const store::GraphState& state)>;
+StatusOr<RestoreResult> UseRestoredState(const RestoreRequest& request, const std::string& scratch,
+                                         const RestoredStateUse& use);
 
 // Makes a folder below `parent`, or below the system's folder for temporary files if that is empty.
 // The caller removes it.

@@ -124,6 +124,7 @@ struct AccountOptions {
   bool default_graph = false, all = false;
   bool deny = false;
   std::string purpose, until;      // The limits of a grant.
+  std::string dataset;             // The dataset of a grant, "*" for all, or empty for ds.
   std::string to = "user";         // Of what kind `name` is.
   std::string text;                // Of auth check: a query or an update.
   std::string output = "table";    // table json
@@ -208,6 +209,8 @@ struct BackupOptions {
   bool erased = false;             // expire: delete all backups that hold erased data.
   bool foreign = false;            // confirm: the place is that of the cluster that this one was restored from.
   bool keep_expired = false;       // restore: keep the graphs whose time to live has ended.
+  std::string dataset;             // restore: the only dataset to bring back, or empty.
+  std::string new_dataset;         // restore: the name that it gets, or empty for its own.
 };
 int RunBackup(const BackupOptions& options);
 

@@ -9,6 +9,7 @@
 
 #include "absl/strings/escaping.h"
 #include "core/auth/grants.h"
+#include "core/rdf/dataset_graph.h"
 #include "tools/cli/common/kept_login.h"
 
 namespace quadraft::cli {
@@ -24,7 +25,18 @@ std::string& StatedPurpose() {
   return *kPurpose;
 }
 
+std::string& DatasetOfRequests() {
+  static auto* const kDataset = new std::string();
+  return *kDataset;
+}
+
 }  // namespace
+
+void SelectDataset(const std::string& name) {
+  DatasetOfRequests() = name == rdf::kFirstDataset ? std::string() : name;
+}
+
+const std::string& SelectedDataset() { return DatasetOfRequests(); }
 
 void StatePurpose(const std::string& purpose) { StatedPurpose() = purpose; }
 
@@ -75,6 +87,7 @@ http::ClientOptions ClientOptionsWithLogin(std::string_view endpoint) {
   const std::string token = headers.empty() ? KeptTokenFor(endpoint) : std::string();
   if (!token.empty()) headers.emplace_back("authorization", StrCat("Bearer ", token));
   if (!StatedPurpose().empty()) headers.emplace_back(auth::kPurposeHeader, StatedPurpose());
+  if (!SelectedDataset().empty()) headers.emplace_back(auth::kDatasetHeader, SelectedDataset());
   return {.headers = std::move(headers)};
 }
 

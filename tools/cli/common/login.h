@@ -28,6 +28,11 @@ StatusOr<http::Headers> LoginHeaders();
 // returns InvalidArgument if the purpose is malformed.
 void StatePurpose(const std::string& purpose);
 
+// All later connections select this dataset. The empty name and `ds` select the first one, for
+// which SelectedDataset returns the empty name.
+void SelectDataset(const std::string& name);
+const std::string& SelectedDataset();
+
 // Of every connection to the node at `endpoint`, as ParseEndpoints has it. RunFlow has complained
 // by then if the environment is wrong.
 http::ClientOptions ClientOptionsWithLogin(std::string_view endpoint);

@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "net/env/epoll_env.h"
 #include "sparql/own_limit.h"
+#include "tools/cli/common/datasets.h"
 #include "tools/cli/common/login.h"
 
 namespace quadraft::cli {
@@ -47,10 +48,16 @@ int RunFlow(const ClientCommon& common, absl::AnyInvocable<Task<int>(Env&)> flow
   if (!env.ok()) return Complain(env.status());
   std::optional<int> code;
   TaskScope tasks;
-  tasks.Spawn([](net::EpollEnv& env, absl::AnyInvocable<Task<int>(Env&)>& flow, std::optional<int>& code) -> Task<void> {
-    code = co_await flow(env);
+  tasks.Spawn([](net::EpollEnv& env, absl::AnyInvocable<Task<int>(Env&)>& flow, std::optional<int>& code,
+                 const ClientCommon& common) -> Task<void> {
+    const Status dataset = co_await CheckSelectedDataset(env, common.endpoint, seconds(common.timeout_s));
+    if (dataset.ok()) {
+      code = co_await flow(env);
+    } else {
+      code = ComplainOfRead(dataset);
+    }
     env.Stop();
-  }(**env, flow, code));
+  }(**env, flow, code, common));
   if (!code.has_value()) (*env)->Run();
   (*env)->loop().Shutdown();
   tasks.DestroyAll();

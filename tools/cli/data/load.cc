@@ -16,6 +16,7 @@
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/control_group.h"
 #include "tools/cli/common/interrupt.h"
+#include "tools/cli/common/login.h"
 #include "tools/cli/common/quantity.h"
 #include "tools/cli/common/version.h"
 #include "tools/cli/common/world.h"
@@ -50,10 +51,15 @@ std::unique_ptr<LoadBatches> NewBatches(size_t batch_bytes, std::string blank_pr
   return batches;
 }
 
+// Returns the name under which notes about this load's destination are kept.
+std::string DestinationOfLoad(const LoadOptions& options) {
+  return SelectedDataset().empty() ? options.graph : StrCat(SelectedDataset(), " ", options.graph);
+}
+
 // Two runs share a journal if they send the same paths to the same endpoints.
 std::string JournalName(const LoadOptions& options, std::vector<std::string> endpoints) {
   std::sort(endpoints.begin(), endpoints.end());
-  std::string name = options.graph;
+  std::string name = DestinationOfLoad(options);
   for (const std::string& endpoint : endpoints) StrAppend(&name, "\n", endpoint);
   for (const std::string& path : options.input.paths) StrAppend(&name, "\n", BaseIriOf(path));
   return name;
@@ -420,7 +426,9 @@ int RunLoad(const LoadOptions& options) {
   const auto files = InspectFiles(inputs->files, reading.file);
   if (!files.ok()) return Complain(files.status()), 2;
   if (const std::string folder = LoadJournal::DefaultFolder(); !folder.empty() && !options.dry_run)
-    reading.blank_nodes = BlankNodeNotes(folder + "/blank-nodes", options.graph);
+    reading.blank_nodes = BlankNodeNotes(folder + "/blank-nodes", DestinationOfLoad(options));
+  // A dry run needs no cluster, so it must not ask for the dataset.
+  if (options.dry_run) SelectDataset("");
   const int code = RunFlow(options.common,
                  [&](Env& env) { return LoadInPasses(env, options, *endpoints, *files, reading); });
   if (code != 0) return code;

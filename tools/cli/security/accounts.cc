@@ -10,10 +10,12 @@
 #include "core/auth/grants.h"
 #include "core/auth/roles.h"
 #include "core/promql/parser.h"
+#include "core/rdf/dataset_graph.h"
 #include "core/rdf/text.h"
 #include "net/http/percent.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
+#include "tools/cli/common/datasets.h"
 #include "tools/cli/common/login.h"
 #include "tools/cli/common/table.h"
 #include "tools/cli/common/world.h"
@@ -224,6 +226,11 @@ StatusOr<auth::Grant> GrantOf(const AccountOptions& options, WallTime now) {
     QR_ASSIGN_OR_RETURN(const std::string end, EndOfGrant(options.until, now));
     StrAppend(&limits, " until ", end);
   }
+  if (!options.dataset.empty() && options.dataset != rdf::kFirstDataset) {
+    if (options.dataset != auth::kAllDatasets)
+      QR_RETURN_IF_ERROR(Annotate(CheckDatasetArgument(options.dataset), "--dataset"));
+    StrAppend(&limits, " in ", options.dataset);
+  }
   const std::string scope = !options.graph.empty()    ? StrCat("graph ", options.graph)
                             : !options.prefix.empty() ? StrCat("prefix ", options.prefix)
                             : options.default_graph   ? std::string("default")
@@ -396,6 +403,10 @@ void AddGrant(CLI::App* app, const AddCommonOptions& common, AccountOptions* opt
                     "after a time such as 30d")
         ->check(not_empty);
   }
+  sub->add_option("--dataset", options->dataset,
+                  "The dataset that has those graphs, or '*' for all datasets (default: ds)")
+      ->envname(kDatasetVariable)
+      ->check(not_empty);
   sub->add_option("--to", options->to, "Whether NAME is a user, a group or a token")
       ->capture_default_str()
       ->check(CLI::IsMember({"user", "group", "token"}));

@@ -222,15 +222,18 @@ void PrintRecord(std::ostream& out, const json& record) {
   std::string time = Cell(record, "time");
   constexpr size_t kToMillis = 23;
   if (time.size() > kToMillis) time = time.substr(0, kToMillis) + "Z";
-  PrintRow(out, {time, Cell(record, "user"), Cell(record, "from"),
-                 StrCat(Cell(record, "method"), " ", Cell(record, "path")), Cell(record, "right"),
+  const std::string dataset = Cell(record, "dataset");
+  const std::string request = StrCat(Cell(record, "method"), " ", Cell(record, "path"),
+                                     dataset.empty() ? "" : " in ", dataset);
+  PrintRow(out, {time, Cell(record, "user"), Cell(record, "from"), request, Cell(record, "right"),
                  Cell(record, "status"), Cell(record, "rows"), details});
 }
 
 constexpr const char* kColumns[] = {
-    "n",      "time",   "node",    "event",   "user",   "groups",      "proof",   "limit", "login",
-    "from",   "method", "path",    "right",   "graphs", "fingerprint", "text",    "rows",  "status",
-    "reason", "index",  "session", "purpose", "over",   "read",        "written", "ended"};
+    "n",           "time",  "node", "event",   "user",   "groups", "proof",
+    "limit",       "login", "from", "method",  "path",   "right",  "graphs",
+    "fingerprint", "text",  "rows", "status",  "reason", "index",  "session",
+    "purpose",     "over",  "read", "written", "ended",  "dataset"};
 
 // RFC 4180. Spreadsheets take a cell that begins like a formula for one, quoted or not: an
 // apostrophe makes it text.

@@ -1,0 +1,96 @@
+#include "tools/cli/backup/dataset_extract.h"
+
+#include <cstdint>
+#include <optional>
+
+#include "core/base/bytes.h"
+#include "core/base/strings.h"
+#include "core/rdf/dataset_graph.h"
+#include "core/rdf/internal_graph.h"
+#include "core/txn/write_set.h"
+#include "node/cluster/cluster_metadata.h"
+#include "node/cluster/dataset_records.h"
+#include "sparql/shacl/commit/shapes_root.h"
+
+namespace quadraft::cli {
+namespace {
+
+constexpr std::string_view kFirstDatasetIndexRecords = "index/named/";
+
+Status MissingDataset(const txn::RecordTable& records, std::string_view name) {
+  std::string names(rdf::kFirstDataset);
+  node::VisitRecords(
+      records, node::kDatasetRecords,
+      [&names](std::string_view other, const std::string&) { StrAppend(&names, ", ", other); });
+  return NotFound("the backup has no dataset ", name, " at that moment, only ", names,
+                  "; --number and --to-time choose an earlier moment");
+}
+
+// The record has the index's number, followed by its definition.
+StatusOr<search::IndexDefinition> IndexInRecord(std::string_view name, std::string_view value) {
+  uint64_t number = 0;
+  if (GetVarint(&value, &number)) {
+    StatusOr<search::IndexDefinition> definition = search::DecodeDefinition(value);
+    if (definition.ok()) {
+      definition->name = name;
+      return definition;
+    }
+  }
+  return DataLoss("this program cannot read the definition of the index ", name);
+}
+
+}  // namespace
+
+StatusOr<DatasetOutline> OutlineOfDataset(const txn::RecordTable& records, std::string_view name) {
+  DatasetOutline outline;
+  std::string prefixes(node::kPrefixRecords);
+  std::string indexes(kFirstDatasetIndexRecords);
+  if (name != rdf::kFirstDataset) {
+    const std::optional<node::DatasetRecord> record = node::FindDataset(records, name);
+    if (!record) return MissingDataset(records, name);
+    outline.id = record->id;
+    outline.entailment = record->entailment;
+    prefixes = StrCat(node::kDatasetPrefixRecords, record->id, "/");
+    indexes = StrCat(node::kDatasetIndexRecords, record->id, "/");
+  }
+  node::VisitRecords(records, prefixes, [&](std::string_view prefix, const std::string& iri) {
+    outline.prefixes.emplace(prefix, iri);
+  });
+  Status readable;
+  node::VisitRecords(records, indexes, [&](std::string_view index, const std::string& value) {
+    StatusOr<search::IndexDefinition> definition = IndexInRecord(index, value);
+    readable.Update(definition.status());
+    if (definition.ok()) outline.indexes.push_back(*std::move(definition));
+  });
+  QR_RETURN_IF_ERROR(readable);
+  return outline;
+}
+
+StatusOr<txn::WriteSetBuilder> DatasetQuads::Take(std::string_view write_set) {
+  QR_ASSIGN_OR_RETURN(const txn::WriteSetParts parts, txn::ParseWriteSet(write_set));
+  txn::WriteSetBuilder data;
+  // These describe the graph of the previous quad. Without a target, its quads are left out.
+  std::optional<uint32_t> graph;
+  std::string own_name;
+  txn::WriteSetBuilder* target = nullptr;
+  for (const txn::WriteSetParts::Numbers& quad : parts.inserts) {
+    if (std::exchange(graph, quad[3]) != quad[3]) {
+      QR_ASSIGN_OR_RETURN(const rdf::Term stored, rdf::DecodeTerm(parts.terms[quad[3]]));
+      const rdf::Term own = rdf::OwnGraphName(stored);
+      own_name = rdf::EncodeTerm(own);
+      target = sparql::shacl::IsShapesRoot(own) ? &shapes_ : &data;
+      if (rdf::IsInternalGraph(stored) || rdf::DatasetOfGraph(stored) != id_) target = nullptr;
+    }
+    if (target == nullptr) continue;
+    target->Insert(
+        {target->AddEncodedTerm(parts.terms[quad[0]]), target->AddEncodedTerm(parts.terms[quad[1]]),
+         target->AddEncodedTerm(parts.terms[quad[2]]), target->AddEncodedTerm(own_name)});
+  }
+  if (shapes_.encoded_bytes_max() > kShapesBytesMax) {
+    return ResourceExhausted("the shapes graph has more than ", kShapesBytesMax,
+                             " bytes, and does not fit into one request");
+  }
+  return data;
+}
+
+}  // namespace quadraft::cli

@@ -1,0 +1,205 @@
+#include "tools/cli/backup/dataset_restore.h"
+
+#include <iostream>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "net/http/percent.h"
+#include "node/indexes/index_request.h"
+#include "node/privacy/restore_erasures.h"
+#include "store/state/snapshot_chunk.h"
+#include "tools/cli/backup/dataset_extract.h"
+#include "tools/cli/backup/restore_world.h"
+#include "tools/cli/common/cluster_client.h"
+#include "tools/cli/common/datasets.h"
+#include "tools/cli/common/dry_run.h"
+#include "tools/cli/common/interrupt.h"
+#include "tools/cli/common/login.h"
+#include "tools/cli/data/load_batches.h"
+#include "tools/cli/data/load_sender.h"
+
+namespace quadraft::cli {
+namespace {
+
+constexpr size_t kDatasetBatchBytes = 4u << 20;
+constexpr Duration kDatasetProgressInterval = milliseconds(500);
+
+Task<StatusOr<std::string>> AskTargetCluster(ClusterClient& client, http::Request request,
+                                             Duration timeout) {
+  QR_CO_ASSIGN_OR_RETURN(http::Response response,
+                         co_await client.Send(std::move(request), timeout));
+  QR_CO_RETURN_IF_ERROR(ErrorOf(response));
+  co_return std::move(response.body);
+}
+
+// This spares the user the wait for the backup. The creation itself decides a race.
+Task<Status> CheckDatasetIsNew(Env& env, const DatasetRestoreOptions& options, Duration timeout) {
+  ClusterClient client(env, options.endpoints);
+  QR_CO_ASSIGN_OR_RETURN(const http::Response response,
+                         co_await client.Send(DatasetRequest("GET", options.new_name), timeout));
+  if (response.status == 404) co_return OkStatus();
+  QR_CO_RETURN_IF_ERROR(ErrorOf(response));
+  co_return AlreadyExists("nothing was done: the cluster has a dataset ", options.new_name,
+                          " already; choose another name with --as");
+}
+
+// Fills the selected dataset, which is new.
+class DatasetFiller {
+ public:
+  DatasetFiller(Env& env, const RestoreRequest& request, const DatasetRestoreOptions& options,
+                const DatasetOutline& outline, RestoredDataset* result)
+      : env_(env),
+        options_(options),
+        outline_(outline),
+        result_(result),
+        shows_progress_(request.shows_progress),
+        timeout_(seconds(request.common.timeout_s)),
+        load_{.common = request.common},
+        advice_(StrCat("the dataset ", options.new_name,
+                       " is incomplete: remove it with `quadraft dataset drop ", options.new_name,
+                       " --yes`, and repeat the restore")),
+        last_words_(StrCat(" quads; ", advice_, "\n")),
+        client_(env, options.endpoints),
+        sender_(env, load_, options.endpoints),
+        quads_(outline.id) {}
+
+  Task<Status> Run(const store::GraphState& state) {
+    const InterruptNotice notice(
+        shows_progress_ ? "\r\x1b[Krestore: stopped after " : "restore: stopped after ",
+        &sender_.stored(), last_words_.c_str());
+    Status status = co_await SendData(state);
+    const Status finished = co_await sender_.Finish();
+    status.Update(finished);
+    if (shows_progress_) std::cerr << "\r\x1b[K";
+    if (!status.ok()) co_return Annotate(status, advice_);
+    co_await SendDefinitions();
+    status = co_await SendShapes();
+    result_->quads = sender_.stored();
+    co_return Annotate(status, StrCat("the dataset ", options_.new_name,
+                                      " has its data, but storing its shapes has failed; store "
+                                      "them yourself, or drop the dataset and repeat the restore"));
+  }
+
+ private:
+  // A wrong guess at the shards costs only speed, so failures are ignored.
+  Task<LoadBatches> BatchesForShards() {
+    const auto shards = co_await AskTargetCluster(client_, RequestTo("GET", "/shards"), timeout_);
+    const auto plan =
+        co_await AskTargetCluster(client_, RequestTo("GET", "/partitioner"), timeout_);
+    const std::string listed = shards.value_or("");
+    co_return LoadBatches(kDatasetBatchBytes, LoadSender::StoredBlankPrefix(),
+                          FirstBucketsIn(listed),
+                          Partitioner::Parse(plan.value_or("")).value_or(Partitioner()));
+  }
+
+  // All batches share one scope of blank nodes, so each label of the backup stays one node.
+  Task<Status> SendData(const store::GraphState& state) {
+    LoadBatches batches = co_await BatchesForShards();
+    node::ChunkTaker take = [&](std::string_view chunk) { return SendChunk(chunk, &batches); };
+    QR_CO_RETURN_IF_ERROR(co_await node::SendPresentState(state, std::move(take)));
+    co_return co_await SendBatches(batches.TakeAll());
+  }
+
+  Task<Status> SendChunk(std::string_view chunk, LoadBatches* batches) {
+    QR_CO_ASSIGN_OR_RETURN(const auto parsed, store::ParseQuadChunk(chunk));
+    if (!parsed) co_return OkStatus();
+    QR_CO_ASSIGN_OR_RETURN(const txn::WriteSetBuilder own, quads_.Take(parsed->writes));
+    batches->Add(own);
+    // Requests must go on while the quads of other datasets are passed over.
+    co_await Sleep(env_.executor(), Duration(0));
+    if (shows_progress_ && env_.clock().Now() - shown_ >= kDatasetProgressInterval) {
+      shown_ = env_.clock().Now();
+      std::cerr << StrCat("\r\x1b[Krestore: ", sender_.stored().load(), " quads stored");
+    }
+    co_return co_await SendBatches(batches->TakeFull());
+  }
+
+  Task<Status> SendBatches(std::vector<LoadBatch> batches) {
+    for (LoadBatch& batch : batches)
+      QR_CO_RETURN_IF_ERROR(co_await SendQuads(std::move(batch.write_set), batch.quads));
+    co_return OkStatus();
+  }
+
+  Task<Status> SendQuads(std::string write_set, uint64_t quads) {
+    return sender_.SendWriteSet(std::move(write_set), quads, [](bool /*counted*/) {});
+  }
+
+  // The cluster may have no room for another index. That must not keep the data from coming back.
+  Task<void> SendDefinitions() {
+    for (const auto& [prefix, iri] : outline_.prefixes) {
+      std::string path = StrCat("/repositories/ds/namespaces/", http::PercentEncode(prefix));
+      if (co_await Define(std::move(path), "text/plain", iri)) ++result_->prefixes;
+    }
+    for (const search::IndexDefinition& index : outline_.indexes) {
+      std::string path = StrCat("/indexes/", http::PercentEncode(index.name));
+      std::string body = node::IndexDefinitionJson(index).dump(
+          -1, ' ', /*ensure_ascii=*/false, nlohmann::json::error_handler_t::replace);
+      if (co_await Define(std::move(path), "application/json", std::move(body))) ++result_->indexes;
+    }
+  }
+
+  Task<bool> Define(std::string path, std::string_view type, std::string body) {
+    const std::string what = StrCat("PUT ", path, " with ", body, " has failed");
+    http::Request request = RequestTo("PUT", std::move(path));
+    request.headers.emplace_back("content-type", type);
+    request.body = std::move(body);
+    const auto answer = co_await AskTargetCluster(client_, std::move(request), timeout_);
+    if (!answer.ok()) result_->refused.push_back(Annotate(answer.status(), what));
+    co_return answer.ok();
+  }
+
+  Task<Status> SendShapes() {
+    const txn::WriteSetBuilder& shapes = quads_.shapes();
+    if (shapes.inserts().empty()) co_return OkStatus();
+    QR_CO_RETURN_IF_ERROR(co_await SendQuads(shapes.Encode(), shapes.inserts().size()));
+    co_return co_await sender_.Finish();
+  }
+
+  Env& env_;
+  const DatasetRestoreOptions& options_;
+  const DatasetOutline& outline_;
+  RestoredDataset* const result_;
+  const bool shows_progress_;
+  const Duration timeout_;
+  const LoadOptions load_;
+  const std::string advice_, last_words_;
+  ClusterClient client_;
+  LoadSender sender_;
+  DatasetQuads quads_;
+  MonotonicTime shown_;
+};
+
+Task<Status> CreateAndFillDataset(Env& env, const store::GraphState& state,
+                                  const RestoreRequest& request,
+                                  const DatasetRestoreOptions& options, RestoredDataset* result) {
+  QR_CO_ASSIGN_OR_RETURN(const DatasetOutline outline,
+                         OutlineOfDataset(state.records(), options.name));
+  ClusterClient client(env, options.endpoints);
+  const auto created =
+      co_await AskTargetCluster(client, DatasetCreation(options.new_name, outline.entailment),
+                                seconds(request.common.timeout_s));
+  QR_CO_RETURN_IF_ERROR(Annotate(created.status(), "no quad was restored"));
+  SelectDataset(options.new_name);
+  DatasetFiller filler(env, request, options, outline, result);
+  co_return co_await filler.Run(state);
+}
+
+}  // namespace
+
+StatusOr<RestoredDataset> RestoreDataset(const RestoreRequest& request,
+                                         const DatasetRestoreOptions& options) {
+  QR_RETURN_IF_ERROR(LoginHeaders().status());
+  QR_ASSIGN_OR_RETURN(const auto asking, RestoreWorld::Open("", request));
+  const Duration timeout = seconds(request.common.timeout_s);
+  QR_RETURN_IF_ERROR(asking->Run(CheckDatasetIsNew(asking->plain(), options, timeout)));
+  RestoredDataset result;
+  const RestoredStateUse fill = [&](Env& env, const store::GraphState& state) {
+    return CreateAndFillDataset(env, state, request, options, &result);
+  };
+  QR_ASSIGN_OR_RETURN(result.backup, UseRestoredState(request, options.scratch, fill));
+  return result;
+}
+
+}  // namespace quadraft::cli
