@@ -2,6 +2,8 @@
 import { signal } from "@preact/signals";
 import type { ComponentType } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { chooseDataset, dataset } from "./api/dataset_choice";
+import { datasetChoices, hasOtherDatasets, missedDataset } from "./api/datasets";
 import { needsLogin } from "./api/http";
 import { logOut, refreshWho, who } from "./api/session";
 import { refreshSimulated, simulated } from "./api/simulation";
@@ -60,6 +62,7 @@ export function App() {
             <a key={one.name} href={linkTo(one.name)} aria-current={one === page ? "page" : undefined}>{one.title}</a>
           ))}
         </nav>
+        <DatasetChoice />
         <Person />
         <label class="theme">
           <span class="hidden">Colours</span>
@@ -70,6 +73,7 @@ export function App() {
           </select>
         </label>
       </header>
+      <MissedDataset />
       <main id="main" tabIndex={-1}>
         {!shown ? null
           : page ? <Loaded key={page.name} page={page} />
@@ -81,6 +85,23 @@ export function App() {
 }
 
 const askWho = () => refreshWho().catch(() => undefined); // Without an answer the page says so itself.
+
+function DatasetChoice() {
+  if (!hasOtherDatasets.value || !who.value || needsLogin.value) return null;
+  return (
+    <span class="dataset">
+      <label for="dataset">Dataset</label>
+      <select id="dataset" value={dataset.value} onChange={(event) => chooseDataset(event.currentTarget.value)}>
+        {datasetChoices.value.map((name) => <option key={name} value={name}>{name}</option>)}
+      </select>
+    </span>
+  );
+}
+
+function MissedDataset() {
+  if (!missedDataset.value) return null;
+  return <Notice kind="error">There is no dataset {missedDataset.value}, or you have no right in it. This window works in {dataset.value} instead.</Notice>;
+}
 
 function Person() {
   const [failed, setFailed] = useState(false);

@@ -3,6 +3,7 @@
 //   const status = await getJson<Status>("/status");
 //   await send("DELETE", "/queries/7");
 import { signal } from "@preact/signals";
+import { datasetHeaders } from "./dataset_choice";
 
 export class ApiError extends Error {
   constructor(
@@ -40,7 +41,7 @@ export async function send(method: string, path: string, options: Options = {}):
 
 async function sendOnce(method: string, path: string, options: Options): Promise<Response> {
   // The second header keeps the browser from asking for a password in a window of its own.
-  const headers: Record<string, string> = { "x-requested-with": "XMLHttpRequest", accept: "application/json", ...options.headers };
+  const headers: Record<string, string> = { "x-requested-with": "XMLHttpRequest", accept: "application/json", ...datasetHeaders(path), ...options.headers };
   if (csrf.value) headers["quadraft-csrf"] = csrf.value;
   try {
     return await fetch(path, { method, headers, body: options.body, signal: options.signal, cache: "no-store" });

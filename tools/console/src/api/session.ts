@@ -1,5 +1,6 @@
 // Who has logged in, and how it is done here.
 import { signal } from "@preact/signals";
+import { settleDataset } from "./datasets";
 import { ApiError, csrf, getJson, needsLogin, send } from "./http";
 
 export type Right = "see" | "read" | "write" | "operate" | "admin";
@@ -17,9 +18,24 @@ export interface WhoAmI {
 
 export const who = signal<WhoAmI | null>(null); // Null: not known yet.
 
+// The rights depend on the dataset, and one in which the user has no right looks absent.
+async function askInDataset(): Promise<WhoAmI> {
+  const ask = () => getJson<WhoAmI>("/whoami", { takes401: true });
+  let answer: WhoAmI;
+  try {
+    answer = await ask();
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.status !== 404) throw error;
+    if (who.value) return anew();
+    if (await settleDataset()) return ask();
+    throw error;
+  }
+  return !who.value && (await settleDataset()) ? ask() : answer;
+}
+
 export async function refreshWho(): Promise<void> {
   try {
-    const answer = await getJson<WhoAmI>("/whoami", { takes401: true });
+    const answer = await askInDataset();
     // Somebody else sees nothing of what was on the page, and nothing that waited for a login is done in his name.
     if (who.value && who.value.name !== answer.name) return await anew();
     csrf.value = answer.csrf ?? "";

@@ -1,4 +1,5 @@
 // What no single request may hold and cannot be cut: the command line streams it.
+import { datasetFlags } from "../../api/dataset_choice";
 import type { Item } from "./item";
 import type { Target } from "./send";
 
@@ -9,7 +10,7 @@ function quoted(text: string): string {
 
 export function loadCommand(items: Item[], target: Target): string {
   const graph = target.kind === "named" ? ` --graph ${quoted(target.graph)}` : "";
-  return `quadraft load -e ${location.origin} ${items.map((item) => quoted(item.name)).join(" ")}${graph}`;
+  return `quadraft load -e ${[location.origin, ...datasetFlags()].join(" ")} ${items.map((item) => quoted(item.name)).join(" ")}${graph}`;
 }
 
 export function TooLarge({ items, target, replace }: { items: Item[]; target: Target; replace: boolean }) {

@@ -1,4 +1,6 @@
 // Gives and revokes rights on graphs.
+import { dataset, firstDataset } from "../../api/dataset_choice";
+import { datasetChoices, hasOtherDatasets } from "../../api/datasets";
 import { send } from "../../api/http";
 import type { Action } from "../../ui/action";
 import { CheckFields, ChoiceField, choicesOf, textOf, textsOf, TextField } from "../../ui/fields";
@@ -19,7 +21,8 @@ function grantIn(values: FormData): string {
   if (rights.length === 0) throw new Error("Choose at least one right.");
   if (named !== (iri !== "")) throw new Error(named ? "Give the IRI." : "This choice of graphs takes no IRI.");
   if (/\s/.test(iri + purpose)) throw new Error("The IRI and the purpose cannot have spaces.");
-  return [textOf(values, "effect"), rights.join(","), purpose && `for ${purpose}`, until && `until ${until}T00:00:00Z`, scope, iri].filter(Boolean).join(" ");
+  const place = textOf(values, "dataset") || firstDataset;
+  return [textOf(values, "effect"), rights.join(","), purpose && `for ${purpose}`, until && `until ${until}T00:00:00Z`, place !== firstDataset && `in ${place}`, scope, iri].filter(Boolean).join(" ");
 }
 
 export function giveGrant(kind: Kind, name: string): Action {
@@ -30,6 +33,9 @@ export function giveGrant(kind: Kind, name: string): Action {
       <>
         <ChoiceField name="effect" label="Effect" choices={choicesOf(["allow", "deny"])} />
         <CheckFields name="rights" label="Rights" choices={["read", "insert", "delete", "manage"]} checked={["read"]} />
+        {hasOtherDatasets.value && (
+          <ChoiceField name="dataset" label="Dataset" value={dataset.value} choices={[...choicesOf(datasetChoices.value), { value: "*", text: "all datasets" }]} />
+        )}
         <ChoiceField name="scope" label="Graphs" choices={scopes} />
         <TextField name="iri" label="IRI" />
         <TextField name="purpose" label="Purpose" hint="If you give one, the grant counts only for requests that state it." />

@@ -1,9 +1,10 @@
-// Changes the accounts, the settings, the stored prefixes and the indexes, and finalizes an upgrade.
+// Changes the accounts, settings, datasets, stored prefixes and indexes, and finalizes an upgrade.
 // The requests are those of the commands, so they need the same rights and are audited alike.
 import { linkTo, place } from "../../router";
 import { ActionHost } from "../../ui/action";
 import "../cluster/cluster.css";
 import { Accounts } from "./accounts";
+import { Datasets } from "./datasets";
 import { Indexes } from "./indexes";
 import "./manage.css";
 import { Prefixes } from "./prefixes";
@@ -13,6 +14,7 @@ import { Upgrade } from "./upgrade";
 const parts = [
   { part: "accounts", title: "Accounts", Content: Accounts },
   { part: "settings", title: "Settings", Content: Settings },
+  { part: "datasets", title: "Datasets", Content: Datasets },
   { part: "prefixes", title: "Prefixes", Content: Prefixes },
   { part: "indexes", title: "Indexes", Content: Indexes },
   { part: "upgrade", title: "Upgrade", Content: Upgrade },

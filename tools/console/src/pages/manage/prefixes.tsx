@@ -21,8 +21,8 @@ async function rowsOf(path: string, signal: AbortSignal) {
 }
 
 async function readPrefixes(ended: AbortSignal): Promise<Stored> {
-  const [repository] = await rowsOf("/repositories", ended);
-  const path = `/repositories/${encodeURIComponent(repository?.["id"]?.value ?? "")}/namespaces`;
+  // As on the other paths, a header selects the window's dataset.
+  const path = "/repositories/ds/namespaces";
   const rows = await rowsOf(path, ended);
   return { path, prefixes: new Map(rows.map((row) => [row["prefix"]?.value ?? "", row["namespace"]?.value ?? ""])) };
 }

@@ -1,5 +1,6 @@
 // Where people ask: the texts they have open, the editor, and what came of the last run.
 import { useEffect, useMemo, useState } from "preact/hooks";
+import { leaving } from "../../api/dataset_choice";
 import { go, place } from "../../router";
 import { said, say } from "./copy";
 import { Editor } from "./editor/editor";
@@ -18,7 +19,7 @@ import { Toolbar } from "./toolbar";
 function useLink(): void {
   const { query, name, union } = place.value.params;
   useEffect(() => {
-    if (!query) return;
+    if (!query || leaving.value) return;
     const same = tabs.value.find((tab) => tab.text === query);
     if (same) choose(same.id);
     else if (!openNew(query, name?.slice(0, 60))) say(`No more than ${tabsMax} tabs: close one, then open the link again`);

@@ -1,4 +1,6 @@
 // The same request in other forms: a link, and commands for a shell.
+import { dataset, datasetFlags, datasetPath } from "../../api/dataset_choice";
+import { hasOtherDatasets } from "../../api/datasets";
 import { linkTo } from "../../router";
 import type { Form } from "./editor/syntax";
 import { parameters, type Options } from "./options";
@@ -8,20 +10,21 @@ const quoted = (text: string) => `'${text.replaceAll("'", `'\\''`)}'`;
 
 export function linkOf(text: string, name: string, options: Options): string {
   const more: Record<string, string> = options.union ? { union: "true" } : {};
+  if (hasOtherDatasets.value) more["dataset"] = dataset.value;
   return `${location.origin}${location.pathname}${linkTo("query", { query: text, name, ...more })}`;
 }
 
 export function curlOf(text: string, form: Form, options: Options): string {
-  if (form === "update") return `curl ${quoted(`${location.origin}/update`)} -H 'Content-Type: application/sparql-update' --data-binary ${quoted(text)}`;
+  if (form === "update") return `curl ${quoted(`${location.origin}${datasetPath()}/update`)} -H 'Content-Type: application/sparql-update' --data-binary ${quoted(text)}`;
   const accept = form === "construct" || form === "describe" ? "text/turtle" : "text/csv";
   return (
-    `curl ${quoted(`${location.origin}/sparql${parameters(options)}`)} -H 'Accept: ${accept}' ` +
+    `curl ${quoted(`${location.origin}${datasetPath()}/sparql${parameters(options)}`)} -H 'Accept: ${accept}' ` +
     `-H 'Content-Type: application/sparql-query' --data-binary ${quoted(text)}`
   );
 }
 
 export function commandOf(text: string, form: Form, options: Options): string {
-  const flags = [`-e ${quoted(location.origin)}`];
+  const flags = [`-e ${quoted(location.origin)}`, ...datasetFlags()];
   if (options.timeoutMs) flags.push(`--timeout ${Math.ceil(options.timeoutMs / 1000)}`);
   if (form === "update") return `quadraft update ${flags.join(" ")} ${quoted(text)}`;
   if (options.freshness === "local") flags.push("--consistency local");
