@@ -1,0 +1,250 @@
+#!/usr/bin/python3
+"""Several datasets on real nodes, together with the other features.
+
+    datasets_test.py QUADRAFT
+
+It runs on one node, and on an elastic cluster in which most shards are remote.
+"""
+
+import contextlib
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import urllib.parse
+
+sys.path.append(str(pathlib.Path(__file__).parents[1] / "bench"))
+from real_cluster import QUERY_HEADERS, UPDATE_HEADERS, Cluster, basic_login, require, run_checks, say  # noqa: E402
+
+PREFIXES = """PREFIX : <urn:e:> PREFIX sh: <http://www.w3.org/ns/shacl#> PREFIX text: <http://jena.apache.org/text#>
+PREFIX rdfs: <http://www.w3.org/2000/01/rdf-schema#> PREFIX root: <http://rdf4j.org/schema/rdf4j#SHACLShapeGraph>
+"""
+EVERYTHING = "SELECT ?g ?s ?o { { ?s :title ?o } UNION { GRAPH ?g { ?s :title ?o } } } ORDER BY ?g ?s ?o"
+FORM = {"Content-Type": "application/x-www-form-urlencoded"}
+
+
+def expect(actual, expected):
+    require(actual == expected, f"got {actual!r:.2000}, expected {expected!r:.2000}")
+
+
+def update(cluster, dataset, text, headers=None, node=1):
+    return cluster.call(node, "POST", f"/{dataset}/update", PREFIXES + text, UPDATE_HEADERS | (headers or {}))
+
+
+def must(cluster, dataset, text, headers=None):
+    answer = update(cluster, dataset, text, headers)
+    require(answer.status // 100 == 2, f"{text}: {answer}")
+    return answer
+
+
+def rows(cluster, dataset, text=EVERYTHING, query=""):
+    answer = cluster.text(cluster.nodes()[-1], "POST", f"/{dataset}/sparql{query}", PREFIXES + text, QUERY_HEADERS)
+    return answer.splitlines()[1:]
+
+
+def run(cluster, *words):
+    return cluster.run(*words, "-e", cluster.endpoints())
+
+
+def titles(name):
+    return [f",urn:e:a,{name} one", f"urn:e:g,urn:e:b,{name} two"]
+
+
+def check_creation(cluster):
+    expect(cluster.call(1, "GET", "/books/sparql?query=ASK%7B%7D").status, 404)
+    run(cluster, "dataset", "create", "books")
+    configuration = '[] <http://www.openrdf.org/config/repository#repositoryID> "films" .'
+    put = (1, "PUT", "/repositories/films", configuration, {"Content-Type": "text/turtle"})
+    expect(cluster.call(*put).status, 204)
+    again = cluster.call(*put)
+    require(again.status == 409 and "REPOSITORY EXISTS" in again.text, str(again))
+    for name, status in (("books", 409), ("ds", 409), ("status", 400), ("a/b", 400), ("", 400)):
+        expect(cluster.call(1, "POST", "/$/datasets", f"dbType=mem&dbName={name}", FORM).status, status)
+    for path, status in (("/$/datasets/ds", 400), ("/$/datasets/none", 404), ("/repositories/films?dry-run=true", 400)):
+        expect(cluster.call(1, "DELETE", path).status, status)
+    for node in cluster.nodes():
+        expect([one["ds.name"] for one in cluster.get(node, "/$/datasets")["datasets"]], ["/ds", "/books", "/films"])
+    require("films" in cluster.text(1, "GET", "/repositories", headers={"Accept": "text/csv"}), "films is not listed")
+    expect(cluster.call(1, "GET", "/books/data", headers={"Quadraft-Dataset": "films"}).status, 400)
+    expect(cluster.call(1, "GET", "/sagas", headers={"Quadraft-Dataset": "films"}).status, 400)
+
+
+def check_isolation(cluster):
+    for name in ("ds", "books", "films"):
+        must(cluster, name, f"INSERT DATA {{ :a :title '{name} one' GRAPH :g {{ :b :title '{name} two' }} }}")
+    for name in ("ds", "books", "films"):
+        expect(rows(cluster, name), titles(name))
+        expect(cluster.text(1, "GET", f"/repositories/{name}/size"), "2")
+        expect(len(cluster.text(1, "GET", f"/{name}/get", headers={"Accept": "application/n-quads"}).splitlines()), 2)
+    for name in ("ds", "films"):
+        expect(json.loads(must(cluster, name, "DROP ALL").text)["deleted"], 2)
+        expect(rows(cluster, "books"), titles("books"))
+        must(cluster, name, f"INSERT {{ :a :title '{name} one' GRAPH :g {{ :b :title '{name} two' }} }} WHERE {{}}")
+    must(cluster, "films", "COPY :g TO :h ; INSERT { :h :about ?g } WHERE { GRAPH ?g { :b ?p ?o } }")
+    expect(rows(cluster, "films", "SELECT ?g { ?s :about ?g GRAPH ?g { ?x ?p ?o } } ORDER BY ?g"), ["urn:e:g", "urn:e:h"])
+    must(cluster, "films", "DROP GRAPH :h")
+    expect(rows(cluster, "films"), titles("films"))
+    expect(update(cluster, "ds", "INSERT DATA { GRAPH <urn:quadraft:dataset:x> { :a :p 1 } }").status, 400)
+    with cluster.request(1, "POST", "/films/store", "<urn:e:a> <urn:e:p> 1 .", {"Content-Type": "text/turtle"}) as created:
+        location = urllib.parse.urlsplit(created.getheader("Location")).path
+    require("urn:e:p" in cluster.text(1, "GET", location), f"{location} lacks its triple")
+    require("/films/sparql" in cluster.text(1, "GET", "/films/sparql"), "the description names another endpoint")
+    file = cluster.folder / "many.nq"
+    file.write_text("".join(f'<urn:e:s{n}> <urn:e:n> "{n}" <urn:e:many> .\n' for n in range(12_000)))
+    run(cluster, "load", str(file), "--dataset", "films", "--quiet")
+    count = "SELECT (COUNT(*) AS ?n) { GRAPH :many { ?s ?p ?o } }"
+    expect([rows(cluster, name, count) for name in ("ds", "films")], [["0"], ["12000"]])
+
+
+def check_history_and_feeds(cluster):
+    cluster.text(1, "PUT", "/books/feeds/mirror")
+    expect(cluster.call(1, "GET", "/feeds/mirror").status, 404)
+    before = json.loads(must(cluster, "ds", "INSERT DATA { :x :note 'in ds' }").text)["log_index"]
+    must(cluster, "books", "INSERT DATA { GRAPH :g { :x :note 'in books' } }")
+    must(cluster, "films", "INSERT DATA { GRAPH :g { :x :note 'in films' } }")
+    for path in ("/books/changes?feed=mirror", f"/books/diff?from={before}&graph=urn:e:g"):
+        changes = [line for line in cluster.text(1, "GET", path).splitlines() if line.startswith(("A ", "D "))]
+        expect(changes, ['A <urn:e:x> <urn:e:note> "in books" <urn:e:g> .'])
+    require("urn:e:x" not in cluster.text(1, "GET", f"/diff?from={before}"), "ds shows the changes of others")
+    expect(rows(cluster, "books", "SELECT ?o { GRAPH :g { :x ?p ?o } }", f"?at={before}"), [])
+    cluster.text(1, "DELETE", "/books/feeds/mirror")
+
+
+def check_sessions_and_transactions(cluster):
+    session = {"Quadraft-Session": json.loads(cluster.text(1, "POST", "/sessions"))["session"], "Quadraft-Sequence": "1"}
+    text = "INSERT DATA { :once :p 1 }"
+    expect([update(cluster, "books", text, session).outcome for _ in range(2)], ["done", "repeated"])
+    require(update(cluster, "films", text, session).status // 100 == 4, "a sequence counts for two datasets")
+    for writer, status in (("films", 200), ("books", 409)):
+        name = json.loads(cluster.text(1, "POST", "/books/transactions"))["transaction"]
+        inside = {"Quadraft-Transaction": name}
+        cluster.text(cluster.nodes()[-1], "POST", "/books/sparql", PREFIXES + "ASK { :t :p ?o }", QUERY_HEADERS | inside)
+        expect(cluster.call(1, "POST", "/sparql", "ASK {}", QUERY_HEADERS | inside).status, 400)
+        must(cluster, "books", "INSERT DATA { :u :p 1 }", inside)
+        must(cluster, writer, "INSERT DATA { :t :p 1 }")
+        expect(cluster.call(1, "POST", f"/books/transactions/{name}/commit").status, status)
+
+
+def check_own_schemas(cluster):
+    cluster.text(1, "PUT", "/repositories/books/namespaces/e", "urn:e:")
+    expect(cluster.call(1, "GET", "/repositories/ds/namespaces/e").status, 404)
+    must(cluster, "books", "INSERT DATA { GRAPH root: { :S sh:targetSubjectsOf :title ; sh:path :title ; sh:maxCount 1 } }")
+    second = "INSERT DATA { :a :title 'more' }"
+    for node in cluster.nodes():
+        expect(update(cluster, "books", second, node=node).status, 409)
+    must(cluster, "ds", second + " ; DELETE DATA { :b :title 'absent' }")
+    must(cluster, "ds", second.replace("INSERT", "DELETE"))
+
+    run(cluster, "dataset", "set", "books", "--entailment", "rdfs")
+    must(cluster, "films", "INSERT DATA { :Novel rdfs:subClassOf :Film . :a a :Novel }")
+    must(cluster, "books", "INSERT DATA { :Novel rdfs:subClassOf :Book . :a a :Novel }")
+    kinds = "SELECT ?c { :a a ?c VALUES ?c { :Book :Film } }"
+    expect([rows(cluster, name, kinds) for name in ("books", "films")], [["urn:e:Book"], []])
+    expect(rows(cluster, "films", kinds, "?entailment=rdfs"), ["urn:e:Film"])
+
+    cluster.text(1, "PUT", "/books/indexes/titles", '{"kind": "text", "analyzer": "keyword"}')
+    cluster.text(1, "PUT", "/films/indexes/titles", '{"kind": "text"}')
+    expect([len(cluster.get(1, f"/{name}/indexes")) for name in ("ds", "books", "films")], [0, 1, 1])
+    search = "SELECT ?s { ?s text:query 'one' }"
+    expect([rows(cluster, name, search) for name in ("ds", "books", "films")], [["urn:e:a"], [], ["urn:e:a"]])
+    require(json.loads(cluster.text(1, "POST", "/films/indexes/titles/verify"))["sound"], "the index is not sound")
+
+
+def check_erasure_and_backups(stack, cluster):
+    must(cluster, "books", "INSERT DATA { :eve :p 1 GRAPH :eve { :x :p 2 } }")
+    backups = str(cluster.folder / "backups")
+    run(cluster, "backup", "create", backups)
+    run(cluster, "erase", "--subject", "urn:e:eve")
+    gone = "SELECT * { { :eve ?p ?o } UNION { GRAPH :eve { ?s ?p ?o } } }"
+    expect(rows(cluster, "books", gone), [])
+    run(cluster, "backup", "create", backups)
+
+    cluster.run("backup", "restore", backups, "--number", "1", "--dataset", "books", "--as", "copy", "--into", cluster.endpoints())
+    whole = Cluster(stack, cluster.program, 1)
+    whole.found(1, "--shards", "2", "--replicas", "1")
+    whole.run("backup", "restore", backups, "--number", "1", "--into", whole.endpoints())
+    for there, name in ((cluster, "copy"), (whole, "books")):
+        expect((rows(there, name), rows(there, name, gone)), (titles("books"), []))
+        expect(there.text(1, "GET", f"/repositories/{name}/namespaces/e"), "urn:e:")
+        expect(len(there.get(1, f"/{name}/indexes")), 1)
+        expect(update(there, name, "INSERT DATA { :a :title 'more' }").status, 409)
+    expect(rows(whole, "ds"), titles("ds"))
+
+
+def check_drop(cluster):
+    def stored():
+        return sum(cluster.metric(node, "quadraft_dropped_dataset_quads_total") for node in cluster.nodes())
+
+    quads = int(cluster.text(1, "GET", "/repositories/films/size"))
+    run(cluster, "dataset", "drop", "films", "--yes")
+    for node in cluster.nodes():
+        expect(update(cluster, "films", "INSERT DATA { :a :p 1 }", node=node).status, 404)
+    run(cluster, "dataset", "create", "films")
+    expect((rows(cluster, "films"), cluster.get(1, "/films/indexes")), ([], []))
+    cluster.wait_for("the dropped quads are gone", lambda: stored() == quads)
+    if len(cluster.nodes()) > 1:
+        shard = str(cluster.get(1, "/shards")[0]["shard"])
+        cluster.wait_for("a split", lambda: run(cluster, "shard", "split", shard))
+    for node in cluster.nodes():
+        cluster.stop(node)
+        cluster.start(node)
+    cluster.wait_until_ready()
+    expect([cluster.wait_for("an answer", lambda: rows(cluster, name)) for name in ("ds", "books")], [titles("ds"), titles("books")])
+
+
+def check_graphdb_client(cluster):
+    modules = pathlib.Path(os.environ.get("QUADRAFT_SERVERS", "")) / "../share/npm-clients/node_modules"
+    if not (modules / "graphdb").is_dir():
+        say("UNAVAILABLE: npm's graphdb is not installed")
+        return
+    script = pathlib.Path(__file__).parent / "lib/clients/graphdb_repositories.js"
+    variables = os.environ | {"NODE_PATH": str(modules), "NO_PROXY": "127.0.0.1", "no_proxy": "127.0.0.1"}
+    command = ["node", str(script), f"http://127.0.0.1:{cluster.http_ports[1]}"]
+    done = subprocess.run(command, env=variables, capture_output=True, text=True, check=False)
+    require(done.returncode == 0, f"npm's graphdb: {done.stderr}")
+    say("graphdb has created, filled and dropped a repository")
+
+
+def check_rights(cluster):
+    password = cluster.folder / "password"
+    password.write_text("a password that is long enough")
+    for name, role in (("root", "admin"), ("reader", "reader"), ("tenant", "none")):
+        run(cluster, "user", "add", name, "--role", role, "--password-file", str(password))
+    run(cluster, "grant", "tenant", "read,insert", "--graph", "urn:e:g", "--dataset", "books")
+    run(cluster, "config", "set", "auth", "required")
+    cluster.wait_for("logins are required", lambda: update(cluster, "books", "DROP GRAPH :none").status == 401)
+    cluster.login = f"tenant:{password.read_text()}"
+    expect(rows(cluster, "books"), titles("books")[1:])
+    must(cluster, "books", "INSERT DATA { GRAPH :g { :c :p 1 } }")
+    with cluster.request(1, "GET", "/books/changes", headers={"Accept": "text/event-stream"}) as stream:
+        as_root = {"Authorization": basic_login(f"root:{password.read_text()}")}
+        cluster.text(1, "PUT", "/users/late", '{"role": "none"}', as_root)
+        must(cluster, "books", "INSERT DATA { GRAPH :g { :c :p 2 } }")
+        events = (line for line in stream if line.strip() in (b"event: change", b"event: end"))
+        expect(next(events).strip(), b"event: change")
+    for name, status in (("books", 403), ("ds", 403), ("copy", 404), ("nowhere", 404)):
+        expect(update(cluster, name, "INSERT DATA { :c :p 1 }").status, status)
+    expect([one["id"] for one in cluster.get(1, "/rest/repositories")], ["books"])
+    expect(cluster.call(1, "DELETE", "/repositories/books").status, 403)
+    cluster.login = f"reader:{password.read_text()}"
+    expect((rows(cluster, "ds"), cluster.call(1, "GET", "/books/data").status), (titles("ds"), 404))
+    expect(cluster.call(1, "GET", "/copy/data", headers=as_root).status, 200)
+
+
+def main():
+    for size, flags in ((1, ()), (3, ("--shards", "4", "--replicas", "1"))):
+        with contextlib.ExitStack() as stack:
+            cluster = Cluster(stack, sys.argv[1], size)
+            cluster.found(size, *flags)
+            cluster.wait_for("the formats are final", lambda: run(cluster, "upgrade", "finalize"))
+            for check in (check_creation, check_isolation, check_history_and_feeds, check_sessions_and_transactions, check_own_schemas):
+                check(cluster)
+            check_erasure_and_backups(stack, cluster)
+            for check in (check_drop, check_graphdb_client, check_rights):
+                check(cluster)
+            say(f"datasets on {size} node(s): ok")
+
+
+if __name__ == "__main__":
+    sys.exit(run_checks(main))
