@@ -188,6 +188,22 @@ TEST_P(QuadIndexTest, OldVersionsGoAndReadsFromTheHorizonOnStay) {
   EXPECT_GE(index->horizon(), horizon);
 }
 
+TEST_P(QuadIndexTest, AMergeThatLeavesNoRowKeepsItsHorizonAcrossARestart) {
+  const IdQuad quad = RandomQuad();
+  for (const uint64_t at : {1, 2}) {
+    const std::vector<QuadChange> changes{{quad, Timestamp(at)}};
+    index->Add(changes);
+    KvBatch nothing;
+    ASSERT_TRUE(index->Fold(&nothing).ok());
+  }
+  index->AllowDropBefore(Timestamp(2), /*live_quads=*/0);
+  index->MergeAll();
+  env.RunUntilIdle();
+  ASSERT_TRUE(index->runs()->stored.empty());
+  Open();
+  EXPECT_EQ(index->horizon(), Timestamp(2));
+}
+
 TEST_P(QuadIndexTest, WhenEverythingWentNothingIsLeft) {
   for (int i = 0; i < 20; ++i) Step(6);
   ++now;

@@ -48,11 +48,11 @@ std::vector<StoredRuns> ByKind(const StoredRuns& runs) {
 }
 
 // A run records the horizon of the versions that were dropped on the way to it. If no rows are left
-// to make a run, a dense store records it in this key, which is swept with the space.
+// to make a run, this key records it, and is swept with the space. Older programs ignore the key.
 std::string HorizonKey(SpaceId space) { return SpacePrefix(kNextRunKind, space) + 'h'; }
 
-void PutHorizon(SpaceId space, const RunShape& shape, Timestamp horizon, KvBatch* batch) {
-  if (!shape.packed || space == kDenseDictionarySpace || horizon == Timestamp()) return;
+void PutHorizon(SpaceId space, Timestamp horizon, KvBatch* batch) {
+  if (space == kDictionarySpace || space == kDenseDictionarySpace || horizon == Timestamp()) return;
   std::string value;
   PutFixed<uint64_t>(&value, horizon.value());
   batch->Put(HorizonKey(space), value);
@@ -143,7 +143,7 @@ Status RunStore::AddAll(std::span<RunWriter* const> writers, KvBatch* more) {
     KvBatch own;
     if (writer->rows() > 0) one.run = writer->Finish(&own);
     batch.Append(own);
-    if (one.run == nullptr) PutHorizon(space_, options_.shape, horizon, &batch);
+    if (one.run == nullptr) PutHorizon(space_, horizon, &batch);
   }
   if (QR_MUTANT("applied-index-written-apart")) QR_RETURN_IF_ERROR(failed_ = kv_.Write(more, false));
   batch.Append(*more);
@@ -476,7 +476,7 @@ Status RunStore::FinishMerge() {
   KvBatch batch;
   std::shared_ptr<const StoredRun> run;
   if (run_rows > 0) run = task->copier.writer().Finish(&batch);
-  if (run == nullptr) PutHorizon(space_, options_.shape, std::max(horizon_, horizon), &batch);
+  if (run == nullptr) PutHorizon(space_, std::max(horizon_, horizon), &batch);
   QR_RETURN_IF_ERROR(Retire(task->inputs, &batch));
   QR_RETURN_IF_ERROR(kv_.Write(&batch, false));
   SIM_SOMETIMES(true, "runs-merged");
