@@ -100,6 +100,7 @@ TEST(ShapesMutantTest, InvalidUpdatesQueueOnAHotSubject) {
     ShapedCluster cluster(1, kOneValueShape);
     const std::string one = cluster.SubjectIn(0), other = cluster.SubjectIn(1);
     std::vector<http::Request> requests;
+    requests.reserve(40);
     for (int i = 0; i < 40; ++i) {
       requests.push_back(SimCluster::UpdateRequest(StrCat(
           "DELETE { ", one, " <urn:n> ?n } INSERT { ", one, " <urn:n> ", i, " . ", other,

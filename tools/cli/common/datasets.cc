@@ -50,7 +50,7 @@ http::Request DatasetChange(std::string_view name, std::string_view entailment) 
 }
 
 Task<Status> CheckSelectedDataset(Env& env, std::string endpoints, Duration timeout) {
-  const std::string name = SelectedDataset();
+  const std::string& name = SelectedDataset();
   if (name.empty()) co_return OkStatus();
   StatusOr<std::vector<std::string>> addresses = ParseEndpoints(endpoints);
   if (!addresses.ok()) co_return OkStatus();
