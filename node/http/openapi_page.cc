@@ -53,7 +53,15 @@ void AppendOverview(std::string* page) {
     const auth::Right first = RightFor(path, operations.front().method);
     const auth::Right last = RightFor(path, operations.back().method);
     std::string right(auth::NameOf(first));
-    if (last != first) StrAppend(&right, " for GET, otherwise ", auth::NameOf(last));
+    if (last != first) {
+      right += " for GET, ";
+      for (const auto& operation : operations) {
+        const auth::Right own = RightFor(path, operation.method);
+        if (own != first && own != last)
+          StrAppend(&right, auth::NameOf(own), " for ", operation.method, ", ");
+      }
+      StrAppend(&right, "otherwise ", auth::NameOf(last));
+    }
     StrAppend(page, "| `", TemplateOf(path), "` | ", path.methods, " | ", right, " | ", path.says,
               " |\n");
   }
