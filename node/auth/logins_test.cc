@@ -121,11 +121,12 @@ TEST_F(LoginsTest, EveryPathMethodRoleAndWayOfLoggingIn) {
   for (const Path& path : Paths()) {
     std::string at(path.pattern);
     if (at.ends_with("...")) at.replace(at.size() - 3, 3, "x");
+    if (at.starts_with("/repositories/ID")) at.replace(at.find("ID"), 2, "ds");
     for (const std::string method : {"GET", "POST", "PUT", "DELETE"}) {
       if (!Takes(path, method)) continue;
       // These would change what the rest of the test relies on, or never end.
       if (at == "/backup/log" || (at == "/drain" && method == "POST")) continue;
-      const auth::Right right = IsReading(method) ? path.reads : path.writes;
+      const auth::Right right = RightFor(path, method);
       const std::string what = StrCat(method, " ", at);
       const http::Response nobody = Call(method, at, "");
       EXPECT_EQ(nobody.status == 401, right != auth::kOpen) << what << ": " << nobody.status;
@@ -140,8 +141,10 @@ TEST_F(LoginsTest, EveryPathMethodRoleAndWayOfLoggingIn) {
           // The list of indexes needs one of two rights, which its row in the table cannot say.
           const bool lacks_both = at == "/indexes" && !Expected(login.role, auth::kReadData) &&
                                   !Expected(login.role, auth::kOperate);
+          // The list of repositories needs the right to read in any one dataset.
+          const bool reads_none = at == "/repositories" && !Expected(login.role, auth::kReadData);
           EXPECT_NE(answer.status, 401) << what << " as " << login.role;
-          EXPECT_TRUE((answer.status == 403) == lacks_both || decides_itself)
+          EXPECT_TRUE((answer.status == 403) == (lacks_both || reads_none) || decides_itself)
               << what << " as " << login.role << ": " << answer.body;
           continue;
         }
@@ -153,7 +156,7 @@ TEST_F(LoginsTest, EveryPathMethodRoleAndWayOfLoggingIn) {
       }
     }
   }
-  EXPECT_EQ(open, 12u) << "the three probes, the greeting, the console, and logging in and out";
+  EXPECT_EQ(open, 13u) << "the probes, the ping, the greeting, the console, and logging in and out";
   EXPECT_GT(refused, 300u);
 }
 
