@@ -63,10 +63,10 @@ for room, below in NODE_ROOMS.items():
 CLI_ROOMS = {
     "common": [],
     "keys": ["common"],
+    "data": ["common"],
     "backup": ["common", "keys", "data"],
     "discovery": ["common", "backup"],
     "server": ["common", "keys", "discovery"],
-    "data": ["common"],
     "applications": ["common"],
     "gen": ["common"],
     "admin": ["common", "backup", "keys"],
