@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/base/build_info.h"
+#include "core/rdf/dataset_graph.h"
 #include "nlohmann/json.hpp"
 #include "node/base/errors.h"
 #include "node/datasets/configuration.h"
@@ -14,6 +15,7 @@
 #include "node/http/query_handler.h"
 #include "node/http/responses.h"
 #include "node/indexes/indexes.h"
+#include "sparql/protocol/errors.h"
 #include "sparql/protocol/preconditions.h"
 #include "sparql/protocol/protocol.h"
 
@@ -92,6 +94,12 @@ void DatasetHandler::Ping(http::Request, http::ResponseWriter writer) {
 }
 
 void DatasetHandler::Rdf4jRepository(http::Request request, http::ResponseWriter writer) {
+  // Released programs answer this request with 405.
+  if (request.method == "DELETE" && DatasetNamedBy(request) == rdf::kFirstDataset) {
+    const Status refusal = sparql::MethodNotAllowed("DELETE", "GET, HEAD, POST, OPTIONS");
+    return RespondError(writer, sparql::WithAdvice(refusal, "To empty ds, send DROP ALL."),
+                        AcceptOf(request));
+  }
   if (request.method == "PUT" || request.method == "DELETE")
     return DatasetsPage(std::move(request), std::move(writer));
   parts_.other_stores.Rdf4jRepository(std::move(request), std::move(writer));

@@ -460,6 +460,22 @@ class OpenApiTest : public testing::Test {
   }
 
   // The cluster is its own cosigner.
+  void UseDatasets() {
+    const std::string form = "application/x-www-form-urlencoded";
+    Send("POST", "/$/datasets", 200, form, "dbName=a");
+    Send("PUT", "/$/datasets/a", 200, form, "entailment=rdfs");
+    Send("POST", "/rest/repositories", 201, kJsonType, R"({"id": "b"})");
+    Send("PUT", "/rest/repositories/c", 201, kJsonType, R"({"id": "c"})");
+    Send("PUT", "/repositories/d", 204, form, "dbName=d");
+    for (const char* path : {"/$/ping", "/$/server", "/$/datasets", "/$/datasets/a",
+                             "/rest/repositories", "/rest/repositories/a", "/ds/get?default"})
+      Get(path);
+    Send("DELETE", "/$/datasets/a", 200);
+    Send("DELETE", "/rest/repositories/b", 200);
+    Send("DELETE", "/repositories/d", 204);
+    Get("/$/datasets/a", 404);
+  }
+
   void UseLedgers() {
     const std::string books = "/ledgers/books", scope = R"({"graph_prefixes": ["urn:books"]})";
     for (const int status : {201, 200}) Send("PUT", books, status, kJsonType, scope);
@@ -767,6 +783,7 @@ TEST_F(OpenApiTest, EveryOperationAnswersAsDescribed) {
   UseLedgers();
   UseErasures();
   UseMerges();
+  UseDatasets();
   OperateMembers();
   UseKeys();
   UseMonitoring();
