@@ -63,7 +63,7 @@ def main() -> None:
                 (expected, own), (answers, among) = (answers_and_seconds(one, query, options.queries) for one in (alone, crowded))
                 require(answers == expected and len(answers[0]) > 1, f"{name}: {answers[0]} is not {expected[0]}")
                 turns.append((own, among))
-            own, among = map(statistics.median, zip(*turns))
+            own, among = (statistics.median([turn[side] for turn in turns]) for side in (0, 1))
             say(f"{name:12} {own * 1e6:8.0f} {among / own:6.2f}")
 
 

@@ -230,7 +230,8 @@ def time_commits(options: argparse.Namespace, stack: contextlib.ExitStack, _: Cl
             await_quiet(cluster.pids(), options.settle)
         for clients in (1, 64):
             runs = [[write_rates(options, one, clients) for one in (plain, shaped)] for _ in range(options.turns)]
-            (without, cheap), (under, dear) = (map(statistics.median, zip(*side)) for side in zip(*runs))
+            without, cheap, under, dear = (
+                statistics.median([run[side][figure] for run in runs]) for side in (0, 1) for figure in (0, 1))
             say(f"{size:7} {clients:8} {without:8.0f} {under:9.0f} {under / without:6.2f} {dear / cheap:6.2f}")
 
 
