@@ -143,8 +143,12 @@ TEST_F(LoginsTest, EveryPathMethodRoleAndWayOfLoggingIn) {
                                   !Expected(login.role, auth::kOperate);
           // The list of repositories needs the right to read in any one dataset.
           const bool reads_none = at == "/repositories" && !Expected(login.role, auth::kReadData);
+          // This request needs no body to be an update, which a reader must not make.
+          const bool only_reads =
+              what == "DELETE /repositories/ds/statements" && login.role == "reader";
           EXPECT_NE(answer.status, 401) << what << " as " << login.role;
-          EXPECT_TRUE((answer.status == 403) == (lacks_both || reads_none) || decides_itself)
+          EXPECT_TRUE((answer.status == 403) == (lacks_both || reads_none || only_reads) ||
+                      decides_itself)
               << what << " as " << login.role << ": " << answer.body;
           continue;
         }
