@@ -25,7 +25,7 @@ constexpr Duration kReportMetadataTimeout = seconds(2);
 
 std::string SignedTextOfScan(std::string_view question) { return StrCat("audit scan ", question); }
 
-// Of the roles, only `admin` is about more than the dataset `ds`.
+// The role `admin` applies to every dataset, and all other roles apply only to `ds`.
 std::vector<HeldRight> OnlyInDataset(const std::string& dataset, std::vector<HeldRight> rights) {
   std::erase_if(rights, [&dataset](const HeldRight& held) {
     const auto& [account, text] = held;
