@@ -49,7 +49,7 @@ CLI::Validator Positive() {
 }
 
 void AddCommon(CLI::App* command, ClientCommon* common) {
-  command->add_option("--endpoint,-e", common->endpoint, "http://HOST:PORT (or https) of one node, or of several, comma-separated")
+  command->add_option("--endpoint,-e", common->endpoint, "http://HOST:PORT (or https) of one node, or of several, comma-separated; a path such as /books/sparql selects that dataset")
       ->envname("QUADRAFT_ENDPOINT")
       ->capture_default_str();
   command->add_option("--timeout", common->timeout_s, "Seconds to wait for one answer")->capture_default_str();

@@ -70,6 +70,23 @@ def check_creation(cluster):
     expect(cluster.call(1, "GET", "/sagas", headers={"Quadraft-Dataset": "films"}).status, 400)
 
 
+def check_endpoint_paths(cluster):
+    """The path of --endpoint selects the dataset, or the command does nothing."""
+    def command(path, *words):
+        return subprocess.run([sys.argv[1], *words, "-e", cluster.endpoints().split(",")[0] + path], capture_output=True, text=True)
+
+    before = rows(cluster, "ds")
+    expect(command("/films/update", "update", "INSERT DATA { <urn:by> <urn:the> <urn:path> }").returncode, 0)
+    for path, answer in (("/repositories/films", "true"), ("/sparql", "false")):
+        require(answer in command(path, "query", "-o", "csv", "ASK { <urn:by> ?p ?o }").stdout, f"{path} does not answer {answer}")
+    expect(command("/films", "update", "DELETE WHERE { <urn:by> ?p ?o }").returncode, 0)
+    expect(command("/nosuch/update", "update", "DROP ALL").returncode, 1)
+    expect(command("/a/b/c", "update", "DROP ALL").returncode, 2)
+    expect(command("/films/update", "update", "--dataset", "ds", "DROP ALL").returncode, 2)
+    expect(command("/films", "erase", "--graph", "urn:e:g", "--yes").returncode, 2)
+    expect(rows(cluster, "ds"), before)
+
+
 def check_isolation(cluster):
     for name in ("ds", "books", "films"):
         must(cluster, name, f"INSERT DATA {{ :a :title '{name} one' GRAPH :g {{ :b :title '{name} two' }} }}")
@@ -238,7 +255,7 @@ def main():
             cluster = Cluster(stack, sys.argv[1], size)
             cluster.found(size, *flags)
             cluster.wait_for("the formats are final", lambda: run(cluster, "upgrade", "finalize"))
-            for check in (check_creation, check_isolation, check_history_and_feeds, check_sessions_and_transactions, check_own_schemas):
+            for check in (check_creation, check_isolation, check_endpoint_paths, check_history_and_feeds, check_sessions_and_transactions, check_own_schemas):
                 check(cluster)
             check_erasure_and_backups(stack, cluster)
             for check in (check_drop, check_graphdb_client, check_rights):

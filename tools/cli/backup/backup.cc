@@ -22,6 +22,7 @@
 #include "tools/cli/backup/timeline.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
+#include "tools/cli/common/datasets.h"
 #include "tools/cli/common/signal_watch.h"
 #include "tools/cli/common/table.h"
 #include "tools/cli/common/world.h"
@@ -296,6 +297,11 @@ int RestoreOneDataset(const BackupOptions& options, const RestoreRequest& reques
 int RestoreInto(const BackupOptions& options, const RestoreRequest& request) {
   const auto endpoints = ParseEndpoints(options.into);
   if (!endpoints.ok()) return Complain(Annotate(endpoints.status(), "--into")), 2;
+  if (const auto dataset = DatasetInEndpoints(options.into); !dataset.ok() || !dataset->empty()) {
+    return Complain(InvalidArgument("--into takes the URLs of nodes without a path; to restore one "
+                                    "dataset, add --dataset NAME and --as NAME")),
+           2;
+  }
   // The login for this cluster ends with the restore.
   bool is_encrypted = false;
   const int asked = RunFlow(

@@ -48,20 +48,7 @@ bool HasDatasetForm(const CLI::App& command, std::string_view form) {
   return command.get_option("verb")->as<std::string>() == form;
 }
 
-}  // namespace
-
-void AddDatasetFlags(CLI::App* app) {
-  for (CLI::App* const command : app->get_subcommands([](CLI::App*) { return true; })) {
-    const CommandInDataset* const row = FindCommandInDataset(*command);
-    if (row == nullptr) continue;
-    const std::string lead = row->form.empty() ? "The" : StrCat(row->form, ": the");
-    const std::string help =
-        StrCat(lead, " dataset to work in (default: ", kDatasetVariable, ", or else ds)");
-    command->add_option("--dataset")->description(help)->type_name("TEXT");
-  }
-}
-
-StatusOr<std::string> ChosenDataset(const CLI::App& command, std::string_view variable) {
+StatusOr<std::string> DatasetOfFlagOrVariable(const CLI::App& command, std::string_view variable) {
   const CommandInDataset* const row = FindCommandInDataset(command);
   if (row == nullptr) {
     if (command.get_name() == "erase" && !variable.empty()) {
@@ -81,6 +68,42 @@ StatusOr<std::string> ChosenDataset(const CLI::App& command, std::string_view va
   QR_RETURN_IF_ERROR(
       Annotate(CheckDatasetArgument(name), flag.count() > 0 ? "--dataset" : kDatasetVariable));
   return name;
+}
+
+}  // namespace
+
+void AddDatasetFlags(CLI::App* app) {
+  for (CLI::App* const command : app->get_subcommands([](CLI::App*) { return true; })) {
+    const CommandInDataset* const row = FindCommandInDataset(*command);
+    if (row == nullptr) continue;
+    const std::string lead = row->form.empty() ? "The" : StrCat(row->form, ": the");
+    const std::string help =
+        StrCat(lead, " dataset to work in (default: ", kDatasetVariable, ", or else ds)");
+    command->add_option("--dataset")->description(help)->type_name("TEXT");
+  }
+}
+
+StatusOr<std::string> ChosenDataset(const CLI::App& command, std::string_view variable) {
+  const CLI::Option* const endpoint = command.get_option_no_throw("--endpoint");
+  StatusOr<std::string> in_path = std::string();
+  if (endpoint != nullptr && endpoint->count() > 0)
+    in_path = DatasetInEndpoints(endpoint->results().back());
+  QR_RETURN_IF_ERROR(Annotate(in_path.status(), "--endpoint"));
+  QR_ASSIGN_OR_RETURN(std::string name, DatasetOfFlagOrVariable(command, variable));
+  if (in_path->empty()) return name;
+
+  const CommandInDataset* const row = FindCommandInDataset(command);
+  if (row != nullptr && HasDatasetForm(command, row->form)) {
+    if (name.empty() || name == *in_path) return in_path;
+    return InvalidArgument("--endpoint names the dataset ", *in_path, ", but ",
+                           command.count("--dataset") > 0 ? "--dataset" : kDatasetVariable,
+                           " names ", name, "; leave out one of them");
+  }
+  // The URL of ds is also that of the cluster, unless the quads of other datasets are at stake.
+  const bool spans_datasets = command.get_name() == "erase" || command.get_name() == "export";
+  if (*in_path == rdf::kFirstDataset && !spans_datasets) return name;
+  return InvalidArgument("--endpoint names the dataset ", *in_path, ", but this form of `quadraft ",
+                         command.get_name(), "` cannot be limited to it; leave out the path");
 }
 
 }  // namespace quadraft::cli

@@ -1,4 +1,4 @@
-// The flag --dataset and the variable QUADRAFT_DATASET of the commands that read or write data.
+// Chooses the dataset of a command by --dataset, QUADRAFT_DATASET or the path of --endpoint.
 //
 //   AddDatasetFlags(&app);   // After all commands have been added.
 //   ... parse ...
@@ -21,7 +21,8 @@ void AddDatasetFlags(CLI::App* app);
 
 // Returns the dataset in which the parsed `command` works, or an empty name if none is chosen.
 // `variable` is the value of QUADRAFT_DATASET, which commands about the whole cluster ignore.
-// InvalidArgument means that the name is malformed, or that the command cannot honour the choice.
+// InvalidArgument means that the name or the path is malformed, that the path contradicts the flag
+// or the variable, or that the command cannot honour the choice.
 StatusOr<std::string> ChosenDataset(const CLI::App& command, std::string_view variable);
 
 }  // namespace quadraft::cli

@@ -14,9 +14,11 @@ namespace {
 // Returns the chosen dataset, or "refused".
 std::string ChoiceOf(const std::string& line, std::string_view variable = "") {
   CLI::App app;
-  for (const char* const name : {"query", "status", "saga"}) app.add_subcommand(name);
+  for (const char* const name : {"query", "status", "saga", "erase"}) app.add_subcommand(name);
   app.add_subcommand("audit")->add_option("verb");
   app.add_subcommand("export")->add_option("--anonymize");
+  for (CLI::App* const command : app.get_subcommands([](CLI::App*) { return true; }))
+    command->add_option("--endpoint,-e");
   AddDatasetFlags(&app);
   try {
     app.parse(line);
@@ -49,6 +51,33 @@ TEST(DatasetFlagTest, CommandsOfTheFirstDatasetRefuseVariable) {
   EXPECT_EQ(ChoiceOf("saga", "books"), "refused");
   EXPECT_EQ(ChoiceOf("saga", "ds"), "");
   EXPECT_EQ(ChoiceOf("saga"), "");
+}
+
+TEST(DatasetFlagTest, PathOfEndpointSelectsDataset) {
+  for (const std::string path :
+       {"/books", "/books/", "/books/update", "/books/data", "/books/store", "/repositories/books",
+        "/repositories/books/statements"})
+    EXPECT_EQ(ChoiceOf("query -e http://h:1" + path), "books") << path;
+  EXPECT_EQ(ChoiceOf("query -e http://h:1/books,http://h:2/books/sparql"), "books");
+  EXPECT_EQ(ChoiceOf("query -e http://h:1/books --dataset books", "films"), "books");
+  for (const std::string path : {"", "/", "/sparql", "/update"}) {
+    EXPECT_EQ(ChoiceOf("query -e http://h:1" + path), "") << path;
+    EXPECT_EQ(ChoiceOf("query -e http://h:1" + path, "films"), "films") << path;
+  }
+}
+
+TEST(DatasetFlagTest, PathThatCannotBeObeyedIsRefused) {
+  for (const std::string path : {"/a/b/c", "/books/other", "/repositories", "/%24/datasets",
+                                 "/sparql?default-graph-uri=urn:g", "/books,http://h:2",
+                                 "/books,http://h:2/films", "/books --dataset films"})
+    EXPECT_EQ(ChoiceOf("query -e http://h:1" + path), "refused") << path;
+  EXPECT_EQ(ChoiceOf("query -e http://h:1/ds/sparql", "films"), "refused");
+  for (const std::string command : {"status", "saga", "audit show", "erase", "export"}) {
+    EXPECT_EQ(ChoiceOf(command + " -e http://h:1/books"), "refused") << command;
+    EXPECT_EQ(ChoiceOf(command + " -e http://h:1/ds/sparql"),
+              command.starts_with("e") ? "refused" : "")
+        << command;
+  }
 }
 
 TEST(DatasetFlagTest, NamesNeedNoEscaping) {

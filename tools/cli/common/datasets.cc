@@ -1,10 +1,13 @@
 #include "tools/cli/common/datasets.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "core/base/strings.h"
 #include "net/http/percent.h"
 #include "tools/cli/common/cluster_client.h"
@@ -19,6 +22,27 @@ http::Request WithDatasetForm(http::Request request, std::string form) {
   return request;
 }
 
+// Returns nullopt unless the URL is that of a node or of a dataset.
+std::optional<std::string> DatasetInUrl(const http::Url& url) {
+  const auto is_among = [](std::string_view word, std::initializer_list<std::string_view> words) {
+    return std::ranges::find(words, word) != words.end();
+  };
+  std::vector<std::string> path = absl::StrSplit(url.path, '/', absl::SkipEmpty());
+  if (!url.query.empty()) return std::nullopt;
+  if (path.empty() ||
+      (path.size() == 1 && is_among(path[0], {"sparql", "query", "update", "store"})))
+    return "";
+  const bool is_repository = path[0] == "repositories";
+  if (is_repository) path.erase(path.begin());
+  if (path.empty() || !CheckDatasetArgument(path[0]).ok()) return std::nullopt;
+  const std::string rest = absl::StrJoin(path.begin() + 1, path.end(), "/");
+  const bool known =
+      is_repository
+          ? is_among(rest, {"", "statements", "rdf-graphs/service"})
+          : is_among(rest, {"", "sparql", "query", "update", "data", "get", "shacl", "store"});
+  return known ? std::optional(path[0]) : std::nullopt;
+}
+
 }  // namespace
 
 Status CheckDatasetArgument(std::string_view name) {
@@ -31,6 +55,23 @@ Status CheckDatasetArgument(std::string_view name) {
   }
   return InvalidArgument("the name of a dataset has 1 to ", kDatasetArgumentBytesMax,
                          " letters, digits, '_', '.' and '-', and begins with a letter or a digit");
+}
+
+StatusOr<std::string> DatasetInEndpoints(std::string_view endpoints) {
+  std::optional<std::string> common;
+  for (const auto endpoint : absl::StrSplit(Absl(endpoints), ',', absl::SkipEmpty())) {
+    QR_ASSIGN_OR_RETURN(const http::Url url, http::ParseUrl(Std(endpoint)));
+    const std::optional<std::string> name = DatasetInUrl(url);
+    if (!name) {
+      return InvalidArgument("the path or the query of ", endpoint,
+                             " is not that of a dataset; write http://HOST:PORT, or add /NAME, "
+                             "/NAME/sparql or /repositories/NAME");
+    }
+    if (common && *common != *name)
+      return InvalidArgument("the URLs name different datasets; give all of them the same path");
+    common = name;
+  }
+  return common.value_or("");
 }
 
 http::Request DatasetRequest(std::string method, std::string_view name) {

@@ -23,6 +23,11 @@ inline constexpr size_t kDatasetArgumentBytesMax = 64;
 // path, a header or a form.
 Status CheckDatasetArgument(std::string_view name);
 
+// Returns the dataset that the paths of the comma-separated URLs name, such as /books/sparql or
+// /repositories/books. The result is empty for URLs without a path, or with one of the node's own
+// such as /sparql. InvalidArgument means another path, or URLs that name different datasets.
+StatusOr<std::string> DatasetInEndpoints(std::string_view endpoints);
+
 // An empty name makes this a request about all datasets.
 http::Request DatasetRequest(std::string method, std::string_view name);
 // With an empty `entailment`, the cluster's setting applies to the dataset.
