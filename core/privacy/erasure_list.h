@@ -30,7 +30,8 @@
 
 namespace quadraft::privacy {
 
-// The last two drop a graph as a whole. The cluster makes the last one when a graph expires.
+// The last two drop a graph as a whole. The cluster makes the last one when a graph expires. Only
+// the first dataset has such graphs, so that kind leaves the other datasets alone.
 enum class ErasureKind : uint8_t { kSubject, kGraph, kExpiry };
 std::string_view NameOf(ErasureKind kind);
 

@@ -92,6 +92,13 @@ Status NormalizeDatasetHeader(const Path& path, http::Request* request) {
     return InvalidArgument("nothing was done: only the dataset ds has /", feature,
                            "; leave out Quadraft-Dataset");
   }
+  // These cannot be narrowed, and would erase or disclose the quads of other datasets.
+  if (IsAmong(feature, {"export", "backup", "restore"}) ||
+      (feature == "erasures" && request->method == "POST")) {
+    return InvalidArgument("nothing was done: /", feature,
+                           " covers all datasets, and Quadraft-Dataset names one; leave that "
+                           "header out if you mean all of them");
+  }
   if (is_first || !IsOfOneDataset(path) || IsCreationOrDrop(path, request->method))
     request->headers.erase(found);
   return OkStatus();

@@ -31,9 +31,9 @@ class ClusterQuads : public privacy::QuadSource {
   static constexpr Duration kHoldAfter = seconds(5);
 
   // The reads return Cancelled once `given_up` returns true. It may be null.
-  // `only_in` is empty, or the id of the only mergeable graph that the selection sees.
+  // The last two arguments limit what the selection sees, as in MergeableCopies.
   ClusterQuads(const PrivacyParts& parts, std::function<bool()> given_up,
-               std::string_view only_in = {});
+               std::string_view only_in = {}, bool only_first_dataset = false);
 
   const MergeableCopies& copies() const { return copies_; }
 

@@ -29,6 +29,12 @@ std::string_view ScopeOf(const EraseRequest& request) {
   return request.repeats == nullptr ? std::string_view() : request.repeats->only_in;
 }
 
+// A repetition that finds only blank nodes drops no graph, but keeps the scope of its original.
+bool IsExpiry(const EraseRequest& request) {
+  return (request.repeats == nullptr ? request.kind : request.repeats->kind) ==
+         privacy::ErasureKind::kExpiry;
+}
+
 }  // namespace
 
 Status CheckNotMergeable(std::string_view iri) {
@@ -74,7 +80,7 @@ Task<StatusOr<EraseOutcome>> Eraser::Erase(EraseRequest request) {
   const auto given_up = [&] {
     return outcome.committed == Timestamp() && request.given_up != nullptr && request.given_up();
   };
-  ClusterQuads source(store_.parts(), given_up, ScopeOf(request));
+  ClusterQuads source(store_.parts(), given_up, ScopeOf(request), IsExpiry(request));
   privacy::TermSet roots = std::move(request.found);
   if (!request.iri.empty()) roots.insert(rdf::Term::Iri(request.iri));
   for (int rounds = 0; rounds < kAttemptsMax; ++rounds) {
@@ -168,7 +174,7 @@ Task<Status> Eraser::AddEntry(const EraseRequest& request, Round* round, Optimis
   Env& env = store_.parts().env;
   entry.number = stored.last_number() + 1;
   entry.id = Fingerprint(env.Secret(sizeof(Hash128)));
-  entry.kind = request.kind;
+  entry.kind = IsExpiry(request) ? privacy::ErasureKind::kExpiry : request.kind;
   entry.cluster = store_.cluster_id();
   entry.at = commit->snapshot;
   entry.unix_ms = static_cast<uint64_t>(env.clock().WallNow().unix_us / 1000);

@@ -18,8 +18,10 @@ class MergeableCopies {
  public:
   // This object sees no mergeable graph.
   MergeableCopies() = default;
-  // If `only_in` is the id of a graph, the selection sees that graph and nothing else.
-  explicit MergeableCopies(const MergeableGraphs::Map& graphs, std::string_view only_in = {});
+  // If `only_in` is the id of a graph, the selection sees that graph and nothing else. With
+  // `only_first_dataset`, it sees no graph of a further dataset.
+  explicit MergeableCopies(const MergeableGraphs::Map& graphs, std::string_view only_in = {},
+                           bool only_first_dataset = false);
 
   // Returns true if a selection must read dots.
   bool ReadsDots() const { return !read_.empty(); }
@@ -38,6 +40,7 @@ class MergeableCopies {
   // These are the graphs whose dots are read.
   std::vector<MergeableGraphs::Ptr> read_;
   bool only_dots_ = false;
+  bool only_first_dataset_ = false;
 };
 
 }  // namespace quadraft::node

@@ -187,6 +187,37 @@ TEST_F(PrivacyTest, AnExpiredGraphIsErasedWithoutAnOperator) {
   EXPECT_EQ(FilesWith("secret"), 0u);
 }
 
+TEST_F(PrivacyTest, AnExpiryRuleLeavesOtherDatasetsAlone) {
+  constexpr std::string_view kVisits = "GRAPH :visits { :a :p 1 } :visits :about :a";
+  const http::Headers in_books = {{"quadraft-dataset", "books"}};
+  ASSERT_EQ(bed_->Ask("POST", "/$/datasets?dbName=books").status, 200);
+  ASSERT_EQ(bed_->Insert(kVisits), 200);
+  bed_->headers = in_books;
+  ASSERT_EQ(bed_->Insert(kVisits), 200);
+  bed_->headers.clear();
+  ASSERT_EQ(Expire("graph=urn:visits&after=1&erase=true"), 200);
+  ASSERT_TRUE(AwaitQuads(0, 10));
+  for (int i = 0; i < 60 && bed_->Unfinished() != "0"; ++i) cluster_->world().RunFor(seconds(1));
+  EXPECT_EQ(bed_->List().size(), 1u);
+  bed_->headers = in_books;
+  EXPECT_EQ(bed_->Quads().size(), 2u);
+}
+
+TEST_F(PrivacyTest, RequestsThatCoverAllDatasetsRefuseTheNameOfOne) {
+  ASSERT_EQ(bed_->Ask("POST", "/$/datasets?dbName=books").status, 200);
+  ASSERT_EQ(bed_->Insert("GRAPH :visits { :a :p 1 }"), 200);
+  for (const char* const dataset : {"books", "ds"}) {
+    bed_->headers = {{"quadraft-dataset", dataset}};
+    for (const http::Response& refused :
+         {bed_->Erase("graph=urn:visits"), bed_->Ask("POST", "/export", "subject=urn:a"),
+          bed_->Ask("GET", "/backup"), bed_->Ask("POST", "/restore")}) {
+      EXPECT_EQ(refused.status, 400);
+      EXPECT_NE(refused.body.find("covers all datasets"), std::string::npos) << refused.body;
+    }
+  }
+  EXPECT_EQ(bed_->Quads().size(), 1u);
+}
+
 TEST_F(PrivacyTest, AnUnfinishedSagaHoldsUpTheErasureOfAnExpiredGraphButNotItsDrop) {
   SagaBed sagas(cluster_.get());
   sagas.Define("order", {SagaBed::CallStep("a", R"("timeout": 600)")});

@@ -87,19 +87,19 @@ class RestoreEraser {
     QR_CO_ASSIGN_OR_RETURN(own_, DecodeStoredErasures(list_quads));
     if (!QR_MUTANT("restore-uses-old-list"))
       later_ = privacy::MissingErasures(own_.list, options_.newest);
-    // The key is empty, or the id of the only mergeable graph that those erasures concern.
-    std::map<std::string, privacy::ErasureList> by_scope;
+    std::map<Scope, privacy::ErasureList> by_scope;
+    privacy::ErasureList of_this_site;
     for (const privacy::Erasure& erasure :
-         QR_MUTANT("later-quads-erased") ? options_.newest : later_)
-      by_scope[erasure.only_in].push_back(erasure);
-    const privacy::ErasedTerms erased(by_scope[""]);
+         QR_MUTANT("later-quads-erased") ? options_.newest : later_) {
+      by_scope[{erasure.only_in, erasure.kind == privacy::ErasureKind::kExpiry}].push_back(erasure);
+      if (erasure.only_in.empty()) of_this_site.push_back(erasure);
+    }
+    const privacy::ErasedTerms erased(of_this_site);
     applied_.erasures = later_.size();
 
     const uint64_t before = restore_.state().quad_count();
-    for (const auto& scope : by_scope) {
-      if (!scope.second.empty())
-        QR_CO_RETURN_IF_ERROR(co_await DeleteQuads(scope.second, scope.first));
-    }
+    for (const auto& scope : by_scope)
+      QR_CO_RETURN_IF_ERROR(co_await DeleteQuads(scope.second, scope.first));
     applied_.erased_quads = before - restore_.state().quad_count();
     // The backup may also lie between an erasure and its compaction.
     if (!later_.empty() || own_.clean.size() < own_.list.size()) {
@@ -113,6 +113,13 @@ class RestoreEraser {
   }
 
  private:
+  // The quads that some erasures concern. MergeableCopies explains the fields.
+  struct Scope {
+    std::string only_in;
+    bool only_first_dataset = false;
+    auto operator<=>(const Scope&) const = default;
+  };
+
   // The deletes come first, as in one write set.
   Task<Status> Write(txn::WriteSet writes) {
     for (const auto side : {&txn::WriteSet::deletes, &txn::WriteSet::inserts}) {
@@ -133,10 +140,11 @@ class RestoreEraser {
     return restore_.Write(txn::EncodeClear({.graph = graph}, txn::EncodeWriteSet({})));
   }
 
-  Task<Status> DeleteQuads(const privacy::ErasureList& erasures, std::string_view only_in) {
+  Task<Status> DeleteQuads(const privacy::ErasureList& erasures, const Scope& scope) {
     const privacy::ErasedTerms erased(erasures);
-    const MergeableCopies copies(MergeableGraphs(restore_.state().records()).All(), only_in);
-    if (!only_in.empty() && !copies.ReadsDots()) co_return OkStatus();
+    const MergeableCopies copies(MergeableGraphs(restore_.state().records()).All(), scope.only_in,
+                                 scope.only_first_dataset);
+    if (!scope.only_in.empty() && !copies.ReadsDots()) co_return OkStatus();
     RestoredQuads quads(restore_.state(), copies);
     QR_CO_ASSIGN_OR_RETURN(privacy::TermSet left, quads.FindErased(erased));
     for (const rdf::Term& term : left) {

@@ -221,6 +221,22 @@ TEST_F(RestoredLeftoversTest, SagasFeedsSessionsAndRulesLoseTheIri) {
   EXPECT_FALSE(AnyLineHas(internal, "internal:ended"));
 }
 
+TEST_F(RestoredLeftoversTest, TheErasureOfAnExpiredGraphLeavesOtherDatasetsAlone) {
+  ASSERT_EQ(bed_.Ask("POST", "/$/datasets?dbName=books").status, 200);
+  bed_.headers = {{"quadraft-dataset", "books"}};
+  ASSERT_EQ(bed_.Insert("GRAPH :visits { :a :p 'a kept text' } :visits :about :a"), 200);
+  bed_.headers.clear();
+  ASSERT_EQ(bed_.Insert("GRAPH :visits { :a :p 'an expired text' } :visits :about :a"), 200);
+  ASSERT_EQ(ExtendChain(bed_, &chain_), OkStatus());
+  ASSERT_EQ(bed_.Ask("PUT", "/expiry?graph=urn:visits&after=1&erase=true").status, 200);
+  cluster_.world().RunFor(seconds(10));
+  options_.newest = bed_.List();
+  ASSERT_EQ(options_.newest.size(), 1u);
+  const QuadLines restored = RestoreWithout("an expired text").Lines();
+  EXPECT_EQ(restored.size(), 2u);
+  for (const std::string& line : restored) EXPECT_NE(line.find("dataset:"), std::string::npos);
+}
+
 TEST_F(RestoredLeftoversTest, ExpiredGraphsAreLeftOutUnlessTheOperatorKeepsThem) {
   ASSERT_EQ(bed_.Insert("GRAPH :due { :a :p 'an expired text' } GRAPH :later { :a :p 1 }"), 200);
   ASSERT_EQ(bed_.Ask("PUT", "/expiry?graph=urn:due&after=1000").status, 200);

@@ -103,7 +103,9 @@ Task<Status> UndoneErasures::RepeatAll(privacy::ErasureList erasures) {
       const auto term = by_hash.find(hash);
       if (term == by_hash.end()) continue;
       its.insert(term->second);
-      if (erasure.only_in.empty()) by_hash.erase(term);
+      // A later erasure of the same term is redundant only if this one covers all datasets.
+      if (erasure.only_in.empty() && erasure.kind != privacy::ErasureKind::kExpiry)
+        by_hash.erase(term);
     }
     if (!its.empty()) QR_CO_RETURN_IF_ERROR(co_await RepeatOne(erasure, std::move(its)));
   }
