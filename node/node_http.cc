@@ -224,7 +224,8 @@ void Node::AddOperatorHandlers() {
                                      .snapshots = *snapshots_,
                                      .remembers_metrics = options_.remembers_metrics,
                                      .recent_log = options_.recent_log,
-                                     .services = &services_});
+                                     .services = &services_,
+                                     .machine = options_.machine});
   handlers_->Add<ConsoleHandler>(
       {.id = options_.id, .logins = *logins_, .console = options_.console});
 }

@@ -5,7 +5,7 @@
          "second secret in it is accepted too. See hardening.md."},
 {.name = "peer-groups",
  .says = "The key exchange groups between nodes, in order of preference and separated by commas "
-         "(default: CECPQ2, X25519, P-256, P-384)."},
+         "(default: the library's post-quantum group, X25519, P-256, P-384)."},
 {.name = "tls-min-version",
  .standard = "1.2",
  .choices = "1.2, 1.3",
@@ -20,5 +20,6 @@
 {.name = "profile",
  .standard = "standard",
  .choices = "standard, strict",
- .says = "With strict, the node starts only with TLS 1.3, CECPQ2 between nodes, logins, an audit "
-         "log and encryption. This is no certification. See hardening.md."},
+ .says = "With strict, the node starts only with TLS 1.3, a post-quantum group between "
+         "nodes, logins, an audit log and encryption. This is no certification. See "
+         "hardening.md."},

@@ -34,7 +34,7 @@ Status NotStarted(int error) {
 }
 
 // Only this process's end of the pipe is non-blocking.
-Status OpenPipe(CommandPipe* pipe, Fd CommandPipe::*own_end) {
+Status OpenPipe(CommandPipe* pipe, Fd CommandPipe::* own_end) {
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0) return NotStarted(errno);
   *pipe = {Fd(ends[0]), Fd(ends[1])};

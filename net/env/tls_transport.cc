@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "net/tls/context.h"
+#include "net/tls/policy.h"
 #include "openssl/err.h"
 
 namespace quadraft::net {
@@ -149,7 +150,7 @@ class Handshake : public std::enable_shared_from_this<Handshake> {
     counts_.busy_ns += (loop_.clock().Now() - began).count();
     if (result == 1) {
       ++counts_.done;
-      if (SSL_get_curve_id(ssl_.get()) == SSL_CURVE_CECPQ2) ++counts_.post_quantum;
+      if (UsesPostQuantumGroup(ssl_.get())) ++counts_.post_quantum;
       return End(std::make_unique<TlsTransport>(std::move(socket_), std::move(ssl_), std::move(revocations_)));
     }
     switch (SSL_get_error(ssl_.get(), result)) {

@@ -49,7 +49,7 @@ enum class TlsUse {
 struct TlsHandshakes {
   uint64_t done = 0, failed = 0;
   int64_t busy_ns = 0;  // Spent on them, not waited for.
-  // The completed handshakes that used CECPQ2.
+  // The completed handshakes that used a post-quantum group.
   uint64_t post_quantum = 0;
 
   TlsHandshakes& operator+=(const TlsHandshakes& other) {

@@ -50,7 +50,7 @@ TEST_F(PeerSecretTest, DerivationNeverChanges) {
 
 TEST_F(PeerSecretTest, OnlyNodesWithTheSecretConnect) {
   const auto one = Node(1, kOld), two = Node(2, kOld), stranger = Node(3, kNew);
-  EXPECT_EQ(Negotiate(*one, *two).group, "CECPQ2");
+  EXPECT_THAT(Negotiate(*one, *two).group, testing::ContainsRegex("CECPQ2|X25519K"));
   EXPECT_FALSE(Connect(*one, *stranger));
   EXPECT_THAT(Negotiate(*one, *stranger).error,
               HasSubstr(StrCat("uses the peer secret ", stranger->own_secret_id())));

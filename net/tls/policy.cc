@@ -14,18 +14,41 @@
 namespace quadraft::net {
 namespace {
 
-constexpr std::string_view kPostQuantumGroup = "CECPQ2";
 constexpr int kRsaBitsMin = 2048;
 
 struct TlsGroup {
-  // BoringSSL's name, and those of IANA and OpenSSL.
+  // The number of the group in the protocol.
+  uint16_t id;
+  // The name in settings, and those of IANA and OpenSSL.
   std::string_view name, iana, openssl;
+  bool post_quantum = false;
+  bool by_default = true;
 };
-constexpr TlsGroup kTlsGroups[] = {{kPostQuantumGroup, "", ""},
-                                   {"X25519", "", ""},
-                                   {"P-256", "secp256r1", "prime256v1"},
-                                   {"P-384", "secp384r1", ""},
-                                   {"P-521", "secp521r1", ""}};
+constexpr TlsGroup kTlsGroups[] = {{0x4138, "CECPQ2", "", "", /*post_quantum=*/true},
+                                   {0x6399, "X25519Kyber768", "", "", /*post_quantum=*/true},
+                                   {SSL_CURVE_X25519, "X25519", "", ""},
+                                   {SSL_CURVE_SECP256R1, "P-256", "secp256r1", "prime256v1"},
+                                   {SSL_CURVE_SECP384R1, "P-384", "secp384r1", ""},
+                                   {SSL_CURVE_SECP521R1, "P-521", "secp521r1", "",
+                                    /*post_quantum=*/false, /*by_default=*/false}};
+
+// Returns the installed library's name for the group, or null if it lacks the group.
+const char* LibraryNameOf(std::string_view name) {
+  const auto* const group = std::ranges::find(kTlsGroups, name, &TlsGroup::name);
+  return group == std::end(kTlsGroups) ? nullptr : SSL_get_curve_name(group->id);
+}
+
+bool IsOffered(const TlsGroup& group, TlsParty party) {
+  return (party == TlsParty::kNodes || !group.post_quantum) && LibraryNameOf(group.name) != nullptr;
+}
+
+std::string OfferedGroupsText(TlsParty party) {
+  std::string text;
+  for (const TlsGroup& group : kTlsGroups) {
+    if (IsOffered(group, party)) StrAppend(&text, text.empty() ? "" : ", ", group.name);
+  }
+  return text;
+}
 
 // These are BoringSSL's signature algorithms without those that use SHA-1.
 constexpr uint16_t kStrongSignatures[] = {
@@ -73,8 +96,7 @@ Status UnknownSuite(const std::string& name) {
 }
 
 Status UnknownGroup(const std::string& name, TlsParty party) {
-  const std::string known =
-      StrCat(party == TlsParty::kNodes ? "CECPQ2, " : "", "X25519, P-256, P-384 and P-521");
+  const std::string known = OfferedGroupsText(party);
   if (!absl::StrContains(name, "MLKEM"))
     return InvalidArgument("\"", name, "\" is no known group; choose among ", known);
   return InvalidArgument("this program's TLS library lacks ", name,
@@ -125,11 +147,35 @@ StatusOr<std::vector<std::string>> ParseTlsGroups(std::string_view text, TlsPart
              name == group.openssl;
     });
     if (found == std::end(kTlsGroups)) return UnknownGroup(name, party);
-    if (found->name == kPostQuantumGroup && party != TlsParty::kNodes)
-      return InvalidArgument("only nodes offer CECPQ2, so it belongs in peer-groups");
+    if (found->post_quantum && party != TlsParty::kNodes)
+      return InvalidArgument("only nodes offer ", found->name, ", so it belongs in peer-groups");
     if (std::ranges::find(names, found->name) == names.end()) names.emplace_back(found->name);
   }
+  if (!names.empty() && std::ranges::none_of(names, LibraryNameOf)) {
+    return InvalidArgument("the installed TLS library lacks ", absl::StrJoin(names, " and "),
+                           ", and has ", OfferedGroupsText(party),
+                           "; docs/hardening.md says how a cluster changes its groups");
+  }
   return names;
+}
+
+std::vector<std::string> TlsGroupsInUse(const TlsPolicy& policy, TlsParty party) {
+  std::vector<std::string> names = party == TlsParty::kNodes ? policy.peer_groups : policy.groups;
+  if (names.empty()) {
+    // A client that prefers a post-quantum group also sends a key share for its second group, so a
+    // node without the first costs no further round trip.
+    for (const TlsGroup& group : kTlsGroups) {
+      if (group.by_default && IsOffered(group, party)) names.emplace_back(group.name);
+    }
+  }
+  std::erase_if(names, [](const std::string& name) { return LibraryNameOf(name) == nullptr; });
+  return names;
+}
+
+bool UsesPostQuantumGroup(const SSL* connection) {
+  const auto* const group =
+      std::ranges::find(kTlsGroups, SSL_get_curve_id(connection), &TlsGroup::id);
+  return group != std::end(kTlsGroups) && group->post_quantum;
 }
 
 std::vector<std::string> WeakCiphersOf(const TlsPolicy& policy) {
@@ -142,13 +188,12 @@ std::vector<std::string> WeakCiphersOf(const TlsPolicy& policy) {
 }
 
 Status ApplyTlsPolicy(const TlsPolicy& policy, TlsParty party, bool serves, SSL_CTX* context) {
-  const bool of_nodes = party == TlsParty::kNodes, tls13_only = of_nodes || policy.tls13_only;
+  const bool tls13_only = party == TlsParty::kNodes || policy.tls13_only;
   const std::string ciphers =
       absl::StrJoin(policy.ciphers.empty() ? SuiteNames(true) : policy.ciphers, ":");
-  std::string groups = absl::StrJoin(of_nodes ? policy.peer_groups : policy.groups, ":");
-  // A client that prefers CECPQ2 also sends a key share for its second group, so a node without
-  // CECPQ2 costs no further round trip.
-  if (groups.empty()) groups = StrCat(of_nodes ? "CECPQ2:" : "", "X25519:P-256:P-384");
+  std::string groups;
+  for (const std::string& name : TlsGroupsInUse(policy, party))
+    StrAppend(&groups, groups.empty() ? "" : ":", LibraryNameOf(name));
   bool good =
       SSL_CTX_set_min_proto_version(context, tls13_only ? TLS1_3_VERSION : TLS1_2_VERSION) == 1 &&
       SSL_CTX_set_strict_cipher_list(context, ciphers.c_str()) == 1 &&

@@ -4,9 +4,10 @@
 //   QR_ASSIGN_OR_RETURN(policy.groups, ParseTlsGroups("X25519,P-384", TlsParty::kOthers));
 //   QR_ASSIGN_OR_RETURN(auto context, TlsContext::Load(TlsUse::kServer, files, policy));
 //
-// BoringSSL does not let a program choose among the three suites of TLS 1.3. Its only post-quantum
-// group is CECPQ2, which combines X25519 with the lattice scheme HRSS. Other libraries do not
-// implement that group, so only nodes offer it to each other.
+// BoringSSL does not let a program choose among the three suites of TLS 1.3. Its post-quantum group
+// depends on its version: Debian 12's has CECPQ2, and Debian 13's has X25519Kyber768. Neither is a
+// standard, so only nodes offer them to each other. The program asks the installed library at run
+// time, because an upgrade of the host replaces the library under it.
 #ifndef QUADRAFT_NET_TLS_POLICY_H_
 #define QUADRAFT_NET_TLS_POLICY_H_
 
@@ -30,7 +31,8 @@ struct TlsPolicy {
   std::vector<std::string> ciphers;
   // The groups for clients and other servers. The default is X25519, P-256 and P-384.
   std::vector<std::string> groups;
-  // The groups for nodes. The default is CECPQ2, followed by those three.
+  // The groups for nodes. The default is the post-quantum group, followed by those three. Groups
+  // that the library lacks are left out.
   std::vector<std::string> peer_groups;
   // If this is true, this end refuses a certificate of its own with an RSA key below 2,048 bits.
   bool strong_keys = false;
@@ -41,6 +43,12 @@ struct TlsPolicy {
 // first unusable name, and lists the usable ones.
 StatusOr<std::vector<std::string>> ParseTlsCiphers(std::string_view text);
 StatusOr<std::vector<std::string>> ParseTlsGroups(std::string_view text, TlsParty party);
+
+// Returns the groups that a connection with `party` offers, in order of preference.
+std::vector<std::string> TlsGroupsInUse(const TlsPolicy& policy, TlsParty party);
+
+// Returns true if the completed handshake of `connection` has used a post-quantum group.
+bool UsesPostQuantumGroup(const SSL* connection);
 
 // Returns the policy's suites that lack forward secrecy or an AEAD.
 std::vector<std::string> WeakCiphersOf(const TlsPolicy& policy);

@@ -62,17 +62,17 @@ TEST_F(TlsPolicyTest, GroupsOfClientsCanBeChosen) {
   EXPECT_NE(Serve({.groups = {"P-384"}}, {.groups = {"X25519"}}).error, "");
 }
 
-TEST_F(TlsPolicyTest, NodesPreferCecpq2AndFallBackWithoutARetry) {
+TEST_F(TlsPolicyTest, NodesPreferThePostQuantumGroupAndFallBackWithoutARetry) {
   const Negotiated both_new = BetweenNodes({}, {});
-  EXPECT_EQ(both_new.group, "CECPQ2");
+  EXPECT_THAT(both_new.group, testing::ContainsRegex("CECPQ2|X25519K"));
   EXPECT_NE(both_new.suite, "TLS_AES_128_GCM_SHA256");
   const TlsPolicy old = {.peer_groups = {"X25519", "P-256", "P-384"}};
   for (const Negotiated& mixed : {BetweenNodes({}, old), BetweenNodes(old, {})}) {
     EXPECT_EQ(mixed.group, "X25519");
     EXPECT_FALSE(mixed.retried);
   }
-  const TlsPolicy strict = {.peer_groups = {"CECPQ2"}};
-  EXPECT_EQ(BetweenNodes({}, strict).group, "CECPQ2");
+  const TlsPolicy strict = {.peer_groups = {"CECPQ2", "X25519Kyber768"}};
+  EXPECT_EQ(BetweenNodes({}, strict).group, both_new.group);
   EXPECT_NE(BetweenNodes(old, strict).error, "");
   EXPECT_NE(BetweenNodes(strict, old).error, "");
 }
@@ -98,10 +98,21 @@ TEST(TlsNamesTest, SuitesHaveEitherSpelling) {
     EXPECT_THAT(Message(ParseTlsCiphers(bad).status()), HasSubstr("no known suite")) << bad;
 }
 
+TEST(TlsNamesTest, GroupsThatTheLibraryLacksAreLeftOut) {
+  const std::string present = TlsGroupsInUse({}, TlsParty::kNodes).front();
+  const std::string absent = present == "CECPQ2" ? "X25519Kyber768" : "CECPQ2";
+  const auto groups = ParseTlsGroups(absent + "," + present + ",X25519", TlsParty::kNodes);
+  ASSERT_TRUE(groups.ok()) << ToString(groups.status());
+  EXPECT_THAT(TlsGroupsInUse({.peer_groups = *groups}, TlsParty::kNodes),
+              ElementsAre(present, "X25519"));
+  EXPECT_THAT(TlsGroupsInUse({}, TlsParty::kOthers), ElementsAre("X25519", "P-256", "P-384"));
+  EXPECT_THAT(Message(ParseTlsGroups(absent, TlsParty::kNodes).status()),
+              HasSubstr("lacks " + absent + ", and has " + present));
+}
+
 TEST(TlsNamesTest, GroupsAreCheckedForTheirParty) {
   EXPECT_THAT(ParseTlsGroups("x25519:prime256v1,secp384r1,P-256", TlsParty::kOthers).value(),
               ElementsAre("X25519", "P-256", "P-384"));
-  EXPECT_THAT(ParseTlsGroups("CECPQ2", TlsParty::kNodes).value(), ElementsAre("CECPQ2"));
   const auto error = [](const char* text) {
     return Message(ParseTlsGroups(text, TlsParty::kOthers).status());
   };

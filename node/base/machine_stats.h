@@ -30,7 +30,7 @@ struct MachineStats {
   std::map<NodeId, Traffic> peers;
 
   uint64_t tls_handshakes = 0, tls_handshakes_failed = 0;
-  // The handshakes with other nodes that used CECPQ2.
+  // The handshakes with other nodes that used a post-quantum group.
   uint64_t tls_handshakes_post_quantum = 0;
   // The time that the node's event loop spent on TLS handshakes.
   Duration tls_handshake_time{0};
@@ -45,6 +45,10 @@ struct MachineStats {
   };
   // The bytes of the node's files, by the part of its folder (net/env/disk_traffic.h).
   std::map<std::string, DiskBytes> disk = {};
+
+  // The key exchange groups for clients and for other nodes, in order of preference and separated
+  // by commas. Each is empty where the node uses no TLS.
+  std::string tls_groups = {}, peer_groups = {};
 };
 
 }  // namespace quadraft::node

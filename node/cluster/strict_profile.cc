@@ -1,8 +1,10 @@
 #include "node/cluster/strict_profile.h"
 
 #include <algorithm>
+#include <set>
 
-#include "absl/strings/match.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_split.h"
 #include "core/env/network.h"
 #include "net/http/percent.h"
 #include "node/cluster/live_settings.h"
@@ -32,14 +34,25 @@ bool IsSafeUrl(std::string_view text) {
 
 bool IsSafeAllowance(std::string_view entry) { return IsSafeUrl(sparql::UrlOfAllowance(entry)); }
 
+// Each version of the TLS library has only one of these groups. A list that begins with both may go
+// on with classical groups, which only two nodes with different versions then choose.
+bool AvoidsClassicalGroups(std::string_view list) {
+  const std::vector<std::string> groups =
+      absl::StrSplit(absl::AsciiStrToLower(Absl(list)), absl::ByAnyChar(",: "), absl::SkipEmpty());
+  const auto classical = std::ranges::find_if(groups, [](const std::string& group) {
+    return group != "cecpq2" && group != "x25519kyber768";
+  });
+  const size_t post_quantum = std::set(groups.begin(), classical).size();
+  return post_quantum >= (classical == groups.end() ? 1 : 2);
+}
+
 constexpr std::string_view kNeedsHttps = "use https:// for a server on another machine";
 
 constexpr StrictRule kStrictRules[] = {
     {"tls-cert", IsGiven, "set it and tls-key, so that clients use TLS"},
     {"tls-min-version", [](std::string_view value) { return value == "1.3"; }, "set it to 1.3"},
-    {"peer-groups",
-     [](std::string_view value) { return absl::EqualsIgnoreCase(Absl(value), "CECPQ2"); },
-     "set it to CECPQ2, so that nodes cannot fall back to a classical key exchange"},
+    {"peer-groups", AvoidsClassicalGroups,
+     "set it to CECPQ2,X25519Kyber768, so that nodes cannot fall back to a classical key exchange"},
     {"peer-plain-too", IsSwitchedOff, "remove it, since it admits nodes without TLS"},
     {"auth", [](std::string_view value) { return value == "required"; }, "set it to required"},
     {"audit", [](std::string_view value) { return value != "none"; }, "set it to changes or all"},

@@ -1,5 +1,6 @@
-// The rules of `profile strict`, under which a node runs only with TLS 1.3, CECPQ2 between nodes,
-// logins, an audit log and encryption at rest, and sends nothing to other servers in plain text.
+// The rules of `profile strict`, under which a node runs only with TLS 1.3, a post-quantum group
+// between nodes, logins, an audit log and encryption at rest, and sends nothing to other servers in
+// plain text.
 //
 //   QR_RETURN_IF_ERROR(StrictRefusal(FindStrictGaps(settings)));
 //

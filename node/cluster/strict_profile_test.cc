@@ -47,9 +47,17 @@ TEST(StrictProfileTest, ListsEverythingThatTheDefaultsLack) {
   EXPECT_THAT(SettingsWithGaps(CompleteStrictSettings()), testing::IsEmpty());
 }
 
+TEST(StrictProfileTest, AllowsEachStepOfAChangeOfTheTlsLibrary) {
+  for (const char* const groups :
+       {"CECPQ2", "CECPQ2,X25519Kyber768,X25519", "cecpq2, x25519kyber768", "X25519Kyber768"})
+    EXPECT_EQ(StrictGapOf("peer-groups", {groups}), "") << groups;
+}
+
 TEST(StrictProfileTest, EachPlainOrWeakValueIsAGap) {
   const std::pair<std::string, std::string> weak[] = {
       {"peer-groups", "CECPQ2,X25519"},
+      {"peer-groups", "CECPQ2,CECPQ2,X25519"},
+      {"peer-groups", "CECPQ2,X25519,X25519Kyber768"},
       {"peer-plain-too", "true"},
       {"ldap-plain", "true"},
       {"audit-syslog", "logs.example.org:514"},

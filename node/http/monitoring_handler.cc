@@ -221,6 +221,11 @@ std::string MonitoringHandler::StatusText(const std::optional<DatasetTotals>& to
   body.Add("version", ThisBuild().version);
   if (!ThisBuild().commit.empty()) body.Add("commit", ThisBuild().commit);
   if (const std::string id = parts_.backups.ClusterId(); !id.empty()) body.Add("cluster", id);
+  if (parts_.machine != nullptr) {
+    const MachineStats machine = parts_.machine();
+    if (!machine.tls_groups.empty()) body.Add("tls_groups", machine.tls_groups);
+    if (!machine.peer_groups.empty()) body.Add("peer_groups", machine.peer_groups);
+  }
   body.AddRaw("different_settings", parts_.comparison.Json());  // Of other nodes.
   if (totals) body.AddRaw("sessions", SessionsJson(totals->sessions, totals->outcomes));
   if (parts_.services != nullptr) {

@@ -11,6 +11,7 @@
 #include "core/env/env.h"
 #include "net/http/server.h"
 #include "node/base/lifecycle.h"
+#include "node/base/machine_stats.h"
 #include "node/cluster/settings_comparison.h"
 #include "node/http/readiness.h"
 #include "node/monitor/cluster_view.h"
@@ -41,6 +42,8 @@ class MonitoringHandler {
     std::function<std::string()> recent_log;
     // This may be null.
     const Services* services = nullptr;
+    // This is null in the simulator.
+    std::function<MachineStats()> machine = nullptr;
   };
   explicit MonitoringHandler(Parts parts) : parts_(std::move(parts)) {}
 

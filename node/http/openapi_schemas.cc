@@ -112,7 +112,7 @@ constexpr Schema kSchemas[] = {
      "digest?:string groups:RaftGroup[] version:string commit?:string cluster?:string "
      "different_settings:DifferentSettings[] sessions?:SessionCounts local?:Holdings "
      "history?:HistoryMarks sagas?:SagaStatus ledgers?:LedgerStatus "
-     "interactive_transactions:integer "
+     "interactive_transactions:integer tls_groups?:string peer_groups?:string "
      "encryption?:string encryption_state?:string encryption_stalled?:boolean "
      "privacy?:PrivacyStatus merges?:MergesStatus feed_consumers?:integer named_feeds?:integer "
      "datasets?:integer indexes_building?:IndexInProgress[]"},

@@ -171,7 +171,7 @@ void AddMachine(const MachineStats& s, List* out) {
     out->Counter("quadraft_disk_written_bytes_total", "Bytes written to the node's files.", bytes.written, Label("area", area));
   out->Counter("quadraft_tls_handshakes_total", "TLS handshakes with clients and other nodes.", s.tls_handshakes);
   out->Counter("quadraft_tls_handshakes_failed_total", "TLS handshakes that failed.", s.tls_handshakes_failed);
-  out->Counter("quadraft_tls_handshakes_post_quantum_total", "TLS handshakes with other nodes that used CECPQ2.", s.tls_handshakes_post_quantum);
+  out->Counter("quadraft_tls_handshakes_post_quantum_total", "TLS handshakes with other nodes that used a post-quantum group.", s.tls_handshakes_post_quantum);
   out->Counter("quadraft_tls_handshake_busy_seconds_total", "Time that the node's loop spent on TLS handshakes.", Seconds(s.tls_handshake_time));
 }
 

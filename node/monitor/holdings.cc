@@ -36,7 +36,7 @@ LocalHoldings HoldingsOf(const Shards& shards) {
     ++local.replicas;
     local.sessions += table.summary().count;
     local.outcomes += table.outcomes();
-    for (uint64_t SessionCounters::*const counter :
+    for (uint64_t SessionCounters::* const counter :
          {&SessionCounters::registered, &SessionCounters::closed, &SessionCounters::evicted,
           &SessionCounters::expired, &SessionCounters::deduplicated, &SessionCounters::refused}) {
       local.session_counters.*counter += table.counters().*counter;

@@ -27,7 +27,7 @@ for node in "${nodes[@]}"; do hold "$node" "$old"; done
 found_cluster 3 --peer-secret "$folder/secret{node}" --peer-strict
 for node in "${nodes[@]}"; do
   handshakes=$(curl -fsS "$(url "$node")/metrics" | awk '/^quadraft_tls_handshakes_(post_quantum_)?total/ { print $2 }' | uniq)
-  [[ $handshakes =~ ^[1-9][0-9]*$ ]] || fail "node $node does not always use CECPQ2: $handshakes"
+  [[ $handshakes =~ ^[1-9][0-9]*$ ]] || fail "node $node does not always use a post-quantum group: $handshakes"
 done
 [ -z "$(curl -fsS "$(url 1)/metrics" | grep ^quadraft_certificate_ends)" ] || fail "these certificates do not end"
 refused 'certificate required' curl -sS --max-time 30 --insecure "https://$(peer 1)/"

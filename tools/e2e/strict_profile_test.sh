@@ -27,7 +27,7 @@ tls-cert = "$folder/node.crt"
 tls-key = "$folder/node.key"
 tls-min-version = "1.3"
 peer-secret = "$folder/secret"
-peer-groups = "CECPQ2"
+peer-groups = "CECPQ2,X25519Kyber768"
 auth = "required"
 audit = "changes"
 master-key = "file:$folder/master"
@@ -54,6 +54,15 @@ add_root
 as_root update -e "$(url 1)" 'INSERT DATA { <urn:s> <urn:p> "a marked text" }' >/dev/null
 ! grep -rqa --exclude=reserve 'a marked text' "$folder"/data? || fail "the data is not encrypted"
 refused 'protocol version' curl -sS --tls-max 1.2 "$(url 1)/livez"
+
+as_root status -e "$(url 1)" | grep -E 'X25519,P-256,P-384 +(CECPQ2|X25519Kyber768)$' >/dev/null || fail "the status lacks the groups"
+
+# A strict node rejoins with the list for a change of the TLS library, and warns of its classical group.
+sed -i 's/Kyber768"/Kyber768,X25519"/' "$folder/2.toml"
+stop_node 2
+start_node 2
+nodes_ready 2
+grep -q 'allows a classical key exchange' "$folder/2.log" || fail "node 2 does not warn of X25519"
 
 for change in 'auth none' 'encryption off' 'load-allow http://data.invalid/'; do
   # shellcheck disable=SC2086 # These are two words.

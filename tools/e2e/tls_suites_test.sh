@@ -85,7 +85,7 @@ start_refused 'cannot be chosen' "${rsa[@]}" --tls-ciphers TLS_AES_256_GCM_SHA38
 start_refused 'the strong ones are ECDHE' "${rsa[@]}" --tls-ciphers HIGH
 start_refused 'fits its key' "${ecdsa[@]}" --tls-ciphers ECDHE-RSA-AES128-GCM-SHA256
 start_refused 'need a proxy' "${rsa[@]}" --tls-groups X25519MLKEM768
-start_refused 'needs --peer-ca or --peer-secret' --peer-groups CECPQ2
+start_refused 'needs --peer-ca or --peer-secret' --peer-groups X25519
 certify short rsa:1024
 start_refused 'RSA key has 1024 bits' --profile strict --tls-cert "$folder/short.crt" --tls-key "$folder/short.key"
 echo "TLS suites: ok, $((2 * ${#suites[@]} - strong)) refusals by $("$openssl" version)"

@@ -55,6 +55,15 @@ void AddEncryption(const json& nodes, std::vector<std::vector<std::string>>* row
   }
 }
 
+void AddTlsGroups(const json& nodes, std::vector<std::vector<std::string>>* rows) {
+  for (const auto& [key, heading] : {std::pair("tls_groups", "TLS GROUPS"), std::pair("peer_groups", "PEER GROUPS")}) {
+    if (std::none_of(nodes.begin(), nodes.end(), [key = key](const json& node) { return node.contains(key); })) continue;
+    auto row = rows->begin();
+    row->emplace_back(heading);
+    for (const json& node : nodes) (++row)->push_back(Cell(node, key));
+  }
+}
+
 // Asks the first of `nodes` that has the cluster's verdict, preferably one that knows a leader. Returns null if none has it, as with
 // older programs.
 Task<json> AskForVerdict(Env& env, const json& nodes, const std::vector<std::string>& endpoints, Duration timeout) {
@@ -198,6 +207,7 @@ Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusO
     }
     AddHoldings(nodes, &rows);
     AddEncryption(nodes, &rows);
+    AddTlsGroups(nodes, &rows);
     PrintTable(std::cout, rows);
     for (const json& node : nodes) {
       if (node.contains("error")) std::cerr << "quadraft: " << Cell(node, "endpoint") << ": " << Cell(node, "error") << "\n";

@@ -9,6 +9,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "core/settings/usable.h"
 #include "net/env/file_disk.h"
 #include "node/keys/sealed_env.h"
@@ -74,6 +75,7 @@ class Running {
   WallTime began_;
   const uint64_t memory_limit_ = MemoryLimit();
   uint64_t cores_ = 1;
+  std::string tls_groups_, peer_groups_;  // As in MachineStats.
   bool failed_ = false;
   bool stopping_ = false;
 };
@@ -127,6 +129,8 @@ node::MachineStats Running::Machine() const {
   stats.process_started = began_;
   stats.memory_limit_bytes = memory_limit_;
   stats.cores = cores_;
+  stats.tls_groups = tls_groups_;
+  stats.peer_groups = peer_groups_;
   if (const auto* disk = dynamic_cast<const net::FileDisk*>(&env_->disk())) {
     for (const net::DiskTraffic::Area& area : disk->traffic().areas)
       stats.disk[std::string(area.name)] = {.read = area.read_bytes, .written = area.written_bytes};
@@ -188,6 +192,9 @@ int Running::Run(SignalWatch& signals) {
   plan->warnings.insert(plan->warnings.end(), unknown.begin(), unknown.end());
   if (const Status pinned = plan->pinning.Apply(); !pinned.ok()) return Complain(WithOrigin(pinned, settings_));
   cores_ = plan->cores;
+  const net::TlsOptions& tls = plan->env.tls;
+  if (!tls.server.certificate.empty()) tls_groups_ = absl::StrJoin(net::TlsGroupsInUse(tls.policy, net::TlsParty::kOthers), ",");
+  if (tls.peers != net::TlsFiles()) peer_groups_ = absl::StrJoin(net::TlsGroupsInUse(tls.policy, net::TlsParty::kNodes), ",");
   const std::string data = plan->env.data_dir;
   if (const Status keys = SetMasterKeys(settings_, data, &plan->node); !keys.ok()) return Complain(keys), 2;
   auto env = net::EpollEnv::Create(std::move(plan->env));

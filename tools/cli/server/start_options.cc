@@ -142,10 +142,10 @@ struct Setter {
   const SettingValue& value;
   StartOptions& options;
 
-  void operator()(std::string StartOptions::*field) const { options.*field = value.front(); }
-  void operator()(bool StartOptions::*field) const { options.*field = value.front() == "true"; }
-  void operator()(std::vector<std::string> StartOptions::*field) const { options.*field = value; }
-  void operator()(uint64_t StartOptions::*field) const {
+  void operator()(std::string StartOptions::* field) const { options.*field = value.front(); }
+  void operator()(bool StartOptions::* field) const { options.*field = value.front() == "true"; }
+  void operator()(std::vector<std::string> StartOptions::* field) const { options.*field = value; }
+  void operator()(uint64_t StartOptions::* field) const {
     const std::string& text = value.front();
     std::from_chars(text.data(), text.data() + text.size(), options.*field);
   }

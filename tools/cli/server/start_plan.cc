@@ -340,6 +340,11 @@ void WarnOfWeakTls(const StartOptions& options, StartPlan* plan) {
         "it, or --peer-secret");
   }
   const net::TlsPolicy& policy = plan->env.tls.policy;
+  if (policy.strong_keys && net::TlsGroupsInUse(policy, net::TlsParty::kNodes).size() > 1) {
+    plan->warnings.push_back(
+        "--peer-groups allows a classical key exchange with nodes that have another TLS library; "
+        "remove the classical groups once all hosts have the same one");
+  }
   if (policy.tls13_only && !policy.ciphers.empty()) {
     plan->warnings.push_back(
         "--tls-ciphers has no effect with --tls-min-version 1.3, because it chooses only among the "
