@@ -14,8 +14,11 @@ constexpr std::string_view kNode = "{{ $labels.instance }}";
 // critical: somebody has to look now. warning: during the day. NODE stands for the node's instance
 // label.
 constexpr StandardRule kAlerts[] = {
-    {"QuadraftNoLeader", "max by (job) (quadraft_raft_has_leader) == 0", "1m", "critical",
-     "No node knows a leader, so updates and linearizable queries fail",
+    // A node also reports no leader for a lost shard of its own. Only a leader counts such shards.
+    {"QuadraftNoLeader",
+     "max by (job) (quadraft_raft_has_leader) == 0 unless on (job) "
+     "max by (job) (quadraft_cluster_shards_without_majority) > 0",
+     "1m", "critical", "No node knows a leader, so updates and linearizable queries fail",
      "Electing a leader takes a majority of voters that can reach each other. Start the nodes that "
      "are down, and check the logs of the others for connection errors.",
      "metrics.md#no-leader"},

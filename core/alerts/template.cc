@@ -133,7 +133,7 @@ struct Template::Part {
   enum Kind : uint8_t { kSequence, kConstant, kNumber, kStatus, kLabel, kCall, kIf };
   Kind kind = kSequence;
   Value constant;  // Also the name of a label; empty for all of them.
-  Labels TemplateInput::*map = nullptr;
+  Labels TemplateInput::* map = nullptr;
   const TemplateFunction* function = nullptr;
   std::vector<Part> parts;  // Those of kIf are the condition and both branches.
 };

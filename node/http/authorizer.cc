@@ -42,10 +42,8 @@ bool Authorizer::MustCatchUp(auth::Right needed, const http::Request& request) c
          !parts_.replicas.status(kSystemGroup).caught_up;
 }
 
-Task<void> Authorizer::CatchUp() {
-  const Status fresh = co_await parts_.system.Freshen(parts_.env.clock().Now() + kAccountsTimeout);
-  // The request goes on with what this node knows, and fails later if it needs a quorum.
-  fresh.IgnoreError();
+Task<Status> Authorizer::CatchUp() {
+  return parts_.system.Freshen(parts_.env.clock().Now() + kAccountsTimeout);
 }
 
 Task<Status> Authorizer::Authorize(auth::Right needed, http::Request* request,

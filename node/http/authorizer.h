@@ -43,8 +43,8 @@ class Authorizer {
   // required, because it has just joined or restarted. The caller must then call CatchUp before it
   // asks Applies, or this node would ignore a login that the others demand.
   bool MustCatchUp(auth::Right needed, const http::Request& request) const;
-  // Waits for a short time until this node has the cluster's settings.
-  Task<void> CatchUp();
+  // Waits for a short time until this node has the cluster's settings, and fails if it has not.
+  Task<Status> CatchUp();
   // Sets `request->by` with the request's purpose, and adds to `answer` the headers that the login
   // wants sent. Returns Unauthenticated or PermissionDenied for a refusal, and Unavailable if the
   // accounts are needed and cannot be read.

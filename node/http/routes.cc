@@ -68,7 +68,14 @@ void Routes::Handle(http::Request request, http::ResponseWriter writer) {
 // A witness cannot know, so it sends a client of RDF4J's or Fuseki's paths to another node.
 Task<void> Routes::HandleAfterCatchingUp(DatasetInPath named, http::Request request, http::ResponseWriter writer) {
   const bool is_witness = parts_.authorizer.is_witness();
-  if (!is_witness) co_await parts_.authorizer.CatchUp();
+  Status fresh;
+  if (!is_witness) fresh = co_await parts_.authorizer.CatchUp();
+  // A 404 would tell the client that its dataset is gone.
+  if (!fresh.ok() && !parts_.authorizer.has_datasets()) {
+    writer.AlsoSend(CommonHeaders(request, parts_.settings.Now().cors_origins));
+    const Status unknown = Unavailable("nothing was done: this node cannot tell now whether the dataset ", named.name, " exists: ", fresh.message());
+    co_return RespondError(writer, unknown, AcceptOf(request));
+  }
   std::optional<DatasetInPath> followed;
   if (parts_.authorizer.has_datasets() || (is_witness && named.path != "/ds")) followed = std::move(named);
   HandleIn(std::move(followed), std::move(request), std::move(writer));
@@ -129,7 +136,8 @@ Task<void> Routes::Admit(const Path& path, http::Request request, AuditTrail::Re
   const auth::Right needed = RightFor(path, request.method);
   http::Headers more;
   Status refused;
-  if (parts_.authorizer.MustCatchUp(needed, request)) co_await parts_.authorizer.CatchUp();
+  // The request goes on with what this node knows, and fails later if it needs a quorum.
+  if (parts_.authorizer.MustCatchUp(needed, request)) (co_await parts_.authorizer.CatchUp()).IgnoreError();
   if (parts_.authorizer.Applies(needed)) {
     trace::Span span(parts_.tracer, TraceOf(writer), "login");
     refused = co_await parts_.authorizer.Authorize(needed, &request, &more);

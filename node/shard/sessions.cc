@@ -117,6 +117,8 @@ proto::MutationResponse Sessions::ResponseOf(const txn::SessionCommand& command,
 // Whether the state has entries of that format already.
 StatusOr<bool> Sessions::IsInUse(PayloadFormat format) const {
   if (format == PayloadFormat::kSessions) return state_.sessions().summary() != txn::SessionSummary{};
+  // The last triple term may have been deleted. Every program that reads these formats knows them.
+  if (replicas_.formats() >= replica::kWireVersionRecords) return true;
   const auto scan = state_.LatestView()->Scan({store::Permutation::kOspg, {}});
   QR_RETURN_IF_ERROR(scan->SeekTo({store::MakeTermId(store::IdTag::kTriple, 0)}));
   store::ColumnBatch batch;

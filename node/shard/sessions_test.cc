@@ -332,6 +332,7 @@ TEST_F_IN(kClassicVariants, SessionsTest, TheFirstOneWaitsUntilEveryMemberKnowsT
 // Every program with several shards knows triple terms.
 TEST_F_IN(kOneShardVariant, SessionsTest, TheFirstTripleTermWaitsUntilEveryMemberKnowsThem) {
   Begin(11, [](NodeId id, NodeOptions* options) {
+    options->replica.wire_version = replica::kWireVersionReleased;
     options->sessions.known = id != NodeId{3};
   });
   while (*cluster->leader() == NodeId{3}) {
@@ -342,6 +343,12 @@ TEST_F_IN(kOneShardVariant, SessionsTest, TheFirstTripleTermWaitsUntilEveryMembe
   EXPECT_EQ(Status(refused), 412);
   EXPECT_NE(refused->body.find("node 3 runs a release that predates triple terms"), std::string::npos) << refused->body;
   EXPECT_EQ(Status(cluster->Update(NodeId{1}, "INSERT DATA { <http://e/s> <http://e/p> 1 }")), 200);
+}
+
+TEST_F_IN(kOneShardVariant, SessionsTest, AFinalizedClusterTakesTripleTermsWhileAMemberIsAway) {
+  Begin(12);
+  cluster->process(*cluster->leader() == NodeId{3} ? NodeId{2} : NodeId{3}).Crash();
+  EXPECT_EQ(Status(cluster->Update(*cluster->leader(), kAnnotated)), 200);
 }
 
 TEST_F(SessionsTest, LaterTripleTermsDoNotWaitForAnAbsentMember) {

@@ -218,6 +218,10 @@ Task<StatusOr<UpdateGroup>> CrossShardUpdate::GroupWith(
 Task<std::optional<CrossShardUpdate::Response>> CrossShardUpdate::CommitGroup(
     const Evaluated& first) {
   if (first.keeps_dots || first.encoded.size() > kGroupBytesMax) co_return std::nullopt;
+  // Updates of plain data share a commit only if the operator allows batches.
+  LiveSettings* const settings = parts_.resources.rules;
+  if (first.effect.reads.empty() && settings != nullptr && !settings->Now().batch_updates)
+    co_return std::nullopt;
   // The members share the claim of the first update.
   if (update_.shapes.enforced && (first.schema == nullptr || first.claim.changes))
     co_return std::nullopt;

@@ -23,6 +23,15 @@ tests:
               description: This node cannot reach the others, or they cannot reach it. Check the network and the firewall between them. The node's log says why connections fail.
               runbook_url: https://example.org/metrics.md#no-leader
 
+  - name: every node has a replica of a lost shard
+    interval: 30s
+    input_series:
+      - {series: 'quadraft_raft_has_leader{job="quadraft",instance="a"}', values: '0x10'}
+      - {series: 'quadraft_cluster_shards_without_majority{job="quadraft",instance="a"}', values: '1x10'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="QuadraftNoLeader",alertstate="firing"})', eval_time: 2m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="QuadraftShardWithoutMajority",alertstate="firing"})', eval_time: 2m, exp_samples: [{value: 1}]}
+
   - name: one node of three
     interval: 1m
     input_series:
