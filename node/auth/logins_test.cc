@@ -84,8 +84,6 @@ class LoginsTest : public testing::Test {
   bool has_admin_ = false;
 };
 
-bool IsReading(std::string_view method) { return method == "GET"; }
-
 // What the role has, said once more: not the code that is tested.
 bool Expected(std::string_view role, auth::Right right) {
   static const std::map<std::string_view, std::set<auth::Right>> kHas = {
@@ -136,19 +134,17 @@ TEST_F(LoginsTest, EveryPathMethodRoleAndWayOfLoggingIn) {
       for (const Login& login : logins) {
         if (Expected(login.role, right)) {
           // Nobody may do it by accident: the handlers refuse what these empty requests ask for.
-          const http::Response answer = Call(method, at, login.authorization);
-          const bool decides_itself = at.ends_with("/grants");
-          // The list of indexes needs one of two rights, which its row in the table cannot say.
-          const bool lacks_both = at == "/indexes" && !Expected(login.role, auth::kReadData) &&
-                                  !Expected(login.role, auth::kOperate);
-          // The list of repositories needs the right to read in any one dataset.
-          const bool reads_none = at == "/repositories" && !Expected(login.role, auth::kReadData);
-          // This request needs no body to be an update, which a reader must not make.
-          const bool only_reads =
-              what == "DELETE /repositories/ds/statements" && login.role == "reader";
+          // A grant must be well-formed before the handler can judge it.
+          const bool grants = at.ends_with("/grants"), revokes = grants && method == "DELETE";
+          const http::Response answer =
+              Call(method, revokes ? at + "?grant=allow+read+dataset" : at, login.authorization,
+                   grants && !revokes ? "allow read dataset" : "");
+          bool allowed = !path.further.AppliesTo(method);
+          for (const auth::Right one :
+               {auth::kReadData, auth::kWriteData, auth::kOperate, auth::kAdmin})
+            allowed = allowed || ((path.further.one_of & one) != 0 && Expected(login.role, one));
           EXPECT_NE(answer.status, 401) << what << " as " << login.role;
-          EXPECT_TRUE((answer.status == 403) == (lacks_both || reads_none || only_reads) ||
-                      decides_itself)
+          EXPECT_EQ(answer.status != 403, allowed)
               << what << " as " << login.role << ": " << answer.body;
           continue;
         }

@@ -6,7 +6,7 @@ namespace quadraft::node {
 namespace {
 
 // Returns the member's rows of all parts.
-template <typename Row, std::span<const Row> ApiPart::*kMember>
+template <typename Row, std::span<const Row> ApiPart::* kMember>
 std::span<const Row> RowsOfAllParts() {
   static const auto& all = *new std::vector<Row>([] {
     std::vector<Row> rows;

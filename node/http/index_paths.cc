@@ -5,7 +5,6 @@
 namespace quadraft::node {
 namespace {
 
-// The service checks that the caller of the list may read data or operate the cluster.
 constexpr Path kIndexPaths[] = {
     {"/indexes",
      "GET",
@@ -14,7 +13,9 @@ constexpr Path kIndexPaths[] = {
      Call<&IndexHandler::IndexesPage>,
      "Lists the text, spatial and vector indexes for a caller who may query or operate.",
      kPlain,
-     {openapi::OnGet().With("figures.index").Returns("Indexes 400 403").See("indexes.md")}},
+     {openapi::OnGet().With("figures.index").Returns("Indexes 400 403").See("indexes.md")},
+     false,
+     {auth::kReadData | auth::kOperate, "read or operate"}},
     {"/indexes/NAME",
      "PUT, DELETE",
      auth::kAdmin,

@@ -158,6 +158,8 @@ Json OperationJson(const Path& path, const Operation& operation) {
   std::string description = right == auth::kOpen
                                 ? std::string("It needs no login.")
                                 : StrCat("It needs the right `", auth::NameOf(right), "`.");
+  if (path.further.AppliesTo(operation.method))
+    StrAppend(&description, " It also needs ", path.further.says, ".");
   if (!operation.manual.empty()) StrAppend(&description, " See docs/", operation.manual, ".");
   const std::vector<std::string_view> segments = SplitAt('/', path.pattern);
   Json out = {{"operationId", OperationId(path, operation)},

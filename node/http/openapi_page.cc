@@ -76,7 +76,9 @@ void AppendOperation(const Path& path, const Operation& operation, std::string* 
             SummaryOf(path, operation));
   if (!operation.manual.empty())
     StrAppend(page, " See [", operation.manual, "](", operation.manual, ").");
-  StrAppend(page, "\n\n- Right: ", auth::NameOf(RightFor(path, operation.method)), "\n");
+  StrAppend(page, "\n\n- Right: ", auth::NameOf(RightFor(path, operation.method)));
+  if (path.further.AppliesTo(operation.method)) StrAppend(page, ", and also ", path.further.says);
+  page->push_back('\n');
   std::string parameters, responses, errors;
   for (const std::string_view key : ParametersOf(operation)) {
     const size_t dot = key.find('.');

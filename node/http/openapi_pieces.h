@@ -39,7 +39,7 @@ struct Operation {
   constexpr Operation See(std::string_view page) const { return Set(&Operation::manual, page); }
 
  private:
-  constexpr Operation Set(std::string_view Operation::*field, std::string_view value) const {
+  constexpr Operation Set(std::string_view Operation::* field, std::string_view value) const {
     Operation copy = *this;
     copy.*field = value;
     return copy;

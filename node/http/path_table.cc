@@ -31,6 +31,8 @@ using auth::kAdmin, auth::kOpen, auth::kOperate, auth::kReadData, auth::kReadOrW
 namespace api = openapi;
 using openapi::OnDelete, openapi::OnGet, openapi::OnPost, openapi::OnPut;
 
+constexpr FurtherRight kManagesGraph = {kAdmin, "admin or the grant to manage that graph"};
+
 // The formatter would put each field of a row on a line of its own.
 // clang-format off
 constexpr Path kPaths[] = {
@@ -246,7 +248,7 @@ constexpr Path kPaths[] = {
      {OnGet().Returns("Text")}},
     {"/repositories", "GET", kSee, kSee, Call<&DatasetHandler::Rdf4jRepositories>,
      "Lists the datasets that the caller may read, as RDF4J repositories.", kPlain,
-     {OnGet().Returns("Table 406")}},
+     {OnGet().Returns("Table 406")}, false, {kReadData, "read in some dataset"}},
     {"/repositories/ID", "GET, PUT, POST, DELETE", kReadData, kReadOrWrite,
      Call<&DatasetHandler::Rdf4jRepository>,
      "Runs queries and updates for RDF4J and GraphDB clients, and creates or drops a dataset.",
@@ -261,7 +263,7 @@ constexpr Path kPaths[] = {
      Call<&OtherStoresHandler::Rdf4jStatements>,
      "Reads and writes statements for RDF4J and GraphDB clients.", kConditional,
      {api::kReadStatements, api::kReplaceStatements, api::kAddStatements,
-      api::kDeleteStatements}},
+      api::kDeleteStatements}, false, {kWriteData, "write", "DELETE"}},
     {"/repositories/ID/size", "GET", kReadData, kReadData, Call<&OtherStoresHandler::Rdf4jSize>,
      "Counts the statements of the repository or of some of its graphs.", kPlain,
      {OnGet().With("context").Returns("Text 400 404")}},
@@ -333,7 +335,7 @@ constexpr Path kPaths[] = {
      "Reports which rights a query or an update needs, and whether a user has them.", kPlain,
      {OnGet().With("text").Returns("Needs 400 404")}},
     {"/users/NAME/grants", "POST, DELETE", kSee, kSee, Call<&AccountsHandler::AccountsPage>,
-     "Changes a user's rights on graphs.", kPlain, {api::kGiveGrant, api::kRevokeGrant}},
+     "Changes a user's rights on graphs.", kPlain, {api::kGiveGrant, api::kRevokeGrant}, false, kManagesGraph},
     {"/groups", "GET", kAdmin, kAdmin, Call<&AccountsHandler::AccountsPage>, "Lists the groups.",
      kPlain, {OnGet().Returns("Accounts").See("security.md")}},
     {"/groups/NAME", "PUT, DELETE", kAdmin, kAdmin, Call<&AccountsHandler::AccountsPage>,
@@ -342,7 +344,7 @@ constexpr Path kPaths[] = {
           .Takes("GroupChange").Returns("Account AccountCreated 400 @commit"),
       OnDelete("Removes a group.").Returns("Done 400 404 @commit")}},
     {"/groups/NAME/grants", "POST, DELETE", kSee, kSee, Call<&AccountsHandler::AccountsPage>,
-     "Changes a group's rights on graphs.", kPlain, {api::kGiveGrant, api::kRevokeGrant}},
+     "Changes a group's rights on graphs.", kPlain, {api::kGiveGrant, api::kRevokeGrant}, false, kManagesGraph},
     {"/tokens", "GET", kAdmin, kAdmin, Call<&AccountsHandler::AccountsPage>,
      "Lists the access tokens, without their secrets.", kPlain,
      {OnGet().Returns("Accounts").See("security.md")}},
@@ -352,7 +354,7 @@ constexpr Path kPaths[] = {
           .Takes("NewToken").Returns("AccountCreated 400 404 @commit"),
       OnDelete("Revokes an access token.").Returns("Done 400 404 @commit")}},
     {"/tokens/NAME/grants", "POST, DELETE", kSee, kSee, Call<&AccountsHandler::AccountsPage>,
-     "Changes a token's rights on graphs.", kPlain, {api::kGiveGrant, api::kRevokeGrant}},
+     "Changes a token's rights on graphs.", kPlain, {api::kGiveGrant, api::kRevokeGrant}, false, kManagesGraph},
     {"/console", "GET", kOpen, kOpen, Call<&ConsoleHandler::Console>, "Redirects to `/console/`.",
      kPlain, {OnGet().Returns("Moved 404")}},
     {"/console/", "GET", kOpen, kOpen, Call<&ConsoleHandler::Console>,

@@ -20,6 +20,20 @@ namespace quadraft::node {
 
 class Handlers;
 
+// What a handler demands beyond the right that admits a request to it.
+struct FurtherRight {
+  // The caller needs one of these bits of auth::Right. Zero demands nothing.
+  uint8_t one_of = 0;
+  // The manual prints this after the admitting right.
+  std::string_view says = {};
+  // If this is empty, the demand holds for all methods.
+  std::string_view method = {};
+
+  bool AppliesTo(std::string_view asked) const {
+    return one_of != 0 && (method.empty() || method == asked);
+  }
+};
+
 struct Path {
   // A segment in capitals stands for any text but '/'; "..." at the end for whatever follows, at
   // least a character.
@@ -37,6 +51,7 @@ struct Path {
   openapi::Operation operations[5] = {};
   // PUT and DELETE create and drop a dataset here, which only an admin may do.
   bool creates_datasets = false;
+  FurtherRight further = {};
 };
 // The rows of all parts of the API (api_parts.h). The first row that fits a request counts.
 std::span<const Path> Paths();

@@ -44,10 +44,10 @@ void SparqlHandler::Describe(const http::Request& request, http::ResponseWriter 
   (*out)->Begin({});
   for (const rdf::Quad& quad : sparql::DescribeService(
            {.endpoint = url.empty() ? StrCat(http::UrlOf(parts_.server.address()), "/sparql") : url,
-          .federates = parts_.remote.federates(),
-          .loads = parts_.remote.loads(),
-          .union_default_graph = parts_.settings.Now().union_default_graph,
-          .entailment = RegimeOf({}, parts_.settings, parts_.access, request.by)})) {
+            .federates = parts_.remote.federates(),
+            .loads = parts_.remote.loads(),
+            .union_default_graph = parts_.settings.Now().union_default_graph,
+            .entailment = RegimeOf({}, parts_.settings, parts_.access, request.by)})) {
     (*out)->Triple(quad).IgnoreError();  // Every syntax has these.
   }
   (*out)->End();
