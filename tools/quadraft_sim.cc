@@ -72,13 +72,8 @@ constexpr std::string_view kUsage = R"(usage: quadraft-sim COMMAND [FLAGS]
   serve    serves a web page that controls a small cluster: run, kill nodes, cut links, query, undo steps, share the run
            --port N (8090)   --seed N (1)   --nodes N (3)   --mutant NAME ...
   list     lists the scenarios, faults, invariants, planted bugs, and the points and marks in the code
-of all: --scenario NAME (default: register for run, each bug's own for mutants, otherwise any, which uses log for every second seed)   --seed N   --nodes N
+of all: --scenario NAME (default: register for run, each bug's own for mutants, otherwise any: log for even seeds, and all others in turn for odd ones)   --seed N   --nodes N
         --seconds S (how long faults are injected)   --mutant NAME ...   --fault NAME ...   --set SETTING=NUMBER ...: overrides the random choice
-        --scenario cuts: the seeds take all workloads in turn, on elastic clusters whose shards split, merge and move
-        --scenario repartitions: the same with changes of the partitioner, and also with the workloads of applications
-        --scenario recovery: a shard loses its majority under load, and an operator recovers it
-        --scenario sites: four sites merge graphs under faults, restores and clones, and must converge
-        --scenario slips: an operator adds a node of another cluster, restores an older folder, and changes flags
         --short: generates a short run from the seed, as explore does
 exit: 0 success, 1 a violation (or a planted bug that survives), 2 bad usage
 )";
@@ -297,17 +292,19 @@ int RunCommand(const Flags& flags, RunOptions options) {
   return report.violation.empty() ? 0 : 1;
 }
 
-// An elastic cluster chooses the members of its groups itself.
-bool AppliesTo(const FaultRow& row, bool elastic) {
+// An elastic cluster chooses the members of its groups itself. The default swarm has both kinds.
+bool AppliesTo(const FaultRow& row, const RunOptions& run, uint64_t first) {
+  if (run.scenario == kAnyScenario && !run.overrides()) return !row.on_request();
+  const bool elastic = !HasTape(run.scenario) || DrawTape(ForSeed(run, first)).settings.IsElastic();
   const bool classic = row.name == "membership-change" || row.name == "contested-change";
   return elastic ? !classic && !row.on_request() : !row.elastic();
 }
 
 // Kinds that began nowhere, or took no effect: what was not tried has not been survived.
-std::vector<std::string_view> NeverFired(const SwarmResult& total, bool elastic) {
+std::vector<std::string_view> NeverFired(const SwarmResult& total, const Flags& flags) {
   std::vector<std::string_view> kinds;
   for (const FaultRow& row : FaultTable()) {
-    if (AppliesTo(row, elastic) && !total.faults.contains(std::string(row.name))) kinds.push_back(row.name);
+    if (AppliesTo(row, flags.run, flags.first) && !total.faults.contains(std::string(row.name))) kinds.push_back(row.name);
   }
   return kinds;
 }
@@ -329,10 +326,9 @@ int SwarmCommand(const Flags& flags) {
   PrintCounts("faults", total.faults);
   PrintCounts("points", total.points);
   PrintCounts("marks", total.marks);
-  const bool elastic = !HasTape(flags.run.scenario) || DrawTape(ForSeed(flags.run, flags.first)).settings.IsElastic();
-  const std::vector<std::string_view> never = NeverFired(total, elastic);
+  const std::vector<std::string_view> never = NeverFired(total, flags);
   if (flags.require_all_faults) {
-    const auto kinds = std::ranges::count_if(FaultTable(), [&](const FaultRow& row) { return AppliesTo(row, elastic); });
+    const auto kinds = std::ranges::count_if(FaultTable(), [&](const FaultRow& row) { return AppliesTo(row, flags.run, flags.first); });
     std::cout << "kinds=" << kinds << " fired=" << kinds - std::ssize(never) << '\n';
     for (const std::string_view name : never) std::cout << "NEVER FIRED " << name << '\n';
   }
@@ -352,7 +348,7 @@ int SwarmCommand(const Flags& flags) {
 
 int ListCommand() {
   std::cout << "scenarios\n";
-  for (const ScenarioRow& row : ScenarioTable())
+  for (const ScenarioName& row : ScenarioNames())
     std::cout << "  " << row.name << ": " << row.what << '\n';
   std::cout << "faults\n";
   for (const FaultRow& row : FaultTable())

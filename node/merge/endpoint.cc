@@ -24,8 +24,7 @@ std::string MessageOfPeer(const http::Response& response) {
   if (body.starts_with(StrCat(response.status, " ")) && first_end < body.size() - 1)
     body.remove_prefix(first_end + 1);
   std::string text(body.substr(0, std::min(body.find('\n'), kPeerMessageBytesMax)));
-  std::ranges::replace_if(
-      text, [](char c) { return !IsPrintable(c); }, '?');
+  std::ranges::replace_if(text, [](char c) { return !IsPrintable(c); }, '?');
   return text;
 }
 

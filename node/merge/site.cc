@@ -258,7 +258,7 @@ void Site::KeepTurn(const Call& call, Duration lease) {
 }
 
 Task<Site::Answer> Site::Receive(const Call& call) {
-  QR_CO_RETURN_IF_ERROR(co_await CheckTags(call));
+  if (!QR_MUTANT("receiver-ignores-tags")) QR_CO_RETURN_IF_ERROR(co_await CheckTags(call));
   const Clock& clock = context_.env.clock();
   const merge::SiteName own = call.store.graph()->site();
   const MonotonicTime deadline = clock.Now() + kTurnWait;

@@ -94,7 +94,8 @@ Task<bool> DatasetsWorkload::Read(Client& client, const Model& model) {
   const std::string text = "SELECT ?g ?o { { ?s ?p ?o } UNION { GRAPH ?g { ?s ?p ?o } } }";
   const Answer answer = co_await client.Send(RequestIn(model.name, "query", text));
   client.Count(answer.outcome);
-  if (answer.status == 404) Fail(Internal("dataset alone: ", model.name, " is missing"));
+  if (answer.status == 404)
+    Fail(Internal("dataset alone: ", model.name, " is missing: ", answer.body));
   if (!answer.ok()) co_return false;
   ++reads_;
   std::set<std::string> rows = absl::StrSplit(answer.body, "\r\n", absl::SkipEmpty());

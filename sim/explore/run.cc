@@ -168,31 +168,54 @@ std::string Describe(const Tape& tape) {
   return out;
 }
 
-using Script = RunReport (*)(const RunOptions&);
+// A scenario that is no row of ScenarioTable(). It either follows a script, or chooses such a row
+// and its settings for each seed.
+struct OtherScenario {
+  ScenarioName name;
+  RunReport (*script)(const RunOptions&) = nullptr;
+  void (*choose)(RunOptions*) = nullptr;
+};
+constexpr OtherScenario kOtherScenarios[] = {
+    {{kCutsScenario, "the seeds take all workloads in turn, on elastic clusters whose shards split, merge and move"}, nullptr, ChooseRunWithCuts},
+    {{kRepartitionsScenario, "as cuts, with changes of the partitioner, and also with the workloads of applications"}, nullptr, ChooseRunWithRepartitions},
+    {{kLinksScenario, "links stay broken, or a shard stays lost"}, RunLinksScenario},
+    {{kRecoveryScenario, "a shard loses its majority under load, and an operator recovers it"}, RunRecoveryScenario},
+    {{kSitesScenario, "four sites merge graphs under faults, restores and clones, and must converge"}, RunSitesScenario},
+    {{kSlipsScenario, "an operator adds a node of another cluster, restores an older folder, and changes flags"}, RunSlipsScenario},
+};
 
-// Returns null for a scenario with a tape.
-Script ScriptOf(std::string_view scenario) {
-  constexpr std::pair<std::string_view, Script> kScripts[] = {
-      {kLinksScenario, RunLinksScenario},
-      {kRecoveryScenario, RunRecoveryScenario},
-      {kSitesScenario, RunSitesScenario},
-      {kSlipsScenario, RunSlipsScenario},
-  };
-  for (const auto& [name, script] : kScripts) {
-    if (name == scenario) return script;
+// Returns an empty row for any other name.
+OtherScenario OtherScenarioNamed(std::string_view scenario) {
+  for (const OtherScenario& row : kOtherScenarios) {
+    if (row.name.name == scenario) return row;
   }
-  return nullptr;
+  return {};
+}
+
+// The options that set sizes, settings or faults do not fit every scenario.
+std::string_view DefaultScenarioOf(const RunOptions& options) {
+  if (options.seed % 2 == 0) return "log";
+  if (options.overrides()) return "register";
+  std::vector<ScenarioName> others = ScenarioNames();
+  std::erase_if(others, [](const ScenarioName& row) { return row.name == "log"; });
+  return others[options.seed / 2 % others.size()].name;
 }
 
 }  // namespace
 
-bool HasTape(std::string_view scenario) { return ScriptOf(scenario) == nullptr; }
+std::vector<ScenarioName> ScenarioNames() {
+  std::vector<ScenarioName> names;
+  for (const ScenarioRow& row : ScenarioTable()) names.push_back({row.name, row.what});
+  for (const OtherScenario& row : kOtherScenarios) names.push_back(row.name);
+  return names;
+}
+
+bool HasTape(std::string_view scenario) { return OtherScenarioNamed(scenario).script == nullptr; }
 
 RunOptions ForSeed(RunOptions options, uint64_t seed) {
   options.seed = seed;
-  if (options.scenario == kAnyScenario) options.scenario = seed % 2 == 0 ? "log" : "register";
-  if (options.scenario == kCutsScenario) ChooseRunWithCuts(&options);
-  if (options.scenario == kRepartitionsScenario) ChooseRunWithRepartitions(&options);
+  if (options.scenario == kAnyScenario) options.scenario = DefaultScenarioOf(options);
+  if (const auto choose = OtherScenarioNamed(options.scenario).choose; choose != nullptr) choose(&options);
   return options;
 }
 
@@ -217,7 +240,7 @@ Status CheckOptions(const RunOptions& options) {
     }
   }
   if (!HasTape(options.scenario)) {
-    if (options.nodes == 0 && options.seconds == 0 && options.settings.empty() && options.faults.empty()) return OkStatus();
+    if (!options.overrides()) return OkStatus();
     return InvalidArgument("the scenario ", options.scenario, " draws everything from its seed: leave out --nodes, --seconds, --set and --fault");
   }
   if (FindScenario(ForSeed(options, 1).scenario) == nullptr) {
@@ -261,7 +284,7 @@ Tape DrawTape(const RunOptions& options) {
 }
 
 RunReport RunScenario(const RunOptions& options) {
-  if (const auto run = ScriptOf(options.scenario); run != nullptr && options.tape == nullptr) return run(options);
+  if (const auto run = OtherScenarioNamed(options.scenario).script; run != nullptr && options.tape == nullptr) return run(options);
   const Tape tape = options.tape != nullptr ? *options.tape : DrawTape(options);
   SetActiveMutants(tape.mutants);
   PhasedRun run(tape, options);

@@ -48,6 +48,9 @@ struct RunOptions {
   LogLevel log_level = LogLevel::kInfo;
   std::ostream* trace = nullptr;    // One line per event. Not owned.
   RunObserver* observer = nullptr;  // sim/trace/run_observer.h. Not owned.
+
+  // Returns true if a size, a setting or the faults are given instead of drawn.
+  bool overrides() const { return nodes != 0 || seconds != 0 || !settings.empty() || !faults.empty(); }
 };
 
 // What the clients of one workload saw, in the format of jepsen/history/own_format.h.
@@ -74,7 +77,15 @@ struct RunReport {
   std::string tape;                        // When asked for: the tape with every operation listed.
 };
 
-// Every second seed runs the quick scenario "log", the others whole nodes.
+struct ScenarioName {
+  std::string_view name;
+  std::string_view what;
+};
+// Returns every scenario that a run can name, except kAnyScenario. All swarms derive from this list.
+std::vector<ScenarioName> ScenarioNames();
+
+// Even seeds run the quick scenario "log", and odd ones take all other scenarios in turn. If the
+// options set sizes, settings or faults, the odd ones run "register".
 inline constexpr std::string_view kAnyScenario = "any";
 // Every seed runs an elastic cluster with splits, merges and moves among its faults. The seeds take
 // the workloads in turn.

@@ -14,6 +14,22 @@
 namespace quadraft::sim {
 namespace {
 
+TEST(DefaultSwarmTest, RunsEveryScenarioAndElasticClusters) {
+  std::set<std::string> ran;
+  size_t elastic = 0;
+  for (uint64_t seed = 1; seed <= 2 * ScenarioNames().size(); ++seed) {
+    const RunOptions run = ForSeed({.scenario = std::string(kAnyScenario)}, seed);
+    EXPECT_EQ(CheckOptions(run), OkStatus()) << run.scenario;
+    ran.insert(run.scenario);
+    elastic += HasTape(run.scenario) && DrawTape(run).settings.IsElastic();
+  }
+  // These two choose another scenario for each seed.
+  ran.insert({std::string(kCutsScenario), std::string(kRepartitionsScenario)});
+  for (const ScenarioName& row : ScenarioNames()) EXPECT_TRUE(ran.contains(std::string(row.name))) << row.name;
+  EXPECT_GE(elastic, 5u);
+  EXPECT_EQ(ForSeed({.scenario = std::string(kAnyScenario), .nodes = 1}, 3).scenario, "register");
+}
+
 TEST(RunTest, TheSameSeedGivesTheSameRunAnotherSeedAnotherOne) {
   for (const ScenarioRow& row : ScenarioTable()) {
     const std::string scenario(row.name);

@@ -81,8 +81,7 @@ void ExpectKilled(const std::string& bug, const std::function<Status()>& run,
 }
 
 void ExpectMergeBug(const std::string& bug, const Schedule& schedule, std::string_view violation) {
-  ExpectKilled(
-      bug, [&schedule] { return Judge(schedule); }, violation);
+  ExpectKilled(bug, [&schedule] { return Judge(schedule); }, violation);
 }
 
 // Runs the schedule for each moment of a round's first steps.

@@ -69,7 +69,7 @@ Task<ClientWorkload::Answer> ClientWorkload::Client::UpdateInSession(std::string
 
 Task<void> ClientWorkload::Client::SendBeside(http::Request copy, std::shared_ptr<bool> done) {
   http::HttpClient& client = *http_[workload_.asked_[random_.Below(workload_.asked_.size())]];
-  co_await Callback<StatusOr<http::Response>>([&](auto sent) {
+  (void)co_await Callback<StatusOr<http::Response>>([&](auto sent) {
     http::SendOptions options;
     options.timeout = workload_.options_.request_timeout;
     client.Send(std::move(copy), std::move(options), std::move(sent));

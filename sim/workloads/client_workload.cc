@@ -280,6 +280,10 @@ Task<ClientWorkload::Answer> ClientWorkload::Client::Update(std::string text, bo
   Answer answer;
   if (in_sessions_) {
     answer = co_await UpdateInSession(text, may_miss);
+    // A client that thinks for longer than a session lasts would lose every second update. The
+    // manual tells it to register again, since this 410 means that nothing was done.
+    if (workload_.must_progress_ && answer.status == 410 && answer.outcome == Outcome::kFail)
+      answer = co_await UpdateInSession(text, may_miss);
   } else {
     answer = co_await Call("application/sparql-update", "application/json", text, may_miss);
   }

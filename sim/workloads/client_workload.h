@@ -74,7 +74,10 @@ class ClientWorkload : public Workload {
   void ResumeIssuing() override { issuing_ = true, final_reads_done_ = false; }
   void OnNewCluster(History* committed, Loss loss) override;
   bool Idle() const override { return busy_ == 0; }
-  void MarkProgress() override { acknowledged_before_ = acknowledged_; }
+  void MarkProgress() override {
+    acknowledged_before_ = acknowledged_;
+    must_progress_ = true;
+  }
   bool Progressed() const override;
   void BeginFinalReads(std::string address) override;
   bool FinalReadsDone() const override { return final_reads_done_; }
@@ -128,6 +131,7 @@ class ClientWorkload : public Workload {
   std::vector<Client*> clients_;  // Of the running incarnation of each client's process.
   jepsen::History history_;
   std::vector<uint64_t> acknowledged_, acknowledged_before_;  // By client.
+  bool must_progress_ = false;  // The faults have ended.
   bool prepared_ = false, issuing_ = false;
   int busy_ = 0;
   bool final_reads_done_ = false;

@@ -23,6 +23,8 @@ bool Speaks(const auth::Grant& grant, auth::Action action, std::string_view grap
       return graph == grant.iri;
     case auth::Grant::Scope::kPrefix:
       return !graph.empty() && graph.starts_with(grant.iri);
+    case auth::Grant::Scope::kStoredIn:  // Only nodes make such a grant.
+      break;
   }
   return false;
 }

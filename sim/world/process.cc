@@ -77,9 +77,10 @@ void Process::CrashNow(CrashKind kind) {
   parked_.clear();
   paused_ = false;
   world_->network().OnCrash(index_);
-  program_.reset();  // First the program, then what its closures still hold, as when a real process
-                     // ends.
+  // A real node ends in the same order (EventLoop::Shutdown). A job may hold the last reference to
+  // the store, whose destructor uses parts of the program, such as its encrypting disk.
   dying.clear();
+  program_.reset();
   world_->ClearGraves();
   disk_.TakeDropped().clear();
   env_.reset();

@@ -40,6 +40,23 @@ class Ticker : public Program {
   Seen* seen_;
 };
 
+// A real node drops its jobs first too, and a job's destructor may use the program.
+TEST(ProcessTest, CrashDestroysWaitingJobsBeforeTheProgram) {
+  World world(1);
+  Seen seen;
+  int destroyed_before_job = -1;
+  Process& p = world.AddProcess(NodeId{1}, "n1", [&](Env& env) {
+    const std::shared_ptr<void> held(nullptr, [&](void*) { destroyed_before_job = seen.destroyed; });
+    env.executor().RunAfter(seconds(10), [held] {});
+    return std::make_unique<Ticker>(env, &seen);
+  });
+  p.Start();
+  world.RunFor(milliseconds(5));
+  p.Crash();
+  EXPECT_EQ(destroyed_before_job, 0);
+  EXPECT_EQ(seen.destroyed, 1);
+}
+
 TEST(ProcessTest, CrashStopsEverythingAtOnceAndRestartBeginsAnew) {
   World world(1);
   Seen seen;

@@ -50,7 +50,7 @@ std::string FormatGolden(const std::vector<GoldenRun>& runs) {
 std::vector<GoldenRun> RunGolden(const std::vector<GoldenRun>& wanted) {
   std::vector<GoldenRun> runs = wanted;
   for (GoldenRun& run : runs) {
-    const RunOptions options{.scenario = run.scenario, .seed = run.seed, .seconds = run.seconds};
+    const RunOptions options = ForSeed({.scenario = run.scenario, .seconds = run.seconds}, run.seed);
     const RunReport report = RunSeedApart(options).report;
     run.events = report.events;
     run.hash = report.violation.empty() ? report.hash.ToHex() : "VIOLATION:" + report.violation;

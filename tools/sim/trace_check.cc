@@ -22,7 +22,7 @@ RunOptions WithinSpecification(RunOptions options, RunObserver* trace) {
 }
 
 bool IsWithinSpecification(const RunOptions& options) {
-  if (options.scenario == kRecoveryScenario) return false;
+  if (!HasTape(options.scenario)) return false;
   const Tape tape = DrawTape(options);
   const auto is_zero = [&values = tape.settings.values()](const char* name) {
     const auto found = values.find(name);

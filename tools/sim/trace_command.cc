@@ -24,6 +24,8 @@ StatusOr<TraceFlags> Parse(Arguments args) {
   QR_ASSIGN_OR_RETURN(const auto scenario, args.Text("--scenario"));
   QR_ASSIGN_OR_RETURN(flags.swarm.run, args.Run());
   flags.swarm.run.scenario = scenario.value_or(std::string(kAnyScenario));
+  // With a setting, the default swarm keeps to the scenarios whose every run has a trace.
+  if (!scenario) flags.swarm.run.settings.emplace("new-cluster", 0);
   QR_RETURN_IF_ERROR(CheckOptions(flags.swarm.run));
   QR_ASSIGN_OR_RETURN(flags.swarm.seeds, args.Number("--seeds", 0, uint64_t{1} << 40));
   QR_ASSIGN_OR_RETURN(flags.swarm.first, args.Number("--first", 1, UINT64_MAX >> 1));

@@ -194,7 +194,7 @@ class ColumnExpressionsTest : public testing::Test {
   }
 
   // The plans are the same, so the rows come in the same order.
-  void ExpectSameAnswer(const std::string& query, bool sparql::FastPaths::*fast_path) {
+  void ExpectSameAnswer(const std::string& query, bool sparql::FastPaths::* fast_path) {
     sparql::QueryLimits general;
     general.fast_paths = sparql::FastPaths::None();
     general.fast_paths.eager = true;

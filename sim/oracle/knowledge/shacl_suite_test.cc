@@ -69,7 +69,7 @@ bool TryCase(const std::string& path, const BedOptions& options) {
   SCOPED_TRACE(path);
   const shacl::ShapesGraph file(triples);
   const auto graph = [&](std::string_view role) {
-    const std::string& iri = file.Objects(action->object, Sht(role)).front().value;
+    const std::string iri = file.Objects(action->object, Sht(role)).front().value;
     return ReadTurtle(iri.substr(std::string_view("file://").size()));
   };
   const auto report = KnowledgeBed(graph("dataGraph"), options).Validate(graph("shapesGraph"));
