@@ -10,7 +10,7 @@ const BuildInfo& ThisBuild() {
 #else
   static constexpr std::string_view kMode = "debug";
 #endif
-  static const BuildInfo kBuild = {.version = "0.3.0", .commit = kBuildCommit, .mode = kMode};
+  static const BuildInfo kBuild = {.version = "0.4.0", .commit = kBuildCommit, .mode = kMode};
   return kBuild;
 }
 

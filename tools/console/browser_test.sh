@@ -22,7 +22,11 @@ else
   # A case also runs if the name of its parent matches, and that is <root>.
   cases='^(?!.*(<root>|phone|million rows|large file|windows|tab|link brings|licences|markup|formulas|typing|going back|one-time codes|charts|open pages|is split|is drained|is finalized))'
 fi
+# Bazel's shards take the files in turn.
+[ -z "${TEST_SHARD_STATUS_FILE:-}" ] || touch "$TEST_SHARD_STATUS_FILE"
+turn=0
 for name in ${CONSOLE_FILES:-$names}; do
+  [ $((turn++ % ${TEST_TOTAL_SHARDS:-1})) -eq "${TEST_SHARD_INDEX:-0}" ] || continue
   folder=${TEST_TMPDIR:?}/console/$name
   found_cluster 1
   # shellcheck disable=SC2016

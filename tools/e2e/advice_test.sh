@@ -90,8 +90,8 @@ erases '{"by": "range", "splitters": ["urn:gone", "urn:h ", "urn:kept"]}'
 lists_gone
 for text in '{"by": "hybrid", "families": [{"buckets": 8192}, {"buckets": 8192, "predicates": ["urn:gone", "urn:kept"]}]}' \
   '{"by": "locality", "segments": 1, "prefixes": {"urn:gone": [0, 9], "urn:kept": [10, 19], "http://localhost/a": [9000, 9009]}}'; do
-  # A cluster that the newest release has founded keeps its plan until the finalization.
-  if find_release newest; then
+  # A cluster that release 3195bf9c has founded keeps its plan until the finalization.
+  if find_release 3195bf9c; then
     forget_cluster
     quadraft=$released erases "$text"
     stop_nodes

@@ -98,9 +98,9 @@ done
 all_refuse 'both copies of its keyring are lost' --master-key "$(key right)"
 for node in "${nodes[@]}"; do mv "$folder/aside$node/keyring-2" "$folder/data$node"; done
 # The two older releases are built only for the long tier, and do not know every kind of cluster.
-for release in newest ${QUADRAFT_RELEASED_WITH_SHARDS:+eacbf9c} ${QUADRAFT_RELEASED:+cc73618}; do
+for release in 3195bf9c ${QUADRAFT_RELEASED_WITH_SHARDS:+eacbf9c} ${QUADRAFT_RELEASED:+cc73618}; do
   find_release "$release" || continue
-  [ "$release" = newest ] || [ -z "$elastic" ] || continue
+  [ "$release" = 3195bf9c ] || [ -z "$elastic" ] || continue
   [ "$release" != cc73618 ] || [ "$shards" = 1 ] || continue
   quadraft=$released all_refuse DO-NOT-REMOVE
 done

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The folders of the newest release are encrypted and get a new master key, while clients move money,
+# The folders of release 3195bf9c are encrypted and get a new master key, while clients move money,
 # shards split and nodes are killed in the middle of their sweeps. No client sees an error, and the
 # nodes then start without the old key.
 #   encryption_under_load_test.sh QUADRAFT [QUADS]
@@ -7,7 +7,7 @@ set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 source "$here/lib/real_nodes.sh"
 quadraft=$1 quads=${2:-20000}
-find_release newest || exit 0
+find_release 3195bf9c || exit 0
 folder=${TEST_TMPDIR:?}/encryption-under-load
 mkdir -p "$folder"
 bank=

@@ -15,7 +15,7 @@ trap end_processes EXIT
 alice='<urn:person:ERASED-MARK> <urn:name> "Alice ERASED-MARK" <urn:books:2027>'
 bob='<urn:bob> <urn:name> "Bob ä \"KEPT-MARK\""@de <urn:books:2027>'
 
-go=${QUADRAFT_SERVERS:-/usr/bin}/../lib/go-1.19/bin/go
+go=$(printf '%s\n' "${QUADRAFT_SERVERS:-/usr/bin}"/../lib/go-1.*/bin/go | tail -n 1)
 if [ -x "$go" ]; then
   GOROOT=$(realpath "$(dirname "$go")/..") GOPATH=$(realpath "$(dirname "$go")/../../../share/gocode") GO111MODULE=off \
     GOCACHE=$folder/go-cache CGO_ENABLED=0 "$go" build -o check_ledger "$here/lib/clients/check_ledger.go"

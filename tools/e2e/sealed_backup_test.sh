@@ -1,5 +1,5 @@
 #!/bin/bash
-# Sealed backups in a folder: every verb, wrong keys, damage, the newest release, and a program that
+# Sealed backups in a folder: every verb, wrong keys, damage, release 3195bf9c, and a program that
 # decrypts the place by store/FORMAT.md. s3_test.sh has a sealed bucket.
 #   sealed_backup_test.sh QUADRAFT
 set -euo pipefail
@@ -86,7 +86,7 @@ done
 refused 'wrong key' rekey "$place" --backup-key "$new"
 refused 'the value is empty' create "$place" --backup-key ''
 refused 'lies inside' create "$folder" --backup-key "$old"
-if find_release newest; then
+if find_release 3195bf9c; then
   quadraft=$released refused 'the note has format 2' create "$place"
   quadraft=$released refused 'the note has format 2' verify "$place"
 fi

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Nodes of this program use CECPQ2 with each other, and X25519 with a node of the newest release,
+# Nodes of this program use CECPQ2 with each other, and X25519 with a node of release 3195bf9c,
 # unless peer-groups forbids that.
 #   tls_releases_test.sh QUADRAFT
 set -euo pipefail
@@ -8,7 +8,7 @@ quadraft=$1
 folder=${TEST_TMPDIR:?}/releases
 mkdir -p "$folder"
 trap end_processes EXIT
-find_release newest || exit 0
+find_release 3195bf9c || exit 0
 plan_cluster 3
 for node in "${nodes[@]}"; do "$quadraft" cert "$folder" "n$node" 127.0.0.1 "node:$node" >/dev/null; done
 cluster_flags=(--peer-ca "$folder/ca.crt" --peer-cert "$folder/n{node}.crt" --peer-key "$folder/n{node}.key")

@@ -1,10 +1,11 @@
 #!/bin/bash
 # The nodes go from a released program to this one, back, and forward again, while clients write in
 # sessions. Each write is done once, and none fails.
-#   upgrade_test.sh QUADRAFT [--older] [CLIENTS]
-# The cluster begins with the newest release. With --older it begins with cc73618, or with eacbf9c if
-# it has several shards. Those have the bucketed layout, so the test then also checks that the nodes
-# convert their stores in turn after the finalization.
+#   upgrade_test.sh QUADRAFT [--elastic-release | --older] [CLIENTS]
+# The cluster begins with the newest release, which has the formats of this program. With
+# --elastic-release it begins with 3195bf9c, and the upgrade needs a finalization. With --older it
+# begins with cc73618, or with eacbf9c if it has several shards. Those have the bucketed layout, so the
+# test then also checks that the nodes convert their stores in turn after the finalization.
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
 quadraft=$1
@@ -12,6 +13,9 @@ release=newest
 if [ "${2:-}" = --older ]; then
   shift
   if [ "$shards" -eq 1 ]; then release=cc73618; else release=eacbf9c; fi
+elif [ "${2:-}" = --elastic-release ]; then
+  shift
+  release=3195bf9c
 fi
 clients=${2:-4}
 find_release "$release" || exit 0
@@ -39,7 +43,7 @@ loaded() { # node: the checksum of the quads that were loaded
   "$quadraft" query -e "http://$(http "$1")" -o csv 'SELECT * { GRAPH ?g { ?s ?p ?o } }' | sort | cksum
 }
 
-# The newest release does not take these literals for numbers. In the elastic variant, node 1 holds
+# Release 3195bf9c does not take these literals for numbers. In the elastic variant, node 1 holds
 # no shard, so it must not leave the filter to the replicas that still run that release.
 filters_wide_numbers() {
   local found
@@ -47,8 +51,19 @@ filters_wide_numbers() {
   [ "$found" = 100 ] || fail "a cluster of both programs finds $found of 100 wide numbers"
 }
 
-# A cluster of both programs can do everything that the newest release can.
+# The formats are the same, so each program opens the other's folders and needs no finalization.
 upgrade_from_newest() {
+  roll_to "$quadraft" 1 2
+  "$quadraft" config set query-timeout 30 -e "$all" >/dev/null || fail "a cluster of both programs takes no setting"
+  [ -z "$elastic" ] || "$quadraft" shard split 1 -e "$all" >/dev/null || fail "a cluster of both programs splits no shard"
+  roll_to "$quadraft" "${nodes[@]:2}"
+  [ "$(finalized)" = True ] || fail "the upgrade asks for a finalization, although no format has changed"
+  roll_to "$released" 1 2
+  roll_to "$quadraft" 1 2
+}
+
+# A cluster of both programs can do everything that release 3195bf9c can.
+upgrade_from_elastic_release() {
   local code=0
   "$released" update -e "$all" "INSERT DATA { $(seq 100 | awk '{ printf "<http://e/w%d> <http://e/wide> %d%060d . ", $1, $1, 0 }') }" >/dev/null
   roll_to "$quadraft" 1
@@ -112,7 +127,11 @@ before=$(loaded 1)
 python3 "$(dirname "$0")/lib/real_writers.py" "${all//http:\/\//}" "$clients" "$folder/stop" sessions >"$folder/outcome" &
 writers=$!
 
-if [ "$release" = newest ]; then upgrade_from_newest; else upgrade_from_older; fi
+case $release in
+  newest) upgrade_from_newest ;;
+  3195bf9c) upgrade_from_elastic_release ;;
+  *) upgrade_from_older ;;
+esac
 
 touch "$folder/stop"
 wait "$writers"

@@ -1,5 +1,6 @@
 # tools/package builds this with buildah. Docker can build it too:
-# docker build -f tools/packaging/Dockerfile --build-arg DEB=quadraft_0.3.0_amd64.deb .quadraft/packages
+# docker build -f tools/packaging/Dockerfile --build-arg BASE=debian:13-slim --build-arg DEB=FILE.deb .quadraft/packages
+# The base must be the release of Debian that the name of the package ends with.
 ARG BASE=debian:12-slim
 FROM ${BASE}
 ARG DEB

@@ -38,9 +38,7 @@ run build --disk_cache="$HOME/.cache/quadraft-dependency" //:app @quadraft//sim/
 # The labels are analysed here, and `tools/test` builds them: building them a second time would take an hour of processor time.
 mapfile -t labels < <(sed 's|^|@quadraft|' "$root/third_party/released/labels")
 mkdir released
-# These headers belonged to tests or to private libraries, so no other workspace could include them.
-private='jepsen/linear/differential.h|sim/answers/trial.h|store/log/log_testing.h|store/state/graph_state_testing.h|store/testing/.*'
-for release in cc73618 eacbf9c 3195bf9c; do git -C "$root" ls-tree -r --name-only $release; done | grep '\.h$' | grep -vxE "$private" | sort -u | sed 's/.*/#include "&"/' >released/headers.cc
+"$root/tools/packaging/released_headers" | sed 's/.*/#include "&"/' >released/headers.cc
 run query "kind(cc_library, set(${labels[*]}))" 2>"$folder/log" >"$folder/libraries" || { tail -n 30 "$folder/log"; exit 1; }
 cat >released/BUILD.bazel <<BUILD
 filegroup(name = "labels", testonly = True, srcs = [$(printf '"%s", ' "${labels[@]}")])

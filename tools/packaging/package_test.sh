@@ -1,5 +1,5 @@
 #!/bin/bash
-# What an operator does first: a fresh Debian 12, the package installed, a node up, data loaded, a backup, the disk wiped, a restore: the same
+# What an operator does first: a fresh Debian, the package installed, a node up, data loaded, a backup, the disk wiped, a restore: the same
 # dataset. Then the tarball, in a folder that has nothing else, and the container image. Packing and installing take most of the time, so one run of this test
 # goes through the first day twice, with one shard and with three.
 #   package_test.sh QUADRAFT SIMULATOR PACKAGE
@@ -16,13 +16,8 @@ command -v mmdebstrap >/dev/null || skip "mmdebstrap is not installed"
 command -v buildah >/dev/null || skip "buildah is not installed"
 "$package" "$folder/packages" "$quadraft" "$simulator" >/dev/null
 
-# The bare system is fetched once for this machine.
-bare=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/quadraft-root/bookworm.tar
-if [ ! -f "$bare" ]; then
-  mkdir -p "$(dirname "$bare")"
-  mmdebstrap --variant=minbase --include=ca-certificates bookworm "$bare.new.tar" 2>"$folder/mmdebstrap.log" || skip "Debian's packages cannot be fetched: $(tail -n 1 "$folder/mmdebstrap.log")"
-  mv "$bare.new.tar" "$bare"
-fi
+bare=$("$(dirname "$(readlink -f "$package")")/packaging/bare_system" 2>"$folder/mmdebstrap.log") ||
+  skip "Debian's packages cannot be fetched: $(tail -n 1 "$folder/mmdebstrap.log")"
 root=$folder/root
 mkdir "$root"
 tar -C "$root" -xf "$bare"

@@ -256,7 +256,8 @@ test("a user without the rights can change nothing", async () => {
   assert.ok(await page.getByRole("button", { name: "Add a prefix" }).isDisabled());
 });
 
-const released = process.env.QUADRAFT_RELEASED_NEWEST;
+// This release has older formats than the present program.
+const released = process.env.QUADRAFT_RELEASED_ELASTIC;
 test("an upgrade is finalized once every node runs the new program", { skip: !released && "no released program" }, async () => {
   const old = await startNodes(3, ["--shards", "2", "--replicas", "3"], released);
   const upgrade = (node) => old.kill(node).then(() => old.start(node));

@@ -10,13 +10,14 @@ const markup = "<i id='planted'>";
 const loadSeconds = 35; // The charts then have three samples.
 const triesMax = 30;
 let nodes, page, at;
+let joining = false;
 
-// Fifty nodes that join at once can starve a small machine, so a request that did nothing is sent again.
+// Fifty nodes that join at once can starve a small machine, so a request that did nothing is sent again meanwhile.
 async function ask(method, path, body, type) {
   for (let tries = 1; ; ++tries) {
     const answer = await fetch(nodes.http(1) + path, { method, body, headers: type ? { "content-type": type } : {} });
     const text = await answer.text();
-    if (answer.status !== 503 || tries === triesMax) return assert.ok(answer.ok, `${method} ${path}: ${text}`);
+    if (answer.status !== 503 || !joining || tries === triesMax) return assert.ok(answer.ok, `${method} ${path}: ${text}`);
     await new Promise((done) => setTimeout(done, 1000));
   }
 }
@@ -24,8 +25,10 @@ async function ask(method, path, body, type) {
 before(async () => {
   const flags = ["--slow-query", "0", "--zone", markup];
   nodes = await startNodes(3, ["--shards", String(2 * count), "--replicas", "3", "--region", "r{node}", ...flags]);
+  joining = true;
   for (let node = 4; node <= count; ++node)
     await ask("POST", `/members?add=${node}@${await nodes.startJoiner(node, ["--region", `r${((node - 1) % 3) + 1}`, ...flags])}`);
+  joining = false;
   const lines = Array.from({ length: 20_000 }, (_, i) => `<urn:test:${i}> <urn:test:next> <urn:test:${(i * 7) % 20_000}> ; <urn:test:name> "${markup} ${i}" .`);
   await ask("POST", "/store?default", lines.join("\n"), "text/turtle");
   for (const end = Date.now() + 1000 * loadSeconds; Date.now() < end; await new Promise((done) => setTimeout(done, 200))) {

@@ -113,11 +113,11 @@ def main() -> None:
     check_crashes(program, encrypted=False)
     check_crashes(program, encrypted=True)
     check_budgets(program)
-    released = os.environ.get("QUADRAFT_RELEASED_NEWEST", "")
+    released = os.environ.get("QUADRAFT_RELEASED_ELASTIC", "")
     if os.access(released, os.X_OK):
         check_return_to_release(program, released)
     else:
-        say("UNAVAILABLE: QUADRAFT_RELEASED_NEWEST names no program")
+        say("UNAVAILABLE: QUADRAFT_RELEASED_ELASTIC names no program")
 
 
 if __name__ == "__main__":

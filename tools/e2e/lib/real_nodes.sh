@@ -55,19 +55,20 @@ skip() {
   exit 0
 }
 
-# Sets `released` to a released program: "newest", cc73618 or eacbf9c. If that is missing, it
-# reports so and returns 1. The newest one comes with the shared data, which a checkout may lack, so
-# its absence fails no test. tools/test builds the others for the long tier.
+# Sets `released` to a released program: "newest", 3195bf9c, eacbf9c or cc73618. If that is missing, it
+# reports so and returns 1. The first two come with the shared data, which a checkout may lack, so
+# their absence fails no test. tools/test builds the others for the long tier.
 find_release() { # RELEASE
   case $1 in
     newest) released=${QUADRAFT_RELEASED_NEWEST:-} ;;
+    3195bf9c) released=${QUADRAFT_RELEASED_ELASTIC:-} ;;
     cc73618) released=${QUADRAFT_RELEASED:-} ;;
     eacbf9c) released=${QUADRAFT_RELEASED_WITH_SHARDS:-} ;;
     *) fail "there is no release $1" ;;
   esac
   [ ! -x "$released" ] || return 0
-  if [ "$1" = newest ]; then
-    echo "UNAVAILABLE: QUADRAFT_RELEASED_NEWEST names no program; tools/test unpacks it from the shared data"
+  if [ "$1" = newest ] || [ "$1" = 3195bf9c ]; then
+    echo "UNAVAILABLE: the program of the release $1 is missing; tools/test unpacks it from the shared data"
   else
     skip_part "release $1 is missing; tools/test --all builds it with tools/released"
   fi

@@ -71,7 +71,7 @@ class Client:
             if 200 <= status < 300:
                 done[self.number] += 1
             else:
-                errors.append(f"node {self.node + 1}: {status} {body}")
+                errors.append(f"client {self.number}, node {self.node + 1}, at {time.time() % 60:.3f} s of the minute: {status} {body}")
 
 
 threads = [threading.Thread(target=Client(number).write) for number in range(clients)]
