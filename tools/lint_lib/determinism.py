@@ -107,9 +107,12 @@ def check_hash_iteration(source, header, report):
 
 
 def check(source, header, report):
-    if source.room not in ROOMS or not source.is_cpp or source.is_benchmark:
+    # The generators of data must write the same files with every compiler.
+    generates = source.path.startswith("tools/bench/data/")
+    if not source.is_cpp or source.is_benchmark or not (generates or source.room in ROOMS):
         return
-    check_bans(source, report)
-    check_hash_iteration(source, header, report)
+    if not generates:
+        check_bans(source, report)
+        check_hash_iteration(source, header, report)
     for line in draws.unsequenced(source.code):
         report("determinism", line, "two draws whose order the compiler chooses: draw into variables first")

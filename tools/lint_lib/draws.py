@@ -8,7 +8,8 @@ import re
 
 DRAW = re.compile(
     r"\b\w*[Rr]andom\w*\s*(?:\([^()]*\))?\s*(?:\.|->)\s*(?:Next|Below|Between|OneIn|Chance)\s*\("
-    r"|\b(?:AnyNode|LeaderOrAny|DrawDelay|DrawLoss)\s*\(")
+    r"|\b(?:AnyNode|LeaderOrAny|DrawDelay|DrawLoss)\s*\("
+    r"|\b\w+\s*\((?=\s*[&*]?\w*random\w*(?:\(\))?\s*[,)])")  # A function that is given the generator draws too.
 HEAD_OF_STATEMENT = re.compile(r"\b(?:for|if|while|switch)\s*$")
 NOT_A_CALL = re.compile(r"\b(?:for|if|while|switch|return)\s*$")
 # A single '=' (an assignment orders its sides), logical operators, the conditional, shifts and stream output.

@@ -3,6 +3,9 @@
 Older files are left as they are: a pass over all of them would hide every change behind it. clang-tidy checks
 the sources of a folder as one unit, and a clean file is remembered in ~/.cache by its content and that of all
 that it includes.
+
+A new machine has no such cache, so the tree has a list of clean files, by their own content alone. The first tier
+checks only the files without a matching entry. The long tier checks all, and so sees the effects of changed headers.
 """
 
 import concurrent.futures
@@ -23,9 +26,13 @@ sys.path.append(os.path.join(os.path.dirname(os.path.realpath(__file__)), "../..
 import join_sources  # noqa: E402
 
 SINCE = "cc73618"  # The first released commit.
-NEWEST_RELEASE = "3195bf9c"  # All of its files passed these checks.
+CLEAN_LIST = "tools/lint_lib/clean_files.txt"
+# The first tier has time for this many files.
+UNLISTED_FILES_MAX = 300
 CONFIGURATION = (".clang-format", ".clang-tidy")
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
+# Debian 12 and 13 both have these versions, so they report the same findings.
+CLANG_FORMAT = "clang-format-22"
 CLANG_TIDY = "clang-tidy-22"
 UNIT_SOURCES_MAX = 32
 # The rooms of these packages include the same expensive headers, so they share their units.
@@ -62,22 +69,15 @@ def added_files(root: str) -> list[str]:
     return [path for path in added_paths(root) if path.endswith((".h", ".cc"))]
 
 
-def changed_since_release(root: str, files: list[str]) -> list[str]:
-    """Returns those of `files` that differ from the newest release, or all if the checks have changed since."""
-    def git(*arguments: str) -> subprocess.CompletedProcess[str]:
-        return subprocess.run(["git", "-c", f"safe.directory={root}", "-C", root, *arguments], capture_output=True, text=True, check=False)
-
-    differing = git("diff", "--name-only", "--no-renames", NEWEST_RELEASE)
-    changed = set(differing.stdout.splitlines()) | set(git("ls-files", "--others", "--exclude-standard").stdout.splitlines())
-    same_tool = f'CLANG_TIDY = "{CLANG_TIDY}"' in git("show", f"{NEWEST_RELEASE}:tools/lint_lib/style.py").stdout
-    if differing.returncode != 0 or not same_tool or changed.intersection(CONFIGURATION):
-        return files
-    return [path for path in files if path in changed]
+def clean_entries(root: str, files: list[str]) -> dict[str, str]:
+    """Returns the line that each file has in the list if it is clean as it stands."""
+    checks = f"{CLANG_FORMAT} {CLANG_TIDY}".encode() + b"".join(read(os.path.join(root, name)) for name in CONFIGURATION)
+    return {path: f"{path} {hashlib.sha256(checks + read(os.path.join(root, path))).hexdigest()[:16]}" for path in files}
 
 
 def badly_formatted(root: str, files: list[str]) -> list[str]:
     def differs(path: str) -> bool:
-        done = subprocess.run(["clang-format", "--dry-run", "-Werror", path], cwd=root, capture_output=True, check=False)
+        done = subprocess.run([CLANG_FORMAT, "--dry-run", "-Werror", path], cwd=root, capture_output=True, check=False)
         return done.returncode != 0
 
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
@@ -214,16 +214,26 @@ def tidy(root: str, files: list[str]) -> list[str]:
             return [said for said in pool.map(look, plan_units(root, unchecked)) if said]
 
 
-def check(root: str, wanted: Callable[[str], bool], only_changed: bool = False) -> int:
-    """Prints what is wrong with new files for which wanted(path) holds; how many those are."""
-    files = [path for path in added_files(root) if wanted(path)]
-    if only_changed:
-        files = changed_since_release(root, files)
+def check(root: str, wanted: Callable[[str], bool], only_unlisted: bool = False, record: bool = False) -> int:
+    """Prints the findings in the new files for which wanted(path) holds, and returns their number.
+
+    With `record`, a run without findings adds those files to the list of clean files.
+    """
+    entries = clean_entries(root, added_files(root))
+    listed = set(read(os.path.join(root, CLEAN_LIST)).decode().splitlines()) & set(entries.values())
+    files = [path for path, entry in entries.items() if wanted(path) and not (only_unlisted and entry in listed)]
+    if only_unlisted and not record and len(files) > UNLISTED_FILES_MAX:
+        print(f"{CLEAN_LIST}:1: {len(files)} files have changed since they were listed, and the limit is {UNLISTED_FILES_MAX}: "
+              "run `tools/lint --style-changed --record`, and commit this file [style]")
+        return 1
     unformatted = badly_formatted(root, files)
     for path in unformatted:
-        print(f"{path}:1: not formatted: clang-format -i {path} [format]")
+        print(f"{path}:1: not formatted: {CLANG_FORMAT} -i {path} [format]")
     found = tidy(root, files)
     for text in found:
         print(f"{text}\nclang-tidy finds the above [tidy]")
-    print(f"style: {len(files)} files are newer than {SINCE}" + (f" and were not checked in {NEWEST_RELEASE}" if only_changed else ""))
+    if record and not unformatted and not found:
+        lines = sorted(listed | {entries[path] for path in files})
+        pathlib.Path(root, CLEAN_LIST).write_text("".join(f"{line}\n" for line in lines), encoding="utf-8")
+    print(f"style: checked {len(files)} of the {len(entries)} files that are newer than {SINCE}")
     return len(unformatted) + len(found)
