@@ -98,14 +98,22 @@ struct Json {
   bool boolean = false;
   std::string text;
   std::vector<Json> items;
-  std::vector<std::pair<std::string, Json>> members;
-  const Json* Find(std::string_view name) const {
-    for (const auto& [key, value] : members) {
-      if (key == name) return &value;
-    }
-    return nullptr;
-  }
+  struct Member;  // A std::pair cannot hold a type that is still incomplete.
+  std::vector<Member> members;
+  const Json* Find(std::string_view name) const;
 };
+
+struct Json::Member {
+  std::string key;
+  Json value;
+};
+
+const Json* Json::Find(std::string_view name) const {
+  for (const auto& [key, value] : members) {
+    if (key == name) return &value;
+  }
+  return nullptr;
+}
 
 class JsonParser {
  public:
@@ -139,7 +147,7 @@ class JsonParser {
         QR_ASSIGN_OR_RETURN(Json key, Value());
         if (!Accept(':')) return InvalidArgument("JSON: no ':' at ", at_);
         QR_ASSIGN_OR_RETURN(Json value, Value());
-        out.members.emplace_back(key.text, std::move(value));
+        out.members.push_back({key.text, std::move(value)});
         Accept(',');
       }
     } else if (Accept('[')) {

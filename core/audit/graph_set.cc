@@ -24,6 +24,7 @@ std::string EntryOfGrant(const auth::Grant& grant) {
     case auth::Grant::Scope::kPrefix:
       return StrCat(kPrefixEntry, grant.iri);
     case auth::Grant::Scope::kGraph:
+    case auth::Grant::Scope::kStoredIn:
       break;
   }
   return grant.iri;

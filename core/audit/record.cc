@@ -55,7 +55,7 @@ void AppendEscaped(std::string* out, std::string_view text) {
     if (rdf::Visible(bytes) == bytes) {
       *out += bytes;
     } else if (c <= 0xFFFF) {
-      AppendUnicodeEscape(out, c, EscapeStyle::kLowerCase);
+      AppendUnicodeEscape(out, static_cast<char16_t>(c), EscapeStyle::kLowerCase);
     } else {  // As a pair of surrogates.
       AppendUnicodeEscape(out, 0xD800 + ((c - 0x10000) >> 10), EscapeStyle::kLowerCase);
       AppendUnicodeEscape(out, 0xDC00 + ((c - 0x10000) & 0x3FF), EscapeStyle::kLowerCase);

@@ -36,7 +36,7 @@ struct Limits {
 
 struct LimitField {
   std::string_view name;
-  uint64_t Limits::*value;
+  uint64_t Limits::* value;
   uint64_t max;
   std::string_view says;
 };

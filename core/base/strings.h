@@ -22,7 +22,8 @@ inline std::string_view Std(absl::string_view text) { return {text.data(), text.
 namespace strings_internal {
 
 inline void AppendPiece(std::string& out, std::string_view text) { out.append(text); }
-inline void AppendPiece(std::string& out, absl::string_view text) {
+// This is a template because newer versions of Abseil make the two types the same.
+void AppendPiece(std::string& out, std::same_as<absl::string_view> auto text) {
   out.append(text.data(), text.size());
 }
 inline void AppendPiece(std::string& out, const std::string& text) { out.append(text); }

@@ -45,10 +45,10 @@ constexpr auto kUnits = std::to_array<UnitRow>({
     {{"hectare", "HA", ""}, Large(1e4)},
     {{"", "ARE", ""}, Large(100)},
     {{"acre", "AC", ""}, Large(4046.8564224)},
-    {{"", "MI2", ""}, Large(kMile* kMile)},
-    {{"", "YD2", ""}, Large(kYard* kYard)},
-    {{"", "FT2", ""}, Large(kFoot* kFoot)},
-    {{"", "IN2", ""}, Large(kInch* kInch)},
+    {{"", "MI2", ""}, Large(kMile * kMile)},
+    {{"", "YD2", ""}, Large(kYard * kYard)},
+    {{"", "FT2", ""}, Large(kFoot * kFoot)},
+    {{"", "IN2", ""}, Large(kInch * kInch)},
 });
 
 bool ListsName(std::string_view names, std::string_view name) {

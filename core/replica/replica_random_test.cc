@@ -41,7 +41,8 @@ class Scene {
  public:
   explicit Scene(uint64_t seed)
       : random_(seed, "run"),
-        cluster_(static_cast<int>(random_.Between(3, 5)), seed, RandomOptions(random_)) {
+        options_(RandomOptions(random_)),
+        cluster_(static_cast<int>(random_.Between(3, 5)), seed, options_) {
     for (size_t i = 0; i < cluster_.images.size(); ++i)
       cluster_.images[i].survival_seed = seed * 1000 + i * 100 + 1;
     if (seed % 3 != 0) return;
@@ -205,6 +206,7 @@ class Scene {
   }
 
   Random random_;
+  const Options options_;
   int pending_ = 0;
   uint64_t next_write_ = 1;
   std::map<LogIndex, std::string> acknowledged_;

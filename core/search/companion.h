@@ -62,8 +62,7 @@ class Companion {
   virtual Status VisitSome(const KeyRange& range, KeyTest wanted, PostingVisitor visit) const = 0;
 
   Status Visit(const KeyRange& range, PostingVisitor visit) const {
-    return VisitSome(
-        range, [](std::string_view) { return true; }, visit);
+    return VisitSome(range, [](std::string_view) { return true; }, visit);
   }
 };
 using Companions = std::vector<std::shared_ptr<const Companion>>;

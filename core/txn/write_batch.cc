@@ -57,7 +57,7 @@ StatusOr<std::vector<WriteBatch::Counts>> WriteBatch::Divide(
   if (QR_MUTANT("batch-counts-guessed")) return counts;
   Counts sum;
   uint64_t end = 0;
-  for (uint64_t Counts::*const kind : {&Counts::deleted, &Counts::inserted}) {
+  for (uint64_t Counts::* const kind : {&Counts::deleted, &Counts::inserted}) {
     for (Counts& member : counts) {
       end += member.*kind;
       for (; !unchanged.empty() && unchanged.front() < end; unchanged = unchanged.subspan(1))

@@ -29,8 +29,7 @@ size_t ReplyLength(std::string_view bytes) {
 
 std::string OneLine(const std::string& reply) {
   std::string line = reply.substr(0, kShownBytesMax);
-  std::replace_if(
-      line.begin(), line.end(), [](char c) { return !absl::ascii_isprint(c); }, ' ');
+  std::replace_if(line.begin(), line.end(), [](char c) { return !absl::ascii_isprint(c); }, ' ');
   absl::RemoveExtraAsciiWhitespace(&line);
   return reply.size() > kShownBytesMax ? line + " ..." : line;
 }

@@ -89,7 +89,7 @@ Task<StatusOr<ClusterRestore::Phase>> ClusterRestore::PhaseOf(RestoredContent co
   const std::string* const mark = records().Find(kRestoringRecord);
   if (mark == nullptr) {
     const std::string* const last = records().Find(kRestoredRecord);
-    co_return last != nullptr&&* last == own ? Phase::kFinished : Phase::kNone;
+    co_return last != nullptr && *last == own ? Phase::kFinished : Phase::kNone;
   }
   if (*mark == own) co_return Phase::kLoading;
   if (*mark == StrCat(own, kVerifiedSuffix)) co_return Phase::kVerified;

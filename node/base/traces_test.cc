@@ -16,13 +16,13 @@ constexpr char kParent[] = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7
 
 struct Traced {
   explicit Traced(uint64_t ppm, uint32_t shards = 1)
-      : cluster(
-            1, 3, {}, 0,
-            [=](NodeId, NodeOptions* options) {
-              options->traces = {*http::ParseUrl("http://receiver/v1/traces"), {{"key", "k"}}, ppm};
-              options->remote.service_allow = {"http://node2:8000/sparql"};
-              options->shards = shards;
-            }),
+      : cluster(1, 3, {}, 0,
+                [=](NodeId, NodeOptions* options) {
+                  options->traces = {
+                      *http::ParseUrl("http://receiver/v1/traces"), {{"key", "k"}}, ppm};
+                  options->remote.service_allow = {"http://node2:8000/sparql"};
+                  options->shards = shards;
+                }),
         collector(cluster.world()) {
     EXPECT_TRUE(cluster.WaitForLeader());
   }

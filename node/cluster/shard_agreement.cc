@@ -117,7 +117,8 @@ Task<Status> FoundShardMap(Env& env, replica::ReplicaHost& replicas, Storage& st
   while (map.shards().empty()) {
     if (storage.elastic()) co_return OkStatus();
     if (replicas.is_leader(kGroup)) {
-      co_await Callback<StatusOr<replica::ProposalResult>>(
+      // The loop sees the outcome in the map.
+      (void)co_await Callback<StatusOr<replica::ProposalResult>>(
           [&](auto done) { replicas.Propose(kGroup, meta::EncodeFound(count), std::move(done)); });
     }
     co_await Sleep(env.executor(), kPollInterval);

@@ -151,9 +151,10 @@ Task<StatusOr<std::string>> Events::Json(uint32_t limit, int64_t before_unix_ms)
     rows.push_back(row.Text());
   }
   const bool has_more =
-      rows.size() < merged.size() || std::ranges::any_of(replies, [](const auto& entry) {
-        return entry.second.ok() && entry.second->omitted() > 0;
-      });
+      rows.size() < merged.size() ||
+      std::ranges::any_of(
+          replies,
+          [](const auto& entry) { return entry.second.ok() && entry.second->omitted() > 0; });
   JsonObject out;
   out.AddRaw("events", JsonRows(rows));
   if (has_more) out.AddRaw("next_before", StrCat(oldest));

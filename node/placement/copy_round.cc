@@ -27,7 +27,7 @@ StatusOr<std::vector<store::Import>> ImportsOfTables(const store::SideTables& ta
   seal.session_clock_ms = sessions.summary().clock_ms;
   std::vector<store::Import> imports(1, seal);
   size_t bytes = 0;
-  const auto add = [&](std::vector<std::string> store::Import::*rows, std::string row) {
+  const auto add = [&](std::vector<std::string> store::Import::* rows, std::string row) {
     if (bytes >= CopyRound::kImportBytes) {
       imports.push_back(seal);
       bytes = 0;

@@ -283,8 +283,7 @@ TEST(MoveOfLeaderTest, PassesOverADeadVoterWithAHigherPriority) {
       cluster.node(row.voters.back())->replicas().leader(row.group).value_or(NodeId{});
   replica::ReplicaHost& replicas = cluster.node(leader)->replicas();
   // A read wakes the group.
-  replicas.ReadBarrier(
-      row.group, [](const Status&) {}, MonotonicTime::max());
+  replicas.ReadBarrier(row.group, [](const Status&) {}, MonotonicTime::max());
   cluster.world().RunFor(milliseconds(1));
   EXPECT_NE(replicas.Successor(row.group, {}).value_or(kDead), kDead);
 }

@@ -211,8 +211,7 @@ class FeedClients {
     return none.id;
   }
   // Runs a compaction to its end, and returns its report. `meanwhile` runs between two looks.
-  nlohmann::json Compact(
-      std::string query, const std::function<void()>& meanwhile = [] {}) {
+  nlohmann::json Compact(std::string query, const std::function<void()>& meanwhile = [] {}) {
     nlohmann::json report = nlohmann::json::parse(Ask("POST", "/compact", std::move(query)).body);
     for (int look = 0; look < 2000 && report["state"] == "running"; ++look) {
       meanwhile();

@@ -110,7 +110,7 @@ TouchedParts PartsWithCounts(const Evaluated& evaluated, const ShardMap& shards,
   std::map<size_t, txn::WriteSet> writes;
   const rdf::Quad* last = nullptr;
   size_t shard = 0;
-  for (auto txn::WriteSet::*const quads : {&txn::WriteSet::deletes, &txn::WriteSet::inserts}) {
+  for (auto txn::WriteSet::* const quads : {&txn::WriteSet::deletes, &txn::WriteSet::inserts}) {
     for (const rdf::Quad& quad : evaluated.effect.writes.*quads) {
       if (last == nullptr || !shards.partitioner().KeepsTogether(*last, quad))
         shard = shards.Of(quad);

@@ -34,9 +34,8 @@ RowRouting GetRouting(FieldReader* in) {
   RowRouting routing{.partitions = in->Number(kJoinSitesMax), .family = in->Number(UINT32_MAX)};
   in->Require(routing.partitions > 0);
   routing.key_columns = GetNumberList(in);
-  routing.owners = in->List([&] {
-    return RowRouting::Owner{in->Number(), in->Number(routing.partitions - 1)};
-  });
+  routing.owners =
+      in->List([&] { return RowRouting::Owner{in->Number(), in->Number(routing.partitions - 1)}; });
   in->Require(routing.owners.empty() ||
               (routing.key_columns.size() == 1 && routing.owners.front().first_bucket == 0 &&
                std::ranges::is_sorted(routing.owners, {}, &RowRouting::Owner::first_bucket)));

@@ -59,7 +59,7 @@ Status IssuedTickets::Issue(uint64_t site, const QueryLimits& limits, std::vecto
                                 std::min(kBatchRows, column->size() - first));
     std::string bytes(reinterpret_cast<const char*>(ids.data()), ids.size_bytes());
     QR_ASSIGN_OR_RETURN(const uint64_t page, ids_->Add(std::move(bytes)));
-    for (uint64_t ticket = (site << kTicketBits) + page * kBatchRows; TermId & id : ids) {
+    for (uint64_t ticket = (site << kTicketBits) + page * kBatchRows; TermId& id : ids) {
       if (NeedsTicket(id)) id = store::MakeTermId(store::IdTag::kInteger, ticket);
       ++ticket;
     }

@@ -28,7 +28,7 @@ class Sender {
  public:
   explicit Sender(uint64_t objects) : batches_(kBatches) {
     Random random(1, "benchmark");
-    for (uint64_t row = 0; Batch & batch : batches_) {
+    for (uint64_t row = 0; Batch& batch : batches_) {
       for (batch.Reset(kColumns); batch.rows < kRowsPerBatch; ++batch.rows) {
         batch.columns[0].push_back(IdOf(row++ / kRowsPerSubject));
         batch.columns[1].push_back(IdOf(random.Below(objects)));

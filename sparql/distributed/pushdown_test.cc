@@ -305,9 +305,8 @@ TEST_F(PushdownTest, ReaderRefusesCutRequestsAndStopsWhenCancelled) {
 }
 
 TEST(GatheredSubjectsTest, FollowThePartitionersFingerprint) {
-  const ShardLayout layout{.partitioner = Partitioner().WithFingerprint([](std::string_view) {
-    return Hash128{0, kShardBucketCount - 1};
-  })};
+  const ShardLayout layout{.partitioner = Partitioner().WithFingerprint(
+                               [](std::string_view) { return Hash128{0, kShardBucketCount - 1}; })};
   const rdf::Term a = rdf::Term::Iri("urn:a");
   for (int i = 0; i < 8; ++i) {
     const std::vector<rdf::Quad> quads = {{rdf::Term::Iri(StrCat("urn:s", i)), a, a, {}}};

@@ -75,7 +75,7 @@ template <typename Fill>
 Status StageTable::AddRows(size_t rows, const Fill& fill) {
   for (size_t done = 0; done < rows;) {
     const size_t first = rows_ % kBatchRows, count = std::min(rows - done, kBatchRows - first);
-    for (size_t number = 0; Column & column : columns_) {
+    for (size_t number = 0; Column& column : columns_) {
       column.ids.resize(first + count);
       fill(number++, done, std::span(column.ids).subspan(first));
       column.Measure(first);

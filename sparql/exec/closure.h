@@ -31,8 +31,7 @@ class ClosureSearch {
   // `path` is one of these three; backwards when not `forward`.
   ClosureSearch(ExecContext* context, PathEvaluator* evaluator, const Path& path, TermId start,
                 bool forward)
-      : context_(context),
-        evaluator_(evaluator),
+      : evaluator_(evaluator),
         path_(path),
         start_(start),
         forward_(forward),
@@ -58,7 +57,6 @@ class ClosureSearch {
   const KeySet& reached() const { return reached_; }
 
  private:
-  ExecContext* const context_;
   PathEvaluator* const evaluator_;
   const Path& path_;
   const TermId start_;

@@ -98,7 +98,9 @@ size_t HeapBytes(const T&) {
 // Empties the value and frees its memory, which the assignment of a short text would keep.
 template <typename T>
 void FreeValue(T* value) {
-  { [[maybe_unused]] const T freed = std::move(*value); }
+  {
+    [[maybe_unused]] const T freed = std::move(*value);
+  }
   *value = T();
 }
 

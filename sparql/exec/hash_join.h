@@ -106,7 +106,6 @@ class HashJoinOperator : public Operator {
   std::vector<uint32_t> postponed_;
   size_t partners_seen_ = 0;
   bool second_pass_ = false;
-  bool left_done_ = false;
   bool batch_open_ = false;
   std::vector<uint32_t> pair_left_, pair_right_;
 

@@ -170,7 +170,7 @@ void MergeJoinOperator::DropIncompatible(size_t first_pair) {
     size_t kept = first_pair;
     for (size_t pair = first_pair; pair < pairs_; ++pair) {
       const TermId a = left[left_rows_[kept] = left_rows_[pair]], b = right[right_rows_[kept] = right_rows_[pair]];
-      kept += (a == b) | (a == kNoTerm) | (b == kNoTerm);
+      kept += int{a == b} | int{a == kNoTerm} | int{b == kNoTerm};
     }
     pairs_ = kept;
   }

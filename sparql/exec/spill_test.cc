@@ -75,8 +75,8 @@ constexpr const char* kInAnyOrder[] = {
     "SELECT * { ?s <p:next> ?t . ?t <p:next> ?u . ?u <p:next> ?w . ?w <p:kind> ?k }",
     "SELECT ?k (COUNT(*) AS ?n) (MAX(?v) AS ?max) { ?s <p:kind> ?k ; <p:value> ?v } GROUP BY ?k",
     // One key in all rows, on both sides.
-    "SELECT (COUNT(*) AS ?n) (SUM(?i) AS ?sum) { { SELECT (1 AS ?one) ?s { ?s <p:kind> ?k } LIMIT 400 }"
-    " { SELECT (1 AS ?one) (STRLEN(STR(?t)) AS ?i) { ?t <p:next> ?k } LIMIT 500 } }",
+    ("SELECT (COUNT(*) AS ?n) (SUM(?i) AS ?sum) { { SELECT (1 AS ?one) ?s { ?s <p:kind> ?k } LIMIT 400 }"
+     " { SELECT (1 AS ?one) (STRLEN(STR(?t)) AS ?i) { ?t <p:next> ?k } LIMIT 500 } }"),
     "SELECT * { ?a <p:value> ?x . ?b <p:kind> <n:3> ; <p:value> ?y FILTER(?x = ?y) }",
 };
 

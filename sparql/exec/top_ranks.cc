@@ -99,7 +99,7 @@ class TopRanksOperator : public Operator {
     out->Reset(vars().size());
     out->rows = std::min(held_.rows, kBatchRows);
     const auto rows = static_cast<ptrdiff_t>(out->rows);
-    for (size_t c = 0; std::vector<TermId> & ids : held_.columns) {
+    for (size_t c = 0; std::vector<TermId>& ids : held_.columns) {
       out->columns[c++].assign(ids.begin(), ids.begin() + rows);
       ids.erase(ids.begin(), ids.begin() + rows);
     }

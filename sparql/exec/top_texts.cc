@@ -18,8 +18,7 @@ bool MayBeText(TermId id) {
 void TopTexts::Reset(const Batch& batch) {
   batch_ = &batch;
   ids_ = batch.columns[column_];
-  std::replace_if(
-      ids_.begin(), ids_.end(), [](TermId id) { return !MayBeText(id); }, kNoTerm);
+  std::replace_if(ids_.begin(), ids_.end(), [](TermId id) { return !MayBeText(id); }, kNoTerm);
   terms_.Reset(ids_);
   keys_.resize(ids_.size());
   late_.assign(ids_.size(), 0);

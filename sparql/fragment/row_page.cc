@@ -143,7 +143,7 @@ StatusOr<RowPage> RowPage::Decode(std::string_view bytes, size_t columns) {
   // A new term takes at least three bytes. Room that stays unused is never touched.
   terms.reserve(std::min({page.cells_.size(), in.size() / 3, kPageRowsMax}));
   page.offsets_.reserve(terms.capacity() + 1);
-  for (size_t column = 0; TermId & cell : page.cells_) {
+  for (size_t column = 0; TermId& cell : page.cells_) {
     Previous& previous = previous_cells[column];
     if (++column == columns) column = 0;
     const size_t known = page.term_count();

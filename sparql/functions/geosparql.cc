@@ -235,7 +235,7 @@ bool HasNoPoint(const GeoCall& call) { return call.first().empty(); }
 bool HasHeights(const GeoCall& call) { return call.geometry().has_z; }
 bool HasMeasures(const GeoCall& call) { return call.geometry().has_m; }
 
-template <double geo::Box::*kSide>
+template <double geo::Box::* kSide>
 StatusOr<double> SideOfBox(const GeoCall& call) {
   if (call.first().empty()) return GeoCall::Wrong();
   return call.first().box().*kSide;

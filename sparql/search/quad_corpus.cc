@@ -111,8 +111,8 @@ StatusOr<search::Companions> QuadCorpus::CompanionsOf(const search::Indexer& ind
   bool complete = false;
   StatusOr<search::Companions> companions = ResourceExhausted("no scan has been tried");
   if (scans_++ == kFilteredScans)
-    companions = Collect(
-        indexer, [](std::string_view, std::string_view) { return true; }, &complete);
+    companions =
+        Collect(indexer, [](std::string_view, std::string_view) { return true; }, &complete);
   if (absl::IsResourceExhausted(companions.status()))
     companions = Collect(indexer, needed, &complete);
   if (companions.ok() && complete) complete_ = *companions;

@@ -99,7 +99,7 @@ StatusOr<std::optional<uint64_t>> CheckJenaArguments(SearchForm form,
   if (limit.kind != ValueKind::kInteger)
     return InvalidArgument("the limit must be a constant integer");
   arguments->pop_back();
-  if (limit.AsDouble() < 0 || limit.AsDouble() >= INT64_MAX) return std::optional<uint64_t>();
+  if (limit.AsDouble() < 0 || limit.AsDouble() >= 0x1p63) return std::optional<uint64_t>();
   return std::optional(static_cast<uint64_t>(limit.AsDouble()));
 }
 

@@ -34,7 +34,7 @@ struct ShapeCounts {
 
 struct ShapeCounter {
   std::string_view name;
-  uint64_t ShapeCounts::*field;
+  uint64_t ShapeCounts::* field;
   // Only a user who may read every graph may see such a counter, or an order that follows from it.
   bool reveals_data;
   // The name by which a report is sorted by this counter. It is empty if that is not offered.

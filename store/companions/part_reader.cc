@@ -147,8 +147,7 @@ StatusOr<bool> CompanionPartReader::VisitSlice(std::string* from, size_t bytes,
   search::KeyRange range{.low = *from};
   if (end < directory.size()) range.high = directory.key(end);
   std::optional<Stop> stop;
-  QR_RETURN_IF_ERROR(Visit(
-      range, [](std::string_view) { return true; }, visit, &stop));
+  QR_RETURN_IF_ERROR(Visit(range, [](std::string_view) { return true; }, visit, &stop));
   *from = range.high.value_or("");
   return !range.high;
 }

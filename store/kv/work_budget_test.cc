@@ -129,8 +129,7 @@ TEST(BudgetedJobsTest, APausedJobLetsOthersPassAndRunsLater) {
   std::string events;
   const auto run = [&](char name, WorkAccount account, bool urgent) {
     const auto note = [&, name] { events += {name, env.clock().Now() > begun ? '+' : '0'}; };
-    return work->Run(
-        note, [] {}, account, urgent);
+    return work->Run(note, [] {}, account, urgent);
   };
   const BackgroundJob paused = run('p', kMergeOfFirst, false);
   const BackgroundJob other = run('o', kMergeOfSecond, false);

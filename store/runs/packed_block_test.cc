@@ -109,7 +109,7 @@ TEST(PackedBlockTest, DamagedBytesGiveDataLossOrAscendingRows) {
 TEST(RadixSortTest, AgreesWithAStableSort) {
   Random random(4, "keys");
   for (int round = 0; round < 50; ++round) {
-    const uint64_t mask = random.Next() & NumberOfAnyWidth(random);
+    const uint64_t bits = random.Next(), mask = bits & NumberOfAnyWidth(random);
     std::vector<uint64_t> keys(random.Below(2000));
     for (uint64_t& key : keys) key = random.Next() & (mask | uint64_t{1} << 63);
     std::vector<uint32_t> order = RowNumbers(keys.size());

@@ -13,7 +13,7 @@ constexpr uint32_t kFormat = 6;  // The same without the bytes of literals.
 constexpr uint32_t kFormatWithoutRecords = 5;  // The same without the last part.
 constexpr uint32_t kFormatWithoutTransactions = 4;  // Without the last two.
 constexpr uint32_t kFormatWithoutSessions = 3;  // Without the last three.
-constexpr uint32_t kFormatWithoutRuns = 2;  // The same record; the quads are kept as state/format2.h says.
+[[maybe_unused]] constexpr uint32_t kFormatWithoutRuns = 2;  // The same record; the quads are kept as state/format2.h says.
 constexpr uint32_t kFormatWithoutConfiguration = 1;
 
 uint32_t FormatOf(const GraphMeta& meta) {

@@ -8,13 +8,15 @@ shards and four queries on a node that holds no shard.
     bazel run //tools/bench:instructions_test -- --rewrite     records the present figures
     bazel run //tools/bench:instructions_test -- --keep DIR    keeps the profiles
 
-The exit code is 1 if a count is more than 5 % above its recorded figure. Read a kept profile with
-`callgrind_annotate --inclusive=yes DIR/write`.
+The exit code is 1 if a count is more than 5 % above or below its recorded figure, because a stale
+record would hide the next rise. Each pair of a system and a compiler has its own figures. Read a
+kept profile with `callgrind_annotate --inclusive=yes DIR/write`.
 """
 
 import argparse
 import os
 import pathlib
+import platform
 import re
 import shutil
 import subprocess
@@ -24,7 +26,7 @@ import tempfile
 PROGRAM = "tools/bench/measured-operations"
 QUERIES = "tools/bench/peers/sp2bench.txt"
 RECORDED = "tools/bench/instructions.txt"
-RISE_MAX = 0.05
+CHANGE_MAX = 0.05
 # jemalloc gives pages back as real time passes, which would make the counts depend on the load.
 ALLOCATOR_OPTIONS = "dirty_decay_ms:-1,muzzy_decay_ms:-1"
 HEADING = """\
@@ -54,10 +56,21 @@ def count(keep: pathlib.Path | None) -> dict[str, int]:
     return counts
 
 
-def read_recorded() -> dict[str, int]:
-    lines = pathlib.Path(RECORDED).read_text().splitlines()
-    rows = (line.split() for line in lines if not line.startswith("#"))
-    return {name: int(figure) for name, figure in rows}
+def toolchain() -> str:
+    """Names this system and the program's compiler, such as debian12-clang22."""
+    system = platform.freedesktop_os_release()
+    clang = re.search(rb"clang version (\d+)", pathlib.Path(PROGRAM).read_bytes())
+    return f"{system['ID']}{system.get('VERSION_ID', '')}-" + (f"clang{clang[1].decode()}" if clang else "gcc")
+
+
+def read_recorded() -> dict[str, dict[str, int]]:
+    """Returns the figures of each toolchain."""
+    recorded: dict[str, dict[str, int]] = {}
+    for line in pathlib.Path(RECORDED).read_text().splitlines():
+        if not line.startswith("#"):
+            chain, name, figure = line.split()
+            recorded.setdefault(chain, {})[name] = int(figure)
+    return recorded
 
 
 def compare(counts: dict[str, int], recorded: dict[str, int]) -> list[str]:
@@ -68,10 +81,10 @@ def compare(counts: dict[str, int], recorded: dict[str, int]) -> list[str]:
         if name not in recorded:
             problems.append(f"{name} has no recorded figure")
             continue
-        rise = now / recorded[name] - 1
-        print(f"{name:12}{recorded[name]:14,}{now:14,}{rise:+9.1%}")
-        if rise > RISE_MAX:
-            problems.append(f"{name} takes {rise:.1%} more instructions than are recorded")
+        change = now / recorded[name] - 1
+        print(f"{name:12}{recorded[name]:14,}{now:14,}{change:+9.1%}")
+        if abs(change) > CHANGE_MAX:
+            problems.append(f"the instructions of {name} differ from their record by {change:+.1%}")
     return problems
 
 
@@ -83,15 +96,19 @@ def main() -> int:
     parser.add_argument("--keep", type=pathlib.Path, help="an absolute path for the profiles")
     options = parser.parse_args()
     counts = count(options.keep)
+    recorded, own = read_recorded(), toolchain()
     if options.rewrite:
+        recorded[own] = counts
         root = pathlib.Path(os.environ.get("BUILD_WORKSPACE_DIRECTORY", "."))
-        rows = "".join(f"{name} {figure}\n" for name, figure in counts.items())
-        (root / RECORDED).write_text(HEADING + rows)
-    problems = compare(counts, counts if options.rewrite else read_recorded())
+        rows = (f"{chain} {name} {figure}\n" for chain in sorted(recorded) for name, figure in recorded[chain].items())
+        (root / RECORDED).write_text(HEADING + "".join(rows))
+    if own not in recorded:
+        print(f"UNAVAILABLE: {RECORDED} has no figures for {own}")
+    problems = compare(counts, recorded.get(own, counts))
     for problem in problems:
         print(f"FAILED: {problem}.")
     if problems:
-        print("Find the cause with --keep. If the cost is intended, record it with --rewrite.")
+        print("Find the cause with --keep. If the change is intended, record it with --rewrite.")
     return 1 if problems else 0
 
 

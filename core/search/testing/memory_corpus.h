@@ -43,8 +43,7 @@ class MemoryCorpus final : public Corpus {
 
   StatusOr<Companions> CompanionsOf(const Indexer& indexer, PostingTest needed) override {
     if (!companions_.empty()) return companions_;
-    return Companions{Build(
-        indexer, [](size_t) { return true; }, needed)};
+    return Companions{Build(indexer, [](size_t) { return true; }, needed)};
   }
   StatusOr<uint64_t> CountAll() override { return all_quads_; }
   Status CountQuads(std::span<const TermId> literals, std::vector<uint32_t>* counts) override {

@@ -93,7 +93,9 @@ bool Cluster::Changed(const Shard& on, const std::vector<ReadPattern>& reads, Ti
 
 void Cluster::Begin(const PlanText& plan) {
   const Timestamp grant = Grant();
-  ids_[plan.name] = {.first_grant = grant, .snapshot = grant, .number = ids_.size() + 1};
+  TransactionId& id =
+      ids_[plan.name];  // Compilers differ in whether they add it before they count.
+  id = {.first_grant = grant, .snapshot = grant, .number = ids_.size() + 1};
   Say(plan.name, " begins, grant ", grant);
   Snapshot(plan.reads);
   std::vector<Prepare> prepares, confirms;

@@ -19,8 +19,7 @@ std::string Shortened(std::string text) {
   size_t end = std::min(text.size(), kSummarizedBytesMax);
   while (end < text.size() && (static_cast<unsigned char>(text[end]) & 0xc0) == 0x80) --end;
   if (end < text.size()) text.replace(end, text.size(), "...");
-  std::ranges::replace_if(
-      text, [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
+  std::ranges::replace_if(text, [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
   return text;
 }
 

@@ -113,8 +113,10 @@ class Bsbm {
   void Reviewer(uint64_t number) {
     const std::string person = shape_.Reviewer(number);
     Class(person, StrCat(kFoaf, "Person"));
-    out_.Text(person, StrCat(kFoaf, "name"), StrCat(Capital(Word(random_.Below(5000) + 70)), "-", Capital(Word(random_.Below(5000) + 70))));
-    out_.Text(person, StrCat(kFoaf, "mbox_sha1sum"), StrCat(random_.Next(), random_.Next()));
+    const uint64_t last_name = random_.Below(5000), first_name = random_.Below(5000);
+    out_.Text(person, StrCat(kFoaf, "name"), StrCat(Capital(Word(first_name + 70)), "-", Capital(Word(last_name + 70))));
+    const uint64_t sum_end = random_.Next(), sum_start = random_.Next();
+    out_.Text(person, StrCat(kFoaf, "mbox_sha1sum"), StrCat(sum_start, sum_end));
     Link(person, "country", Country(&random_));
     Published(person, Site(person), kToday - random_.Between(0, 300));
   }
@@ -127,7 +129,8 @@ class Bsbm {
     const int64_t day = kToday - random_.Between(1, 550);
     Day(review, StrCat(kVocabulary, "reviewDate"), day);
     out_.Text(review, StrCat(kDc, "title"), Words(&random_, random_.Between(4, 15)));
-    out_.Tagged(review, StrCat(kRev, "text"), Words(&random_, random_.Between(50, 200)), kLanguages[random_.Below(std::size(kLanguages))]);
+    const uint64_t language = random_.Below(std::size(kLanguages));
+    out_.Tagged(review, StrCat(kRev, "text"), Words(&random_, random_.Between(50, 200)), kLanguages[language]);
     for (int i = 1; i <= 4; ++i) {
       if (random_.Chance(7, 10)) out_.Integer(review, StrCat(kVocabulary, "rating", i), random_.Between(1, 10));
     }

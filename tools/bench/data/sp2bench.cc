@@ -150,7 +150,10 @@ class Sp2Bench {
       case Attribute::kCdrom: return out_.Text(name, StrCat(kBench, "cdrom"), StrCat("http://www.cdrom.example/", Words(&random_, 1)));
       case Attribute::kChapter: return out_.Integer(name, StrCat(kSwrc, "chapter"), random_.Between(1, 30));
       case Attribute::kEe: return out_.Text(name, StrCat(kRdfs, "seeAlso"), StrCat("http://www.", Words(&random_, 1), ".example/", name.substr(30)));
-      case Attribute::kIsbn: return out_.Text(name, StrCat(kSwrc, "isbn"), StrCat(random_.Between(1, 9), "-", random_.Between(1000, 99999)));
+      case Attribute::kIsbn: {
+        const int64_t number = random_.Between(1000, 99999), group = random_.Between(1, 9);
+        return out_.Text(name, StrCat(kSwrc, "isbn"), StrCat(group, "-", number));
+      }
       case Attribute::kMonth: return out_.Integer(name, StrCat(kSwrc, "month"), random_.Between(1, 12));
       case Attribute::kNote: return out_.Text(name, StrCat(kBench, "note"), Words(&random_, 5));
       case Attribute::kNumber: return out_.Integer(name, StrCat(kSwrc, "number"), random_.Between(1, 20));

@@ -84,9 +84,10 @@ class PruneTest : public testing::Test {
     store_.objects[LogPieceName(first)] = store::EncodeBackupPiece(first, records);
   }
   std::string LogOf(uint64_t first, uint64_t last, uint64_t part = 0) {
-    const auto objects = store_.objects;
+    // The objects are moved, so that the caller's references to them stay valid.
+    auto objects = std::exchange(store_.objects, {});
     AddLog(first, last, part);
-    return std::exchange(store_.objects, objects)[LogPieceName(first)];
+    return std::exchange(store_.objects, std::move(objects))[LogPieceName(first)];
   }
 
   StatusOr<PrunePlan> Run(Retention retention) {

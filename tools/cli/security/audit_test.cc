@@ -67,8 +67,7 @@ struct AuditCommandTest : testing::Test {
   }
 
   // What was printed, when the exit code is as expected.
-  std::string Run(
-      int expected = 0, const std::function<bool()>& more = [] { return false; }) {
+  std::string Run(int expected = 0, const std::function<bool()>& more = [] { return false; }) {
     std::ostringstream out, errors;
     EXPECT_EQ(Audit(options, out, errors, more), expected) << errors.str();
     return expected == 0 ? out.str() : errors.str();
