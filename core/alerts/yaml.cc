@@ -46,7 +46,7 @@ Status Copy(const YAML::Node& node, int depth, size_t* bytes, Yaml* out) {
 // rest, and YAML::LoadAll does not end on some malformed texts.
 bool HasSeveralDocuments(std::string_view text) {
   static const LazyRE2 kSeveral = {R"((?ms)^ *\w.*^(---|\.\.\.)\s.*^ *\w)"};
-  return RE2::PartialMatch(text, *kSeveral);
+  return RE2::PartialMatch(re2::StringPiece(text.data(), text.size()), *kSeveral);
 }
 
 }  // namespace

@@ -49,8 +49,9 @@ StatusOr<std::shared_ptr<const re2::RE2>> CompilePattern(const std::string& patt
 bool Matches(const std::vector<Matcher>& all, const Labels& labels) {
   return std::all_of(all.begin(), all.end(), [&](const Matcher& matcher) {
     const std::string_view value = ValueOf(labels, matcher.name);
-    const bool fits =
-        matcher.pattern ? RE2::FullMatch(value, *matcher.pattern) : value == matcher.value;
+    const bool fits = matcher.pattern ? RE2::FullMatch(re2::StringPiece(value.data(), value.size()),
+                                                       *matcher.pattern)
+                                      : value == matcher.value;
     return fits != matcher.negated;
   });
 }

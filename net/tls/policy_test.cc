@@ -65,7 +65,8 @@ TEST_F(TlsPolicyTest, GroupsOfClientsCanBeChosen) {
 TEST_F(TlsPolicyTest, NodesPreferThePostQuantumGroupAndFallBackWithoutARetry) {
   const Negotiated both_new = BetweenNodes({}, {});
   EXPECT_THAT(both_new.group, testing::ContainsRegex("CECPQ2|X25519K"));
-  EXPECT_NE(both_new.suite, "TLS_AES_128_GCM_SHA256");
+  // Only the library with CECPQ2 chooses a longer key for that group.
+  EXPECT_TRUE(both_new.group != "CECPQ2" || both_new.suite != "TLS_AES_128_GCM_SHA256");
   const TlsPolicy old = {.peer_groups = {"X25519", "P-256", "P-384"}};
   for (const Negotiated& mixed : {BetweenNodes({}, old), BetweenNodes(old, {})}) {
     EXPECT_EQ(mixed.group, "X25519");

@@ -169,6 +169,7 @@ constexpr Unseen kUnseen[] = {
     {"log-checksum-ignored", "a payload changes: entries are told apart by index and term"},
     {"lost-disk-comes-back", "who lost its disk is not told of: the specification has no such node"},
     {"new-leader-does-not-wait", "time is no variable: the commit is one that is allowed, too early"},
+    {"overtaken-member-change-cancelled", "what an operator may cancel is decided above Raft: no action"},
     {"pair-counts-as-quorum", "the specification has no action for a read"},
     {"proposal-answered-by-index", "what a client is answered is no action"},
     {"question-answers-for-all", "reads are no actions: who confirmed a round is not asked"},
