@@ -132,6 +132,8 @@ Status Node::StartUnlocked() {
 }
 
 Status Node::AwaitCluster() {
+  // Without its key, the node would fail only after a cluster has added it.
+  QR_RETURN_IF_ERROR(seal::CheckReadable(env_.disk()));
   ConnectPeers({});
   joining_ = std::make_unique<Joining>(env_, options_.id, *rpc_);
   AnswerAsNewcomer(*rpc_, options_.replica.wire_version);

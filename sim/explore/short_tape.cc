@@ -90,6 +90,8 @@ Tape DrawShortTape(const ScenarioRow* scenario, const std::vector<std::string>& 
   tape.mutants = mutants;
   tape.settings = Settings::Draw(tape.seed, &scenario->settings());
   const bool elastic = tape.settings.IsElastic();
+  // A calm run promises its clients no errors, which no tape full of faults can keep.
+  (void)tape.settings.Set("elastic.calm", 0);
   if (!elastic) (void)tape.settings.Set("nodes", kNodes[random.Below(std::size(kNodes))]);
   std::vector<const FaultRow*> usable = kinds;
   std::erase_if(usable, [elastic](const FaultRow* row) { return row->elastic() && !elastic; });
