@@ -67,6 +67,8 @@ void ReplicaHost::TouchSpaced() {
     replica->Postpone(std::exchange(delay, delay + options_.campaign_spacing));
     Touch(*replica);
   }
+  // A replica that was touched before the start keeps Touch from posting a turn.
+  if (!touched_.empty()) PostTurn();
 }
 
 void ReplicaHost::AskAdmission() {
