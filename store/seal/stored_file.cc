@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "core/base/mutant.h"
+#include "store/seal/folder_files.h"
 
 namespace quadraft::seal {
 namespace {
@@ -189,6 +190,10 @@ Status StoredFile::Append(std::string_view bytes, const FileKeys& keys) {
     sealing_ = {Kind::kSealed, header.key, FileCipher(keys.known.at(header.key), header.salt)};
     headers = EncodeHeaders(header);
   }
+  // The sweep has sealed every file that has a name, so this one has lost its own.
+  if (sealing_.kind == Kind::kPlain && !keys.accepts_plain &&
+      ClassOf(*path_) == FileClass::kDurable)
+    return DataLoss(*path_, " is still open in plain, but is missing from its encrypted folder");
   if (sealing_.kind == Kind::kPlain) return file_->Append(bytes);
   if (index_.ends_badly()) return DataLoss(*path_, " cannot be appended to: its end is damaged");
   if (bytes.size() >= kFileBytesMax - index_.size())
