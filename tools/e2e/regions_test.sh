@@ -80,7 +80,7 @@ sleep 5
 touch "$folder/loss.stop"
 wait "$clients" || fail "the bank has lost or invented money"
 echo "under the loss: $(tail -n 2 "$folder/loss.log" | xargs -d '\n' printf '%s; ')"
-awk 'END { exit $1 > 5 }' "$folder/loss.log" || fail "writes did not resume within five seconds"
+awk '/ s at most$/ { in_time = $1 <= 5 } END { exit !in_time }' "$folder/loss.log" || fail "writes did not resume within five seconds"
 for region in 2 3; do echo "without r1, in r$region: $(latencies $region write read stale scan)"; done
 
 within 1 nft delete table inet cut
