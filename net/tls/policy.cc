@@ -43,11 +43,11 @@ bool IsOffered(const TlsGroup& group, TlsParty party) {
 }
 
 std::string OfferedGroupsText(TlsParty party) {
-  std::string text;
+  std::vector<std::string> names;
   for (const TlsGroup& group : kTlsGroups) {
-    if (IsOffered(group, party)) StrAppend(&text, text.empty() ? "" : ", ", group.name);
+    if (IsOffered(group, party)) names.emplace_back(group.name);
   }
-  return text;
+  return absl::StrJoin(names, ", ");
 }
 
 // These are BoringSSL's signature algorithms without those that use SHA-1.
