@@ -93,8 +93,8 @@ bool Cluster::Changed(const Shard& on, const std::vector<ReadPattern>& reads, Ti
 
 void Cluster::Begin(const PlanText& plan) {
   const Timestamp grant = Grant();
-  TransactionId& id =
-      ids_[plan.name];  // Compilers differ in whether they add it before they count.
+  // In one statement, compilers differ in whether they add the entry before they count the entries.
+  TransactionId& id = ids_[plan.name];
   id = {.first_grant = grant, .snapshot = grant, .number = ids_.size() + 1};
   Say(plan.name, " begins, grant ", grant);
   Snapshot(plan.reads);
