@@ -515,6 +515,8 @@ constexpr Planted kPlanted[] = {
      "each replica expires sessions by its own clock (Raft thesis, section 6.3: leaders' time, agreed on "
      "by the log)",
      "register"},
+    {"session-keeps-erased-message",
+     "a compaction that erases leaves the error messages in the sessions", "interactive"},
     {"session-old-sequence-applied",
      "an update below what its session keeps is done, as there is no outcome of it", "register"},
     {"session-outcome-not-in-snapshot",

@@ -23,7 +23,7 @@ SessionResult SessionTable::Begin(const SessionCommand& command, LogIndex index)
     return {SessionVerdict::kDone, 1, {.index = index}};
   }
   if (command.kind == SessionCommand::Kind::kRemoveMessages) {
-    RemoveMessages();
+    if (!QR_MUTANT("session-keeps-erased-message")) RemoveMessages();
     return {SessionVerdict::kDone, 0, {.index = index}};
   }
   const Session* const session = Find(command.session);

@@ -14,6 +14,10 @@ SessionModel::Ruling SessionModel::Append(const txn::SessionCommand& command, Lo
     sessions_[index] = {.key = command.session.key, .timeout_ms = command.timeout_ms, .used_ms = clock_ms_};
     return Ruling::kNothing;
   }
+  if (command.kind == txn::SessionCommand::Kind::kRemoveMessages) {
+    RemoveMessages();
+    return Ruling::kNothing;
+  }
   const auto found = sessions_.find(command.session.index);
   if (found == sessions_.end() || found->second.key != command.session.key) return Ruling::kNothing;
   if (command.kind == txn::SessionCommand::Kind::kClose) {
@@ -43,6 +47,14 @@ Status SessionModel::Load(const txn::SessionTable& table) {
     if (!good) return Internal("sessions: session ", number, " cannot be decoded");
   }
   return OkStatus();
+}
+
+void SessionModel::RemoveMessages() {
+  for (auto& [index, session] : sessions_) {
+    for (auto& [sequence, outcome] : session.outcomes) {
+      if (!outcome.message.empty()) outcome.message = txn::kRemovedMessage;
+    }
+  }
 }
 
 void SessionModel::DropSoonestToExpire() {

@@ -31,6 +31,7 @@ class SessionModel {
     uint64_t key = 0, timeout_ms = 0, used_ms = 0, kept_from = 1;
     std::map<uint64_t, txn::SessionOutcome> outcomes;
   };
+  void RemoveMessages();
   void DropSoonestToExpire();
 
   uint64_t clock_ms_ = 0;
