@@ -374,6 +374,8 @@ constexpr Planted kPlanted[] = {
      "a path `p*` does not begin at its start (SPARQL 1.1, section 18.4, ZeroOrMorePath)",
      "sparql"},
     {"paused-step-taken-for-finished", "a distributed join never resumes a step that has paused", "elastic", "", "//tools/sim:node_mutant_test"},
+    {"peer-erasure-finds-nothing",
+     "a site keeps the quads that it had when the erasure of another site arrived", "sites"},
     {"pieces-forgotten-at-restart",
      "a restarted replica does not gather the pieces that it had applied before, and applies the "
      "long proposal without them",

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/mutant.h"
 #include "node/privacy/cluster_quads.h"
 #include "node/privacy/privacy.h"
 
@@ -211,7 +212,10 @@ Task<StatusOr<bool>> SiteErasures::PerformSome(const SiteStore& store) {
                        merge::GraphIdOf(store.graph()->iri()));
     const privacy::ErasedTerms erased(entries);
     QR_CO_RETURN_IF_ERROR(co_await quads.MoveTo(commit.snapshot));
+    // Only the terms that are found now are protected by the commit. To protect the others, it
+    // would have to read the whole graph, and steady updates would never let it through.
     QR_CO_ASSIGN_OR_RETURN(privacy::TermSet found, co_await quads.FindErased(erased));
+    if (QR_MUTANT("peer-erasure-finds-nothing")) found.clear();
     performed = co_await Perform(store, std::move(entries), std::move(found));
   }
   // Both mean that another node was first.

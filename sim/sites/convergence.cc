@@ -332,8 +332,21 @@ void ConvergenceChecker::Add(CopyPosition at, const Fact& fact, uint64_t wall_us
 }
 
 void ConvergenceChecker::Erase(CopyPosition at) {
+  const CopyState& state = StateAt(at);
+  std::vector<size_t> live;
   for (const Predicate predicate : {Predicate::kAll, Predicate::kLast, Predicate::kSum}) {
-    for (const size_t i : Live(at.copy, {std::string(kErasedSubject), predicate})) Delete(at, i);
+    for (const size_t i : Live(at.copy, {std::string(kErasedSubject), predicate}))
+      live.push_back(i);
+  }
+  const bool after_search = state.erasure_arrived && std::ranges::all_of(live, [&](size_t i) {
+                              const Insert& insert = inserts_[i];
+                              return insert.made.copy == at.copy &&
+                                     insert.dot.timestamp > *state.erasure_arrived &&
+                                     state.dots.contains(insert.dot);
+                            });
+  for (const size_t i : live) {
+    if (after_search) inserts_[i].made = at;
+    if (!after_search) Delete(at, i);
   }
 }
 

@@ -12,7 +12,9 @@
 //    covers all the dots that the deleting site had of itself at some time since.
 // 5. A site forgets nothing.
 // 6. An erasure deletes all inserts of its subject that the site has heard of. Afterwards the site
-//    keeps only such inserts of that subject as were made after the same erasure.
+//    keeps only such inserts of that subject as were made after the same erasure. A site searches
+//    for the subject of another site's erasure at some time after its arrival. If all inserts of
+//    that subject are its own and later than the arrival, they may all count as made after it.
 //
 // A site with Descent::kStopped must hear nothing more, and no other may hear from it. Twins write
 // different things under one name, so a property that either of them writes afterwards is in doubt:

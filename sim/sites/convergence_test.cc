@@ -122,6 +122,18 @@ TEST_F(ConvergenceTest, AnErasedSubjectDoesNotArriveFromBeforeTheErasure) {
   EXPECT_EQ(Verdict(), "convergence: an erased subject is back");
 }
 
+TEST_F(ConvergenceTest, OnlyAnInsertAfterTheArrivalOutlivesAnErasure) {
+  Insert(0, FactAbout(std::string(kErasedSubject)));
+  CopyState& erased = Step(0);
+  erased.edits = {{Edit::Kind::kErase, "g"}};
+  erased.erasures = {"first"};
+  EXPECT_EQ(Verdict(), "convergence: a wrong quad shows");
+  erased.erasure_arrived = 1;
+  EXPECT_EQ(Verdict(), "convergence: a wrong quad shows");
+  erased.erasure_arrived = 0;
+  EXPECT_EQ(Verdict(), "");
+}
+
 TEST_F(ConvergenceTest, NoSiteHearsFromAStoppedOne) {
   copies_[0].descent = Descent::kStopped;
   Insert(0, x_);

@@ -36,6 +36,8 @@ struct CopyState {
   StoredVector vector = {{0, {}}};
   // These name the erasures that the site has performed.
   std::set<std::string> erasures = {};
+  // If the transaction has performed another site's erasure, this is the timestamp of its arrival.
+  std::optional<uint64_t> erasure_arrived = std::nullopt;
 };
 
 // How a site came by its first data.

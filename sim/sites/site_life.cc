@@ -113,6 +113,7 @@ class GraphCopies::Reader {
       state_.timestamp = ShardHistory::TimestampOf(version).value();
       state_.committed = time;
       state_.edits.clear();
+      state_.erasure_arrived.reset();
       if (const std::optional<size_t> number = UpdateIn(entry)) {
         state_.sent = updates[*number].sent;
         std::ranges::copy_if(updates[*number].edits, std::back_inserter(state_.edits),
@@ -213,8 +214,12 @@ class GraphCopies::Reader {
       if (added) name_ = LeadingNumber(quad.object.value, 16);
     } else if (added && quad.graph.value == own_graph_ && quad.subject.value.ends_with("/vector")) {
       return ReadVector(quad);
+    } else if (added && quad.predicate.value == own_graph_ + "/erasures/pending") {
+      arrivals_[quad.subject.value] = state_.timestamp;
     } else if (added && quad.predicate.value == own_graph_ + "/erasures/performed") {
       state_.erasures.insert(quad.subject.value);
+      if (auto arrival = arrivals_.extract(quad.subject.value))
+        state_.erasure_arrived = std::max(arrival.mapped(), state_.erasure_arrived.value_or(0));
       changes_.erased = true;
     } else if (added && IsInErasureList(quad)) {
       changes_.listed = life_.descent != Descent::kEmpty;
@@ -241,6 +246,8 @@ class GraphCopies::Reader {
   uint64_t name_ = 0;
   // This has the last vector that each name has stored.
   std::map<uint64_t, StoredVector> vectors_;
+  // This has the timestamp at which each pending erasure was stored.
+  std::map<std::string, uint64_t> arrivals_;
   bool has_copy_ = false;
   Changes changes_;
 };
