@@ -12,6 +12,7 @@
 #include "node/base/rpc.h"
 #include "node/cluster/compaction.h"
 #include "node/shard/shards.h"
+#include "node/update/stored_names.h"
 
 namespace quadraft::node {
 namespace {
@@ -87,6 +88,7 @@ Task<StatusOr<Expiry::AgreedTime>> Expiry::AskClocks() {
 Task<StatusOr<ExpiryRule>> Expiry::Set(std::string graph, Duration lifetime, bool erase) {
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen(kExpiryFeature));
   QR_CO_RETURN_IF_ERROR(CheckNotMergeable(graph));
+  QR_CO_RETURN_IF_ERROR(CheckOwnNames({}, {}, txn::GraphClear{.graph = rdf::Term::Iri(graph)}));
   QR_CO_ASSIGN_OR_RETURN(const AgreedTime now, co_await AskClocks());
   const ExpiryRule rule{graph, {now.not_passed.unix_us + lifetime / microseconds(1)}, erase};
   // The key also tells the backups that their restores have rules to apply.

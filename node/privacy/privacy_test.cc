@@ -203,6 +203,18 @@ TEST_F(PrivacyTest, AnExpiryRuleLeavesOtherDatasetsAlone) {
   EXPECT_EQ(bed_->Quads().size(), 2u);
 }
 
+TEST_F(PrivacyTest, AnExpiryRuleCannotNameTheStoredGraphOfAnotherDataset) {
+  ASSERT_EQ(bed_->Ask("POST", "/$/datasets?dbName=books").status, 200);
+  bed_->headers = {{"quadraft-dataset", "books"}};
+  ASSERT_EQ(bed_->Insert(":a :p 1"), 200);
+  bed_->headers.clear();
+  const std::string exported = bed_->Ask("POST", "/export", "subject=urn:a").body;
+  const size_t begin = exported.find("urn:quadraft:dataset:");
+  ASSERT_NE(begin, std::string::npos) << exported;
+  const std::string stored = exported.substr(begin, exported.find('>', begin) - begin);
+  EXPECT_EQ(Expire(StrCat("graph=", stored, "&after=1")), 400);
+}
+
 TEST_F(PrivacyTest, RequestsThatCoverAllDatasetsRefuseTheNameOfOne) {
   ASSERT_EQ(bed_->Ask("POST", "/$/datasets?dbName=books").status, 200);
   ASSERT_EQ(bed_->Insert("GRAPH :visits { :a :p 1 }"), 200);
