@@ -54,6 +54,8 @@ filters_wide_numbers() {
 # The formats are the same, so each program opens the other's folders and needs no finalization.
 upgrade_from_newest() {
   roll_to "$quadraft" 1 2
+  "$quadraft" upgrade status -e "$(url 1)" >"$folder/status"
+  grep -Eq 'another version runs on nodes? 3' "$folder/status" || fail "the status does not name node 3: $(cat "$folder/status")"
   "$quadraft" config set query-timeout 30 -e "$all" >/dev/null || fail "a cluster of both programs takes no setting"
   [ -z "$elastic" ] || "$quadraft" shard split 1 -e "$all" >/dev/null || fail "a cluster of both programs splits no shard"
   roll_to "$quadraft" "${nodes[@]:2}"

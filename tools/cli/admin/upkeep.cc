@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "core/base/build_info.h"
 #include "node/shard/folder_layout.h"
 #include "tools/cli/admin/can_stop.h"
 #include "tools/cli/admin/nodes.h"
@@ -104,7 +105,15 @@ void PrintConversions(const json& state) {
   });
   if (!older.empty())
     std::cout << "Next: upgrade " << older << ", whose program is too old for these formats.\n";
-  if (restarts.empty() && silent.empty() && older.empty()) std::cout << "Nothing is left to do.\n";
+  const std::string other = MembersWith(state, [](const json& member) {
+    return member.value("version", ThisBuild().version) != ThisBuild().version;
+  });
+  if (!other.empty()) {
+    std::cout << "This program is version " << ThisBuild().version
+              << ", and another version runs on " << other << ".\n";
+  }
+  if (restarts.empty() && silent.empty() && older.empty() && other.empty())
+    std::cout << "Nothing is left to do.\n";
 }
 
 // An older program calls the cluster finalized as soon as it writes the formats that it knows.
@@ -157,15 +166,10 @@ Task<void> PrintProgress(Env& env, std::vector<std::string> endpoints) {
   }
 }
 
-// Only the leader hears every member, so only it knows which program each of them runs now.
-Task<StatusOr<json>> AskLeaderAboutUpgrade(Env& env, ClusterClient& client) {
-  QR_CO_ASSIGN_OR_RETURN(const json cluster,
-                         co_await Ask(client, "GET", "/cluster", kLeaderViewTimeout));
-  std::vector<std::string> leader(
-      1, MemberAddresses(client.endpoints().front(), cluster)[NumberAt(cluster, "leader")]);
-  if (leader.front().empty()) co_return Unavailable("the leader's address is not known");
-  ClusterClient direct(env, std::move(leader));
-  co_return co_await Ask(direct, "GET", "/upgrade", kLeaderViewTimeout);
+Task<StatusOr<json>> AskMember(Env& env, std::string address, std::string path) {
+  if (address.empty()) co_return Unavailable("the member's address is not known");
+  ClusterClient direct(env, std::vector<std::string>(1, std::move(address)));
+  co_return co_await Ask(direct, "GET", std::move(path), kLeaderViewTimeout);
 }
 
 Task<int> Upgrade(Env& env, std::vector<std::string> endpoints, const UpkeepOptions& options) {
@@ -177,13 +181,23 @@ Task<int> Upgrade(Env& env, std::vector<std::string> endpoints, const UpkeepOpti
   }
   auto state = co_await Ask(client, method, "/upgrade", seconds(options.common.timeout_s));
   if (!state.ok()) co_return Complain(state.status());
-  auto of_leader = co_await AskLeaderAboutUpgrade(env, client);
+  const StatusOr<json> asked = co_await Ask(client, "GET", "/cluster", kLeaderViewTimeout);
+  const json cluster = asked.value_or(json::object());
+  auto addresses = MemberAddresses(client.endpoints().front(), cluster);
+  // Only the leader hears every member, so only it knows which program each of them runs now.
+  auto of_leader = co_await AskMember(env, addresses[NumberAt(cluster, "leader")], "/upgrade");
   if (of_leader.ok() && of_leader->contains("members")) {
     (*state)["members"] = (*of_leader)["members"];
     // A witness does not know the formats. An older leader judges them by its own newest ones.
     if ((*of_leader)["newest"] == (*state)["newest"]) {
       for (const char* const key : {"formats", "finalized"}) (*state)[key] = (*of_leader)[key];
     }
+  }
+  // Two releases can have the same formats. Only a member that has answered has a layout.
+  for (json& member : (*state)["members"]) {
+    if (!member.contains("layout")) continue;
+    const auto status = co_await AskMember(env, addresses[NumberAt(member, "node")], "/status");
+    if (status.ok() && status->contains("version")) member["version"] = status->at("version");
   }
   if (const Status newest = CheckAnsweredByNewestProgram(*state); !newest.ok()) {
     if (options.verb == "finalize") co_return Complain(newest);
