@@ -49,7 +49,7 @@ CLI::Validator Positive() {
 }
 
 void AddCommon(CLI::App* command, ClientCommon* common) {
-  command->add_option("--endpoint,-e", common->endpoint, "http://HOST:PORT (or https) of one node, or of several, comma-separated; a path such as /books/sparql selects that dataset")
+  command->add_option("--endpoint,-e", common->endpoint, "http://HOST:PORT (or https) of one node, or of several, comma-separated; a path such as /books/sparql names a dataset, as docs/datasets.md describes")
       ->envname("QUADRAFT_ENDPOINT")
       ->capture_default_str();
   command->add_option("--timeout", common->timeout_s, "Seconds to wait for one answer")->capture_default_str();
@@ -526,8 +526,12 @@ int main(int argc, char** argv) {
   if (const auto code = quadraft::cli::ParseCommandLine(&app, argc, argv)) return *code;
   const std::string name = app.get_subcommands().front()->get_name();
   const char* const variable = std::getenv(quadraft::cli::kDatasetVariable);
-  const auto dataset = quadraft::cli::ChosenDataset(*app.get_subcommands().front(), variable == nullptr ? "" : variable);
+  const CLI::App& command = *app.get_subcommands().front();
+  const auto dataset = quadraft::cli::ChosenDataset(command, variable == nullptr ? "" : variable);
   if (!dataset.ok()) return quadraft::cli::Complain(dataset.status()), 2;
+  const std::string named = dataset->empty() && variable != nullptr ? variable : *dataset;
+  if (const auto warning = quadraft::cli::DatasetWarning(command, named); !warning.empty())
+    std::cerr << "Warning: the dataset " << named << " is named, but " << warning << ".\n";
   quadraft::cli::SelectDataset(*dataset);
   if (name == "query" || name == "watch" || name == "convert" || name == "audit" || name == "diff" || name == "export" || name == "ledger") terminal.KeepRedirectedOutputExact();
   return RunCommand(&app, name, all);

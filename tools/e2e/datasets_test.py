@@ -84,6 +84,11 @@ def check_endpoint_paths(cluster):
     expect(command("/a/b/c", "update", "DROP ALL").returncode, 2)
     expect(command("/films/update", "update", "--dataset", "ds", "DROP ALL").returncode, 2)
     expect(command("/films", "erase", "--graph", "urn:e:g", "--yes").returncode, 2)
+    expect(command("/films/sparql", "status").returncode, 0)
+    expect(command("", "group", "add", "critics").returncode, 0)
+    granted = command("/films/sparql", "grant", "critics", "read", "--all", "--to", "group")
+    require("read in films" in granted.stdout, f"the grant is not in films: {granted.stdout} {granted.stderr}")
+    expect(command("", "group", "remove", "critics").returncode, 0)
     expect(rows(cluster, "ds"), before)
 
 

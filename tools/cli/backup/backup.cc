@@ -280,6 +280,8 @@ int RestoreOneDataset(const BackupOptions& options, const RestoreRequest& reques
                                                .scratch = options.scratch});
   if (!result.ok()) return ComplainOfRead(result.status());
   PrintRestored(result->backup, StrCat(result->quads, " quads of the dataset ", options.dataset));
+  if (!ErasuresAppliedText(result->backup.restored.erasures).empty())
+    std::cout << "What was left out is counted over all datasets of the backup.\n";
   std::cout << "The dataset " << name << " has them now. Prefixes: " << result->prefixes
             << ". Indexes, which are built in the background: " << result->indexes << ".\n"
             << "Grants, named feeds and the history are not restored"

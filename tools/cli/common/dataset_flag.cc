@@ -11,72 +11,145 @@
 namespace quadraft::cli {
 namespace {
 
-struct CommandInDataset {
-  std::string_view name;
-  // If only one form of the command works in a dataset, it has this verb or this flag.
-  std::string_view form = {};
+// What a command does about the dataset that the user has named.
+enum class Reach {
+  // It works in that dataset.
+  kChosen,
+  // Its own flag --dataset is an argument, which the path of --endpoint may supply.
+  kArgument,
+  // It works only in ds, and refuses another dataset.
+  kFirst,
+  // It erases or discloses the quads of all datasets, and refuses the name of one.
+  kAll,
+  // No dataset makes a difference to it, and nobody would expect that.
+  kNone,
+  // It acts on the whole cluster. It ignores the variable, and refuses a path other than ds.
+  kCluster,
 };
-constexpr CommandInDataset kCommandsInDataset[] = {{"audit", "report"},
-                                                   {"auth"},
-                                                   {"diff"},
-                                                   {"export", "--anonymize"},
-                                                   {"feed"},
-                                                   {"index"},
-                                                   {"infer"},
-                                                   {"load"},
-                                                   {"patch"},
-                                                   {"query"},
-                                                   {"transaction"},
-                                                   {"update"},
-                                                   {"validate"},
-                                                   {"watch"},
-                                                   {"whoami"}};
 
-// These work on the data of `ds` alone, which a user who has set the variable would not expect.
-constexpr std::string_view kCommandsOfFirstDataset[] = {"graph", "ledger", "merge", "saga",
-                                                        "trigger"};
+struct DatasetRule {
+  std::string_view command;
+  Reach reach;
+  // If the rule is for one form of the command, that form has this verb or this flag.
+  std::string_view form = {};
+  // The user is told this if the command goes on although another dataset than ds is named.
+  std::string_view warning = {};
+};
 
-const CommandInDataset* FindCommandInDataset(const CLI::App& command) {
-  const auto* const found =
-      std::ranges::find(kCommandsInDataset, command.get_name(), &CommandInDataset::name);
-  return found == std::end(kCommandsInDataset) ? nullptr : found;
+constexpr std::string_view kRoleWarning = "the roles reader and writer give rights only in ds";
+
+// The first rule that fits counts. A command without one has Reach::kCluster.
+constexpr DatasetRule kDatasetRules[] = {
+    {"audit", Reach::kChosen, "report"},
+    {"auth", Reach::kChosen},
+    {"backup", Reach::kCluster, "create", "a backup covers all datasets"},
+    {"backup", Reach::kCluster, "restore", "only --dataset limits a restore to one dataset"},
+    {"compact", Reach::kCluster, "", "a compaction covers all datasets"},
+    {"dataset", Reach::kNone},
+    {"diff", Reach::kChosen},
+    {"doctor", Reach::kNone},
+    {"erase", Reach::kAll},
+    {"events", Reach::kNone},
+    {"export", Reach::kChosen, "--anonymize"},
+    {"export", Reach::kAll},
+    {"feed", Reach::kChosen},
+    {"forecast", Reach::kNone},
+    {"gen", Reach::kNone},
+    {"grant", Reach::kArgument},
+    {"graph", Reach::kFirst},
+    {"group", Reach::kCluster, "--role", kRoleWarning},
+    {"index", Reach::kChosen},
+    {"infer", Reach::kChosen},
+    {"ledger", Reach::kFirst},
+    {"load", Reach::kChosen},
+    {"login", Reach::kNone},
+    {"logout", Reach::kNone},
+    {"merge", Reach::kFirst},
+    {"partition", Reach::kCluster, "", "a plan from a cluster reads only ds, and applies to all"},
+    {"patch", Reach::kChosen},
+    {"query", Reach::kChosen},
+    {"revoke", Reach::kArgument},
+    {"saga", Reach::kFirst},
+    {"status", Reach::kNone},
+    {"tasks", Reach::kNone},
+    {"token", Reach::kCluster, "--role", kRoleWarning},
+    {"transaction", Reach::kChosen, "list", "the list has the transactions of all datasets"},
+    {"transaction", Reach::kChosen},
+    {"trigger", Reach::kFirst},
+    {"update", Reach::kChosen},
+    {"user", Reach::kCluster, "--role", kRoleWarning},
+    {"validate", Reach::kChosen},
+    {"watch", Reach::kChosen},
+    {"whoami", Reach::kChosen},
+};
+
+// Returns the value that the command line or the environment gives an option, or an empty string.
+std::string GivenValue(const CLI::App& command, std::string_view name) {
+  const CLI::Option* const option = command.get_option_no_throw(std::string(name));
+  return option == nullptr || option->count() == 0 ? "" : option->results().back();
 }
 
-bool HasDatasetForm(const CLI::App& command, std::string_view form) {
-  if (form.empty()) return true;
-  if (form.starts_with("--")) return command.count(std::string(form)) > 0;
-  return command.get_option("verb")->as<std::string>() == form;
-}
-
-StatusOr<std::string> DatasetOfFlagOrVariable(const CLI::App& command, std::string_view variable) {
-  const CommandInDataset* const row = FindCommandInDataset(command);
-  if (row == nullptr) {
-    if (command.get_name() == "erase" && !variable.empty()) {
-      return InvalidArgument("`quadraft erase` works in all datasets at once, but ",
-                             kDatasetVariable, " names one: unset it for this command");
-    }
-    const bool of_first = std::ranges::count(kCommandsOfFirstDataset, command.get_name()) > 0;
-    if (!of_first || variable.empty() || variable == rdf::kFirstDataset) return std::string();
-    return InvalidArgument("`quadraft ", command.get_name(), "` works only in the dataset ds, and ",
-                           kDatasetVariable, " names another: unset it for this command");
+DatasetRule RuleOf(const CLI::App& command) {
+  for (const DatasetRule& rule : kDatasetRules) {
+    if (rule.command != command.get_name()) continue;
+    if (rule.form.empty() || GivenValue(command, "verb") == rule.form) return rule;
+    if (rule.form.starts_with("--") && command.count(std::string(rule.form)) > 0) return rule;
   }
-  const CLI::Option& flag = *command.get_option("--dataset");
-  const bool applies = HasDatasetForm(command, row->form);
-  if (flag.count() == 0 && (!applies || variable.empty())) return std::string();
-  if (!applies) return InvalidArgument("--dataset goes with ", row->name, " ", row->form, " only");
-  std::string name = flag.count() > 0 ? flag.results().front() : std::string(variable);
-  QR_RETURN_IF_ERROR(
-      Annotate(CheckDatasetArgument(name), flag.count() > 0 ? "--dataset" : kDatasetVariable));
-  return name;
+  return {{}, Reach::kCluster};
+}
+
+// Returns the last rule that gives the command the flag --dataset, or null.
+const DatasetRule* RuleWithFlag(const CLI::App& command) {
+  const DatasetRule* found = nullptr;
+  for (const DatasetRule& rule : kDatasetRules) {
+    if (rule.command == command.get_name() && rule.reach == Reach::kChosen) found = &rule;
+  }
+  return found;
+}
+
+// A dataset's name, and where the user has given it.
+struct NamedDataset {
+  std::string name;
+  std::string_view source;
+};
+
+StatusOr<NamedDataset> DatasetOfPath(const CLI::App& command) {
+  constexpr std::string_view kSource = "the path of the endpoint";
+  const StatusOr<std::string> name = DatasetInEndpoints(GivenValue(command, "--endpoint"));
+  QR_RETURN_IF_ERROR(Annotate(name.status(), "--endpoint or QUADRAFT_ENDPOINT"));
+  return NamedDataset{*name, kSource};
+}
+
+Status CheckAgreement(const NamedDataset& path, const NamedDataset& other) {
+  if (path.name.empty() || other.name.empty() || path.name == other.name) return OkStatus();
+  return InvalidArgument(path.source, " names the dataset ", path.name, ", but ", other.source,
+                         " names ", other.name, "; leave out one of them");
+}
+
+// Returns InvalidArgument if a command that cannot be limited to `named` must not go on.
+Status CheckUnlimited(const CLI::App& command, Reach reach, const NamedDataset& named) {
+  if (named.name.empty() || (reach != Reach::kAll && named.name == rdf::kFirstDataset))
+    return OkStatus();
+  const std::string_view scope = reach == Reach::kAll     ? "works in all datasets at once"
+                                 : reach == Reach::kFirst ? "works only in the dataset ds"
+                                                          : "cannot be limited to one dataset";
+  return InvalidArgument("this form of `quadraft ", command.get_name(), "` ", scope, ", but ",
+                         named.source, " names ", named.name, "; leave that out if you mean ",
+                         reach == Reach::kFirst ? "ds" : "the whole cluster");
 }
 
 }  // namespace
 
 void AddDatasetFlags(CLI::App* app) {
   for (CLI::App* const command : app->get_subcommands([](CLI::App*) { return true; })) {
-    const CommandInDataset* const row = FindCommandInDataset(*command);
-    if (row == nullptr) continue;
-    const std::string lead = row->form.empty() ? "The" : StrCat(row->form, ": the");
+    if (command->get_name() == "erase") {
+      command->add_option("--dataset")
+          ->description("This flag is refused, because an erasure covers all datasets")
+          ->type_name("TEXT");
+    }
+    const DatasetRule* const rule = RuleWithFlag(*command);
+    if (rule == nullptr) continue;
+    const std::string lead = rule->form.empty() ? "The" : StrCat(rule->form, ": the");
     const std::string help =
         StrCat(lead, " dataset to work in (default: ", kDatasetVariable, ", or else ds)");
     command->add_option("--dataset")->description(help)->type_name("TEXT");
@@ -84,26 +157,43 @@ void AddDatasetFlags(CLI::App* app) {
 }
 
 StatusOr<std::string> ChosenDataset(const CLI::App& command, std::string_view variable) {
-  const CLI::Option* const endpoint = command.get_option_no_throw("--endpoint");
-  StatusOr<std::string> in_path = std::string();
-  if (endpoint != nullptr && endpoint->count() > 0)
-    in_path = DatasetInEndpoints(endpoint->results().back());
-  QR_RETURN_IF_ERROR(Annotate(in_path.status(), "--endpoint"));
-  QR_ASSIGN_OR_RETURN(std::string name, DatasetOfFlagOrVariable(command, variable));
-  if (in_path->empty()) return name;
-
-  const CommandInDataset* const row = FindCommandInDataset(command);
-  if (row != nullptr && HasDatasetForm(command, row->form)) {
-    if (name.empty() || name == *in_path) return in_path;
-    return InvalidArgument("--endpoint names the dataset ", *in_path, ", but ",
-                           command.count("--dataset") > 0 ? "--dataset" : kDatasetVariable,
-                           " names ", name, "; leave out one of them");
+  QR_ASSIGN_OR_RETURN(const NamedDataset path, DatasetOfPath(command));
+  const CLI::Option* const flag = command.get_option_no_throw("--dataset");
+  const bool has_flag = flag != nullptr && flag->count() > 0;
+  const NamedDataset named = has_flag ? NamedDataset{flag->results().front(), "--dataset"}
+                                      : NamedDataset{std::string(variable), kDatasetVariable};
+  const Reach reach = RuleOf(command).reach;
+  switch (reach) {
+    case Reach::kChosen:
+      if (has_flag || !named.name.empty())
+        QR_RETURN_IF_ERROR(Annotate(CheckDatasetArgument(named.name), named.source));
+      QR_RETURN_IF_ERROR(CheckAgreement(path, named));
+      return named.name.empty() ? path.name : named.name;
+    case Reach::kArgument:
+      QR_RETURN_IF_ERROR(CheckAgreement(path, named));
+      break;
+    case Reach::kFirst:
+    case Reach::kAll:
+      QR_RETURN_IF_ERROR(CheckUnlimited(command, reach, named));
+      QR_RETURN_IF_ERROR(CheckUnlimited(command, reach, path));
+      break;
+    case Reach::kCluster:
+      if (const DatasetRule* const other = RuleWithFlag(command); other != nullptr && has_flag)
+        return InvalidArgument("--dataset goes with ", other->command, " ", other->form, " only");
+      QR_RETURN_IF_ERROR(CheckUnlimited(command, reach, path));
+      break;
+    case Reach::kNone:
+      break;
   }
-  // The URL of ds is also that of the cluster, unless the quads of other datasets are at stake.
-  const bool spans_datasets = command.get_name() == "erase" || command.get_name() == "export";
-  if (*in_path == rdf::kFirstDataset && !spans_datasets) return name;
-  return InvalidArgument("--endpoint names the dataset ", *in_path, ", but this form of `quadraft ",
-                         command.get_name(), "` cannot be limited to it; leave out the path");
+  return std::string();
+}
+
+std::string_view DatasetWarning(const CLI::App& command, std::string_view named) {
+  const DatasetRule rule = RuleOf(command);
+  const std::string role = GivenValue(command, "--role");
+  if (named.empty() || named == rdf::kFirstDataset) return {};
+  if (rule.form == "restore" && command.count("--dataset") > 0) return {};
+  return rule.form != "--role" || role == "reader" || role == "writer" ? rule.warning : "";
 }
 
 }  // namespace quadraft::cli

@@ -25,6 +25,10 @@ void AddDatasetFlags(CLI::App* app);
 // or the variable, or that the command cannot honour the choice.
 StatusOr<std::string> ChosenDataset(const CLI::App& command, std::string_view variable);
 
+// Returns what a user should know whose command goes on but reaches beyond the dataset `named`, or
+// an empty string.
+std::string_view DatasetWarning(const CLI::App& command, std::string_view named);
+
 }  // namespace quadraft::cli
 
 #endif  // QUADRAFT_TOOLS_CLI_COMMON_DATASET_FLAG_H_

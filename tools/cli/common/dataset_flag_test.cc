@@ -11,11 +11,14 @@
 namespace quadraft::cli {
 namespace {
 
-// Returns the chosen dataset, or "refused".
+// Returns the chosen dataset or "refused", followed by "!" if there is a warning.
 std::string ChoiceOf(const std::string& line, std::string_view variable = "") {
   CLI::App app;
   for (const char* const name : {"query", "status", "saga", "erase"}) app.add_subcommand(name);
-  app.add_subcommand("audit")->add_option("verb");
+  for (const char* const name : {"audit", "backup", "transaction"})
+    app.add_subcommand(name)->add_option("verb");
+  app.add_subcommand("grant")->add_option("--dataset");
+  app.add_subcommand("user")->add_option("--role");
   app.add_subcommand("export")->add_option("--anonymize");
   for (CLI::App* const command : app.get_subcommands([](CLI::App*) { return true; }))
     command->add_option("--endpoint,-e");
@@ -25,7 +28,11 @@ std::string ChoiceOf(const std::string& line, std::string_view variable = "") {
   } catch (const CLI::ParseError&) {
     return "refused";
   }
-  return ChosenDataset(*app.get_subcommands().front(), variable).value_or("refused");
+  const CLI::App& command = *app.get_subcommands().front();
+  const StatusOr<std::string> chosen = ChosenDataset(command, variable);
+  if (!chosen.ok()) return "refused";
+  return *chosen +
+         (DatasetWarning(command, chosen->empty() ? variable : *chosen).empty() ? "" : "!");
 }
 
 TEST(DatasetFlagTest, FlagOverridesVariable) {
@@ -39,7 +46,7 @@ TEST(DatasetFlagTest, FlagOverridesVariable) {
 }
 
 TEST(DatasetFlagTest, CommandsAboutTheClusterRefuseFlagAndIgnoreVariable) {
-  for (const std::string line : {"status", "audit show", "export"}) {
+  for (const std::string line : {"status", "audit show"}) {
     EXPECT_EQ(ChoiceOf(line + " --dataset books"), "refused") << line;
     EXPECT_EQ(ChoiceOf(line, "books"), "") << line;
   }
@@ -72,12 +79,43 @@ TEST(DatasetFlagTest, PathThatCannotBeObeyedIsRefused) {
                                  "/books,http://h:2/films", "/books --dataset films"})
     EXPECT_EQ(ChoiceOf("query -e http://h:1" + path), "refused") << path;
   EXPECT_EQ(ChoiceOf("query -e http://h:1/ds/sparql", "films"), "refused");
-  for (const std::string command : {"status", "saga", "audit show", "erase", "export"}) {
+  for (const std::string command : {"backup create", "saga", "audit show", "erase", "export"}) {
     EXPECT_EQ(ChoiceOf(command + " -e http://h:1/books"), "refused") << command;
     EXPECT_EQ(ChoiceOf(command + " -e http://h:1/ds/sparql"),
               command.starts_with("e") ? "refused" : "")
         << command;
   }
+}
+
+TEST(DatasetFlagTest, ErasuresAndExportsOfASubjectRefuseEveryDataset) {
+  for (const std::string command : {"erase", "export"}) {
+    EXPECT_EQ(ChoiceOf(command), "") << command;
+    EXPECT_EQ(ChoiceOf(command, "books"), "refused") << command;
+    EXPECT_EQ(ChoiceOf(command + " --dataset ds"), "refused") << command;
+  }
+}
+
+TEST(DatasetFlagTest, StatusAcceptsTheEndpointOfAnyDataset) {
+  EXPECT_EQ(ChoiceOf("status -e http://h:1/books/sparql"), "");
+  EXPECT_EQ(ChoiceOf("status -e http://h:1/a/b/c"), "refused");
+}
+
+TEST(DatasetFlagTest, PathOfAGrantMustAgreeWithItsDataset) {
+  EXPECT_EQ(ChoiceOf("grant -e http://h:1/books"), "");
+  EXPECT_EQ(ChoiceOf("grant -e http://h:1/books --dataset books"), "");
+  EXPECT_EQ(ChoiceOf("grant -e http://h:1/ds/sparql --dataset books"), "refused");
+  EXPECT_EQ(ChoiceOf("grant -e http://h:1/ds/sparql", "books"), "refused");
+  EXPECT_EQ(ChoiceOf("grant -e http://h:1/books --dataset *"), "refused");
+}
+
+TEST(DatasetFlagTest, CommandsThatReachBeyondTheNamedDatasetWarn) {
+  EXPECT_EQ(ChoiceOf("backup create", "books"), "!");
+  EXPECT_EQ(ChoiceOf("backup create", "ds"), "");
+  EXPECT_EQ(ChoiceOf("backup list", "books"), "");
+  EXPECT_EQ(ChoiceOf("user --role writer", "books"), "!");
+  EXPECT_EQ(ChoiceOf("user --role admin", "books"), "");
+  EXPECT_EQ(ChoiceOf("transaction list --dataset books"), "books!");
+  EXPECT_EQ(ChoiceOf("transaction begin --dataset books"), "books");
 }
 
 TEST(DatasetFlagTest, NamesNeedNoEscaping) {

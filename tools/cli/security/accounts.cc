@@ -226,10 +226,13 @@ StatusOr<auth::Grant> GrantOf(const AccountOptions& options, WallTime now) {
     QR_ASSIGN_OR_RETURN(const std::string end, EndOfGrant(options.until, now));
     StrAppend(&limits, " until ", end);
   }
-  if (!options.dataset.empty() && options.dataset != rdf::kFirstDataset) {
-    if (options.dataset != auth::kAllDatasets)
-      QR_RETURN_IF_ERROR(Annotate(CheckDatasetArgument(options.dataset), "--dataset"));
-    StrAppend(&limits, " in ", options.dataset);
+  // ChosenDataset has checked that the path agrees with the flag.
+  QR_ASSIGN_OR_RETURN(std::string dataset, DatasetInEndpoints(options.common.endpoint));
+  if (dataset.empty()) dataset = options.dataset;
+  if (!dataset.empty() && dataset != rdf::kFirstDataset) {
+    if (dataset != auth::kAllDatasets)
+      QR_RETURN_IF_ERROR(Annotate(CheckDatasetArgument(dataset), "--dataset"));
+    StrAppend(&limits, " in ", dataset);
   }
   const std::string scope = !options.graph.empty()    ? StrCat("graph ", options.graph)
                             : !options.prefix.empty() ? StrCat("prefix ", options.prefix)
