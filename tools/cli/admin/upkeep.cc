@@ -168,7 +168,7 @@ Task<void> PrintProgress(Env& env, std::vector<std::string> endpoints) {
 
 Task<StatusOr<json>> AskMember(Env& env, std::string address, std::string path) {
   if (address.empty()) co_return Unavailable("the member's address is not known");
-  ClusterClient direct(env, std::vector<std::string>(1, std::move(address)));
+  ClusterClient direct(env, std::vector<std::string>(1, address));
   co_return co_await Ask(direct, "GET", std::move(path), kLeaderViewTimeout);
 }
 
