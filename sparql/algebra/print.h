@@ -9,6 +9,7 @@
 #ifndef QUADRAFT_SPARQL_ALGEBRA_PRINT_H_
 #define QUADRAFT_SPARQL_ALGEBRA_PRINT_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,12 @@ std::string Print(const Expression& expression, const std::vector<std::string>& 
 std::string Print(const Path& path);
 // <iri>, _:label, "text"@en, "1"^^xsd:integer; "default" for the default graph.
 std::string Print(const rdf::Term& term);
+
+// Rounds an estimate of rows or of cost down, to at most 10^18. Estimates are products that can
+// pass every integer type, for which a plain cast is undefined.
+inline uint64_t WholeEstimate(double estimate) {
+  return static_cast<uint64_t>(estimate < 1e18 ? estimate : 1e18);
+}
 
 }  // namespace quadraft::sparql
 

@@ -6,6 +6,7 @@
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "sparql/algebra/clone.h"
+#include "sparql/algebra/print.h"
 #include "sparql/distributed/central_evaluation.h"
 #include "sparql/distributed/join_report.h"
 #include "sparql/distributed/step_inputs.h"
@@ -111,8 +112,7 @@ void JoinAttempt::ShowProgress() const {
     const uint64_t rows = step < runs_.size() ? report_.children[step].rows : 0;
     const bool ended = step < active_ && !HasMore(step);
     done += rows;
-    expected +=
-        ended ? rows : std::max(rows + 1, static_cast<uint64_t>(plan_.steps[step].expected.rows));
+    expected += ended ? rows : std::max(rows + 1, WholeEstimate(plan_.steps[step].expected.rows));
   }
   progress->scan_rows_expected = expected;
   progress->scan_rows_done = done;
@@ -225,7 +225,7 @@ void JoinAttempt::CompareWithCentralJoin() {
     rows += slot->table != nullptr ? slot->table->ExpectedRows() : 0;
   // There is no limit if a central join would not fit.
   if (plan_.central_cost < static_cast<double>(task_.budget->limits().memory_bytes_max))
-    step_rows_max_ = static_cast<uint64_t>(std::max(kUncheckedStepRows, kStepGrowthMax * rows));
+    step_rows_max_ = WholeEstimate(std::max(kUncheckedStepRows, kStepGrowthMax * rows));
 }
 
 Status JoinAttempt::BeginStep(GatherCounts* counts) {

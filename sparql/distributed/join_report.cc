@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sparql/algebra/print.h"
 #include "sparql/distributed/join_protocol.h"
 #include "sparql/fragment/summary.h"
 
@@ -11,14 +12,14 @@ ReportedOperator ReportOfStep(const JoinStep& step, size_t number,
                               const std::vector<std::string>& variables) {
   ReportedOperator report{.name = "step",
                           .details = StrCat(number + 1, " ", SummaryOf(*step.pattern, variables)),
-                          .expected_rows = static_cast<uint64_t>(step.expected.rows)};
+                          .expected_rows = WholeEstimate(step.expected.rows)};
   for (const Pattern* const slot : ValuesIn(step.pattern.get())) {
     if (const PlannedTable* const input = PlannedTable::Of(*slot)) {
       StrAppend(&report.details, input->broadcast ? ", broadcast" : ", rows", " of step ",
                 input->step + 1);
     } else if (slot->table != nullptr) {
       ReportedOperator& table = report.children.emplace_back();
-      table.rows = table.expected_rows = static_cast<uint64_t>(slot->table->ExpectedRows());
+      table.rows = table.expected_rows = WholeEstimate(slot->table->ExpectedRows());
       slot->table->Describe(&table);
       table.details.erase(0, 1);
     }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/rdf/syntax.h"
+#include "sparql/algebra/print.h"
 #include "sparql/exec/explain_picture.h"
 #include "sparql/exec/solution_table.h"
 #include "sparql/results/escape.h"
@@ -11,9 +12,7 @@
 namespace quadraft::sparql {
 namespace {
 
-uint64_t Rounded(double rows) {
-  return rows < 1e18 ? static_cast<uint64_t>(rows + 0.5) : uint64_t{1000000000000000000};
-}
+uint64_t Rounded(double rows) { return WholeEstimate(rows + 0.5); }
 
 std::string TermName(ExecContext* context, TermId id) {
   const StatusOr<rdf::Term> term = context->Lookup(id);

@@ -76,6 +76,7 @@ TEST(OperatorTest, TheClockIsAskedAfterEachWideBatch) {
   for (int level = 0; level < 100; ++level)
     top = std::make_unique<Relay>(&late, kWide, &clock, std::move(top));
   EXPECT_TRUE(absl::IsDeadlineExceeded(top->Next(&batch).status()));
+  top = nullptr;  // The operators must end before `late` does.
 }
 
 }  // namespace

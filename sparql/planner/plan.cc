@@ -42,8 +42,8 @@ void AppendQuad(const QuadPattern& quad, const std::vector<std::string>& variabl
 void Print(const Plan& plan, const std::vector<std::string>& variables, int depth, std::string* out) {
   out->append(static_cast<size_t>(depth) * 2, ' ');
   const auto number = [](TermId id) { return StrCat("#", id); };
-  StrAppend(out, PlanKindName(plan), " ", PlanDetails(plan, variables, number), " rows~", static_cast<uint64_t>(plan.rows),
-            " cost~", static_cast<uint64_t>(plan.cost), "\n");
+  StrAppend(out, PlanKindName(plan), " ", PlanDetails(plan, variables, number), " rows~", WholeEstimate(plan.rows),
+            " cost~", WholeEstimate(plan.cost), "\n");
   for (const PlanPtr& child : plan.children) Print(*child, variables, depth + 1, out);
 }
 
