@@ -204,7 +204,8 @@ Status RaftTraceChecker::Receive(const RaftTraceEvent& event, Node& node) {
   if (message.type == Type::kSnap) {
     Stream& stream = node.streams[StreamOf(message)];
     if (!message.confs.empty()) stream.confs = message.confs;
-    stream.parts[message.offset] = message.bytes;
+    // A sender also asks for the receiver's offset with an empty part, which may arrive late.
+    stream.parts[message.offset] = std::max(stream.parts[message.offset], message.bytes);
     if (message.done) stream.end = message.offset;
   }
   return OkStatus();

@@ -90,6 +90,8 @@ Story Installed(const std::vector<RaftTraceMessage>& parts) {
 TEST(RaftTraceMembersTest, SnapshotIsWhole) {
   EXPECT_EQ(Installed({Part(0, 5, false), Part(5, 2, true)}).error(), "");
   EXPECT_EQ(Installed({Part(5, 2, true), Part(0, 5, false)}).error(), "");
+  EXPECT_EQ(Installed({Part(0, 5, false), Part(0, 0, false), Part(5, 0, true)}).error(), "");
+  EXPECT_SAYS(Installed({Part(0, 0, false), Part(5, 0, true)}), "has not received all parts");
   const Story gap = Installed({Part(0, 3, false), Part(5, 2, true)});
   EXPECT_SAYS(gap, "installs a snapshot at 1/1 and has not received all parts");
 }
