@@ -48,6 +48,8 @@ const SettingTable& PastCutsSettings() {
       {"replicas", DrawPast<3>},
       {"nodes", DrawPast<4, 6>},
       {"shards", DrawPast<1, 5>},
+      // A shard without the preferred node would wait for seconds before another one stands in.
+      {"shards.one-leader", DrawPast<0>},
       {"compaction", DrawPast<0, 1>},
       {"disks.full-ms", DrawPast<0>},
       {"new-cluster", DrawPast<0>},

@@ -227,7 +227,9 @@ Status ShardHistory::Commit(LogIndex place, const std::vector<std::string_view>&
   });
   Entry& done = versions_[place];
   Do(all, &done);
-  if (shareable && done.marks.empty()) shareable_[place] = all.inserts.size() + all.deletes.size();
+  // A version with exactly one mark is one update, whose answer must have its counts.
+  if (shareable && done.marks.size() != 1)
+    shareable_[place] = all.inserts.size() + all.deletes.size();
   return Tell(place, done);
 }
 
