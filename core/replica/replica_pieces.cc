@@ -33,6 +33,19 @@ std::vector<raft::Entry> WithoutPieces(std::vector<raft::Entry> entries) {
   return entries;
 }
 
+// Returns true if every voter with a state has the log before the piece at `first`. Until then the
+// pieces must stay together: a replica that has applied some of them sends no snapshot, so a voter
+// that needs one could not help to commit the rest.
+bool VotersHoldLogBefore(const raft::Raft& raft, LogIndex first) {
+  const raft::Leader* const leader = raft.leader_state();
+  if (leader == nullptr || QR_MUTANT("pieces-parted-ahead-of-a-voter")) return true;
+  const raft::Configuration& members = raft.configuration();
+  return std::all_of(leader->peers.begin(), leader->peers.end(), [&](const raft::Progress& peer) {
+    return peer.match.Next() >= first || !members.IsVoter(peer.node) ||
+           members.IsWitness(peer.node);
+  });
+}
+
 }  // namespace
 
 bool Replica::MembersSpeak(uint32_t version) const {
@@ -56,7 +69,10 @@ LogIndex Replica::Append(std::string payload, ProposalCallback done) {
 }
 
 bool Replica::MayPassThoseWaiting() const {
-  return std::all_of(waiting_.begin(), waiting_.end(), [](const Waiting& one) { return one.place == Place::kWhenReady; });
+  return std::all_of(waiting_.begin(), waiting_.end(), [this](const Waiting& one) {
+    return one.place == Place::kWhenReady &&
+           (one.all_there || VotersHoldLogBefore(raft_, one.first));
+  });
 }
 
 void Replica::RefuseWaiting(Status status) {
@@ -112,6 +128,22 @@ bool Replica::ProposeForLater(Waiting& first) {
   if (!first.all_there) {
     const bool begun = first.proposed > 0;
     const bool empty = first.proposed >= first.payload.size();
+    const bool may_be_passed = VotersHoldLogBefore(raft_, first.first);
+    if (may_be_passed && waiting_.size() > 1 && !waiting_[1].in_pieces) {
+      // This short proposal has waited for the voters.
+      Waiting next = std::move(waiting_[1]);
+      waiting_.erase(waiting_.begin() + 1);
+      proposal_bytes_ -= next.bytes;
+      Append(std::move(next.payload), std::move(next.done));
+      return true;
+    }
+    if (empty && !may_be_passed) {
+      // A voter that lags has time until a majority has all pieces.
+      if (raft_.commit() < raft_.log().last_index()) return false;
+      first.place = Place::kAsProposed;
+      first.proposed = first.payload.size();
+      return true;
+    }
     auto piece = empty ? nullptr : std::make_shared<const std::string>(first.payload, first.proposed, piece_bytes);
     const auto index = raft_.Propose(std::move(piece), EntryKind::kPiece);
     if (!index.ok() && begun) return false;

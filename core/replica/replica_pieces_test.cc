@@ -148,6 +148,22 @@ TEST_F(Passing, ShortOnesComeBeforeALongOneThatMayWait) {
   EXPECT_EQ(held, lines);
 }
 
+TEST_F(Passing, ShortOnesPassOnceEveryVoterHasTheLogBeforeThePieces) {
+  cluster_.machine(leader_).Hold(true);
+  cluster_.host(leader_).Propose(kGroup, "unreplicated", [](const StatusOr<ProposalResult>&) {});
+  Status result = Internal("no answer");
+  ProposeLong(long_, &result);
+  const LogIndex before = cluster_.host(leader_).last_index(kGroup);
+  ASSERT_TRUE(WaitFor([&] { return cluster_.host(leader_).last_index(kGroup) > before; }));
+  ASSERT_LT(cluster_.host(leader_).raft(kGroup).commit(), before);
+  ASSERT_TRUE(cluster_.Write(leader_, "short").ok());
+  cluster_.machine(leader_).Hold(false);
+  ASSERT_TRUE(WaitFor([&] { return result.ok(); }));
+  ASSERT_TRUE(cluster_.Converge());
+  EXPECT_EQ(cluster_.machine(cluster_.Follower()).lines(),
+            (std::vector<std::string>{"unreplicated", "short", long_}));
+}
+
 TEST_F(Passing, RestartsFindThePiecesBeforeWhatWasApplied) {
   for (int round = 0; round < 8; ++round) {
     leader_ = cluster_.WaitForLeader();
