@@ -21,6 +21,8 @@ using nlohmann::json;
 constexpr Duration kLook = milliseconds(200);
 // After this time `upgrade status` shows what the node that was asked knows.
 constexpr Duration kLeaderViewTimeout = seconds(2);
+// After this time `upgrade status` asks no further member for its version.
+constexpr Duration kVersionsTimeout = seconds(20);
 constexpr Duration kProgressTimeout = seconds(2);
 
 Task<StatusOr<json>> Ask(ClusterClient& client, std::string method, std::string path,
@@ -112,6 +114,13 @@ void PrintConversions(const json& state) {
     std::cout << "This program is version " << ThisBuild().version
               << ", and another version runs on " << other << ".\n";
   }
+  const std::string unread = MembersWith(state, [](const json& member) {
+    return member.contains("layout") && !member.contains("version");
+  });
+  if (!unread.empty()) {
+    std::cout << "The version of " << unread
+              << " could not be read from here; `quadraft status` shows it on that host.\n";
+  }
   if (restarts.empty() && silent.empty() && older.empty() && other.empty())
     std::cout << "Nothing is left to do.\n";
 }
@@ -194,8 +203,9 @@ Task<int> Upgrade(Env& env, std::vector<std::string> endpoints, const UpkeepOpti
     }
   }
   // Two releases can have the same formats. Only a member that has answered has a layout.
+  const MonotonicTime deadline = env.clock().Now() + kVersionsTimeout;
   for (json& member : (*state)["members"]) {
-    if (!member.contains("layout")) continue;
+    if (!member.contains("layout") || env.clock().Now() >= deadline) continue;
     const auto status = co_await AskMember(env, addresses[NumberAt(member, "node")], "/status");
     if (status.ok() && status->contains("version")) member["version"] = status->at("version");
   }
