@@ -65,6 +65,15 @@ PhasedRun::PhasedRun(const Tape& tape, const RunOptions& options)
   };
   FollowCluster();
   context_.restart = [this](NodeId node, Duration delay) {
+    // The cluster would take an unknown disk for a new node, but the checkers ignore its replicas.
+    const auto knows_disk = [this, node](NodeId server) {
+      const raft::Raft* const raft = scenario_->RaftOf(server);
+      return raft != nullptr && (raft->configuration().IsVoter(node) ||
+                                 raft->configuration().ContactOf(node).disk != 0);
+    };
+    if (world_.process(node).lost_disk() && context_.placement != nullptr &&
+        std::ranges::none_of(context_.nodes, knows_disk))
+      return world_.process(node).Retire();
     world_.process(node).StartAfter(delay);
   };
   context_.command = [this](NodeId node, ServerCommand command) {

@@ -147,6 +147,7 @@ class GraphCopies::Reader {
     for (const auto& [name, vector] : vectors_) {
       if (!earlier_names.contains(name)) name_ = name;
     }
+    renamed_ = name_ != parent.name;
     AddState();
     return OkStatus();
   }
@@ -229,10 +230,14 @@ class GraphCopies::Reader {
 
   Status ReadVector(const rdf::Quad& quad) {
     const std::string_view subject = quad.subject.value;
-    name_ = LeadingNumber(subject.substr(subject.find('/') + 1), 16);
-    out_.names_.insert(name_);
+    const uint64_t name = LeadingNumber(subject.substr(subject.find('/') + 1), 16);
+    const bool proposed = name != name_ && !vectors_.contains(name);
+    out_.names_.insert(name);
+    QR_ASSIGN_OR_RETURN(vectors_[name], VectorIn(quad.object));
+    // A second node may store its proposal long after the site has begun to use the first name.
+    if (proposed && std::exchange(renamed_, true)) return OkStatus();
+    name_ = name;
     changes_.merged = true;
-    QR_ASSIGN_OR_RETURN(vectors_[name_], VectorIn(quad.object));
     return OkStatus();
   }
 
@@ -244,6 +249,8 @@ class GraphCopies::Reader {
   GraphCopies& out_;
   CopyState state_;
   uint64_t name_ = 0;
+  // A node has proposed a new name for this restored site.
+  bool renamed_ = false;
   // This has the last vector that each name has stored.
   std::map<uint64_t, StoredVector> vectors_;
   // This has the timestamp at which each pending erasure was stored.

@@ -1,6 +1,12 @@
 #include "sim/trace/group_traces.h"
 
 namespace quadraft::sim {
+namespace {
+
+// A node that crashes as it deletes a replica may start with the next one.
+bool FollowsDeletedReplica(const raft::Raft& raft) { return raft.rejoin_floor() != LogIndex{}; }
+
+}  // namespace
 
 RaftTrace& GroupTraces::AddTrace(GroupId group, RaftOf raft_of) {
   auto trace = std::make_unique<RaftTrace>(
@@ -30,10 +36,16 @@ void GroupTraces::FollowReplicas() {
   for (const auto& entry : *targets) {
     const GroupId group = entry.first;
     held.insert(group);
-    if (!seen_.insert(group).second) continue;
+    const bool is_new = seen_.insert(group).second;
+    if (FollowsDeletedReplica(*entry.second)) {
+      traces_.erase(group);
+      continue;
+    }
+    if (!is_new) continue;
     const auto raft_of = [this, group](NodeId node) -> const raft::Raft* {
       const Targets now = targets_on_(node).value_or(Targets());
-      return now.contains(group) ? now.at(group) : nullptr;
+      const bool traced = now.contains(group) && !FollowsDeletedReplica(*now.at(group));
+      return traced ? now.at(group) : nullptr;
     };
     AddTrace(group, raft_of).BeforeEvent(event_, 0);
   }
