@@ -111,7 +111,7 @@ class Client {
 }
 JAVA
   keytool -importcert -noprompt -alias ca -file "$certs/ca.crt" -keystore "$folder/jena/trust" -storepass changeit 2>/dev/null
-  jars=$(printf '%s:' /usr/share/java/{jena-*[a-z2],slf4j-api,slf4j-nop,commons-*[a-z],thrift,gson,protobuf,guava,titanium-json-ld,jakarta.json-api,httpclient,httpcore}.jar)
+  jars=$(printf '%s:' /usr/share/java/{jena-*[a-z2],slf4j-api,slf4j-nop,commons-*[a-z],thrift,gson,protobuf,guava,caffeine,dexx.collection,titanium-json-ld,jakarta.json-api,httpclient,httpcore}.jar)
   java -Djavax.net.ssl.trustStore="$folder/jena/trust" -Djavax.net.ssl.trustStorePassword=changeit -cp "$folder/jena:$jars" "$folder/jena/Client.java" "$(url 1)/ds" >"$folder/jena/rows" 2>&1 || true
   [ "$(wc -l <"$folder/jena/rows")" = 2 ] || fail "Jena: $(head -n 5 "$folder/jena/rows")"
 else
