@@ -6,7 +6,6 @@
 #include <ldap.h>
 #include <openldap.h>
 #include <poll.h>
-#include <sasl/sasl.h>
 #include <sys/time.h>
 
 #include <algorithm>
@@ -65,8 +64,6 @@ bool IsRefusal(int code) {
 void PrepareLdap() {
   static std::once_flag once;
   std::call_once(once, [] {
-    char nowhere[] = "";
-    sasl_set_path(SASL_PATH_TYPE_PLUGIN, nowhere);
     // libldap starts now, and not on several threads at once: it reads ldap.conf and looks up this
     // machine's name.
     LDAP* first = nullptr;

@@ -26,9 +26,7 @@ namespace quadraft::net {
 
 using Deadline = std::chrono::steady_clock::time_point;
 
-// Must be called before anything else uses libldap. When that starts it loads every plug-in of
-// Cyrus SASL. Three of Debian's bring OpenSSL into the process, whose calls the linker would bind
-// to BoringSSL's functions of the same names. This has it load none.
+// Must be called before anything else uses libldap.
 void PrepareLdap();
 
 // InvalidArgument: no "ldap://HOST[:PORT]" or "ldaps://HOST[:PORT]".
