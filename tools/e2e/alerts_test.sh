@@ -33,6 +33,10 @@ soon() { # a command that has to succeed
 }
 heard() { for line in "$@"; do soon grep -qxF "$line" "$folder/heard"; done; }
 listed() { "$quadraft" alerts list >"$folder/list.log" && grep -qE "$1" "$folder/list.log"; }
+leaders_are_spread() {
+  for node in "${nodes[@]}"; do curl -fsS "http://$(http "$node")/drain" | grep -oP '"leads": ?\K\d+'; done |
+    sort -n | awk 'NR == 1 { least = $1 } { most = $1; all += $1 } END { exit !(all > '"$shards"' && most - least <= 1) }'
+}
 refused() { # part of the error, arguments
   if "$quadraft" "${@:2}" >"$folder/refused.log" 2>&1; then fail "${*:2} should fail"; fi
   grep -qF -- "$1" "$folder/refused.log" || fail "${*:2} should say: $1"
@@ -97,6 +101,8 @@ soon "$quadraft" alerts silence Down 'instance=~node-.*' --for 1h --comment main
 silence=$(cut -d'"' -f4 "$folder/soon.log")
 refused "nor the name of a rule" alerts silence Dwon
 
+# A change of the leader would end the repetition of the deferred mail. Classic shards move theirs soon after the start.
+[ "$shards" = 1 ] || [ -n "$elastic" ] || soon leaders_are_spread
 "$quadraft" update 'INSERT DATA { <a:a> <a:b> "SECRET", 2 }' >/dev/null
 title="Quads (quadraft): 2 quads in <Köln> & Zürich" escaped="Quads (quadraft): 2 quads in &lt;Köln&gt; &amp; Zürich"
 heard "alertmanager firing Quads" "hook firing Quads" "chat danger [FIRING] $escaped" "pager trigger Quads" \
