@@ -296,6 +296,9 @@ constexpr Planted kPlanted[] = {
      "the log begins behind some of a long proposal's pieces as soon as the last one is applied, though not stored", "passing"},
     {"log-sync-skipped",
      "the log says synced without syncing (etcd#14370; MongoDB's w:1 by default)", "log"},
+    {"lone-update-undercounts",
+     "an update that could share its commit, but does not, reports one inserted quad too few",
+     "sparql"},
     {"damaged-log-votes",
      "a log whose damaged entries were cut votes like any other (Alagappan et al., FAST'18: the "
      "vote of who lost what it had acknowledged elects a leader without it)",

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "node/auth/access.h"
 #include "node/query/dataset_work.h"
@@ -264,7 +265,10 @@ Task<StatusOr<proto::MutationResponse>> CrossShardUpdate::Commit(StatusOr<Evalua
   if (shared) co_return *std::move(shared);
   const size_t written =
       result->effect.writes.inserts.size() + result->effect.writes.deletes.size();
+  const bool undercounts = QR_MUTANT("lone-update-undercounts") && !result->effect.reads.empty() &&
+                           !InSession(*update_.request);
   QR_CO_ASSIGN_OR_RETURN(cut, co_await Cut(*std::move(result)));
+  if (undercounts && cut.inserted > 1) --cut.inserted;
   QR_CO_RETURN_IF_ERROR(CheckSizes(cut));
   const bool changes_all = cut.inserted + cut.deleted == written;
   Response response = co_await CommitParts(std::move(cut), OkStatus());

@@ -93,7 +93,7 @@ class ShardHistory : public Checker, public History {
   std::map<LogIndex, Entry> versions_;
   std::map<Timestamp, uint64_t> places_;  // Given so far.
   // The versions that several updates may share (node/update/update_group.h), with the number of
-  // quads that each writes. They read, and have neither a session nor a mark.
+  // quads that each writes. They read, have no session, and have no mark or several.
   std::map<LogIndex, uint64_t> shareable_;
   std::map<txn::TransactionId, Open> open_;
 };
