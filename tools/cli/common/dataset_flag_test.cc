@@ -74,9 +74,10 @@ TEST(DatasetFlagTest, PathOfEndpointSelectsDataset) {
 }
 
 TEST(DatasetFlagTest, PathThatCannotBeObeyedIsRefused) {
-  for (const std::string path : {"/a/b/c", "/books/other", "/repositories", "/%24/datasets",
-                                 "/sparql?default-graph-uri=urn:g", "/books,http://h:2",
-                                 "/books,http://h:2/films", "/books --dataset films"})
+  for (const std::string path :
+       {"/a/b/c", "/books/other", "/repositories", "/%24/datasets", "/console/", "/status",
+        "/sparql?default-graph-uri=urn:g", "/books,http://h:2", "/books,http://h:2/films",
+        "/books --dataset films"})
     EXPECT_EQ(ChoiceOf("query -e http://h:1" + path), "refused") << path;
   EXPECT_EQ(ChoiceOf("query -e http://h:1/ds/sparql", "films"), "refused");
   for (const std::string command : {"backup create", "saga", "audit show", "erase", "export"}) {

@@ -10,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "core/base/strings.h"
 #include "net/http/percent.h"
+#include "node/http/dataset_routing.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/login.h"
 
@@ -34,7 +35,8 @@ std::optional<std::string> DatasetInUrl(const http::Url& url) {
     return "";
   const bool is_repository = path[0] == "repositories";
   if (is_repository) path.erase(path.begin());
-  if (path.empty() || !CheckDatasetArgument(path[0]).ok()) return std::nullopt;
+  if (path.empty() || !CheckDatasetArgument(path[0]).ok() || !node::CheckNameIsFree(path[0]).ok())
+    return std::nullopt;
   const std::string rest = absl::StrJoin(path.begin() + 1, path.end(), "/");
   const bool known =
       is_repository
