@@ -301,5 +301,13 @@ TEST_F_IN(kClassicVariants, CommandAtWitnessTest, LeaderRunsTheCommandForAWitnes
   EXPECT_EQ(Call("GET", "/metrics", "Bearer guessed", "", NodeId{3}).status, 401);
 }
 
+TEST_F_IN(kClassicVariants, CommandAtWitnessTest, WitnessBacksOffWhileTheCommandFails) {
+  known_["carol's"] = "not JSON";
+  runs_ = 0;
+  EXPECT_EQ(Call("GET", "/metrics", "Bearer carol's", "", NodeId{3}).status, 503);
+  EXPECT_GT(runs_, 1);
+  EXPECT_LE(runs_, 10);
+}
+
 }  // namespace
 }  // namespace quadraft::node

@@ -1,5 +1,6 @@
 #include "node/auth/witness_logins.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/auth/secrets.h"
@@ -13,6 +14,7 @@ constexpr Duration kOldLeaderTimeout = seconds(1);
 constexpr std::string_view kNotRequired = "open";  // The answer where nobody has to log in.
 // The leader answers this for a user who may not read every graph.
 constexpr std::string_view kGraphsHidden = "restricted";
+constexpr Duration kQuestionPauseMax = milliseconds(400);
 
 // What Logins::Identify looks at, and the right.
 std::string EncodeQuestion(const Logins& logins, const http::Request& request, auth::Right needed) {
@@ -87,6 +89,7 @@ Task<Status> WitnessLogins::Judge(const http::Request& request, auth::Right need
   std::string question = EncodeQuestion(logins_, request, needed);
   const std::string digest = auth::Sha256Hex(question);
   Status last = Unavailable("no leader is known");
+  Duration pause = Shard::kLeaderPollInterval;
   while (env_.clock().Now() < deadline) {
     if (const auto leader = system_.leader(); leader && !system_.leads()) {
       const Duration left = deadline - env_.clock().Now();
@@ -103,14 +106,16 @@ Task<Status> WitnessLogins::Judge(const http::Request& request, auth::Right need
         known_[digest] = {env_.clock().Now() + kKnownFor, *answer == kGraphsHidden};
       }
       if (!absl::IsUnavailable(last) && !absl::IsDeadlineExceeded(last)) co_return last;
+      // A leader whose login server is down logs an error for each question.
+      if (required_) pause = std::min(2 * pause, kQuestionPauseMax);
     }
-    co_await Sleep(env_.executor(), Shard::kLeaderPollInterval);
+    co_await Sleep(env_.executor(), pause);
   }
   if (!required_) co_return OkStatus();
   const auto known = known_.find(digest);
   if (known != known_.end() && env_.clock().Now() < known->second.until) co_return OkStatus();
   co_return Unavailable(
-      "this node is a witness, which keeps no accounts, and the node that leads cannot be asked: ",
+      "this node is a witness, which keeps no accounts, and the leader could not check the login: ",
       last.message());
 }
 
