@@ -119,10 +119,11 @@ void PrintConversions(const json& state) {
   });
   if (!unread.empty()) {
     std::cout << "The version of " << unread
-              << " could not be read from here; `quadraft status` shows it on that host.\n";
+              << " could not be read from here; `quadraft status -o json` shows it on that host.\n";
   }
   if (restarts.empty() && silent.empty() && older.empty() && other.empty())
-    std::cout << "Nothing is left to do.\n";
+    std::cout << "Nothing is left to do" << (unread.empty() ? "" : " on the other members")
+              << ".\n";
 }
 
 // An older program calls the cluster finalized as soon as it writes the formats that it knows.
