@@ -220,7 +220,9 @@ void ElasticOperator::FollowMembers() {
   members_index_ = index;
   members_ = leader->configuration();
   std::erase_if(joining_, [this](NodeId node) {
-    return members_.IsMember(node) && directory_.nodes.contains(node);
+    if (members_.IsMember(node)) return directory_.nodes.contains(node);
+    // An encrypted cluster adds only a node that answers, so the operator gives up on a dead one.
+    return cluster_.sealed() && cluster_.process(node).retired();
   });
   for (const NodeId node : std::vector(cluster_.ids())) {
     if (members_.IsMember(node) || joining_.contains(node)) continue;
