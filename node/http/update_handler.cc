@@ -207,11 +207,6 @@ Task<void> UpdateHandler::Preview(proto::MutationRequest request, PrincipalPtr b
 Task<void> UpdateHandler::Mutate(proto::MutationRequest request, UpdateTime time,
                                  std::string accept, Success success, http::ResponseWriter writer) {
   writer.notes().changes = true;
-  // The same request is another one in another dataset.
-  if (const std::string& dataset = request.by().dataset(); !dataset.empty() && InSession(request)) {
-    proto::SessionRequest& session = *request.mutable_session();
-    session.set_fingerprint(Fingerprint64(dataset, session.fingerprint()));
-  }
   if (request.update().empty() && request.optimistic().empty() && !request.has_condition())
     writer.notes().read = "";
   if (auto transaction = TransactionOf(writer)) {

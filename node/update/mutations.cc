@@ -128,6 +128,11 @@ Mutations::Mutations(Parts parts)
 
 Task<Mutations::Response> Mutations::Run(proto::MutationRequest request, MonotonicTime deadline, Duration leader_timeout,
                                          std::function<bool()> client_gone) {
+  // The same request is another one in another dataset.
+  if (InSession(request) && !request.by().dataset().empty()) {
+    proto::SessionRequest& session = *request.mutable_session();
+    session.set_fingerprint(Fingerprint64(request.by().dataset(), session.fingerprint()));
+  }
   PendingUpdate update{.request = std::make_shared<const proto::MutationRequest>(std::move(request)),
                        .deadline = deadline,
                        .client_gone = std::move(client_gone)};
