@@ -299,7 +299,7 @@ constexpr Setting kResources[] = {
      .standard = "true",
      .of_cluster = true,
      .while_running = true,
-     .says = "A busy node commits small concurrent updates of plain data together, with one "
+     .says = "A busy node commits small concurrent updates together, with one "
              "timestamp. Turn it off if each update needs a commit of its own."},
 };
 

@@ -7,6 +7,8 @@
 #include "core/base/build_info.h"
 #include "core/replica/codec.h"
 #include "node/base/json.h"
+#include "node/base/service.h"
+#include "node/cluster/live_settings.h"
 #include "node/shard/format_guard.h"
 
 namespace quadraft::node {
@@ -192,6 +194,11 @@ Task<Status> Upgrade::CheckFinalize() {
 Task<Status> Upgrade::Finalize(MonotonicTime deadline) {
   QR_CO_RETURN_IF_ERROR(co_await CheckFinalize());
   std::vector<txn::RecordChange> changes = FinalizingChanges(env_, shard_.state());
+  // With one shard, earlier releases gave each update its own index, and clients may rely on that.
+  const std::string batching = StrCat(kSettingRecords, "batch-updates");
+  if (!shards_.stamped() && FormatsIn(shard_.state(), before_) < kFormatsWithApplications &&
+      !IsEmpty() && shard_.state().records().Find(batching) == nullptr)
+    changes.push_back({batching, EncodeSettingValue({"false"})});
   co_return co_await records_.Change(std::move(changes), deadline);
 }
 

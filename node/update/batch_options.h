@@ -14,6 +14,9 @@ struct BatchOptions {
   size_t busy_from = 4;
   // No update waits for others for longer than this.
   Duration wait_max = milliseconds(2);
+  // If this is false, only updates that read may share a commit (update_group.h). The simulator's
+  // scenarios of single features need that.
+  bool joins_plain_data = true;
 };
 
 }  // namespace quadraft::node

@@ -30,6 +30,15 @@ constexpr int kConfirmedAttemptsMax = 2;
 constexpr Duration kGroupEvaluationMax = milliseconds(100);
 constexpr size_t kGroupBytesMax = 64u << 10;
 
+// Triggers, ledgers and named feeds promise to see every change.
+bool HasFollowerOfChanges(const txn::RecordTable& table) {
+  constexpr std::string_view kFolders[] = {"feed/", "ledger/", "saga/trigger/"};
+  return std::ranges::any_of(kFolders, [&records = table.records()](std::string_view folder) {
+    const auto first = records.lower_bound(folder);
+    return first != records.end() && first->first.starts_with(folder);
+  });
+}
+
 // Returns the command with which the home shard's prepare records the outcome in the session.
 std::string OutcomeOf(const proto::MutationRequest& request, const Status& status) {
   if (!InSession(request)) return {};
@@ -198,6 +207,12 @@ Task<txn::TransactionPlan> CrossShardUpdate::PlanOf(TouchedParts cut, txn::Trans
 
 Task<StatusOr<UpdateGroup>> CrossShardUpdate::GroupWith(
     Evaluated first, const std::vector<HotSubjects::WaiterPtr>& followers) {
+  // Without a login, this node may not have heard yet of a trigger that was just created.
+  Shard& system = parts_.shards.system();
+  if (!update_.request->has_by() && !parts_.snapshots.HasAccountsAsOf(snapshot_->at))
+    QR_CO_RETURN_IF_ERROR(co_await system.Freshen(update_.deadline));
+  const Undoing undoing =
+      HasFollowerOfChanges(system.state().records()) ? Undoing::kEndsGroup : Undoing::kAllowed;
   const MonotonicTime until =
       std::min(update_.deadline, parts_.env.clock().Now() + kGroupEvaluationMax);
   std::vector<GroupMember> members;
@@ -208,21 +223,23 @@ Task<StatusOr<UpdateGroup>> CrossShardUpdate::GroupWith(
                        parts_.evaluation.FreshBlankPrefix(), parts_.evaluation.Limits(until)});
     if (*rights != nullptr) Narrow((*rights)->limits, parts_.env.clock(), &members.back().limits);
   }
-  DatasetWork<UpdateGroup> evaluate = [first = std::move(first), members = std::move(members)](
-                                          const DatasetView& content, const sparql::QueryLimits&) {
-    return EvaluateGroup(first, members, content.view, kGroupBytesMax);
+  DatasetWork<UpdateGroup> evaluate = [first = std::move(first), members = std::move(members),
+                                       undoing](const DatasetView& content,
+                                                const sparql::QueryLimits&) {
+    return EvaluateGroup(first, members, content.view, kGroupBytesMax, undoing);
   };
-  return RunOverDataset<UpdateGroup>(parts_.env, parts_.resources.metrics, snapshot_->dataset,
-                                     parts_.evaluation.Limits(until), std::move(evaluate));
+  sparql::QueryLimits limits = parts_.evaluation.Limits(until);
+  co_return co_await RunOverDataset<UpdateGroup>(parts_.env, parts_.resources.metrics,
+                                                 snapshot_->dataset, std::move(limits),
+                                                 std::move(evaluate));
 }
 
 Task<std::optional<CrossShardUpdate::Response>> CrossShardUpdate::CommitGroup(
     const Evaluated& first) {
   if (first.keeps_dots || first.encoded.size() > kGroupBytesMax) co_return std::nullopt;
-  // Updates of plain data share a commit only if the operator allows batches.
   LiveSettings* const settings = parts_.resources.rules;
-  if (first.effect.reads.empty() && settings != nullptr && !settings->Now().batch_updates)
-    co_return std::nullopt;
+  if (settings != nullptr && !settings->Now().batch_updates) co_return std::nullopt;
+  if (first.effect.reads.empty() && !parts_.batches.joins_plain_data) co_return std::nullopt;
   // The members share the claim of the first update.
   if (update_.shapes.enforced && (first.schema == nullptr || first.claim.changes))
     co_return std::nullopt;

@@ -14,6 +14,7 @@
 #include "core/txn/coordinator.h"
 #include "node/txn/read_snapshots.h"
 #include "node/txn/transactions.h"
+#include "node/update/batch_options.h"
 #include "node/update/blind_writes.h"
 #include "node/update/hot_subjects.h"
 #include "node/update/update_attempt.h"
@@ -43,6 +44,7 @@ class CrossShardUpdate : public UpdateAttempt {
     const QueryResources& resources;
     // Returns an error if a disk is too full for the writes.
     std::function<Status(const txn::WriteSet&)> check_room;
+    BatchOptions batches = {};
   };
   CrossShardUpdate(Parts parts, PendingUpdate& update)
       : parts_(std::move(parts)),

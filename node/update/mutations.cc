@@ -302,7 +302,8 @@ std::unique_ptr<UpdateAttempt> Mutations::NewAttempt(PendingUpdate& update, Shar
                                       .blind_writes = blind_writes_,
                                       .evaluation = evaluation_,
                                       .resources = parts_.resources,
-                                      .check_room = [this](const txn::WriteSet& writes) { return CheckRoom(writes); }};
+                                      .check_room = [this](const txn::WriteSet& writes) { return CheckRoom(writes); },
+                                      .batches = parts_.batches};
   return std::make_unique<CrossShardUpdate>(parts, update);
 }
 

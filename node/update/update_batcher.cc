@@ -188,7 +188,8 @@ bool UpdateBatcher::Takes(const PendingUpdate& update) const {
       request.restores() || !request.traceparent().empty()) {
     return false;
   }
-  return (parts_.settings == nullptr || parts_.settings->Now().batch_updates) &&
+  return parts_.options.joins_plain_data &&
+         (parts_.settings == nullptr || parts_.settings->Now().batch_updates) &&
          parts_.shards.system().formats() >= kFormatsWithApplications &&
          update.deadline >= parts_.env.clock().Now() + kTimeLeftMin;
 }

@@ -1,5 +1,6 @@
 #include "node/update/update_group.h"
 
+#include <map>
 #include <utility>
 
 #include "core/base/mutant.h"
@@ -22,6 +23,15 @@ bool NeedsValidation(const txn::WriteSet& writes, const sparql::shacl::Schema* s
   if (QR_MUTANT("group-member-not-validated")) return false;
   return schema == nullptr ? sparql::shacl::InsertsIntoShapesRoot(writes)
                            : schema->IsConcernedBy(writes, std::nullopt);
+}
+
+// `written` says of each quad whether the group inserts it. Returns false if `writes` contradict it.
+bool AddUnlessUndoing(const txn::WriteSet& writes, std::map<rdf::Quad, bool>* written) {
+  bool agrees = true;
+  for (const rdf::Quad& quad : writes.inserts) agrees &= written->emplace(quad, true).first->second;
+  for (const rdf::Quad& quad : writes.deletes)
+    agrees &= !written->emplace(quad, false).first->second;
+  return agrees;
 }
 
 class GroupBuilder {
@@ -81,8 +91,11 @@ bool MayJoinGroup(const Change& change) {
 }
 
 StatusOr<UpdateGroup> EvaluateGroup(const Evaluated& first, const std::vector<GroupMember>& members,
-                                    std::shared_ptr<const store::ReadView> view, size_t bytes_max) {
+                                    std::shared_ptr<const store::ReadView> view, size_t bytes_max,
+                                    Undoing undoing) {
   GroupBuilder group(std::move(view));
+  std::map<rdf::Quad, bool> written;
+  if (undoing == Undoing::kEndsGroup) AddUnlessUndoing(first.effect.writes, &written);
   QR_RETURN_IF_ERROR(group.Add(first));
   for (const GroupMember& member : members) {
     DatasetView dataset{.view = group.view(), .exact = false};
@@ -96,6 +109,7 @@ StatusOr<UpdateGroup> EvaluateGroup(const Evaluated& first, const std::vector<Gr
       break;
     if (const std::string_view id = DatasetIdIn(member.rights.get()); !id.empty())
       one = InStoredNames(id, *std::move(one));
+    if (undoing == Undoing::kEndsGroup && !AddUnlessUndoing(one->effect.writes, &written)) break;
     QR_RETURN_IF_ERROR(group.Add(*one));
   }
   return group.Take();

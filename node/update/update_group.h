@@ -30,11 +30,16 @@ struct UpdateGroup {
 // Returns true if the change may be the first of a group or a member.
 bool MayJoinGroup(const Change& change);
 
+// A commit has only the net writes of its group. So if a member deletes a quad that an earlier one
+// has inserted, or the reverse, no reader of changes sees either write.
+enum class Undoing : uint8_t { kAllowed, kEndsGroup };
+
 // `first` was evaluated at `view`, which no rights restrict. The group ends before a member that
 // fails, that shapes must validate, or whose writes would make it larger than `bytes_max`. Any
 // thread may call this.
 StatusOr<UpdateGroup> EvaluateGroup(const Evaluated& first, const std::vector<GroupMember>& members,
-                                    std::shared_ptr<const store::ReadView> view, size_t bytes_max);
+                                    std::shared_ptr<const store::ReadView> view, size_t bytes_max,
+                                    Undoing undoing = Undoing::kAllowed);
 
 }  // namespace quadraft::node
 

@@ -12,10 +12,7 @@ class BatchScenario : public ClusterScenario {
     const node::BatchOptions batches{
         .busy_from = static_cast<size_t>(settings()["batches.busy-from"]),
         .wait_max = milliseconds(settings()["batches.wait-ms"])};
-    cluster().AdjustNodes([batches](node::NodeOptions* options) {
-      options->batch_updates = true;
-      options->batches = batches;
-    });
+    cluster().AdjustNodes([batches](node::NodeOptions* options) { options->batches = batches; });
     BatchWorkloadOptions options;
     options.clients.clients = static_cast<int>(settings()["batches.clients"]);
     options.period = milliseconds(settings()["batches.period-ms"]);

@@ -11,7 +11,6 @@ class ShapesScenario : public ClusterScenario {
   explicit ShapesScenario(const ScenarioContext& context) : ClusterScenario(context) {
     if (settings()["shapes.batches"] != 0) {
       cluster().AdjustNodes([](node::NodeOptions* options) {
-        options->batch_updates = true;
         options->batches = {.busy_from = 1, .wait_max = milliseconds(10)};
       });
     }

@@ -159,7 +159,7 @@ class Cluster::NodeProgram : public Program {
     options.query_helpers = std::make_shared<NoHelperThreads>(4);
     options.eager_fast_paths = true;
     // Most checkers take each version for one update. The scenario `batches` turns this on.
-    options.batch_updates = false;
+    options.batches.joins_plain_data = false;
     // Nor, where clients count on their sessions' lasting, how many a leader lets be open and for how long.
     const node::SessionOptions plain, &chosen = cluster->options_.sessions;
     const bool last = chosen.sessions_max >= plain.sessions_max && chosen.timeout >= plain.timeout;
