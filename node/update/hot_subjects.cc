@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/sim_points.h"
+#include "node/update/prepared_commit.h"
 #include "node/update/update_group.h"
 #include "sparql/update/read_patterns.h"
 
@@ -17,27 +18,26 @@ uint64_t FingerprintOf(const txn::ReadPattern& read) {
       .low;
 }
 
-// Stands for the first pattern without a subject that the update reads, or else for its text.
-uint64_t KeyOfWideUpdate(const PendingUpdate& update) {
-  sparql::ReadPatterns where;
-  if (update.change && update.change->ok()) {
-    for (const sparql::UpdateOperation& operation : (**update.change)->update.operations) {
-      if (operation.kind == sparql::UpdateKind::kModify)
-        where.AddWhere(*operation.where, operation.dataset);
-    }
+void AddWhereParts(const Change& change, sparql::ReadPatterns* where) {
+  for (const sparql::UpdateOperation& operation : change.update.operations) {
+    if (operation.kind == sparql::UpdateKind::kModify)
+      where->AddWhere(*operation.where, operation.dataset);
   }
-  for (const txn::ReadPattern& read : where.Take()) {
-    if (!read.subject) return FingerprintOf(read);
-  }
-  return Fingerprint64(update.request->update(), update.request->write_set().size());
+  if (change.optimistic == nullptr) return;
+  for (const ChangePtr& step : change.optimistic->tail) AddWhereParts(*step, where);
 }
 
-// Updates with the same key are likely to conflict. It stands for one of the update's subjects if
-// the update names them all.
+// Updates with the same key are likely to conflict. What a WHERE part reads decides before what the
+// update only writes, which is often a subject of its own, such as the state of a saga.
 uint64_t ContentionKeyOf(const PendingUpdate& update) {
+  sparql::ReadPatterns where;
+  if (update.change && update.change->ok()) AddWhereParts(***update.change, &where);
+  const std::vector<txn::ReadPattern> matched = where.Take();
   uint64_t key = UINT64_MAX;
-  for (const txn::ReadPattern& read : update.read_set) {
-    if (!read.subject) return KeyOfWideUpdate(update);
+  for (const txn::ReadPattern& read : matched.empty() ? update.read_set : matched) {
+    if (!read.subject && !matched.empty()) return FingerprintOf(read);
+    if (!read.subject)
+      return Fingerprint64(update.request->update(), update.request->write_set().size());
     key = std::min(key, Fingerprint64(read.subject->value));
   }
   return key;
