@@ -113,7 +113,7 @@ Task<void> AdminHandler::ChangeSetting(txn::RecordChange change, bool dry_run, s
   }
   if (dry_run)
     co_return RespondJson(writer, DryRunOfSetting(change, parts_.settings, parts_.shards).Json());
-  const bool of_auth = change.name == StrCat(kSettingRecords, "auth");
+  const std::string name = change.name.substr(kSettingRecords.size());
   std::vector<txn::RecordChange> changes;
   changes.push_back(std::move(change));
   const Status done = co_await parts_.metadata.Change(
@@ -122,11 +122,13 @@ Task<void> AdminHandler::ChangeSetting(txn::RecordChange change, bool dry_run, s
     RespondError(writer, done, accept);
     co_return;
   }
-  // Other nodes may serve requests without a login until their leases end. A tenth more allows for
-  // the drift of this node's clock.
+  // Other nodes may serve requests without a login under the old value until their leases end. A
+  // tenth more allows for the drift of this node's clock.
+  const bool changes_answers = (name == "auth" && parts_.access.required()) ||
+                               name == "entailment" || name == "union-default-graph" ||
+                               name == "union-in-updates";
   const std::optional<Duration> lease = parts_.shards.open_access_lease();
-  if (of_auth && parts_.access.required() && lease)
-    co_await Sleep(parts_.env.executor(), *lease * 11 / 10);
+  if (changes_answers && lease) co_await Sleep(parts_.env.executor(), *lease * 11 / 10);
   RespondJson(writer, SettingsJson(parts_.settings.InForce()));
 }
 

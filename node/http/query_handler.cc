@@ -7,7 +7,7 @@
 #include "node/base/errors.h"
 #include "node/base/traces.h"
 #include "node/http/responses.h"
-#include "node/query/inference.h"
+#include "node/query/query_reading.h"
 #include "node/query/transaction_scope.h"
 #include "sparql/federation/federation.h"
 #include "sparql/own_limit.h"
@@ -33,25 +33,19 @@ QueryRequest QueryHandler::NewQuery(sparql::ResultFormat format,
 void QueryHandler::Query(sparql::ProtocolRequest request, std::string base, bool head_only,
                          http::ResponseWriter writer) {
   TraceText(writer, "query", request.text);
-  sparql::ParseOptions options;
-  options.base = std::move(base);
-  options.dataset = std::move(request.dataset);
-  options.entailment = RegimeOf(request.options, parts_.settings, parts_.access, request.by);
+  auto reading = std::make_shared<QueryReading>(parts_.settings, parts_.access, lookups_, &request,
+                                                std::move(base));
   const MonotonicTime began = parts_.env.clock().Now();
-  auto query = lookups_.Parse(request.text, options);
+  StatusOr<sparql::Query> query = reading->Parse(request.text);
   parts_.queries.metrics().SecondsOf(QueryPhase::kParse).Observe(parts_.env.clock().Now() - began);
-  request.dialect.union_default_graph =
-      request.options.union_default_graph.value_or(parts_.settings.Now().union_default_graph);
-  const Status read = query.ok() ? sparql::ApplyDialect(request.dialect, &*query)
-                                 : sparql::AsOwnLimit(query.status());
-  if (!read.ok())
-    return RespondError(writer, sparql::AsMalformedQuery(request.dialect.vendor, read),
-                        request.accept);
-  Answer(*std::move(query), std::move(request), head_only, std::move(writer));
+  if (!query.ok()) return RespondError(writer, query.status(), request.accept);
+  Answer(*std::move(query), std::move(request), head_only, std::move(writer), /*preamble=*/{},
+         std::move(reading));
 }
 
 void QueryHandler::Answer(sparql::Query query, sparql::ProtocolRequest request, bool head_only,
-                          http::ResponseWriter writer, std::string preamble) {
+                          http::ResponseWriter writer, std::string preamble,
+                          std::shared_ptr<QueryReading> reading) {
   if (parts_.audited) writer.notes().graphs = GraphsIn(query);
   if (live_ && request.accept.starts_with("text/event-stream")) {
     if (TransactionOf(writer) != nullptr) {
@@ -63,6 +57,7 @@ void QueryHandler::Answer(sparql::Query query, sparql::ProtocolRequest request, 
     live.by = std::move(request.by);
     live.accept = std::move(request.accept);
     live.text = std::move(request.text);
+    live.reading = std::move(reading);
     live.explain = request.options.explain;
     return live_(std::move(query), std::move(live), std::move(writer));
   }
@@ -88,6 +83,7 @@ void QueryHandler::Answer(sparql::Query query, sparql::ProtocolRequest request, 
   if ((run.by == nullptr || run.by->dataset.empty()) && SystemGraph::Concerns(query))
     return parts_.tasks.Spawn(
         ServeAboutCluster(std::move(query), std::move(run), std::move(writer)));
+  run.reading = std::move(reading);
   parts_.tasks.Spawn(parts_.queries.Serve(std::move(query), std::move(run), std::move(writer)));
 }
 

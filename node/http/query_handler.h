@@ -37,7 +37,8 @@ class QueryHandler {
              http::ResponseWriter writer);
   // Answers a query that is parsed already. The answer begins with `preamble`.
   void Answer(sparql::Query query, sparql::ProtocolRequest request, bool head_only,
-              http::ResponseWriter writer, std::string preamble = {});
+              http::ResponseWriter writer, std::string preamble = {},
+              std::shared_ptr<QueryReading> reading = nullptr);
   // Returns a request with the deadline and the freshness that `options` or the node's settings
   // give.
   QueryRequest NewQuery(sparql::ResultFormat format, const sparql::RequestOptions& options) const;

@@ -10,7 +10,6 @@
 #include "node/base/json.h"
 #include "node/base/traces.h"
 #include "node/http/responses.h"
-#include "node/query/inference.h"
 #include "node/query/transaction_scope.h"
 #include "node/shard/content_tag.h"
 #include "node/shard/session_http.h"
@@ -61,6 +60,7 @@ void MoveInto(UpdateText& text, proto::MutationRequest* mutation) {
     *mutation->mutable_condition() = ConditionOf(conditions, std::nullopt);
   if (!text.write_set.empty()) return mutation->set_write_set(std::move(text.write_set));
   if (text.needs_dialect) *mutation->mutable_dialect() = EncodeDialect(text.request.dialect);
+  mutation->set_defaults(text.defaults);
   mutation->set_update(std::move(text.request.text));
 }
 
@@ -128,10 +128,11 @@ Task<void> UpdateHandler::Update(sparql::ProtocolRequest decoded, http::Request 
   }
   TraceText(writer, "update", decoded.text);
   const auto text = std::make_shared<UpdateText>();
-  decoded.dialect.union_default_graph |=
-      parts_.settings.Now().union_default_graph && parts_.settings.Now().union_in_updates;
-  decoded.dialect.entailment =
-      RegimeOf(decoded.options, parts_.settings, parts_.access, request.by);
+  decoded.dialect.entailment = decoded.options.entailment.value_or(sparql::Entailment::kSimple);
+  const uint32_t left_open = (decoded.options.entailment ? 0 : kDefaultRegime) |
+                             (decoded.dialect.union_default_graph ? 0 : kDefaultUnion);
+  text->defaults =
+      ApplyDefaults(left_open, parts_.settings, parts_.access, request.by, &decoded.dialect);
   text->request = std::move(decoded);
   text->url = sparql::RequestUrl(request);
   text->blank_prefix = parts_.mutations.FreshBlankPrefix();

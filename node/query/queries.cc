@@ -10,6 +10,7 @@
 #include "node/base/errors.h"
 #include "node/base/traces.h"
 #include "node/query/inference.h"
+#include "node/query/query_reading.h"
 #include "node/query/query_step.h"
 #include "node/query/read_set.h"
 #include "node/query/transaction_scope.h"
@@ -290,6 +291,10 @@ Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_
       if (!lookup) snapshots_.CountJoin(snapshots_.has_families() ? PatternsReadBy(query) : read_set);
       const bool infers = sparql::IsOnDemand(query.entailment);  // It needs the digest, too.
       QR_CO_ASSIGN_OR_RETURN(content, co_await ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(read_set), opens_all, !opens_all && !infers));
+      if (a.request.reading != nullptr && a.request.reading->IsOutdated()) {
+        QR_CO_ASSIGN_OR_RETURN(query, a.request.reading->Parse(a.running.text));
+        co_return co_await Evaluate(query, /*lookup=*/false, piece_bytes, a);
+      }
       if (infers) a.limits.ontologies = OntologiesOf(resources_.ontologies, content);
     }
     if (a.writer.notes().audited) a.writer.notes().read = GraphsReadBy(query, content.rights.get());
@@ -356,7 +361,7 @@ Task<Status> Queries::Answer(sparql::Query& query, bool lookup, Answering& a) {
   size_t piece_bytes = kPieceBytes;
   for (int snapshots = 1;; ++snapshots) {
     a.step->piece = a.request.preamble;
-    QR_CO_RETURN_IF_ERROR(co_await Evaluate(query, lookup, &piece_bytes, a));
+    QR_CO_RETURN_IF_ERROR(co_await Evaluate(query, lookup && (snapshots == 1 || sparql::IsLookup(query)), &piece_bytes, a));
     // The answer must belong to the caller's dataset, if it gave one.
     if (a.step->piece.ok() || a.request.gathered || !BeginsAnew(a.step->piece.status(), snapshots, a.limits.deadline)) break;
     a.turn.End();

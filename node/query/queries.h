@@ -58,6 +58,8 @@ struct QueryRequest {
   bool learns = true;
   // The timestamp of `view` or `gathered`, for the header Quadraft-Timestamp.
   Timestamp at;
+  // This is set if the query was parsed from `text` under the settings of that moment.
+  std::shared_ptr<class QueryReading> reading = nullptr;
 };
 
 class Queries {

@@ -54,6 +54,7 @@ bool MayFollow(const PendingUpdate& first, const PendingUpdate& next) {
     return sparql::HasPattern(first.read_set, read);
   };
   return IsGroupable(next) && next.deadline + HotSubjects::kWaitMax >= first.deadline &&
+         (next.request->defaults() == 0 || next.request->defaults() == first.request->defaults()) &&
          next.request->has_by() == first.request->has_by() &&
          next.request->by().dataset() == first.request->by().dataset() &&
          std::ranges::all_of(next.read_set, is_read);

@@ -21,6 +21,7 @@
 #include "node/update/session_change.h"
 #include "node/update/shard_update.h"
 #include "node/update/stored_names.h"
+#include "node/update/update_dialect.h"
 #include "node/update/update_parts.h"
 #include "node/update/update_text.h"
 #include "sparql/protocol/shape_refusal.h"
@@ -324,6 +325,12 @@ Task<Mutations::Response> Mutations::RunHere(PendingUpdate& update, Shard& shard
     response = co_await Execute(update, *attempt, shard);
     attempt->End();
   }
+  if (update.restated != nullptr) {
+    attempt = nullptr;
+    update.request = std::exchange(update.restated, nullptr);
+    update.change.reset();
+    co_return co_await Dispatch(update);
+  }
   if (update.shapes.reads_data && sparql::IsShapeRefusal(response.ok() ? SessionError(*response) : response.status()))
     parts_.metrics.commit_refusals_total.Add();
   // The rights that the next attempt finds may call for another preparation (Authorize).
@@ -348,7 +355,7 @@ Task<StatusOr<Evaluated>> Mutations::Evaluate(const PendingUpdate& update, Datas
   co_return co_await evaluation_.dots().Complete(change, *std::move(result), std::move(source), update.deadline);
 }
 
-// If the update's validation needs another attempt, this sets `more_reads` and returns Unavailable.
+// If the update needs another attempt, this sets `more_reads` or `restated` and returns Unavailable.
 Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, UpdateAttempt& attempt, Shard& shard) {
   const bool takes_long = update.change->ok() && !IsShortData(***update.change);
   trace::Tracer* const tracer = parts_.resources.tracer;
@@ -361,6 +368,8 @@ Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, UpdateAttemp
     update.shapes.enforced = shapes_.enabled();
     QR_CO_ASSIGN_OR_RETURN(DatasetView dataset, co_await attempt.Begin());
     if (auto known = attempt.KnownAnswer()) co_return *std::move(known);
+    update.restated = WithPresentDefaults(*update.request, *parts_.resources.rules, *parts_.resources.access);
+    if (update.restated != nullptr) co_return Unavailable("the settings have changed");
     const Timestamp at = dataset.at;
     DatasetView unrestricted = update.shapes.enforced ? dataset : DatasetView();
     Access::RightsPtr rights;

@@ -75,6 +75,10 @@ struct PendingUpdate {
     Timestamp aborted_at;
   } shapes = {};
 
+  // If this is set, the update must begin anew as this request, because the settings that it follows
+  // are not those that its sender knew.
+  std::shared_ptr<const proto::MutationRequest> restated = nullptr;
+
   // Returns the deadline of the steps before a commit, which do nothing if they fail.
   MonotonicTime read_deadline() const { return std::min(deadline, commits_by); }
   bool IsGivenUp(MonotonicTime now) const {

@@ -1,5 +1,6 @@
 #include "node/update/update_dialect.h"
 
+#include "node/query/inference.h"
 #include "sparql/protocol/errors.h"
 
 namespace quadraft::node {
@@ -45,6 +46,38 @@ StatusOr<sparql::Dialect> DecodeDialect(const proto::Dialect& encoded) {
     QR_ASSIGN_OR_RETURN(dialect.bindings[binding.name()], rdf::DecodeTerm(binding.term()));
   }
   return dialect;
+}
+
+uint32_t ApplyDefaults(uint32_t defaults, LiveSettings& settings, Access& access,
+                       const PrincipalPtr& by, sparql::Dialect* dialect) {
+  constexpr uint32_t kUnionIsOn = 4, kRegimeShift = 3;
+  defaults &= kDefaultRegime | kDefaultUnion;
+  if ((defaults & kDefaultRegime) != 0) {
+    dialect->entailment = RegimeOf({}, settings, access, by);
+    defaults |= static_cast<uint32_t>(dialect->entailment) << kRegimeShift;
+  }
+  if ((defaults & kDefaultUnion) != 0) {
+    dialect->union_default_graph =
+        settings.Now().union_default_graph && settings.Now().union_in_updates;
+    if (dialect->union_default_graph) defaults |= kUnionIsOn;
+  }
+  return defaults;
+}
+
+std::shared_ptr<const proto::MutationRequest> WithPresentDefaults(
+    const proto::MutationRequest& request, LiveSettings& settings, Access& access) {
+  if (request.defaults() == 0) return nullptr;
+  StatusOr<sparql::Dialect> dialect = DecodeDialect(request.dialect());
+  // The preparation of the update reports that error.
+  if (!dialect.ok()) return nullptr;
+  const PrincipalPtr in_dataset = InDataset(nullptr, request.by().dataset());
+  const uint32_t present =
+      ApplyDefaults(request.defaults(), settings, access, in_dataset, &*dialect);
+  if (present == request.defaults()) return nullptr;
+  auto changed = std::make_shared<proto::MutationRequest>(request);
+  changed->set_defaults(present);
+  *changed->mutable_dialect() = EncodeDialect(*dialect);
+  return changed;
 }
 
 Status ExplainDialectRefusal(const proto::MutationRequest& request, NodeId leader,

@@ -9,6 +9,7 @@
 #include "core/base/ids.h"
 #include "core/base/status.h"
 #include "core/proto/rpc.pb.h"
+#include "node/auth/access.h"
 #include "sparql/dialect/dialect.h"
 
 namespace quadraft::node {
@@ -21,6 +22,20 @@ StatusOr<sparql::Dialect> DecodeDialect(const proto::Dialect& encoded);
 // RPC method, the result also says what to do about that.
 Status ExplainDialectRefusal(const proto::MutationRequest& request, NodeId leader,
                              const Status& status);
+
+// These bits of MutationRequest::defaults say that the client has left the choice to the settings.
+// The higher bits have the values for which the request's dialect was made.
+inline constexpr uint32_t kDefaultRegime = 1, kDefaultUnion = 2;
+
+// Sets the parts of `dialect` that `defaults` names from the settings of the dataset of `by`, as this
+// node knows them now. Returns `defaults` with those values.
+uint32_t ApplyDefaults(uint32_t defaults, LiveSettings& settings, Access& access,
+                       const PrincipalPtr& by, sparql::Dialect* dialect);
+
+// Returns `request` with the dialect that this node's settings give, or null if it has that already.
+// The node that received the update may be a witness, or may have been behind.
+std::shared_ptr<const proto::MutationRequest> WithPresentDefaults(
+    const proto::MutationRequest& request, LiveSettings& settings, Access& access);
 
 }  // namespace quadraft::node
 

@@ -98,6 +98,7 @@ void UpdateText::Read() {
   if (!status.ok()) return;
   needs_dialect = *changed;
   matches_only_default_graph = std::any_of(parsed->operations.begin(), parsed->operations.end(), sparql::MatchesOnlyDefaultGraph);
+  if (std::ranges::none_of(parsed->operations, [](const auto& operation) { return operation.where != nullptr; })) defaults = 0;
   if (wants_graphs) graphs = GraphsIn(*parsed);
   if (!IsDataOnly(*parsed)) return;
   sparql::QueryLimits limits;

@@ -48,6 +48,8 @@ struct UpdateText {
   std::vector<std::string> graphs;  // Where it is wanted: as GraphsIn has them (rights_check.h).
   bool needs_dialect = false;  // The request's dialect changes what the text means.
   bool matches_only_default_graph = false;  // A WHERE would see more with a union default graph.
+  // The caller sets MutationRequest::defaults here, and Read clears it if the text has no WHERE part.
+  uint32_t defaults = 0;
   std::string write_set;  // txn::EncodeWriteSet of what it does, when it is plain data and looks at none.
 };
 
