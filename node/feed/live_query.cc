@@ -9,8 +9,10 @@
 #include "node/base/errors.h"
 #include "node/feed/filter.h"
 #include "node/query/queries.h"
+#include "node/query/query_reading.h"
 #include "node/query/read_set.h"
 #include "sparql/exec/memory_pool.h"
+#include "sparql/protocol/errors.h"
 
 namespace quadraft::node {
 
@@ -18,6 +20,8 @@ LiveQuery::LiveQuery(Context context, sparql::Query query, const QueryRequest& r
                      http::ResponseWriter writer)
     : Consumer(context, request.by, std::move(writer)),
       query_(std::make_shared<const sparql::Query>(std::move(query))),
+      text_(request.text),
+      reading_(request.reading),
       accept_(request.accept),
       timeout_(request.deadline - parts_.env.clock().Now()),
       has_other_options_(request.explain || request.freshness.at || request.freshness.at_time ||
@@ -55,9 +59,7 @@ Task<Status> LiveQuery::Run() {
   QR_CO_RETURN_IF_ERROR((co_await PresentCursorForRequest(parts_)).status());
   const http::Request* const request = writer_.event_stream_request();
   const bool head_only = request != nullptr && request->method == "HEAD";
-  // No hint is lost, because every write after the next timestamp comes after the subscription.
-  Subscribe(PatternsReadBy(*query_));
-  QR_CO_ASSIGN_OR_RETURN(position_, co_await PresentCursor(parts_));
+  QR_CO_RETURN_IF_ERROR(co_await Adopt());
   QR_CO_RETURN_IF_ERROR(co_await Refresh());
   if (head_only) co_return OkStatus();
   uint64_t beat = context_.rounds.beat();
@@ -67,7 +69,7 @@ Task<Status> LiveQuery::Run() {
     const bool beats = round != nullptr && round->beat > beat;
     if (beats) beat = round->beat;
     if (round != nullptr) QR_CO_RETURN_IF_ERROR(co_await Follow(std::move(round)));
-    stale_ |= indexes_ != parts_.resources.indexes;
+    stale_ |= indexes_ != parts_.resources.indexes || IsOutdated();
     if (stale_ && parts_.env.clock().Now() >= next_run_) QR_CO_RETURN_IF_ERROR(co_await Refresh());
     if (!beats) continue;
     // A comment keeps the connection alive while the query rests.
@@ -78,9 +80,31 @@ Task<Status> LiveQuery::Run() {
   }
 }
 
+// A browser gives up for good after any status but 200.
 void LiveQuery::End(const Status& why) {
-  if (begun()) return EndWithEvent("end", why);
+  const http::Request* const request = writer_.event_stream_request();
+  const bool reconnects =
+      request != nullptr && !http::Find(request->headers, "last-event-id").empty();
+  const bool transient = absl::IsUnavailable(why) || sparql::HttpStatusFor(why) == 429;
+  if (begun() || (reconnects && transient)) return EndWithEvent("end", why);
   RespondError(writer_, why, accept_);
+}
+
+bool LiveQuery::IsOutdated() const {
+  return dataset_id_ != DatasetIdIn(PresentRights().get()) ||
+         (reading_ != nullptr && reading_->IsOutdated());
+}
+
+Task<Status> LiveQuery::Adopt() {
+  if (reading_ != nullptr && reading_->IsOutdated()) {
+    QR_CO_ASSIGN_OR_RETURN(sparql::Query query, reading_->Parse(text_));
+    query_ = std::make_shared<const sparql::Query>(std::move(query));
+  }
+  dataset_id_ = DatasetIdIn(PresentRights().get());
+  // No hint is lost, because every write after the next timestamp comes after the subscription.
+  Subscribe(PatternsReadBy(*query_));
+  QR_CO_ASSIGN_OR_RETURN(position_, co_await PresentCursor(parts_));
+  co_return OkStatus();
 }
 
 Task<Status> LiveQuery::Follow(RoundPtr round) {
@@ -131,13 +155,23 @@ Task<StatusOr<bool>> LiveQuery::IsTouchedBy(RoundPtr round) {
 Task<Status> LiveQuery::Refresh() {
   for (int snapshots = 1;; ++snapshots) {
     StatusOr<Outcome> outcome = co_await Evaluate();
+    if (outcome.ok() && IsOutdated()) {
+      if (snapshots == kSnapshotsMax)
+        co_return Unavailable("the dataset or its settings keep changing");
+      QR_CO_RETURN_IF_ERROR(co_await Adopt());
+      continue;
+    }
     if (outcome.ok()) {
       if (QR_MUTANT("live-read-set-not-renewed") && answer_ != nullptr)
         outcome->answer->reads = answer_->reads;
       QR_CO_RETURN_IF_ERROR(Keep(std::move(outcome->answer)));
       stale_ = false;
       writer_.notes().rows = answer_->rows.size();
-      if (!begun()) BeginEventStream();
+      if (!begun()) {
+        BeginEventStream();
+        // The id only makes a browser say that it reconnects. It goes before the event's empty line.
+        outcome->event.insert(outcome->event.size() - 1, "id: live\n");
+      }
       // A delta also has the rows that went, which are older.
       Send(std::move(outcome->event), std::exchange(answered_at_, position_.at));
       co_return OkStatus();

@@ -42,6 +42,10 @@ class LiveQuery : public Consumer {
 
   Task<Status> Run() override;
   void End(const Status& why) override;
+  // Returns true if the dataset was created anew, or the query's settings have changed, since Adopt.
+  bool IsOutdated() const;
+  // Subscribes to what the query reads in the present dataset, and moves to the present.
+  Task<Status> Adopt();
   Task<Status> Follow(RoundPtr round);
   Task<StatusOr<bool>> IsTouchedBy(RoundPtr round);
   bool Reads(const rdf::Quad& quad, const auth::Rights* rights) const;
@@ -51,7 +55,12 @@ class LiveQuery : public Consumer {
   // Replaces `answer_`, whose memory counts towards that of the node's queries.
   Status Keep(std::shared_ptr<const LiveAnswer> answer);
 
-  const std::shared_ptr<const sparql::Query> query_;
+  std::shared_ptr<const sparql::Query> query_;
+  const std::string text_;
+  // This is null if the query does not depend on the settings.
+  const std::shared_ptr<class QueryReading> reading_;
+  // The subscription has the stored graph names of this dataset.
+  std::string dataset_id_;
   const std::string accept_;
   // Each run has the time that the request allows.
   const Duration timeout_;
