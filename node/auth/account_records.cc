@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/base/service.h"
+#include "node/cluster/dataset_records.h"
 
 namespace quadraft::node {
 namespace {
@@ -49,6 +50,23 @@ StatusOr<std::vector<txn::RecordChange>> AccountRecords::WriteBack(
   const txn::RecordTable& all = this->all();
   std::vector<txn::RecordChange> changes = {
       {record, after ? std::optional(after->Encode()) : std::nullopt, all.FingerprintOf(record)}};
+  // A token names its user, so it must not outlive that user. An earlier release, or a race with the
+  // removal, may have left one behind, which therefore also goes when the name is used again.
+  if (record.starts_with(auth::kUserRecords) && before.has_value() != after.has_value()) {
+    const std::string_view user = std::string_view(record).substr(auth::kUserRecords.size());
+    VisitRecords(all, auth::kTokenRecords, [&](std::string_view name, const std::string& text) {
+      if (text.find(user) == text.npos ||
+          auth::Account::Decode(text).value_or(auth::Account()).user != user)
+        return;
+      const std::string token = StrCat(auth::kTokenRecords, name);
+      changes.push_back({token, std::nullopt, all.FingerprintOf(token)});
+    });
+  }
+  if (!before && after && !after->user.empty()) {
+    const std::string user = StrCat(auth::kUserRecords, after->user);
+    if (all.Find(user) == nullptr) return NotFound("there is no user ", after->user);
+    changes.push_back({user, *all.Find(user), all.FingerprintOf(user)});
+  }
   if (GivesAdmin(after) && !GivesAdmin(before) && HasAdminUser(all) &&
       formats() >= kFormatsWithApplications) {
     changes.push_back(

@@ -238,8 +238,7 @@ Task<StatusOr<http::Response>> Accounts::Put(http::Request request, std::string 
   }
   const bool is_token = records == auth::kTokenRecords;
   if (is_token) token = auth::MakeToken(name, logins_.Secret(auth::kTokenSecretBytes));
-  if (wanted.user && access_.Find(StrCat(auth::kUserRecords, *wanted.user)) == nullptr)
-    co_return NotFound("there is no user ", *wanted.user);
+  if (wanted.user == "") co_return NotFound("there is no user with an empty name");
   const bool needs_password =
       records == auth::kUserRecords && !access_.HasAdmin() && !logins_.AsksOthers();
   const auto made = std::make_shared<std::pair<bool, auth::Account>>();
