@@ -346,6 +346,7 @@ void Node::MakeServices() {
   const auto forget = [this] {
     placement_->ForgetJournaledWrites();
     queries_->shapes().Clear();
+    queries_->slow().Clear();
     resources_.ontologies->cache->Clear();
     mutations_->ForgetErased();
     ranges_->DropChangeReadings();

@@ -31,6 +31,12 @@ void Datasets::Start() {
   parts_.shards.system().OnChange([this] { sweeper_.Review(); });
 }
 
+Task<StatusOr<bool>> Datasets::BeforeErasure(ErasureRequest) {
+  if (!parts_.shards.CheckServesData().ok()) co_return false;
+  // The service of sagas comes earlier, and has brought the records up to date.
+  co_return co_await sweeper_.SweepNow();
+}
+
 size_t Datasets::Count(std::string_view folder) const {
   size_t count = 0;
   VisitRecords(parts_.records(), folder, [&count](std::string_view, const auto&) { ++count; });

@@ -29,6 +29,7 @@ class Datasets : public Service {
   explicit Datasets(const DatasetParts& parts) : parts_(parts), sweeper_(parts_) {}
 
   void Start() override;
+  Task<StatusOr<bool>> BeforeErasure(ErasureRequest request) override;
   void AddGauges(std::vector<Gauge>* out) const override;
   void AddStatusOfData(JsonObject* status) const override;
 

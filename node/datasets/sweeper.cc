@@ -60,6 +60,20 @@ Task<void> DatasetSweeper::Loop() {
   looping_ = false;
 }
 
+Task<StatusOr<bool>> DatasetSweeper::SweepNow() {
+  std::set<std::string> ids;
+  VisitRecords(parts_.records(), kDroppedDatasetRecords,
+               [&ids](std::string_view id, const auto&) { ids.emplace(id); });
+  if (ids.empty()) co_return false;
+  ++demanded_;
+  StatusOr<bool> more = co_await Pass(ids);
+  const bool found = more.value_or(false);
+  while (more.value_or(false)) more = co_await Pass(ids);
+  --demanded_;
+  QR_CO_RETURN_IF_ERROR(Annotate(more.status(), "a dropped dataset cannot be removed"));
+  co_return found;
+}
+
 Task<StatusOr<bool>> DatasetSweeper::Pass(std::set<std::string> ids) {
   QR_CO_RETURN_IF_ERROR(parts_.shards.CheckServesData());
   std::vector<std::string> records;
@@ -120,7 +134,8 @@ Task<Status> DatasetSweeper::RemoveGraphs(std::vector<rdf::Term> graphs) {
 }
 
 Task<Status> DatasetSweeper::Delete(std::vector<rdf::Quad> quads) {
-  if (!parts_.shards.system().leads()) co_return Unavailable("another node leads by now");
+  if (demanded_ == 0 && !parts_.shards.system().leads())
+    co_return Unavailable("another node leads by now");
   OptimisticCommit commit;
   commit.writes.deletes = std::move(quads);
   commit.by_cluster = commit.of_dropped_dataset = true;

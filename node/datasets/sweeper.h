@@ -34,6 +34,8 @@ class DatasetSweeper {
 
   // Begins to sweep if this node leads and a dataset has been dropped. It returns at once.
   void Review();
+  // Deletes the quads of all dropped datasets now, on any node. Returns true if there were any.
+  Task<StatusOr<bool>> SweepNow();
   uint64_t removed_quads() const { return removed_quads_; }
 
  private:
@@ -47,6 +49,8 @@ class DatasetSweeper {
   const DatasetParts& parts_;
   Wakeup wakeup_;
   bool looping_ = false;
+  // The calls of SweepNow that are under way.
+  int demanded_ = 0;
   txn::RecordSummary seen_;
   Duration pause_ = kPauseMin;
   uint64_t removed_quads_ = 0;

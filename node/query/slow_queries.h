@@ -62,6 +62,7 @@ class SlowQueries {
   // Returns true if a query of this duration is among the slowest.
   bool Wants(Duration took);
   void Note(SlowQuery query);
+  void Clear() { kept_.clear(); }
   // Returns JSON of this form, with the slowest query first:
   //
   //   [{"ended": 1798675200, "ms": 5300, "rows": 10, "memory_bytes": 1000, "spilled_bytes": 0,
