@@ -225,7 +225,8 @@ void Node::AddOperatorHandlers() {
                                      .remembers_metrics = options_.remembers_metrics,
                                      .recent_log = options_.recent_log,
                                      .services = &services_,
-                                     .machine = options_.machine});
+                                     .machine = options_.machine,
+                                     .upgrade = upgrade_.get()});
   handlers_->Add<ConsoleHandler>(
       {.id = options_.id, .logins = *logins_, .console = options_.console});
 }

@@ -206,7 +206,7 @@ DatasetView RestrictTo(DatasetView content, Access::RightsPtr rights) {
     content.exact = false;
     // A tag of the whole dataset must not let anybody check a guess at what is hidden: it changes
     // with every commit instead.
-    content.digest = {.high = 1, .low = at.value()};
+    if (!rights->reads_all_datasets) content.digest = {.high = 1, .low = at.value()};
   }
   content.rights = std::move(rights);
   return content;

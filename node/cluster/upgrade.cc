@@ -19,6 +19,8 @@ constexpr Duration kPollInterval = milliseconds(200);
 // often.
 constexpr Duration kFoundingTime = seconds(5);
 constexpr Duration kFoundingPollInterval = milliseconds(5);
+// A new node is ready without the finalization after this time, because a founder may be missing.
+constexpr Duration kFinalizationWait = seconds(1);
 // Of a cluster that has just been founded: leaders' own, and changes of members.
 constexpr LogIndex kFoundingEntriesMax{64};
 // A request to a member that has just restarted may be lost with the old connection.
@@ -103,21 +105,25 @@ void Upgrade::Follow() {
 Task<void> Upgrade::FinalizeIfNew() {
   const MonotonicTime started = env_.clock().Now();
   bool first_leader = false;
+  MonotonicTime leaderless_at = started;
   while (!Said()) {
+    if (!shard_.leader()) leaderless_at = env_.clock().Now();
+    founding_ = env_.clock().Now() < leaderless_at + kFinalizationWait;
     first_leader = first_leader || LeadsSinceFirstEntry();
-    if (!IsEmpty() && (!first_leader || HasOlderMember())) co_return;
+    if (!IsEmpty() && (!first_leader || HasOlderMember())) break;
     // A restarted node looks empty until it has replayed its logs.
     if (shard_.leads() && (first_leader || HasCaughtUp(shards_, replicas_)) &&
         replicas_.MembersSpeak(shard_.group(), replica::kWireVersion)) {
       std::vector<txn::RecordChange> changes = FinalizingChanges(env_, shard_.state());
       const Status done =
           co_await records_.Change(std::move(changes), env_.clock().Now() + seconds(1));
-      if (done.ok()) co_return;
+      if (done.ok()) break;
     }
     const bool founding = env_.clock().Now() < started + kFoundingTime;
     const Duration pause = founding ? kFoundingPollInterval : kPollInterval;
     co_await Sleep(env_.executor(), pause);
   }
+  founding_ = false;
 }
 
 bool Upgrade::IsEmpty() const {

@@ -37,6 +37,8 @@ class Upgrade {
   void Follow();
   // Finalizes a new cluster. The task ends once the cluster metadata names the formats.
   Task<void> FinalizeIfNew();
+  // Returns true for the moment in which a new cluster has a leader but is not finalized yet.
+  bool IsAboutToFinalize() const { return founding_ && !Said() && IsEmpty(); }
 
   // Returns JSON of this form:
   //
@@ -69,6 +71,7 @@ class Upgrade {
   // The folder needs no further guard (node/shard/format_guard.h) up to these formats.
   uint32_t guarded_ = kFormatsWithDenseLayout;
   bool has_warned_ = false;
+  bool founding_ = false;
 };
 
 }  // namespace quadraft::node

@@ -59,7 +59,7 @@ Task<StatusOr<std::vector<Datasets::Listed>>> Datasets::List(PrincipalPtr by, st
   Shard& system = parts_.shards.system();
   if (system.is_witness())
     co_return Unavailable("this node is a witness, which knows no datasets; ask another node");
-  (co_await system.Freshen(parts_.env.clock().Now() + kListTimeout)).IgnoreError();
+  const Status fresh = co_await system.Freshen(parts_.env.clock().Now() + kListTimeout);
   Access& access = *parts_.resources.access;
   std::vector<Listed> listed;
   const PrincipalPtr in_first = InDataset(by, rdf::kFirstDataset);
@@ -74,6 +74,9 @@ Task<StatusOr<std::vector<Datasets::Listed>>> Datasets::List(PrincipalPtr by, st
     if (record && access.DatasetIdOf(there).ok())
       listed.push_back({std::string(name), record->entailment, std::move(there)});
   });
+  if (listed.empty() && !only.empty() && !fresh.ok())
+    co_return Unavailable("this node cannot tell now whether the dataset exists: ",
+                          fresh.message());
   co_return listed;
 }
 

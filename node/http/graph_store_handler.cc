@@ -297,7 +297,9 @@ Task<void> GraphStoreHandler::StoreWrite(sparql::GraphStoreRequest request, std:
     // No graph came to be (Graph Store Protocol, section 5.5).
     if (request.new_graph && work->parsed->empty) success = {.status = 204};
     if (request.method == Method::kPut) success.put_quads = work->parsed->quads;
-    if (!work->parsed->tag.empty()) success.etag = EntityTag(work->parsed->tag, "");
+    // Beside other datasets, the tag of a whole dataset does not follow from its own quads.
+    const bool knows_tag = !request.whole_dataset || !parts_.access.has_datasets();
+    if (knows_tag && !work->parsed->tag.empty()) success.etag = EntityTag(work->parsed->tag, "");
     mutation.set_write_set(std::move(work->parsed->write_set));
   }
   // RDF4J answers every POST with 204. The look comes before the write, so two requests that create

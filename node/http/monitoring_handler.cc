@@ -9,6 +9,7 @@
 #include "core/base/build_info.h"
 #include "node/base/errors.h"
 #include "node/base/json.h"
+#include "node/cluster/upgrade.h"
 #include "node/http/responses.h"
 #include "node/monitor/gauges.h"
 #include "sparql/protocol/form.h"
@@ -133,6 +134,9 @@ void MonitoringHandler::Ready(http::Request, http::ResponseWriter writer) {
 
 http::Response MonitoringHandler::ReadyResponse() {
   std::string_view leaving;
+  if (parts_.upgrade != nullptr && parts_.upgrade->IsAboutToFinalize() &&
+      parts_.shards.system().leader())
+    leaving = "the new cluster is still agreeing on its formats";
   if (parts_.draining.on())
     leaving = "an operator drains this node: `quadraft node undrain` ends that";
   // A follower's reads wait for entries that it cannot store.

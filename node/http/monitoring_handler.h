@@ -44,6 +44,8 @@ class MonitoringHandler {
     const Services* services = nullptr;
     // This is null in the simulator.
     std::function<MachineStats()> machine = nullptr;
+    // This may be null.
+    const class Upgrade* upgrade = nullptr;
   };
   explicit MonitoringHandler(Parts parts) : parts_(std::move(parts)) {}
 

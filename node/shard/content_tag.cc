@@ -72,8 +72,19 @@ StatusOr<ContentTag> ExistenceOf(const store::ReadView& view, const rdf::Term& g
 }  // namespace
 
 StatusOr<ContentTag> TagOf(const DatasetView& content, const std::optional<rdf::Term>& graph) {
-  if (!graph)
-    return ContentTag{.text = content.digest.ToHex(), .exists = content.quads > 0, .depends = {}};
+  if (!graph) {
+    uint64_t quads = content.quads;
+    // That count includes other datasets and hidden graphs.
+    if (content.view != nullptr && content.rights != nullptr &&
+        !content.rights->graphs.SeesStoreAsItIs()) {
+      store::ColumnBatch batch;
+      const auto scan = content.view->Scan({.permutation = store::Permutation::kGspo,
+                                            .first_rows = 1,
+                                            .need = store::ScanNeed::kAnyRows});
+      QR_ASSIGN_OR_RETURN(quads, scan->Next(&batch));
+    }
+    return ContentTag{.text = content.digest.ToHex(), .exists = quads > 0, .depends = {}};
+  }
   ContentTag tag{.text = {}, .exists = false, .depends = {.graph = *graph}};
   QR_ASSIGN_OR_RETURN(const auto digest, DigestOf(*content.view, *graph, &tag.exists));
   if (!digest) tag.depends = {};
