@@ -22,6 +22,8 @@ bool IsFence(const rdf::Term& graph) {
 }  // namespace
 
 std::string GraphsReadBy(const sparql::Query& query, const auth::Rights* rights) {
+  // Inference takes its axioms from all readable graphs, whichever graphs the query names.
+  if (sparql::IsOnDemand(query.entailment)) return ReadableText(rights, {});
   return ReadableText(rights, GraphsIn(query));
 }
 

@@ -233,8 +233,9 @@ LogScan::Uses LogScan::UsesOf(const Fields& record) const {
   const bool idle = record.object.contains("rows") && record.Number("rows") == 0;
   if (!idle || record.IsOpen()) add(kChangedAction, record.Changes(graph));
   // Many requests are refused before their text is read, and those concern no graph in particular.
-  if (record.Number("status") == 403 && record.IsOnData() &&
-      record.Names(graph) == ScanAnswer::kYes)
+  const bool refused =
+      record.Number("status") == 403 || record.Text("reason").starts_with("there is no dataset");
+  if (refused && record.IsOnData() && record.Names(graph) == ScanAnswer::kYes)
     add(kRefusedAction, ScanAnswer::kYes);
   return uses;
 }

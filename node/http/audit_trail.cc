@@ -24,6 +24,17 @@ constexpr Duration kLongRequest = seconds(1);
 constexpr size_t kRightsOfRequestMax = 8;
 
 bool IsRefusal(int status) { return status == 401 || status == 403; }
+// A user without any right in a dataset is told that it does not exist.
+bool IsKeptOutOfDataset(const AuditTrail::Begun& record, const http::AnswerNotes& notes) {
+  return notes.status == 404 && !record.admitted;
+}
+
+// An error may quote a term of the data, which no erasure could remove from the log.
+std::string WithoutTerms(std::string_view reason) {
+  const size_t term = std::min(reason.find_first_of("<\""), reason.find("_:"));
+  return StrCat(reason.substr(0, term), term == reason.npos ? "" : "...");
+}
+
 bool IsRead(std::string_view method) { return method == "GET" || method == "HEAD"; }
 
 // Whether the body may have a password.
@@ -200,7 +211,8 @@ AuditTrail::RecordPtr AuditTrail::Begin(const Path& path, const http::Request& r
         if (self == nullptr) return;
         (*self)->under_way_.erase(number);
         // A record that says that a request has begun needs one with its outcome.
-        if (record->must_begin || (*self)->Counts(record->needed, record->method, notes))
+        if (record->must_begin || IsKeptOutOfDataset(*record, notes) ||
+            (*self)->Counts(record->needed, record->method, notes))
           (*self)->Finish(*record, notes);
       });
   return record;
@@ -251,7 +263,11 @@ void AuditTrail::Finish(Begun& record, const http::AnswerNotes& notes) {
   record.status = notes.status;
   record.rows = notes.rows;
   record.index = LogIndex(notes.log_index);
-  record.reason = notes.reason;
+  // A refusal for lack of a right names only a graph, which the record has in any case.
+  const bool hides_terms =
+      NamesPersonalData(record.path) || (IsOnData(record.needed) && !options_.text);
+  record.reason =
+      hides_terms && !IsRefusal(notes.status) ? WithoutTerms(notes.reason) : notes.reason;
   const WallTime now = env_.clock().WallNow();
   if (microseconds(now.unix_us - record.time.unix_us) > kLongRequest) record.ended = now;
   log_->Write(record);
