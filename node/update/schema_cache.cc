@@ -25,6 +25,9 @@ constexpr Duration kSchemaVersionTimeout = seconds(1);
 // There is one version, but the recovery of a shard or a restore into a cluster may leave several.
 constexpr size_t kSchemaVersionsMax = 1024;
 
+// kShapesRecord ends with this if the shapes graph of `ds` was empty when the record was set.
+constexpr std::string_view kNoOlderShapes = "-from-empty";
+
 std::string JoinedVersions(std::vector<std::string> versions) {
   std::ranges::sort(versions);
   std::string joined;
@@ -65,6 +68,12 @@ Task<Status> SchemaCache::Enable(std::string random_text, MonotonicTime deadline
         "nothing was done: older programs would not enforce the shapes in <",
         sparql::shacl::kShapesRoot, ">; run `quadraft upgrade finalize` first");
   }
+  ReadRequest request{.read_set = WholeDataset(), .deadline = deadline};
+  StatusOr<ReadSnapshot> snapshot = co_await parts_.snapshots.Take(std::move(request));
+  if (!snapshot.ok()) co_return Unavailable(snapshot.status().message());
+  const auto older = co_await ReadFrom(std::move(snapshot->dataset), deadline);
+  QR_CO_RETURN_IF_ERROR(AsFailedValidation(older.status()));
+  if ((*older)->sources.empty()) random_text += kNoOlderShapes;
   std::vector<txn::RecordChange> changes;
   changes.push_back({std::string(kShapesRecord), std::move(random_text),
                      txn::RecordTable().FingerprintOf(kShapesRecord)});
@@ -125,7 +134,9 @@ Task<StatusOr<SchemaCache::Ptr>> SchemaCache::Read(MonotonicTime deadline) {
   const Ptr before = Latest();
   QR_CO_ASSIGN_OR_RETURN(known.seen_at, co_await parts_.changes->Now(deadline));
   QR_CO_ASSIGN_OR_RETURN(known.version, co_await VersionAt(known.seen_at));
-  if (known.version.empty()) co_return co_await Load(std::move(known), DatasetView(), deadline);
+  known.first_dataset_waits = FirstDatasetWaits(known.version);
+  if (known.first_dataset_waits && dataset_id_.empty())
+    co_return co_await Load(std::move(known), DatasetView(), deadline);
   if (before != nullptr && before->version == known.version) {
     known.schema = before->schema;
     known.since = before->since;
@@ -157,24 +168,34 @@ Task<StatusOr<SchemaCache::Ptr>> SchemaCache::OfOnlyShard(MonotonicTime deadline
   co_return known;
 }
 
-// An older program may have stored quads in the shapes graph. They count only from the first update
-// of that graph on, which validates all data against them.
+// A missing version may have been lost with its shard, so it turns no shapes off by itself.
+bool SchemaCache::FirstDatasetWaits(std::string_view version) const {
+  const std::string* const enforced = records().Find(kShapesRecord);
+  if (enforced == nullptr) return true;
+  if (!version.empty())
+    return version.ends_with(kFirstDatasetWaits) && version.find(' ') == version.npos;
+  return !enforced->ends_with(kNoOlderShapes) && records().Find(kRecoveryRecord) == nullptr;
+}
+
+Task<StatusOr<std::shared_ptr<const sparql::shacl::Schema>>> SchemaCache::ReadFrom(
+    DatasetView dataset, MonotonicTime deadline) {
+  using SchemaPtr = std::shared_ptr<const sparql::shacl::Schema>;
+  DatasetWork<SchemaPtr> read = [](const DatasetView& all, const sparql::QueryLimits& limits) {
+    return sparql::shacl::ReadSchema(*all.view, limits);
+  };
+  return RunOverDataset<SchemaPtr>(parts_.env, parts_.resources.metrics,
+                                   RestrictTo(std::move(dataset), AllRightsIn(dataset_id_)),
+                                   parts_.resources.Limits(parts_.env, deadline), std::move(read));
+}
+
 Task<StatusOr<SchemaCache::Ptr>> SchemaCache::Load(KnownSchema known, DatasetView dataset,
                                                    MonotonicTime deadline) {
-  using SchemaPtr = std::shared_ptr<const sparql::shacl::Schema>;
-  if (known.version.empty()) {
+  known.first_dataset_waits = FirstDatasetWaits(known.version);
+  if (known.first_dataset_waits && dataset_id_.empty()) {
     known.schema = std::make_shared<const sparql::shacl::Schema>();
     known.since = Timestamp();
   } else {
-    DatasetWork<SchemaPtr> read = [](const DatasetView& all, const sparql::QueryLimits& limits) {
-      return sparql::shacl::ReadSchema(*all.view, limits);
-    };
-    dataset = RestrictTo(std::move(dataset), AllRightsIn(dataset_id_));
-    sparql::QueryLimits limits = parts_.resources.Limits(parts_.env, deadline);
-    QR_CO_ASSIGN_OR_RETURN(
-        known.schema,
-        co_await RunOverDataset<SchemaPtr>(parts_.env, parts_.resources.metrics, std::move(dataset),
-                                           std::move(limits), std::move(read)));
+    QR_CO_ASSIGN_OR_RETURN(known.schema, co_await ReadFrom(std::move(dataset), deadline));
   }
   co_return known_ = std::make_shared<const KnownSchema>(std::move(known));
 }

@@ -26,13 +26,20 @@ class ClusterMetadata;
 
 struct KnownSchema {
   std::shared_ptr<const sparql::shacl::Schema> schema;
-  // This is empty if no shapes were ever committed. Several versions are separated by spaces.
+  // This is empty if no shapes were ever committed, or if a recovery has lost it. Several versions
+  // are separated by spaces.
   std::string version;
   // The schema was the same at all timestamps from the first to the second of these.
   Timestamp since, seen_at;
   // This differs after a restore or a recovery, which change quads without a new version.
   Hash128 lineage;
+  // An older program may have stored quads in the shapes graph of `ds`. They count only from the
+  // first insert into that graph on, which validates all data against them.
+  bool first_dataset_waits = false;
 };
+
+// A version ends with this for as long as KnownSchema::first_dataset_waits holds.
+inline constexpr std::string_view kFirstDatasetWaits = "-without-ds";
 
 // Returns the error of a step before the commit in a form that says that nothing was done.
 Status AsFailedValidation(const Status& status);
@@ -53,7 +60,7 @@ class SchemaCache {
       : parts_(parts), dataset_id_(std::move(dataset_id)), read_(parts.env) {}
 
   // Sets kShapesRecord, and returns once this node has applied it. FailedPrecondition means that
-  // the upgrade is not finalized.
+  // the upgrade is not finalized. Call this on the cache of `ds`.
   Task<Status> Enable(std::string random_text, MonotonicTime deadline);
 
   // Returns null if the node has no schema of the present lineage.
@@ -71,6 +78,9 @@ class SchemaCache {
   Hash128 Lineage();
   Task<StatusOr<Ptr>> Read(MonotonicTime deadline);
   Task<StatusOr<std::string>> VersionAt(Timestamp at);
+  bool FirstDatasetWaits(std::string_view version) const;
+  Task<StatusOr<std::shared_ptr<const sparql::shacl::Schema>>> ReadFrom(DatasetView dataset,
+                                                                        MonotonicTime deadline);
   // Reads the shapes of `known`, which has all other members already, and keeps the result.
   Task<StatusOr<Ptr>> Load(KnownSchema known, DatasetView dataset, MonotonicTime deadline);
 

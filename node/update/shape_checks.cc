@@ -27,9 +27,6 @@ namespace shacl = sparql::shacl;
 constexpr size_t kValidatedOnLoopBytesMax = 32u << 10;
 constexpr uint64_t kScansOnLoopMax = 2048;
 
-// A node keeps the schemas of at most this many datasets, and then begins anew.
-constexpr size_t kCachedSchemasMax = 16'384;
-
 bool IsBatch(const PendingUpdate& update) { return update.request->wants_unchanged(); }
 
 Status MembersMustGoAlone() {
@@ -149,7 +146,16 @@ void ShapeChecks::ForgetSchema() {
 }
 
 std::shared_ptr<SchemaCache> ShapeChecks::CacheOf(const std::string& dataset_id) {
-  if (caches_.size() >= kCachedSchemasMax && !caches_.contains(dataset_id)) caches_.clear();
+  // The schemas of dropped datasets go whenever the number of caches has doubled.
+  if (caches_.size() > 2 * caches_kept_) {
+    std::set<std::string> present = {""};
+    VisitRecords(parts_.shards.system().state().records(), kDatasetRecords,
+                 [&present](std::string_view, const std::string& value) {
+                   present.insert(DatasetRecord::Decode(value).value_or(DatasetRecord()).id);
+                 });
+    std::erase_if(caches_, [&present](const auto& one) { return !present.contains(one.first); });
+    caches_kept_ = caches_.size();
+  }
   std::shared_ptr<SchemaCache>& cache = caches_[dataset_id];
   if (cache == nullptr) cache = std::make_shared<SchemaCache>(parts_, dataset_id);
   return cache;
@@ -195,6 +201,7 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Check(PendingUpdate& update, Upda
   const bool renames = written != std::set<std::string>{""};
   std::optional<std::string> replaced_versions;
   std::optional<Timestamp> seen_at;
+  bool first_dataset_waits = true;
   for (const std::string& id : written) {
     const JobPtr job = NewJob(id, dataset, rights, update.read_deadline());
     job->done = renames ? PartInDataset(id, *done) : std::move(*done);
@@ -209,8 +216,10 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Check(PendingUpdate& update, Upda
     done->schema = job->known->schema;
     seen_at = std::min(job->known->seen_at, seen_at.value_or(job->known->seen_at));
     if (job->changes_schema) replaced_versions = job->known->version;
+    first_dataset_waits &= job->known->first_dataset_waits && !(id.empty() && job->changes_schema);
   }
-  if (replaced_versions) *done = co_await WithNewVersion(std::move(*done), *replaced_versions);
+  if (replaced_versions)
+    *done = co_await WithNewVersion(std::move(*done), *replaced_versions, first_dataset_waits);
   done->claim = {.seen_at = seen_at.value_or(Timestamp()),
                  .changes = replaced_versions.has_value()};
   co_return Next::kCommit;
@@ -337,10 +346,12 @@ Task<Status> ShapeChecks::RefusalOf(JobPtr job) {
   co_return sparql::ShapeRefusal(shown.summary, shown.report);
 }
 
-Task<Evaluated> ShapeChecks::WithNewVersion(Evaluated done, std::string old_versions) {
+Task<Evaluated> ShapeChecks::WithNewVersion(Evaluated done, std::string old_versions,
+                                            bool first_dataset_waits) {
   for (const absl::string_view old : absl::StrSplit(old_versions, ' ', absl::SkipEmpty()))
     done.effect.writes.deletes.push_back(SchemaVersionQuad(Std(old)));
-  done.effect.writes.inserts.push_back(SchemaVersionQuad(RandomText()));
+  done.effect.writes.inserts.push_back(
+      SchemaVersionQuad(StrCat(RandomText(), first_dataset_waits ? kFirstDatasetWaits : "")));
   const auto shared = std::make_shared<Evaluated>(std::move(done));
   Closure encode = [shared] {
     Evaluated encoded = WithPayload(std::move(shared->effect), shared->clear);

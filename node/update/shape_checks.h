@@ -68,7 +68,8 @@ class ShapeChecks {
   // Returns true if the job's schema was that of its dataset, which no leader checks for a refusal.
   Task<StatusOr<bool>> HadRightSchema(const PendingUpdate& update, JobPtr job);
   Task<Status> RefusalOf(JobPtr job);
-  Task<Evaluated> WithNewVersion(Evaluated done, std::string old_versions);
+  Task<Evaluated> WithNewVersion(Evaluated done, std::string old_versions,
+                                 bool first_dataset_waits);
   sparql::QueryLimits LimitsOf(const Job& job);
   std::string RandomText();
 
@@ -76,6 +77,8 @@ class ShapeChecks {
   Metrics& metrics_;
   // These are by the id of the dataset.
   std::map<std::string, std::shared_ptr<SchemaCache>> caches_;
+  // So many remained when those of dropped datasets were last removed.
+  size_t caches_kept_ = 1;
   Random& random_;
 };
 
