@@ -62,11 +62,18 @@ StatusOr<bool> ConcernsEncoded(const shacl::Schema& schema, std::string_view wri
   return false;
 }
 
-Status MayChangeShapes(const auth::Rights* rights, const shacl::Scope& scope) {
+// `before` is the schema without the update.
+Status MayChangeShapes(const auth::Rights* rights, const shacl::Schema& before,
+                       const shacl::Scope& scope) {
   if (rights == nullptr) return OkStatus();
   const auth::GraphRights& graphs = rights->graphs;
   if (!MayReadGraph(rights, scope.source))
     return GraphRefusal(graphs, auth::kRead, GrantedNameOf(scope.source));
+  // From now on, only the managers of the constrained graph can write to this one.
+  const std::string source = GrantedNameOf(scope.source);
+  if (source != shacl::kShapesRoot && !before.sources.contains(scope.source) &&
+      !graphs.Judge(auth::kManage, source).allowed)
+    return GraphRefusal(graphs, auth::kManage, source);
   if (scope.graph) {
     const std::string name = GrantedNameOf(*scope.graph);
     return graphs.Judge(auth::kManage, name).allowed ? OkStatus()
@@ -107,7 +114,7 @@ struct ShapeChecks::Job {
 
   shacl::CommitToCheck Commit() const {
     const auto authorize = [this](const shacl::Scope& scope) {
-      return MayChangeShapes(rights.get(), scope);
+      return MayChangeShapes(rights.get(), *known->schema, scope);
     };
     return {.writes = done.effect.writes,
             .clear = done.clear,
@@ -292,7 +299,6 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Judge(PendingUpdate& update, Upda
   }
   QR_CO_ASSIGN_OR_RETURN(const bool stands, co_await HadRightSchema(update, job));
   if (!stands) co_return Next::kEvaluateAgain;
-  QR_CO_RETURN_IF_ERROR(error);
   co_return co_await RefusalOf(job);
 }
 
@@ -323,12 +329,18 @@ Task<StatusOr<bool>> ShapeChecks::HadRightSchema(const PendingUpdate& update, Jo
   co_return now->version == job->known->version && now->lineage == job->known->lineage;
 }
 
-// A writer who may not read all graphs gets only the results that its own view also yields.
+// A writer who may not read all graphs gets only the results and errors that its own view also
+// yields.
 Task<Status> ShapeChecks::RefusalOf(JobPtr job) {
-  const shacl::Violations all = std::move(job->verdict->violations).value_or(shacl::Violations());
+  const Status error = AsFailedValidation(job->verdict.status());
+  // Only these two kinds of error quote shapes and data.
+  if (!error.ok() && !absl::IsInvalidArgument(error) && !absl::IsUnimplemented(error))
+    co_return error;
+  shacl::Violations all;
+  if (error.ok()) all = std::move(job->verdict->violations).value_or(shacl::Violations());
   if (job->rights == nullptr || job->rights->graphs.Everywhere(auth::kRead) ||
       QR_MUTANT("report-shows-hidden-value"))
-    co_return sparql::ShapeRefusal(all.summary, all.report);
+    co_return error.ok() ? sparql::ShapeRefusal(all.summary, all.report) : error;
   DatasetWork<shacl::CommitVerdict> check =
       [job, reported = all.fingerprints](
           const DatasetView& own,
@@ -341,6 +353,13 @@ Task<Status> ShapeChecks::RefusalOf(JobPtr job) {
   DatasetView own = RestrictTo(job->store, job->rights);
   const StatusOr<shacl::CommitVerdict> visible = co_await RunOverDataset<shacl::CommitVerdict>(
       parts_.env, parts_.resources.metrics, std::move(own), LimitsOf(*job), std::move(check));
+  if (!error.ok()) {
+    if (visible.status().code() == error.code()) co_return visible.status();
+    co_return Status(
+        error.code(),
+        "nothing was done: the shapes could not be checked, and the reason needs the right to read "
+        "further graphs; ask a user who may read all graphs to try this update with dry-run=true");
+  }
   shacl::Violations shown;
   if (visible.ok()) shown = visible->violations.value_or(shown);
   co_return sparql::ShapeRefusal(shown.summary, shown.report);
@@ -401,8 +420,7 @@ Task<Status> ShapeChecks::DryRun(Evaluated done, std::shared_ptr<const auth::Rig
   QR_CO_RETURN_IF_ERROR(job->Classify());
   if (!job->concerned) co_return OkStatus();
   co_await Validate(job);
-  QR_CO_RETURN_IF_ERROR(AsFailedValidation(job->verdict.status()));
-  if (!job->verdict->violations) co_return OkStatus();
+  if (job->verdict.ok() && !job->verdict->violations) co_return OkStatus();
   co_return co_await RefusalOf(job);
 }
 
