@@ -42,7 +42,8 @@ constexpr Path kPrivacyPaths[] = {
 // clang-format on
 
 constexpr openapi::Parameter kPrivacyParameters[] = {
-    {"force.erasure", "query", "boolean", "Erases even if unfinished sagas name the IRI."},
+    {"force.erasure", "query", "boolean",
+     "Erases even if unfinished sagas name the IRI, or shapes need its quads."},
     {"dry-run.erasure", "query", "boolean", "Only counts what would be deleted."},
     {"known.erasure", "query", "integer", "The number of the last entry that the caller has."},
     {"graph.expiry", "query", "string", "The IRI of the graph.", true},
@@ -92,7 +93,9 @@ constexpr openapi::Schema kPrivacySchemas[] = {
      "oldest_time?:string"},
     {"Erased", "What an erasure has deleted. The quads of a dropped graph are not counted.",
      "number?:integer hash?:string log_index?:integer quads:integer blank_nodes:integer "
-     "sagas:integer"},
+     "sagas:integer violations?:[ViolatedShapes]"},
+    {"ViolatedShapes", "The shapes of one dataset that an erasure violates. The report is N-Quads.",
+     "dataset:string message:string report:string"},
     {"PrivacyStatus",
      "This is present once the cluster has an erasure list. It counts the expired graphs that this "
      "node, as the leader, fails to drop or erase.",

@@ -1,6 +1,7 @@
 #include "node/privacy/eraser.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -11,7 +12,9 @@
 #include "node/privacy/shared_erasures.h"
 #include "node/update/dot_writes.h"
 #include "node/update/mutations.h"
+#include "node/update/stored_names.h"
 #include "sparql/protocol/errors.h"
+#include "sparql/protocol/shape_refusal.h"
 
 namespace quadraft::node {
 namespace {
@@ -53,6 +56,7 @@ struct Eraser::Round {
   privacy::Erasure entry = {};
   uint64_t sagas = 0;
   Timestamp committed = {};
+  std::vector<ViolatedShapes> violations = {};
 };
 
 Task<StatusOr<privacy::Selected>> Eraser::Select(std::string iri, std::function<bool()> given_up,
@@ -93,6 +97,8 @@ Task<StatusOr<EraseOutcome>> Eraser::Erase(EraseRequest request) {
     outcome.quads += round.selected.quads.size();
     outcome.blank_nodes = std::max<size_t>(round.selected.terms.size(), 1) - 1;
     outcome.sagas += round.sagas;
+    outcome.violations.insert(outcome.violations.end(), round.violations.begin(),
+                              round.violations.end());
     if (request.dry_run) co_return outcome;
     const Status followed = co_await source.MoveTo(Timestamp(round.committed.value() - 1));
     if (!followed.ok()) break;
@@ -113,6 +119,16 @@ Task<StatusOr<EraseOutcome>> Eraser::Erase(EraseRequest request) {
 Task<Status> Eraser::RunRound(const EraseRequest& request, ClusterQuads& source, Round* round) {
   for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
     const Status status = co_await Attempt(request, source, round);
+    if (sparql::IsShapeRefusal(status)) {
+      QR_CO_RETURN_IF_ERROR(co_await FindViolations(request, round));
+      if (round->violations.empty()) continue;
+      const ViolatedShapes& first = round->violations.front();
+      co_return sparql::ShapeRefusal(
+          StrCat("those of the dataset ", first.dataset,
+                 " need data that the erasure would delete; --dry-run shows the violations, and "
+                 "--force erases all the same"),
+          sparql::ReportOfRefusal(first.refusal));
+    }
     if (!IsOutdated(status)) co_return status;
     co_await Sleep(store_.parts().env.executor(), kConflictPause * attempt);
   }
@@ -139,7 +155,10 @@ Task<Status> Eraser::Attempt(const EraseRequest& request, ClusterQuads& source, 
   if (everywhere) {
     QR_CO_ASSIGN_OR_RETURN(round->sagas, co_await sagas.Settle(&commit));
   }
+  if (request.dry_run || request.force)
+    QR_CO_RETURN_IF_ERROR(co_await FindViolations(request, round));
   if (request.dry_run) co_return OkStatus();
+  commit.overrides_shapes = request.force;
   for (txn::ReadPattern& pattern : source.copies().Widen(selection.AllPatterns()))
     commit.reads.push_back(std::move(pattern));
   commit.writes.deletes = round->selected.quads;
@@ -149,6 +168,31 @@ Task<Status> Eraser::Attempt(const EraseRequest& request, ClusterQuads& source, 
   Task<StatusOr<Timestamp>> run = drops ? store_.CommitWithDrop(std::move(commit), request.iri)
                                         : store_.Commit(std::move(commit));
   QR_CO_ASSIGN_OR_RETURN(round->committed, co_await std::move(run));
+  co_return OkStatus();
+}
+
+Task<Status> Eraser::FindViolations(const EraseRequest& request, Round* round) {
+  round->violations.clear();
+  ShapeChecks& shapes = *store_.parts().mutations.evaluation().shapes();
+  if (!shapes.enabled()) co_return OkStatus();
+  Evaluated erasure;
+  erasure.effect.writes.deletes = round->selected.quads;
+  if (request.kind != privacy::ErasureKind::kSubject)
+    erasure.clear = {.target = txn::GraphClear::Target::kGraph,
+                     .graph = rdf::Term::Iri(request.iri)};
+  std::map<std::string, std::string> names = {{"", std::string(rdf::kFirstDataset)}};
+  VisitRecords(store_.records(), kDatasetRecords,
+               [&names](std::string_view name, const std::string& value) {
+                 if (const auto record = DatasetRecord::Decode(value)) names[record->id] = name;
+               });
+  const MonotonicTime deadline = store_.parts().env.clock().Now() + PrivacyStore::kCommitTimeout;
+  for (const std::string& id : DatasetsWrittenBy(erasure)) {
+    if (!names.contains(id)) continue;
+    Status verdict = co_await shapes.DryRun(PartInDataset(id, erasure), AllRightsIn(id), deadline);
+    if (absl::IsUnavailable(verdict)) co_return verdict;
+    // Shapes that are too costly to check must not stop a forced erasure either.
+    if (!verdict.ok()) round->violations.push_back({names[id], std::move(verdict)});
+  }
   co_return OkStatus();
 }
 

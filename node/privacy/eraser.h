@@ -18,6 +18,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/privacy/erasure_list.h"
 #include "core/privacy/selection.h"
@@ -31,7 +32,8 @@ struct EraseRequest {
   privacy::ErasureKind kind = privacy::ErasureKind::kSubject;
   // The caller has checked that this is a valid IRI.
   std::string iri;
-  // Unfinished sagas that name the IRI are then cancelled, and do not block the erasure.
+  // Unfinished sagas that name the IRI are then cancelled, and neither they nor shapes block the
+  // erasure.
   bool force = false;
   // Each attempt waits this long for such sagas, and for triggers that are behind.
   Duration saga_wait = seconds(10);
@@ -50,11 +52,20 @@ struct EraseRequest {
   privacy::ErasureList performs = {};
 };
 
+// The shapes of one dataset that an erasure violates.
+struct ViolatedShapes {
+  std::string dataset;
+  // An ordinary update would get this error (sparql/protocol/shape_refusal.h). It may name terms.
+  Status refusal;
+};
+
 struct EraseOutcome {
   // This is the first entry that was added to the list.
   privacy::Erasure entry;
   Timestamp committed;
   uint64_t quads = 0, blank_nodes = 0, sagas = 0;
+  // Only a dry run and an erasure with `force` can have any.
+  std::vector<ViolatedShapes> violations = {};
 };
 
 // Returns InvalidArgument for the name of a mergeable graph.
@@ -80,6 +91,7 @@ class Eraser {
 
   Task<Status> RunRound(const EraseRequest& request, ClusterQuads& source, Round* round);
   Task<Status> Attempt(const EraseRequest& request, ClusterQuads& source, Round* round);
+  Task<Status> FindViolations(const EraseRequest& request, Round* round);
   Task<Status> AddRule(const EraseRequest& request, OptimisticCommit* commit);
   Task<Status> AddEntry(const EraseRequest& request, Round* round, OptimisticCommit* commit);
   Task<Status> AddToMergeableGraphs(const EraseRequest& request, const Round& round,

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "absl/strings/strip.h"
 #include "node/base/json.h"
 #include "node/saga/json_value.h"
 #include "sparql/protocol/moment.h"
+#include "sparql/protocol/shape_refusal.h"
 
 namespace quadraft::node {
 namespace {
@@ -113,6 +115,15 @@ std::string EraseOutcomeJson(const EraseOutcome& outcome) {
   out.Add("quads", outcome.quads);
   out.Add("blank_nodes", outcome.blank_nodes);
   out.Add("sagas", outcome.sagas);
+  std::string rows;
+  for (const auto& [dataset, refusal] : outcome.violations) {
+    JsonObject row;
+    row.Add("dataset", dataset);
+    row.Add("message", Std(absl::StripPrefix(refusal.message(), "nothing was done: ")));
+    row.Add("report", sparql::ReportOfRefusal(refusal));
+    StrAppend(&rows, rows.empty() ? "" : ", ", row.Text());
+  }
+  if (!rows.empty()) out.AddRaw("violations", StrCat("[", rows, "]"));
   return out.Text();
 }
 

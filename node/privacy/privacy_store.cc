@@ -138,21 +138,25 @@ Task<StatusOr<Timestamp>> PrivacyStore::Commit(OptimisticCommit commit) {
 // Only a DROP that comes before all other writes is done without reading the graph.
 Task<StatusOr<Timestamp>> PrivacyStore::CommitWithDrop(OptimisticCommit commit, std::string graph) {
   const Timestamp snapshot = commit.snapshot;
+  const bool overrides_shapes = commit.overrides_shapes;
   commit.tail.emplace_back().set_update(StrCat("DROP SILENT GRAPH <", graph, ">"));
   if (!commit.writes.empty())
     commit.tail.emplace_back().set_write_set(txn::EncodeWriteSet(std::exchange(commit.writes, {})));
   const StatusOr<Timestamp> committed = co_await Commit(std::move(commit));
   if (!IsClearTooLarge(committed.status())) co_return committed;
-  QR_CO_RETURN_IF_ERROR(co_await DeleteInParts(std::move(graph), snapshot, kQuadsPerPart));
+  QR_CO_RETURN_IF_ERROR(
+      co_await DeleteInParts(std::move(graph), snapshot, kQuadsPerPart, overrides_shapes));
   co_return TransactionAborted("the graph was deleted in parts");
 }
 
-Task<Status> PrivacyStore::DeleteInParts(std::string graph, Timestamp at, size_t part_quads) {
+Task<Status> PrivacyStore::DeleteInParts(std::string graph, Timestamp at, size_t part_quads,
+                                         bool overrides_shapes) {
   ChangesRequest request{.until = at, .from_nothing = true};
   request.patterns.front().graph = rdf::Term::Iri(graph);
   const std::unique_ptr<ChangeStream> stream = parts_.changes.Read(std::move(request));
   OptimisticCommit empty;
   empty.snapshot = at;
+  empty.overrides_shapes = overrides_shapes;
   empty.reads.push_back(PatternOfExpiryRule(graph));
   OptimisticCommit part = empty;
   while (true) {

@@ -101,7 +101,8 @@ class PrivacyStore {
   // conflict, so that the caller begins again.
   Task<StatusOr<Timestamp>> CommitWithDrop(OptimisticCommit commit, std::string graph);
   // Deletes the quads that `graph` has at `at`, in commits of at most `part_quads`.
-  Task<Status> DeleteInParts(std::string graph, Timestamp at, size_t part_quads);
+  Task<Status> DeleteInParts(std::string graph, Timestamp at, size_t part_quads,
+                             bool overrides_shapes = false);
 
  private:
   Task<StatusOr<StoredErasures>> DecodeErasures(std::vector<rdf::Quad> quads);

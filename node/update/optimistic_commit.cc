@@ -43,6 +43,7 @@ proto::MutationRequest MutationOf(const OptimisticCommit& commit) {
   encoded.set_merge(commit.merge);
   encoded.set_without_dots(commit.without_dots);
   encoded.set_of_dropped_dataset(commit.of_dropped_dataset);
+  encoded.set_overrides_shapes(commit.overrides_shapes);
   encoded.set_read_rights(commit.read_rights);
   proto::MutationRequest request;
   request.set_optimistic(encoded.SerializeAsString());
@@ -62,6 +63,7 @@ StatusOr<OptimisticCommit> OptimisticCommitOf(const proto::MutationRequest& requ
   commit.merge = std::move(*encoded.mutable_merge());
   commit.without_dots = encoded.without_dots();
   commit.of_dropped_dataset = encoded.of_dropped_dataset();
+  commit.overrides_shapes = encoded.overrides_shapes();
   commit.read_rights = encoded.read_rights();
   QR_ASSIGN_OR_RETURN(commit.reads, txn::DecodeReadPatterns(encoded.reads()));
   QR_ASSIGN_OR_RETURN(commit.writes, DecodeWrites(encoded.writes(), /*internal=*/false));

@@ -55,6 +55,8 @@ struct OptimisticCommit {
   bool without_dots = false;
   // The commit deletes quads of a dropped dataset, whose shapes no longer count.
   bool of_dropped_dataset = false;
+  // The commit is done even if it leaves violations of shapes. Only an erasure sets this.
+  bool overrides_shapes = false;
 };
 
 // The caller adds the user, and may add a session. A commit with only reads and internal writes

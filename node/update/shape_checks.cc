@@ -42,9 +42,9 @@ bool IsExemptFromShapes(const proto::MutationRequest& request, const Evaluated& 
                                 std::ranges::all_of(writes.deletes, is_exempt));
 }
 
-bool RemovesDroppedDataset(const PendingUpdate& update) {
+bool IsCommitWith(bool OptimisticCommit::* flag, const PendingUpdate& update) {
   const auto& optimistic = (**update.change)->optimistic;
-  return optimistic != nullptr && optimistic->commit.of_dropped_dataset;
+  return optimistic != nullptr && optimistic->commit.*flag;
 }
 
 // Decodes only the predicates and the graphs of a write set.
@@ -198,7 +198,8 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Check(PendingUpdate& update, Upda
                                                      DatasetView dataset,
                                                      std::shared_ptr<const auth::Rights> rights,
                                                      Evaluated* done) {
-  if (IsExemptFromShapes(*update.request, *done) || RemovesDroppedDataset(update)) {
+  if (IsExemptFromShapes(*update.request, *done) ||
+      IsCommitWith(&OptimisticCommit::of_dropped_dataset, update)) {
     done->claim = SchemaClaim::Exempt();
     co_return Next::kCommit;
   }
@@ -210,6 +211,10 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Check(PendingUpdate& update, Upda
   std::optional<Timestamp> seen_at;
   bool first_dataset_waits = true;
   for (const std::string& id : written) {
+    // The shapes of a dropped dataset no longer count, and may be half removed.
+    if (!id.empty() && parts_.shards.system().state().records().Find(
+                           StrCat(kDroppedDatasetRecords, id)) != nullptr)
+      continue;
     const JobPtr job = NewJob(id, dataset, rights, update.read_deadline());
     job->done = renames ? PartInDataset(id, *done) : std::move(*done);
     QR_CO_ASSIGN_OR_RETURN(const Next next, co_await CheckInDataset(update, attempt, job));
@@ -227,7 +232,7 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Check(PendingUpdate& update, Upda
   }
   if (replaced_versions)
     *done = co_await WithNewVersion(std::move(*done), *replaced_versions, first_dataset_waits);
-  done->claim = {.seen_at = seen_at.value_or(Timestamp()),
+  done->claim = {.seen_at = seen_at.value_or(SchemaClaim::Exempt().seen_at),
                  .changes = replaced_versions.has_value()};
   co_return Next::kCommit;
 }
@@ -279,6 +284,7 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Judge(PendingUpdate& update, Upda
   const bool is_local = update.route == UpdateRoute::kOneShard;
   const auto sees_all = [&] { return !is_local && attempt.Sees(WholeDataset()); };
   if (job->changes_schema && !sees_all()) co_return AskForMore(update, WholeDataset());
+  if (IsCommitWith(&OptimisticCommit::overrides_shapes, update)) co_return Next::kCommit;
   if (!attempt.Sees({})) co_return AskForMore(update, {});
 
   co_await Validate(job);

@@ -81,11 +81,19 @@ std::string ErasedText(const EraseTarget& target, const nlohmann::json& answer, 
     const bool known = answer.contains(name) && answer[name].is_number_unsigned();
     return Quantity(known ? answer[name].get<uint64_t>() : 0, noun);
   };
+  std::string violations;
+  for (const nlohmann::json& one :
+       answer.contains("violations") ? answer["violations"] : nlohmann::json::array()) {
+    StrAppend(
+        &violations,
+        dry_run ? "\nIt needs --force in the dataset " : "\nIt has overridden this in the dataset ",
+        SagaField(one, "dataset"), ": ", SagaField(one, "message"));
+  }
   return StrCat(
       dry_run ? "Would delete " : StrCat("Erasure ", SagaField(answer, "number"), " has deleted "),
       target.kind == "graph" ? "the graph, and outside it " : "", count("quads", "quad"), " with ",
       count("blank_nodes", "blank node"), ", and ", count("sagas", "ended saga"), ".",
-      dry_run ? "" : StrCat(" Its hash is ", SagaField(answer, "hash"), "."));
+      dry_run ? "" : StrCat(" Its hash is ", SagaField(answer, "hash"), "."), violations);
 }
 
 // Leaves the endpoint that has answered at the front. That node is no witness, so a compaction that
@@ -273,7 +281,7 @@ void AddEraseCommand(CLI::App* app, const AddCommonOptions& common, CommandRunne
   erase->add_flag("--no-compact", options->no_compact,
                   "Leave the traces on the nodes for a later `compact --erase`");
   erase->add_flag("--force", options->compact.force,
-                  "Erase even if named feeds or sagas still need the data");
+                  "Erase even if named feeds, sagas or shapes still need the data");
   erase
       ->add_option("--blocked-timeout", options->compact.blocked_timeout_s,
                    "Seconds for which a query, a backup, a saga or a feed may hold up a node")
