@@ -189,6 +189,8 @@ Status TurtleReader::StepDirective(const Token& token) {
     case State::kBaseIri:
       if (token.kind != TokenKind::kIri) return Unexpected(token);
       QR_RETURN_IF_ERROR(SetIri(token));
+      resolved_bytes_ += term_.value.size() - std::min(term_.value.size(), token.text.size());
+      if (resolved_bytes_ > kStatementBytesMax) return LimitAt(text_, at_, "relative prefixes and bases that expand to more than 64 MiB");
       if (frame.state == State::kBaseIri) {
         base_ = term_.value;
       } else {

@@ -121,6 +121,8 @@ class TurtleReader : public ReaderBase {
   const bool trig_;
   std::string base_;
   absl::flat_hash_map<std::string, std::string> prefixes_;
+  // The bytes that resolving relative IRIs has added to all prefixes and bases.
+  size_t resolved_bytes_ = 0;
   Term graph_;  // Of the quads now read.
   bool in_graph_ = false;
   std::vector<Frame> frames_;  // Never empty.

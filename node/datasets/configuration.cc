@@ -2,13 +2,16 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "core/base/strings.h"
+#include "core/rdf/read_budget.h"
 #include "core/rdf/syntax.h"
 #include "core/rdf/text.h"
 #include "nlohmann/json.hpp"
+#include "sparql/own_limit.h"
 #include "sparql/protocol/form.h"
 #include "sparql/protocol/multipart.h"
 #include "sparql/protocol/negotiate.h"
@@ -101,22 +104,28 @@ Status ReadStatement(const rdf::Quad& quad, DatasetConfiguration* out) {
   return OkStatus();
 }
 
+// The event loop reads a configuration, so its quads may take only this many times its own size.
+constexpr size_t kConfigurationExpansionMax = 128;
+
 Status ReadDocument(rdf::Syntax syntax, std::string_view body, DatasetConfiguration* out) {
   constexpr std::string_view kFuseki = "http://jena.apache.org/fuseki#";
   // Fuseki's endpoints have names as well, but only a service has a dataset.
-  std::vector<rdf::Term> services;
+  std::set<rdf::Term> services;
   std::vector<rdf::Quad> names;
   const auto reader = rdf::NewReader(syntax, {.base = "urn:quadraft:configuration"});
+  rdf::ReadBudget budget(body.size(), {kConfigurationExpansionMax * body.size()});
   reader->OnQuad([&](rdf::Quad&& quad) {
-    if (quad.predicate.value == StrCat(kFuseki, "dataset")) services.push_back(quad.subject);
+    if (!budget.Keep(quad).ok())
+      return sparql::OverOwnLimit("the configuration expands to more than ",
+                                  kConfigurationExpansionMax, " times its size");
+    if (quad.predicate.value == StrCat(kFuseki, "dataset")) services.insert(quad.subject);
     if (quad.predicate.value == StrCat(kFuseki, "name")) names.push_back(quad);
     return ReadStatement(quad, out);
   });
   QR_RETURN_IF_ERROR(reader->Feed(body));
   QR_RETURN_IF_ERROR(reader->Finish());
   for (const rdf::Quad& name : names) {
-    if (std::ranges::count(services, name.subject) > 0)
-      QR_RETURN_IF_ERROR(SetName(name.object.value, out));
+    if (services.contains(name.subject)) QR_RETURN_IF_ERROR(SetName(name.object.value, out));
   }
   return OkStatus();
 }

@@ -1,38 +1,48 @@
 #include "node/history/patch_writes.h"
 
-#include <algorithm>
 #include <cstddef>
 #include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_set.h"
+#include "absl/container/flat_hash_map.h"
 #include "core/rdf/patch.h"
+#include "core/txn/write_set_builder.h"
 
 namespace quadraft::node {
 
-StatusOr<txn::WriteSet> WritesOfPatch(std::string_view patch) {
+StatusOr<std::string> EncodedWritesOfPatch(std::string_view patch, const rdf::ReadLimits& limits) {
   using Kind = rdf::PatchRow::Kind;
+  using Numbers = txn::WriteSetBuilder::Numbers;
+  txn::WriteSetBuilder terms;
   // Each quad comes with whether it is added.
-  std::vector<std::pair<rdf::Quad, bool>> rows;
+  std::vector<std::pair<Numbers, bool>> rows;
   size_t before_transaction = 0;
+  rdf::ReadBudget budget(patch.size(), limits);
   rdf::PatchReader reader([&](rdf::PatchRow&& row) {
     if (row.kind == Kind::kBegin) before_transaction = rows.size();
     if (row.kind == Kind::kAbort) rows.resize(before_transaction);
-    if (row.kind == Kind::kAdd || row.kind == Kind::kDelete)
-      rows.emplace_back(std::move(row.quad), row.kind == Kind::kAdd);
-    return OkStatus();
+    if (row.kind != Kind::kAdd && row.kind != Kind::kDelete) return OkStatus();
+    rows.emplace_back(terms.AddTerms(row.quad), row.kind == Kind::kAdd);
+    return budget.Count(row.quad, terms.memory_bytes() + rows.capacity() * sizeof(rows.front()));
   });
   QR_RETURN_IF_ERROR(reader.Feed(patch));
   QR_RETURN_IF_ERROR(reader.Finish());
-  txn::WriteSet writes;
-  absl::flat_hash_set<Hash128> decided;
-  for (auto row = rows.rbegin(); row != rows.rend(); ++row) {
-    if (decided.insert(rdf::QuadFingerprint(row->first)).second)
-      (row->second ? writes.inserts : writes.deletes).push_back(std::move(row->first));
+  absl::flat_hash_map<Numbers, size_t> last_row;
+  for (size_t i = 0; i < rows.size(); ++i) last_row[rows[i].first] = i;
+  // A second builder leaves out the terms of aborted rows.
+  txn::WriteSetBuilder writes;
+  for (size_t i = 0; i < rows.size(); ++i) {
+    auto [quad, added] = rows[i];
+    if (last_row[quad] != i) continue;
+    for (uint32_t& term : quad) term = writes.AddTermOf(terms, term);
+    added ? writes.Insert(quad) : writes.Delete(quad);
   }
-  std::ranges::reverse(writes.deletes);
-  std::ranges::reverse(writes.inserts);
-  return writes;
+  return writes.Encode();
+}
+
+StatusOr<txn::WriteSet> WritesOfPatch(std::string_view patch) {
+  QR_ASSIGN_OR_RETURN(const std::string encoded, EncodedWritesOfPatch(patch, {}));
+  return txn::DecodeWriteSet(encoded);
 }
 
 }  // namespace quadraft::node

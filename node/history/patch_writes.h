@@ -2,16 +2,20 @@
 #ifndef QUADRAFT_NODE_HISTORY_PATCH_WRITES_H_
 #define QUADRAFT_NODE_HISTORY_PATCH_WRITES_H_
 
+#include <string>
 #include <string_view>
 
 #include "core/base/status.h"
+#include "core/rdf/read_budget.h"
 #include "core/txn/write_set.h"
 
 namespace quadraft::node {
 
 // Returns the effect of the rows in their order, so the last row about a quad decides. The rows of
 // a transaction that ends with TA have no effect, and neither have headers and prefixes. The errors
-// are those of rdf::PatchReader.
+// are those of rdf::PatchReader and rdf::ReadBudget.
+StatusOr<std::string> EncodedWritesOfPatch(std::string_view patch, const rdf::ReadLimits& limits);
+// Returns the same as whole quads, which take much more memory.
 StatusOr<txn::WriteSet> WritesOfPatch(std::string_view patch);
 
 }  // namespace quadraft::node

@@ -7,7 +7,7 @@
 #include "core/rdf/chars.h"
 #include "core/rdf/portable_labels.h"
 #include "core/rdf/syntax.h"
-#include "core/txn/write_set.h"
+#include "core/txn/write_set_builder.h"
 #include "node/shard/content_tag.h"
 #include "sparql/own_limit.h"
 #include "sparql/parser/parser.h"
@@ -17,7 +17,6 @@ namespace quadraft::node {
 namespace {
 
 constexpr size_t kBlankScopeBytesMax = 64;
-constexpr size_t kBytesPerQuad = 64;  // Of a body, about.
 
 // Takes `prefix` off the blank nodes that the document has labelled. Those that its reader has
 // numbered (core/rdf/syntax.h) keep it, so that they are new nodes. A label is read as answers show it.
@@ -70,15 +69,26 @@ StatusOr<sparql::Query> GraphQuery(const sparql::GraphStoreRequest& request) {
 }
 
 StatusOr<ParsedBody> ParseBody(const sparql::GraphStoreRequest& request, const std::string& blank_prefix,
-                               std::string_view body) {
+                               std::string_view body, const rdf::ReadLimits& limits) {
   QR_ASSIGN_OR_RETURN(const auto documents, sparql::DocumentsOf(request, body));
   rdf::ReaderOptions options;
   if (!request.whole_dataset) options.graph = request.graph;
   if (request.graph.is_iri()) options.base = request.graph.value;
   if (!request.rules.base.empty()) options.base = request.rules.base;
   options.refuse_losses = true;
-  txn::WriteSet writes;
-  writes.inserts.reserve(body.size() / kBytesPerQuad);  // Memory that is not used is none; growing by doubling touches it all.
+  const bool puts = request.method == sparql::GraphStoreRequest::Method::kPut;
+  txn::WriteSetBuilder writes;
+  absl::flat_hash_set<txn::WriteSetBuilder::Numbers> different;
+  TagOfQuads tag;
+  rdf::ReadBudget budget(body.size(), limits);
+  const auto insert = [&](const rdf::Quad& quad) {
+    const txn::WriteSetBuilder::Numbers numbers = writes.AddTerms(quad);
+    if (different.insert(numbers).second) {
+      writes.Insert(numbers);
+      if (puts) tag.Add(quad, rdf::QuadFingerprint(quad));
+    }
+    return budget.Count(quad, writes.memory_bytes() + different.capacity() * sizeof(numbers));
+  };
   for (size_t i = 0; i < documents.size(); ++i) {
     // Labels of two documents are never the same node.
     options.blank_prefix = documents.size() == 1 ? blank_prefix : StrCat(blank_prefix, i, "x");
@@ -86,32 +96,25 @@ StatusOr<ParsedBody> ParseBody(const sparql::GraphStoreRequest& request, const s
     reader->OnQuad([&](rdf::Quad&& quad) -> Status {
       if (!request.whole_dataset && request.rules.any_syntax) quad.graph = request.graph;
       if (request.rules.keep_blank_labels) RestoreBlankLabels(options.blank_prefix, documents[i].syntax, &quad);
-      for (const rdf::Term& context : request.rules.contexts) writes.inserts.push_back({quad.subject, quad.predicate, quad.object, context});
+      for (const rdf::Term& context : request.rules.contexts) {
+        quad.graph = context;
+        QR_RETURN_IF_ERROR(insert(quad));
+      }
       if (!request.rules.contexts.empty()) return OkStatus();
       QR_RETURN_IF_ERROR(sparql::TranslateGraphName(request.rules.vendor, sparql::GraphUse::kInsert, &quad.graph).status());
       if (!request.whole_dataset && quad.graph != request.graph) {
         return InvalidArgument("the body names a graph of its own; omit ?default and ?graph to write quads");
       }
-      writes.inserts.push_back(std::move(quad));
-      return OkStatus();
+      return insert(quad);
     });
     Status status = reader->Feed(documents[i].text);
     if (status.ok()) status = reader->Finish();
     if (!status.ok()) return sparql::AsOwnLimit(documents.size() == 1 ? status : Annotate(status, StrCat("part ", i + 1, " of the body")));
   }
-  ParsedBody parsed{.write_set = {}, .quads = 0, .empty = writes.inserts.empty(), .tag = {}};
-  if (request.method == sparql::GraphStoreRequest::Method::kPut) {
-    absl::flat_hash_set<Hash128> different;
-    TagOfQuads tag;
-    for (const rdf::Quad& quad : writes.inserts) {
-      const Hash128 fingerprint = rdf::QuadFingerprint(quad);
-      if (different.insert(fingerprint).second) tag.Add(quad, fingerprint);
-    }
-    parsed.quads = different.size();
-    parsed.tag = tag.Text(request.whole_dataset);
-  }
-  parsed.write_set = txn::EncodeWriteSet(writes);
-  return parsed;
+  return ParsedBody{.write_set = writes.Encode(),
+                    .quads = puts ? different.size() : 0,
+                    .empty = different.empty(),
+                    .tag = puts ? tag.Text(request.whole_dataset) : ""};
 }
 
 std::string ClearText(const sparql::GraphStoreRequest& request) {

@@ -10,6 +10,7 @@
 #include "core/base/status.h"
 #include "core/http/message.h"
 #include "core/proto/rpc.pb.h"
+#include "core/rdf/read_budget.h"
 #include "sparql/algebra/algebra.h"
 #include "sparql/protocol/protocol.h"
 
@@ -30,7 +31,7 @@ struct ParsedBody {
 };
 // The documents of the body as inserts into where the request says.
 StatusOr<ParsedBody> ParseBody(const sparql::GraphStoreRequest& request, const std::string& blank_prefix,
-                               std::string_view body);
+                               std::string_view body, const rdf::ReadLimits& limits = {});
 
 // The update that empties what the request names.
 std::string ClearText(const sparql::GraphStoreRequest& request);

@@ -283,10 +283,11 @@ Task<void> GraphStoreHandler::StoreWrite(sparql::GraphStoreRequest request, std:
     work->blank_prefix =
         blank_scope.empty() ? parts_.mutations.FreshBlankPrefix() : StrCat("s", blank_scope, "x");
     work->body = std::move(body);
-    Closure parse = [work] {
+    Closure parse = [work,
+                     limits = BodyLimits(parts_.env.clock(), parts_.settings, time.deadline)] {
       work->parsed = work->request.write_set
                          ? AcceptWriteSet(std::move(work->body), work->blank_prefix)
-                         : ParseBody(work->request, work->blank_prefix, work->body);
+                         : ParseBody(work->request, work->blank_prefix, work->body, limits);
     };
     co_await RunOffloaded(parts_.env.executor(), std::move(parse));
     if (!work->parsed.ok()) {

@@ -24,19 +24,20 @@ constexpr size_t kAuditedPatchGraphsMax = 64;
 
 // The body of a PATCH, which a worker reads.
 struct PatchBody {
-  void Read() {
+  Status Read(const rdf::ReadLimits& limits) {
     fingerprint = Fingerprint64(text, fingerprint);
-    const StatusOr<txn::WriteSet> writes = WritesOfPatch(text);
-    text = std::string();
-    status = sparql::AsOwnLimit(writes.status());
-    if (!writes.ok()) return;
-    write_set = txn::EncodeWriteSet(*writes);
-    for (const auto* quads : {&writes->deletes, &writes->inserts}) {
-      for (const rdf::Quad& quad : *quads) {
-        if (graphs.size() <= kAuditedPatchGraphsMax) graphs.insert(quad.graph.value);
+    QR_ASSIGN_OR_RETURN(write_set, EncodedWritesOfPatch(std::exchange(text, {}), limits));
+    QR_ASSIGN_OR_RETURN(const txn::WriteSetParts parts, txn::ParseWriteSet(write_set));
+    std::set<uint32_t> seen;
+    for (const auto* quads : {&parts.deletes, &parts.inserts}) {
+      for (const txn::WriteSetParts::Numbers& quad : *quads) {
+        if (graphs.size() > kAuditedPatchGraphsMax || !seen.insert(quad[3]).second) continue;
+        QR_ASSIGN_OR_RETURN(rdf::Term graph, rdf::DecodeTerm(parts.terms[quad[3]]));
+        graphs.insert(std::move(graph.value));
       }
     }
     if (graphs.size() > kAuditedPatchGraphsMax) graphs.clear();
+    return OkStatus();
   }
 
   std::string text;
@@ -80,7 +81,10 @@ Task<Status> HistoryHandler::ApplyPatch(http::Request& request, http::ResponseWr
   const auto body = std::make_shared<PatchBody>();
   body->text = std::move(request.body);
   body->fingerprint = Fingerprint64(StrCat("patch if ", FingerprintOf(conditions)));
-  Closure read = [body] { body->Read(); };
+  Closure read =
+      [body, limits = BodyLimits(parts_.env.clock(), parts_.updates.settings(), time.deadline)] {
+        body->status = sparql::AsOwnLimit(body->Read(limits));
+      };
   co_await RunOffloaded(parts_.env.executor(), std::move(read));
   QR_CO_RETURN_IF_ERROR(body->status);
   if (parts_.audited) writer.notes().graphs.assign(body->graphs.begin(), body->graphs.end());

@@ -11,6 +11,7 @@
 #include "node/http/graph_store.h"
 #include "node/http/rdf4j.h"
 #include "node/update/update_dialect.h"
+#include "node/update/update_evaluation.h"
 #include "sparql/protocol/form.h"
 #include "sparql/protocol/vendor_errors.h"
 
@@ -164,7 +165,8 @@ StatusOr<std::vector<proto::MutationRequest>> RemovalsOf(http::Request request,
                       sparql::DecodeGraphStoreRequest(write.request, write.rules));
   const StatusOr<ParsedBody> parsed = ParseBody(decoded, blank_prefix, write.request.body);
   if (!parsed.ok()) return sparql::AsMalformedData(sparql::Vendor::kRdf4j, parsed.status());
-  QR_ASSIGN_OR_RETURN(txn::WriteSet statements, txn::DecodeWriteSet(parsed->write_set));
+  QR_ASSIGN_OR_RETURN(txn::WriteSet statements,
+                      DecodeWithin(parsed->write_set, rdf::ReadLimits().memory_bytes_max));
   const bool has_contexts = !decoded.whole_dataset || !write.rules.contexts.empty();
   Removals removals;
   for (rdf::Quad& quad : statements.inserts) {

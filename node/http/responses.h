@@ -8,7 +8,9 @@
 
 #include "core/env/env.h"
 #include "core/env/time.h"
+#include "core/rdf/read_budget.h"
 #include "net/http/server.h"
+#include "node/cluster/live_settings.h"
 #include "sparql/protocol/protocol.h"
 
 namespace quadraft::node {
@@ -40,6 +42,17 @@ inline MonotonicTime DeadlineOf(const Clock& clock, const sparql::RequestOptions
                                 Duration otherwise) {
   return clock.Now() +
          (options.timeout_ms ? Duration(milliseconds(*options.timeout_ms)) : otherwise);
+}
+
+// Returns the limits for reading the body of a request on a worker.
+inline rdf::ReadLimits BodyLimits(const Clock& clock, LiveSettings& settings,
+                                  MonotonicTime deadline) {
+  const auto check = [&clock, deadline]() -> Status {
+    if (clock.Now() < deadline) return OkStatus();
+    // DeadlineExceeded would say that the outcome is unknown.
+    return Aborted("nothing was done: the body was not read in time; raise `timeout`");
+  };
+  return {settings.Now().query_memory_bytes_max, check};
 }
 
 }  // namespace quadraft::node

@@ -66,6 +66,8 @@ class UpdateHandler {
 
   void SessionsPage(http::Request request, http::ResponseWriter writer);
 
+  LiveSettings& settings() { return parts_.settings; }
+
  private:
   // Runs the update whose text has been read, or responds with the error in it.
   void Submit(UpdateText& text, const http::Request& request, http::ResponseWriter writer);

@@ -101,16 +101,16 @@ StatusOr<ValidationRequest> DecodeValidation(const http::Request& request) {
   return decoded;
 }
 
-StatusOr<ShapesPtr> ReadShapesDocument(rdf::Syntax syntax, std::string base,
-                                       std::string_view text) {
+StatusOr<ShapesPtr> ReadShapesDocument(rdf::Syntax syntax, std::string base, std::string_view text,
+                                       const rdf::ReadLimits& limits) {
+  rdf::ReadBudget budget(text.size(), limits);
   std::vector<rdf::Quad> triples;
   const auto reader = rdf::NewReader(
       syntax, {.base = std::move(base), .blank_prefix = "shapes_", .refuse_losses = true});
-  reader->OnQuad([&triples](rdf::Quad&& quad) {
+  reader->OnQuad([&](rdf::Quad&& quad) {
     if (triples.size() == kShapeTriplesMax)
       return ResourceExhausted("the shapes have more than ", kShapeTriplesMax, " triples");
-    triples.push_back(std::move(quad));
-    return OkStatus();
+    return budget.Keep(triples.emplace_back(std::move(quad)));
   });
   Status read = reader->Feed(text);
   if (read.ok()) read = reader->Finish();
@@ -147,9 +147,12 @@ Task<void> ValidationHandler::Serve(http::Request request, http::ResponseWriter 
   StatusOr<ValidationRequest> decoded = DecodeValidation(request);
   if (!decoded.ok()) co_return RespondError(writer, decoded.status(), accept);
   const auto shapes = std::make_shared<StatusOr<ShapesPtr>>();
-  Closure read = [shapes, syntax = decoded->syntax, base = sparql::RequestUrl(request),
+  const MonotonicTime deadline =
+      DeadlineOf(parts_.env.clock(), decoded->query.options, parts_.settings.Now().query_timeout);
+  Closure read = [shapes, limits = BodyLimits(parts_.env.clock(), parts_.settings, deadline),
+                  syntax = decoded->syntax, base = sparql::RequestUrl(request),
                   body = std::move(request.body)] {
-    *shapes = ReadShapesDocument(syntax, base, body);
+    *shapes = ReadShapesDocument(syntax, base, body, limits);
   };
   co_await RunOffloaded(parts_.env.executor(), std::move(read));
   if (!shapes->ok()) co_return RespondError(writer, shapes->status(), accept);

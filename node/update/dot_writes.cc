@@ -116,7 +116,8 @@ struct DotWrites::Job {
   // Leaves only the quads of other graphs in `done`.
   StatusOr<std::map<std::string, txn::WriteSet>> TakeMergeableWrites() {
     if (done.abridged) {
-      QR_ASSIGN_OR_RETURN(done.effect.writes, txn::DecodeWriteSet(change->request->write_set()));
+      QR_ASSIGN_OR_RETURN(done.effect.writes, DecodeWithin(change->request->write_set(),
+                                                           sparql::QueryLimits().memory_bytes_max));
     }
     std::map<std::string, txn::WriteSet> taken;
     for (const auto quads : {&txn::WriteSet::deletes, &txn::WriteSet::inserts}) {

@@ -105,7 +105,7 @@ struct ShapeChecks::Job {
       QR_ASSIGN_OR_RETURN(concerned, ConcernsEncoded(schema, request->write_set()));
     }
     if (done.abridged && concerned) {
-      QR_ASSIGN_OR_RETURN(done.effect.writes, txn::DecodeWriteSet(request->write_set()));
+      QR_ASSIGN_OR_RETURN(done.effect.writes, DecodeWithin(request->write_set(), memory_bytes_max));
       done.abridged = false;
     }
     changes_schema = concerned && schema.IsChangedBy(done.effect.writes, done.clear);
@@ -130,6 +130,7 @@ struct ShapeChecks::Job {
   DatasetView store, dataset;
   std::shared_ptr<const auth::Rights> rights;
   MonotonicTime deadline;
+  size_t memory_bytes_max = 0;
   bool is_batch = false, concerned = false, changes_schema = false;
   Status classified = {};
   StatusOr<shacl::CommitVerdict> verdict = shacl::CommitVerdict();
@@ -171,11 +172,13 @@ std::shared_ptr<SchemaCache> ShapeChecks::CacheOf(const std::string& dataset_id)
 ShapeChecks::JobPtr ShapeChecks::NewJob(const std::string& dataset_id, DatasetView dataset,
                                         std::shared_ptr<const auth::Rights> rights,
                                         MonotonicTime deadline) {
-  const auto job = std::make_shared<Job>(Job{.cache = CacheOf(dataset_id),
-                                             .store = dataset,
-                                             .dataset = std::move(dataset),
-                                             .rights = std::move(rights),
-                                             .deadline = deadline});
+  const auto job = std::make_shared<Job>(
+      Job{.cache = CacheOf(dataset_id),
+          .store = dataset,
+          .dataset = std::move(dataset),
+          .rights = std::move(rights),
+          .deadline = deadline,
+          .memory_bytes_max = parts_.resources.rules->Now().query_memory_bytes_max});
   const bool has_data = job->store.view != nullptr || job->store.shards != nullptr;
   if (has_data && HasDatasets(parts_.shards.system().state().records()))
     job->dataset = RestrictTo(job->store, AllRightsIn(dataset_id));

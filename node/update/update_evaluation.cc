@@ -18,6 +18,7 @@
 #include "node/update/stored_names.h"
 #include "node/update/update_text.h"
 #include "sparql/federation/virtual_graph.h"
+#include "sparql/own_limit.h"
 
 namespace quadraft::node {
 namespace {
@@ -44,11 +45,12 @@ std::shared_ptr<txn::Footprint> FootprintOf(const txn::WriteSet& writes,
 
 // With what `change` does besides the update, whose effect this is. The labels of blank nodes in
 // the request's write set are unique already and stay as they are.
-StatusOr<Evaluated> Together(StatusOr<sparql::UpdateEffect> effect, const Change& change) {
+StatusOr<Evaluated> Together(StatusOr<sparql::UpdateEffect> effect, const Change& change,
+                             size_t memory_bytes_max) {
   QR_RETURN_IF_ERROR(effect.status());
   txn::WriteSet& writes = effect->writes;
   if (const std::string& added = change.request->write_set(); !added.empty()) {
-    QR_ASSIGN_OR_RETURN(txn::WriteSet more, txn::DecodeWriteSet(added));
+    QR_ASSIGN_OR_RETURN(txn::WriteSet more, DecodeWithin(added, memory_bytes_max));
     if (!more.deletes.empty())
       return InvalidArgument("a write set after an update can only insert");
     writes.inserts.insert(writes.inserts.end(), std::make_move_iterator(more.inserts.begin()),
@@ -69,9 +71,9 @@ Status Abridge(std::string_view encoded, Evaluated* done) {
 }
 
 // Without an update: the write set's bytes go into the log as they are.
-StatusOr<Evaluated> AsItCame(const Change& change, QuadsNeeded needed) {
+StatusOr<Evaluated> AsItCame(const Change& change, QuadsNeeded needed, size_t memory_bytes_max) {
   const std::string& encoded = change.request->write_set();
-  if (encoded.empty()) return Together(sparql::UpdateEffect(), change);
+  if (encoded.empty()) return Together(sparql::UpdateEffect(), change, memory_bytes_max);
   Evaluated done{.encoded = change.clear ? txn::EncodeClear(*change.clear, encoded) : encoded,
                  .clear = change.clear};
   if (needed == QuadsNeeded::kRepresentatives &&
@@ -79,7 +81,7 @@ StatusOr<Evaluated> AsItCame(const Change& change, QuadsNeeded needed) {
     QR_RETURN_IF_ERROR(Abridge(encoded, &done));
     return done;
   }
-  QR_ASSIGN_OR_RETURN(done.effect.writes, txn::DecodeWriteSet(encoded));
+  QR_ASSIGN_OR_RETURN(done.effect.writes, DecodeWithin(encoded, memory_bytes_max));
   done.footprint = FootprintOf(done.effect.writes, change.clear);
   return done;
 }
@@ -102,6 +104,22 @@ Status CheckNotInternal(const txn::WriteSet& writes) {
 }
 
 }  // namespace
+
+StatusOr<txn::WriteSet> DecodeWithin(std::string_view encoded, size_t memory_bytes_max) {
+  // Few bytes cannot expand far, and a batch of `quadraft load` must pass under any limit.
+  constexpr size_t kUncheckedBytesMax = 8u << 10, kAllowedBytesMin = 384u << 20;
+  if (encoded.size() <= kUncheckedBytesMax) return txn::DecodeWriteSet(encoded);
+  QR_ASSIGN_OR_RETURN(const txn::WriteSetParts parts, txn::ParseWriteSet(encoded));
+  size_t bytes = 0;
+  for (const auto* quads : {&parts.deletes, &parts.inserts}) {
+    for (const txn::WriteSetParts::Numbers& quad : *quads) {
+      for (const uint32_t term : quad) bytes += sizeof(rdf::Term) + parts.terms[term].size();
+    }
+  }
+  if (bytes <= std::max(memory_bytes_max, kAllowedBytesMin)) return txn::DecodeWriteSet(encoded);
+  return sparql::OverOwnLimit("nothing was done: the quads of this update need ", bytes >> 20,
+                              " MB of memory; use `quadraft load`, or raise query-memory-mb");
+}
 
 Evaluated WithPayload(sparql::UpdateEffect effect, const std::optional<txn::GraphClear>& clear) {
   Evaluated done{.effect = std::move(effect), .clear = clear};
@@ -138,9 +156,9 @@ StatusOr<Evaluated> EvaluateChange(const Change& change, const DatasetView& data
   QR_RETURN_IF_ERROR(CheckCondition(change.request->condition(), dataset, &reads));
   auto done =
       change.update.operations.empty()
-          ? AsItCame(change, needed)
+          ? AsItCame(change, needed, limits.memory_bytes_max)
           : Together(sparql::EvaluateUpdate(change.update, dataset.view, blank_prefix, limits),
-                     change);
+                     change, limits.memory_bytes_max);
   QR_RETURN_IF_ERROR(done.status());
   // Loads and restores pass, because the data of earlier releases may have a graph of that name.
   for (const rdf::Quad& quad : done->effect.writes.inserts) {

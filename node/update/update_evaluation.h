@@ -88,6 +88,10 @@ StatusOr<Evaluated> EvaluateChange(const Change& change, const DatasetView& data
                                    std::string_view blank_prefix, const sparql::QueryLimits& limits,
                                    QuadsNeeded needed = QuadsNeeded::kAll);
 
+// Decodes a client's write set, unless its quads would need more than `memory_bytes_max`. The
+// encoding has each term once, while each decoded quad has its own copies.
+StatusOr<txn::WriteSet> DecodeWithin(std::string_view encoded, size_t memory_bytes_max);
+
 // Adds the payload for the log and the footprint to an effect that follows `clear`.
 Evaluated WithPayload(sparql::UpdateEffect effect, const std::optional<txn::GraphClear>& clear);
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/http/content_coding.h"
+#include "core/rdf/read_budget.h"
 #include "core/rdf/syntax.h"
 #include "sparql/protocol/form.h"
 #include "sparql/protocol/negotiate.h"
@@ -54,13 +55,13 @@ Status TakeDocument(std::string_view content_type, std::string_view text, size_t
   options.refuse_losses = true;
   const bool into_graph = !load->destination.is_default_graph();
   std::vector<rdf::Quad> quads;
+  rdf::ReadBudget budget(text.size(), {});
   const auto reader = rdf::NewReader(*syntax, options);
   reader->OnQuad([&](rdf::Quad&& quad) -> Status {
     if (into_graph && quad.graph != load->destination) {
       return InvalidArgument("it names graphs of its own; leave INTO GRAPH away to load it as it is");
     }
-    quads.push_back(std::move(quad));
-    return OkStatus();
+    return budget.Keep(quads.emplace_back(std::move(quad)));
   });
   QR_RETURN_IF_ERROR(reader->Feed(text));
   QR_RETURN_IF_ERROR(reader->Finish());
