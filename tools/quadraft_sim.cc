@@ -14,6 +14,7 @@
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "sim/checkers/invariants.h"
+#include "sim/everything/features.h"
 #include "sim/explore/run.h"
 #include "sim/explore/scenario.h"
 #include "sim/faults/fault.h"
@@ -316,7 +317,9 @@ int SwarmCommand(const Flags& flags) {
                              .jobs = flags.jobs,
                              .violations_max = flags.until_violation ? 1 : 0,
                              .judge = flags.check_traces ? RunWithBothChecks : RunScenario};
+  everything::PairTally pairs;
   const SwarmResult total = RunSwarm(options, [&](const SeedResult& result) {
+    pairs.Add(result.report.operations);
     if (result.report.violation.empty()) return;
     const RunOptions run = ForSeed(flags.run, result.seed);
     std::cout << "seed=" << result.seed << ' ';
@@ -332,6 +335,12 @@ int SwarmCommand(const Flags& flags) {
     std::cout << "kinds=" << kinds << " fired=" << kinds - std::ssize(never) << '\n';
     for (const std::string_view name : never) std::cout << "NEVER FIRED " << name << '\n';
   }
+  std::vector<std::string> apart;
+  if (pairs.runs() >= everything::PairTally::kRunsForAllPairs && !flags.run.overrides()) {
+    apart = pairs.Missing();
+    std::cout << "pairs_of_features_missing=" << apart.size() << '\n';
+    for (const std::string& pair : apart) std::cout << "NEVER TOGETHER " << pair << '\n';
+  }
   const double wall = static_cast<double>(std::max<int64_t>(total.wall_ns, 1)) / 1e9;
   char rates[120];
   std::snprintf(
@@ -342,7 +351,7 @@ int SwarmCommand(const Flags& flags) {
             << " violations=" << total.violations << ' ' << rates
             << " wall_seconds=" << Seconds(total.wall_ns)
             << " verdict=" << (total.violations == 0 ? "ok" : "VIOLATION") << std::endl;
-  const bool tried = never.empty() || !flags.require_all_faults;
+  const bool tried = apart.empty() && (never.empty() || !flags.require_all_faults);
   return total.violations == 0 && tried ? 0 : 1;
 }
 

@@ -665,6 +665,7 @@ constexpr Planted kPlanted[] = {
 #include "core/base/compliance_mutants.inc"
 #include "core/base/cut_mutants.inc"
 #include "core/base/dataset_mutants.inc"
+#include "core/base/everything_mutants.inc"
 #include "core/base/feed_mutants.inc"
 #include "core/base/geo_mutants.inc"
 #include "core/base/history_mutants.inc"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/mutant.h"
 #include "node/base/service.h"
 #include "node/cluster/dataset_records.h"
 
@@ -52,7 +53,8 @@ StatusOr<std::vector<txn::RecordChange>> AccountRecords::WriteBack(
       {record, after ? std::optional(after->Encode()) : std::nullopt, all.FingerprintOf(record)}};
   // A token names its user, so it must not outlive that user. An earlier release, or a race with the
   // removal, may have left one behind, which therefore also goes when the name is used again.
-  if (record.starts_with(auth::kUserRecords) && before.has_value() != after.has_value()) {
+  if (record.starts_with(auth::kUserRecords) && before.has_value() != after.has_value() &&
+      !QR_MUTANT("token-outlives-user")) {
     const std::string_view user = std::string_view(record).substr(auth::kUserRecords.size());
     VisitRecords(all, auth::kTokenRecords, [&](std::string_view name, const std::string& text) {
       if (text.find(user) == text.npos ||

@@ -21,6 +21,7 @@
 #include "node/privacy/pages.h"
 #include "node/privacy/privacy.h"
 #include "sparql/protocol/form.h"
+#include "sparql/protocol/shape_refusal.h"
 
 namespace quadraft::node {
 namespace {
@@ -175,8 +176,11 @@ PrivacyHandler::Answer PrivacyHandler::Erase(const http::Request& request,
   QR_CO_RETURN_IF_ERROR(parts_.access.Check(request.by, auth::kWriteData));
   erase.given_up = [&writer] { return writer.client_gone(); };
   const bool dry_run = erase.dry_run;
-  QR_CO_ASSIGN_OR_RETURN(const EraseOutcome outcome,
-                         co_await parts_.privacy.Erase(std::move(erase)));
+  QR_CO_ASSIGN_OR_RETURN(EraseOutcome outcome, co_await parts_.privacy.Erase(std::move(erase)));
+  if (!parts_.access.CheckReadsAll(request.by).ok()) {
+    for (ViolatedShapes& violated : outcome.violations)
+      violated.refusal = sparql::ShapeRefusal("", "");
+  }
   if (dry_run) {
     writer.notes().text = "dry run";
   } else {

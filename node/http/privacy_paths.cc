@@ -93,7 +93,7 @@ constexpr openapi::Schema kPrivacySchemas[] = {
      "oldest_time?:string"},
     {"Erased", "What an erasure has deleted. The quads of a dropped graph are not counted.",
      "number?:integer hash?:string log_index?:integer quads:integer blank_nodes:integer "
-     "sagas:integer violations?:[ViolatedShapes]"},
+     "sagas:integer violations?:ViolatedShapes[]"},
     {"ViolatedShapes", "The shapes of one dataset that an erasure violates. The report is N-Quads.",
      "dataset:string message:string report:string"},
     {"PrivacyStatus",

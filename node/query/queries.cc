@@ -291,7 +291,7 @@ Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_
       if (!lookup) snapshots_.CountJoin(snapshots_.has_families() ? PatternsReadBy(query) : read_set);
       const bool infers = sparql::IsOnDemand(query.entailment);  // It needs the digest, too.
       QR_CO_ASSIGN_OR_RETURN(content, co_await ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(read_set), opens_all, !opens_all && !infers));
-      if (a.request.reading != nullptr && a.request.reading->IsOutdated()) {
+      if (a.request.reading != nullptr && a.request.reading->IsOutdated() && !QR_MUTANT("query-keeps-stale-regime")) {
         QR_CO_ASSIGN_OR_RETURN(query, a.request.reading->Parse(a.running.text));
         co_return co_await Evaluate(query, /*lookup=*/false, piece_bytes, a);
       }

@@ -130,7 +130,8 @@ Mutations::Mutations(Parts parts)
 Task<Mutations::Response> Mutations::Run(proto::MutationRequest request, MonotonicTime deadline, Duration leader_timeout,
                                          std::function<bool()> client_gone) {
   // The same request is another one in another dataset.
-  if (InSession(request) && !request.by().dataset().empty()) {
+  const bool forgets = QR_MUTANT("late-commit-forgets-dataset") && OptimisticCommitOf(request).value_or(OptimisticCommit()).abandoned;
+  if (InSession(request) && !request.by().dataset().empty() && !forgets) {
     proto::SessionRequest& session = *request.mutable_session();
     session.set_fingerprint(Fingerprint64(request.by().dataset(), session.fingerprint()));
   }

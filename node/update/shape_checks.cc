@@ -363,6 +363,7 @@ Task<Status> ShapeChecks::RefusalOf(JobPtr job) {
   const StatusOr<shacl::CommitVerdict> visible = co_await RunOverDataset<shacl::CommitVerdict>(
       parts_.env, parts_.resources.metrics, std::move(own), LimitsOf(*job), std::move(check));
   if (!error.ok()) {
+    if (QR_MUTANT("shapes-error-names-hidden-node")) co_return error;
     if (visible.status().code() == error.code()) co_return visible.status();
     co_return Status(
         error.code(),

@@ -31,7 +31,7 @@ bool AddUnlessUndoing(const txn::WriteSet& writes, std::map<rdf::Quad, bool>* wr
   for (const rdf::Quad& quad : writes.inserts) agrees &= written->emplace(quad, true).first->second;
   for (const rdf::Quad& quad : writes.deletes)
     agrees &= !written->emplace(quad, false).first->second;
-  return agrees;
+  return agrees || QR_MUTANT("group-hides-change");
 }
 
 class GroupBuilder {

@@ -39,7 +39,9 @@ void History::Do(const txn::WriteSet& writes, Entry* done) {
   for (const rdf::Quad& quad : writes.deletes) {
     if (quad.predicate.value != kMark) continue;
     uint64_t id = 0;
-    const std::string_view digits = std::string_view(quad.subject.value).substr(kMarkPrefix.size());
+    const std::string_view digits =
+        std::string_view((quad.object.value == kMark ? quad.subject : quad.object).value)
+            .substr(kMarkPrefix.size());
     std::from_chars(digits.data(), digits.data() + digits.size(), id);
     done->marks.push_back(id);
   }

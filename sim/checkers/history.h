@@ -6,7 +6,8 @@
 //
 // A version is an entry of the log (committed_log.h), or with several shards a transaction at its
 // timestamp (shard_history.h). Updates may carry a mark: a deletion of <urn:mark:ID> <urn:mark>
-// <urn:mark>, which changes nothing and tells which request a version is of.
+// <urn:mark>, which changes nothing and tells which request a version is of. The subject may also
+// be any other, if the object has the id.
 #ifndef QUADRAFT_SIM_CHECKERS_HISTORY_H_
 #define QUADRAFT_SIM_CHECKERS_HISTORY_H_
 

@@ -72,6 +72,8 @@ class IncrementChecker::Client : public Program {
     options.on_head = [&status](const http::Response& head) { status = head.status; };
     options.on_body = [body](std::string_view bytes) { *body += bytes; };
     http::Request request{.method = "GET", .path = std::move(path), .query = std::move(query)};
+    if (!owner_.options_.authorization.empty())
+      request.headers.emplace_back("authorization", owner_.options_.authorization);
     http::HttpClient client(env_, std::move(address), http::ClientOptions{});
     auto send = [&](auto done) {
       client.Send(std::move(request), std::move(options), std::move(done));

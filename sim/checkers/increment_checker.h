@@ -30,6 +30,8 @@ class IncrementChecker {
     Duration pause_max{0};
     // The fingerprint of the nodes' dictionaries.
     store::ChainReader::FingerprintOf fingerprint = &Fingerprint;
+    // This is empty in a cluster without logins.
+    std::string authorization = {};
   };
 
   // Adds a process to `world`. Both outlive this object, which outlives the world's last event.
@@ -41,6 +43,7 @@ class IncrementChecker {
   void Start() { process_.Start(); }
   // Takes one more increment from the node at `address`, and then no more.
   void TakeLastFrom(std::string address) { last_from_ = std::move(address); }
+  bool has_links() const { return !links_.empty(); }
   bool done() const { return done_; }
   // `history` is a ShardHistory.
   Status Check(const History& history) const;

@@ -176,6 +176,11 @@ constexpr InvariantRow kRows[] = {
     {"mergeable updates",
      "an update of a mergeable graph is done as its client was told, and writes no ordinary graph",
      "every transaction, in scenario sites", "sim/sites/site_life.cc"},
+    {"shared commits",
+     "no update undoes another in the same commit while a trigger, a ledger or a named feed exists",
+     "at the end, in scenario everything", "sim/everything/judge.cc"},
+    {"audit records", "a report without gaps has every acknowledged change of its graph",
+     "at the end, in scenario everything", "sim/everything/administration.cc"},
     {"progress",
      "after the faults, every client's write is acknowledged and all servers come to hold the "
      "same, "

@@ -296,7 +296,7 @@ void ClusterScenario::AddElasticCheckers() {
 
 void ClusterScenario::TakeIncrements(Duration pause_max) {
   if (!HasTransactions()) return;
-  const IncrementChecker::Options options{pause_max, MakeOptions(settings_).state.dictionary.fingerprint};
+  const IncrementChecker::Options options{pause_max, MakeOptions(settings_).state.dictionary.fingerprint, logins_ ? AdminAuthorization() : ""};
   increments_ = std::make_unique<IncrementChecker>(world_, &cluster_, options);
 }
 

@@ -1,6 +1,7 @@
 #include "sim/explore/scenario.h"
 
 #include "sim/applications/scenarios.h"
+#include "sim/everything/scenarios.h"
 #include "sim/protection/scenarios.h"
 
 namespace quadraft::sim {
@@ -45,7 +46,7 @@ std::vector<ScenarioRow> AllScenarios() {
        BackupsSettings, MakeBackupsScenario},
   };
   for (const auto& more : {PastScenarios(), InteractiveScenarios(), FeedScenarios(), SagaScenarios(), EraseScenarios(), ProofsScenarios(),
-                           BatchScenarios(), ShapesScenarios(), DatasetsScenarios()})
+                           BatchScenarios(), ShapesScenarios(), DatasetsScenarios(), EverythingScenarios()})
     table.insert(table.end(), more.begin(), more.end());
   return table;
 }

@@ -1,0 +1,17 @@
+// The planted bugs that need two features together, in order of name.
+// These are rows of the table in mutant_table.cc, which describes the columns.
+{"group-hides-change",
+ "an update undoes another in the same commit, although a trigger, a ledger or a named feed exists",
+ "everything"},
+{"late-commit-forgets-dataset",
+ "a commit that is repeated after its node has restarted counts as a request in the first dataset",
+ "everything"},
+{"query-keeps-stale-regime",
+ "a query infers by the settings that its node had before the read barrier",
+ "everything"},
+{"shapes-error-names-hidden-node",
+ "the failure of a SPARQL constraint names a focus node that the writer may not read",
+ "everything"},
+{"token-outlives-user",
+ "the token of a removed user works for the next user of that name",
+ "everything"},

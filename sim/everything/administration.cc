@@ -1,0 +1,211 @@
+// What the admin of `everything` does, and the checks at the end of a run. The model learns the
+// effects from the log, so these operations need not know their outcomes.
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "core/rdf/dataset_graph.h"
+#include "net/http/percent.h"
+#include "sim/everything/workload.h"
+#include "sim/workloads/rights_workload.h"
+
+namespace quadraft::sim::everything {
+
+Task<Workload::Answer> Workload::AsAdmin(Client& client, std::string method, std::string target,
+                                         std::string body) {
+  const Caller admin;
+  const Answer answer =
+      co_await Send(client, RequestOf(admin, std::move(method), target, std::move(body)));
+  // Another client may have removed what this request is about.
+  if (!answer.ok() && answer.status != 404) CheckRefusal(Begin(admin), answer);
+  co_return answer;
+}
+
+Task<void> Workload::Establish(Client& client, std::string path, std::string body) {
+  while (true) {
+    const Answer answer = co_await AsAdmin(client, "PUT", path, body);
+    if (answer.ok()) co_return;
+    co_await Sleep(client.env().executor(), kRetryPause);
+  }
+}
+
+Task<void> Workload::CreateAdmin(Client& client) {
+  const Caller admin;
+  while (true) {
+    const bool exists = metadata_.now().users.contains("root");
+    logins_[""] = exists ? AdminAuthorization() : StrCat("Bearer ", kFirstAdminToken);
+    http::Request request = exists ? RequestOf(admin, "PUT", StrCat("/tokens/t", ++names_),
+                                               R"({"user": "root", "role": "admin"})")
+                                   : RequestOf(admin, "PUT", "/users/root",
+                                               R"({"role": "admin", "password": "correct horse"})");
+    const Answer answer = co_await Send(client, std::move(request));
+    logins_[""] = "Bearer " + MemberIn(answer, "token");
+    if (exists && answer.ok()) co_return;
+    if (!answer.ok()) co_await Sleep(client.env().executor(), kRetryPause);
+  }
+}
+
+Task<void> Workload::ChangeUser(Client& client) {
+  Random& random = client.random();
+  const std::string user = random.OneIn(3) ? "kim" : "lee", path = "/users/" + user;
+  int grants = 1;
+  if (!metadata_.now().users.contains(user)) {
+    co_await AsAdmin(client, "PUT", path, R"({"role": "none"})");
+    const std::string name = StrCat("t", ++names_);
+    const Answer made = co_await AsAdmin(client, "PUT", "/tokens/" + name,
+                                         StrCat(R"({"role": "writer", "user": ")", user, "\"}"));
+    if (!made.ok()) co_return;
+    logins_[name] = "Bearer " + MemberIn(made, "token");
+    tokens_.push_back(name);
+    grants = 3;
+  } else if (const auto& held = metadata_.now().users.at(user); !held.empty() && random.OneIn(3)) {
+    const std::string grant = http::PercentEncode(held[random.Below(held.size())].Text());
+    const std::string target = random.OneIn(2) ? path : StrCat(path, "/grants?grant=", grant);
+    co_await AsAdmin(client, "DELETE", target, "");
+    co_return;
+  }
+  for (; grants > 0; --grants) {
+    const std::string dataset = DrawDataset(random), graph = DrawGraph(random);
+    const std::string grant = StrCat("allow ", random.OneIn(4) ? "read" : "read,insert,delete",
+                                     dataset == "ds" ? "" : " in " + dataset,
+                                     graph.empty() ? " default" : " graph " + graph);
+    co_await AsAdmin(client, "POST", path + "/grants", grant);
+  }
+}
+
+Task<void> Workload::ChangeDataset(Client& client) {
+  Random& random = client.random();
+  const std::string name(
+      kFurtherDatasets[metadata_.now().datasets.size() > 1 && random.OneIn(2) ? 1 : 0]);
+  if (metadata_.now().datasets.contains(name)) {
+    co_await AsAdmin(client, "DELETE", "/$/datasets/" + name, "");
+    if (random.OneIn(3)) co_return;
+  }
+  co_await AsAdmin(client, "POST", "/$/datasets?dbName=" + name, "");
+}
+
+Task<void> Workload::ChangeEntailment(Client& client) {
+  const Caller admin{.dataset = DrawDataset(client.random())};
+  if (!metadata_.now().datasets.contains(admin.dataset)) co_return;
+  const bool infers = !metadata_.now().datasets.at(admin.dataset).infers;
+  const std::string regime = infers ? "rdfs" : "none";
+  if (admin.dataset == "ds") {
+    size_t changed = metadata_.newest();
+    const Answer set = co_await AsAdmin(client, "PUT", "/settings/entailment", regime);
+    if (!set.ok()) co_return;
+    while (changed < metadata_.newest() && metadata_.at(changed).datasets.at("ds").infers != infers)
+      ++changed;
+    acknowledged_settings_ = std::max(acknowledged_settings_, changed);
+  } else {
+    co_await AsAdmin(client, "PUT", StrCat("/$/datasets/", admin.dataset, "?entailment=", regime),
+                     "");
+  }
+  // Another node may not have applied the change yet.
+  ++MemoryOf(client).node;
+  co_await Query(client, Begin(admin), QueryOfInstances(DrawGraph(client.random())), "",
+                 Timestamp());
+}
+
+Task<void> Workload::ChangeIndex(Client& client) {
+  const std::string path = StrCat("/", DrawDataset(client.random()), "/indexes/labels");
+  if (client.random().OneIn(4)) {
+    co_await AsAdmin(client, "DELETE", path, "");
+  } else {
+    co_await AsAdmin(client, "PUT", path, R"({"kind": "text", "predicates": ["urn:e:label"]})");
+  }
+}
+
+Task<void> Workload::ChangeNamedFeed(Client& client) {
+  const std::string path = StrCat("/", DrawDataset(client.random()), "/feeds/all");
+  const std::string method = client.random().OneIn(2) ? "DELETE" : "PUT";
+  co_await AsAdmin(client, method, path, "");
+}
+
+Task<void> Workload::Erase(Client& client) {
+  Random& random = client.random();
+  const bool of_graph = random.OneIn(3), forced = random.OneIn(4);
+  const std::string iri = of_graph ? DrawNamedGraph(random) : DrawSubject(random);
+  judge_.AllowErasure(iri, forced);
+  has_forced_erasure_ |= forced;
+  const std::string form = StrCat(of_graph ? "graph=" : "subject=", iri);
+  const Answer erased = co_await AsAdmin(client, "POST", StrCat("/erasures?force=", forced), form);
+  if (forced && erased.status == 409 && erased.body.find("violate the shapes") != std::string::npos)
+    Fail(Internal("conformance: the shapes have stopped a forced erasure: ", erased.body));
+  if (!erased.ok()) co_return;
+  succeeded_.set(kErasure);
+  Fail(judge_.CheckErased(iri, Timestamp(std::stoull(MemberIn(erased, "log_index")))));
+}
+
+Task<void> Workload::Expire(Client& client) {
+  const std::string graph = DrawNamedGraph(client.random());
+  judge_.AllowExpiry(graph);
+  const bool erases = Has(kErasure) && client.random().OneIn(2);
+  co_await AsAdmin(client, "PUT", StrCat("/expiry?after=1&graph=", graph, "&erase=", erases), "");
+}
+
+Task<void> Workload::AuditLedger(Client& client) { (co_await ReadLedger(client)).IgnoreError(); }
+
+Task<Status> Workload::ReadLedger(Client& client) {
+  const Answer answer = co_await AsAdmin(client, "GET", "/ledgers/books/checkpoint", "");
+  if (!answer.ok()) co_return Internal("proofs: there is no checkpoint: ", answer.body);
+  QR_CO_ASSIGN_OR_RETURN(const ledger::Note note, ledger::Note::Parse(answer.body));
+  const std::string& origin = note.checkpoint.origin;
+  while (auditor_.KnownLeaves(origin) < note.checkpoint.tree.size && violation().ok()) {
+    const uint64_t from = auditor_.KnownLeaves(origin);
+    const Answer leaves =
+        co_await AsAdmin(client, "GET", StrCat("/ledgers/books/leaves?from=", from), "");
+    if (!leaves.ok()) co_return Internal("proofs: there are no leaves: ", leaves.body);
+    Fail(leaves.body.empty() ? Internal("proofs: a signed leaf is missing")
+                             : auditor_.AddLeaves(origin, from, leaves.body));
+  }
+  if (violation().ok()) Fail(auditor_.CheckRoot(note.checkpoint));
+  co_return auditor_.CheckComplete(origin);
+}
+
+// A forced erasure cancels sagas and removes them, and a trigger says if it has lost its history.
+Task<Status> Workload::CheckSagas(Client& client) {
+  if (judge_.saga_steps() == judge_.triggering_inserts()) co_return OkStatus();
+  const Answer triggers = co_await AsAdmin(client, "GET", "/triggers", "");
+  const Answer open = co_await AsAdmin(client, "GET", "/sagas?state=unfinished", "");
+  const bool may_miss = has_forced_erasure_ || triggers.body.find("\"lost\"") != std::string::npos;
+  if (may_miss && MemberIn(open, "sagas") == "[]") co_return OkStatus();
+  const Answer undone = co_await AsAdmin(client, "GET", "/sagas?state=undone", "");
+  co_return Internal("saga: ", judge_.triggering_inserts(), " inserts have led to ",
+                     judge_.saga_steps(), " steps: ", triggers.body, open.body, undone.body);
+}
+
+// A report that admits a gap promises nothing.
+Task<Status> Workload::CheckAuditLog(Client& client) {
+  const std::string graph = DrawNamedGraph(client.random());
+  http::Request request = RequestOf(
+      {}, "GET", "/audit/report?since=1970-01-02&only=changes&timeout=1000&graph=" + graph);
+  // The report waits several seconds for a node that stays down.
+  http::SendOptions options;
+  options.timeout = seconds(15);
+  const Answer answer = co_await Send(client, std::move(request), std::move(options));
+  if (!answer.ok()) co_return Internal("audit records: there is no report: ", answer.body);
+  const nlohmann::json report = nlohmann::json::parse(answer.body);
+  if (!report["gaps"].empty()) co_return OkStatus();
+  uint64_t recorded = 0;
+  for (const nlohmann::json& use : report["uses"]) {
+    if (use["action"] == "changed") recorded += use["requests"].get<uint64_t>();
+  }
+  if (recorded > 0) succeeded_.set(kAudit);
+  if (recorded >= changes_of_graph_[graph]) co_return OkStatus();
+  co_return Internal("audit records: ", graph, " has had ", changes_of_graph_[graph],
+                     " changes, but the report is ", answer.body);
+}
+
+Task<Status> Workload::CheckDatasets(Client& client) {
+  for (const auto& [name, graph] : committed().data().graphs()) {
+    if (!metadata_.now().HasDatasetWithId(rdf::DatasetOfGraph(name)))
+      co_return Internal("progress: a dropped dataset keeps ", name.value);
+  }
+  for (const auto& dataset : metadata_.now().datasets) {
+    const Caller admin{.dataset = dataset.first};
+    const auto read = co_await Query(client, Begin(admin), QueryOfAllQuads(), "", Timestamp());
+    if (!read) co_return Internal("progress: the dataset ", admin.dataset, " cannot be read");
+  }
+  co_return OkStatus();
+}
+
+}  // namespace quadraft::sim::everything

@@ -1,0 +1,73 @@
+#include "sim/everything/features.h"
+
+#include <iterator>
+
+#include "absl/strings/str_split.h"
+#include "core/base/strings.h"
+
+namespace quadraft::sim::everything {
+namespace {
+
+constexpr std::string_view kSucceeded = "succeeded:";
+
+constexpr FeatureRow kFeatureRows[] = {
+    {"with.logins", "1: users come and go, and their grants change"},
+    {"with.datasets", "1: further datasets are created, used and dropped"},
+    {"with.sessions", "1: updates and commits are repeated in sessions"},
+    {"with.transactions", "1: clients use transactions over several requests"},
+    {"with.bursts", "1: bursts of updates share commits"},
+    {"with.shapes", "1: shapes are stored and dropped"},
+    {"with.inference", "1: the entailment of the datasets changes"},
+    {"with.search", "1: clients search text, with and without an index"},
+    {"with.past", "1: clients read the past, and diffs"},
+    {"with.feed", "1: clients mirror the change feed, and a named feed comes and goes"},
+    {"with.live", "1: clients follow live queries"},
+    {"with.triggers", "1: a trigger starts a saga for each value of a counter"},
+    {"with.ledger", "1: a ledger covers two graphs"},
+    {"with.erasure", "1: subjects and graphs are erased"},
+    {"with.expiry", "1: graphs expire"},
+    {"with.audit", "1: the nodes record each change before they make it"},
+    {"with.backups", "1: increments are taken, and restored at drawn moments"},
+    {"with.encryption", ""},
+    {"with.elastic", ""},
+};
+static_assert(std::size(kFeatureRows) == kFeatureCount);
+
+std::string NameOf(size_t feature) {
+  return std::string(RowOf(feature).setting.substr(std::string_view("with.").size()));
+}
+
+}  // namespace
+
+const FeatureRow& RowOf(size_t feature) { return kFeatureRows[feature]; }
+
+std::string SucceededText(const Features& features) {
+  std::string text(kSucceeded);
+  for (size_t i = 0; i < features.size(); ++i) {
+    if (features[i]) StrAppend(&text, " ", NameOf(i));
+  }
+  return text;
+}
+
+void PairTally::Add(std::string_view summary) {
+  const size_t at = summary.find(kSucceeded);
+  if (at == summary.npos) return;
+  ++runs_;
+  const std::vector<std::string> names = absl::StrSplit(std::string(summary.substr(at)), ' ');
+  for (const std::string& one : names) {
+    for (const std::string& other : names) pairs_.emplace(one, other);
+  }
+}
+
+std::vector<std::string> PairTally::Missing() const {
+  std::vector<std::string> missing;
+  for (size_t one = 0; one < kFeatureCount; ++one) {
+    for (size_t other = one + 1; other < kFeatureCount; ++other) {
+      if (!pairs_.contains({NameOf(one), NameOf(other)}))
+        missing.push_back(StrCat(NameOf(one), "+", NameOf(other)));
+    }
+  }
+  return missing;
+}
+
+}  // namespace quadraft::sim::everything

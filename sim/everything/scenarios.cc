@@ -1,0 +1,94 @@
+#include "sim/everything/scenarios.h"
+
+#include <memory>
+
+#include "sim/everything/workload.h"
+#include "sim/explore/cluster_scenario.h"
+#include "sim/workloads/rights_workload.h"
+
+namespace quadraft::sim {
+namespace everything {
+namespace {
+
+class EverythingScenario : public ClusterScenario {
+ public:
+  explicit EverythingScenario(const ScenarioContext& context)
+      : ClusterScenario(context, (*context.settings)["with.logins"] != 0 ? kFirstAdminToken : "") {
+    WorkloadOptions options;
+    for (size_t i = 0; i < kEncryption; ++i)
+      options.features[i] = settings()[RowOf(i).setting] != 0;
+    cluster().AdjustNodes([audits = options.features.test(kAudit)](node::NodeOptions* node) {
+      node->batches = {};
+      if (audits) node->audit.of = node::AuditTrailOptions::Of::kChanges;
+      node->audit.log.must = audits;
+    });
+    auto metadata = std::make_unique<MetadataLog>([this](NodeId id) { return RaftOf(id); });
+    options.metadata = metadata.get();
+    checkers().Add(std::move(metadata));
+    if (options.features[kBackups]) TakeIncrements(seconds(2));
+    options.succeeded_elsewhere = [this] {
+      return Features()
+          .set(kBackups, HasIncrements())
+          .set(kEncryption, cluster().sealed())
+          .set(kElastic, cluster().elastic());
+    };
+    options.clients.clients = static_cast<int>(settings()["everything.clients"]);
+    options.clients.think_max = milliseconds(settings()["everything.think-ms"]);
+    Add<Workload>(options);
+  }
+
+  // No older program can run in a cluster with these features.
+  void Configure(NodeId node, const ServerConfig& server) override {
+    ServerConfig current = server;
+    current.older_version = false;
+    ClusterScenario::Configure(node, current);
+  }
+};
+
+SettingTable MakeSettings() {
+  SettingTable rows = WithClusterSettings({
+      {"everything.clients", "clients", 1, 100, 4, [](Random& r) { return r.Between(4, 7); }},
+      {"everything.think-ms", "between two operations of a client, at most", 1, 10'000, 100,
+       [](Random& r) { return r.Between(40, 160); }},
+  });
+  for (SettingRow& row : rows) {
+    if (row.name == "replicas") row.draw = [](Random& r) { return int64_t{r.OneIn(3) ? 0 : 3}; };
+    if (row.name == "nodes") row.draw = [](Random& r) { return r.Between(3, 5); };
+    if (row.name == "shards") row.draw = [](Random& r) { return r.OneIn(2) ? 1 : r.Between(2, 4); };
+    if (row.name == "elastic.cuts") row.draw = [](Random& r) { return int64_t{r.OneIn(2)}; };
+    if (row.name == "elastic.repartitions")
+      row.draw = [](Random& r) { return int64_t{r.OneIn(4)}; };
+    if (row.name == "compaction") row.draw = DrawCompaction;
+    // The workload has its own sessions, and the model follows one cluster from its first entry on.
+    if (row.name == "session.of-ten" || row.name == "new-cluster" ||
+        row.name == "log.first-index") {
+      row.max = 0;
+      row.draw = nullptr;
+    }
+  }
+  for (size_t i = 0; i < kEncryption; ++i)
+    rows.push_back(
+        {RowOf(i).setting, RowOf(i).what, 0, 1, 0, [](Random& r) { return int64_t{!r.OneIn(3)}; }});
+  return rows;
+}
+
+const SettingTable& AllSettings() {
+  static const auto& table = *new SettingTable(MakeSettings());
+  return table;
+}
+
+std::unique_ptr<Scenario> Make(const ScenarioContext& context) {
+  return std::make_unique<EverythingScenario>(context);
+}
+
+}  // namespace
+}  // namespace everything
+
+std::vector<ScenarioRow> EverythingScenarios() {
+  return {{"everything",
+           "whole nodes with their default batching; a drawn subset of the features works on the "
+           "same data, and one model judges it",
+           5, 9, everything::AllSettings, everything::Make}};
+}
+
+}  // namespace quadraft::sim

@@ -1,0 +1,146 @@
+// The clients of `everything`. Each operation draws a user, a dataset and one of the run's features.
+// workload.cc has the table of operations, and writes.cc, reads.cc and administration.cc have its
+// rows.
+#ifndef QUADRAFT_SIM_EVERYTHING_WORKLOAD_H_
+#define QUADRAFT_SIM_EVERYTHING_WORKLOAD_H_
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/everything/features.h"
+#include "sim/everything/judge.h"
+#include "sim/protection/ledger_auditor.h"
+#include "sim/workloads/client_workload.h"
+
+namespace quadraft::sim::everything {
+
+struct WorkloadOptions {
+  ClientOptions clients{.operations_full_speed = 400};
+  Features features;
+  const MetadataLog* metadata = nullptr;
+  // Returns the features that have succeeded outside the workload.
+  std::function<Features()> succeeded_elsewhere;
+};
+
+class Workload : public ClientWorkload {
+ public:
+  Workload(WorkloadContext context, const WorkloadOptions& options);
+
+  void AskOnly(const std::vector<std::string>& addresses) override;
+  Status CheckHistory() const override { return judge_.CheckVersions(); }
+  std::string Summary() const override;
+  std::string_view history_model() const override { return ""; }
+
+ private:
+  static constexpr std::string_view kFurtherDatasets[] = {"a", "b"};
+  static constexpr Duration kRetryPause = milliseconds(200);
+  // The checks at the end repeat a request at most this often.
+  static constexpr int kFinalTries = 60;
+
+  // What one client remembers between its operations.
+  struct Memory {
+    // The position of the node that it asks, modulo the number of nodes.
+    size_t node = 0;
+    std::string session;
+    uint64_t sequence = 0;
+    // Its last commit in the session, which it may send again much later.
+    Write* committed = nullptr;
+    http::Request commit;
+    // Its copy of what `follower` sees, as of `cursor`.
+    Caller follower;
+    std::string cursor;
+    oracle::Dataset mirror;
+  };
+
+  // workload.cc
+  Task<void> Prepare(Client& client) override;
+  Task<void> Operate(Client& client) override;
+  Task<void> FinalReads(Client& client) override;
+  bool Has(Feature feature) const { return options_.features[feature]; }
+  Memory& MemoryOf(const Client& client) { return memories_[client.index()]; }
+  std::string DrawDataset(Random& random) const;
+  Outset Begin(Caller caller) const;
+  Outset DrawStart(Random& random) const;
+  // `target` may have a query string.
+  http::Request RequestOf(const Caller& caller, std::string method, std::string_view target,
+                          std::string body = {}) const;
+  // `kind` is "query" or "update".
+  http::Request SparqlRequest(const Caller& caller, std::string_view kind, std::string text) const;
+  // Each request has a connection of its own, so one client can send several at once.
+  Task<Answer> Send(Client& client, http::Request request, http::SendOptions options);
+  Task<Answer> Send(Client& client, http::Request request);
+  // Reports a refusal that neither a fault nor the caller's rights explain.
+  void CheckRefusal(const Outset& start, const Answer& answer, const Write* write = nullptr);
+  void NoteSuccess(const Caller& caller);
+  static Timestamp TimestampIn(const Answer& answer);
+  // Returns a member of the JSON body as text, which is empty if it is missing.
+  static std::string MemberIn(const Answer& answer, const char* name);
+
+  // writes.cc
+  Task<void> WriteOnce(Client& client);
+  Task<void> WriteBurst(Client& client);
+  Task<void> ChangeShapes(Client& client);
+  Task<void> Transact(Client& client);
+  Task<void> RepeatCommit(Client& client);
+  std::string DrawWritableGraph(const Caller& caller, Random& random) const;
+  Task<void> SendUpdate(Client& client, Outset start, Update update, bool may_use_session);
+  // Adds the headers of the client's session, if it has one or can open one. Returns true if so.
+  Task<bool> JoinSession(Client& client, http::Request* request);
+  // Sends an update or a commit, and repeats it in a session. Returns true if it was acknowledged.
+  Task<bool> Commit(Client& client, Write& write, http::Request request, bool in_session);
+  void TakeAcknowledgement(Write& write, const Answer& answer);
+
+  // reads.cc
+  Task<void> ReadOnce(Client& client);
+  Task<void> Search(Client& client);
+  Task<void> ReadPast(Client& client);
+  Task<void> FollowFeed(Client& client);
+  Task<void> FollowLiveQuery(Client& client);
+  // Returns the judged answer. `transaction` and `at` may be empty and zero.
+  Task<std::optional<oracle::Answer>> Query(Client& client, Outset start, Text query,
+                                            std::string transaction, Timestamp at);
+
+  // administration.cc
+  Task<Answer> AsAdmin(Client& client, std::string method, std::string target, std::string body);
+  Task<void> Establish(Client& client, std::string path, std::string body);
+  Task<void> CreateAdmin(Client& client);
+  Task<void> ChangeUser(Client& client);
+  Task<void> ChangeDataset(Client& client);
+  Task<void> ChangeEntailment(Client& client);
+  Task<void> ChangeIndex(Client& client);
+  Task<void> ChangeNamedFeed(Client& client);
+  Task<void> Erase(Client& client);
+  Task<void> Expire(Client& client);
+  Task<void> AuditLedger(Client& client);
+  // These return an error for as long as the cluster has not caught up.
+  Task<Status> ReadLedger(Client& client);
+  Task<Status> CheckSagas(Client& client);
+  Task<Status> CheckAuditLog(Client& client);
+  Task<Status> CheckDatasets(Client& client);
+
+  const WorkloadOptions options_;
+  const MetadataLog& metadata_;
+  std::vector<std::string> addresses_;
+  Judge judge_;
+  LedgerAuditor auditor_;
+  Features succeeded_;
+  std::map<int, Memory> memories_;
+  // The `Authorization` by the name of the token. The admin's has the empty name.
+  std::map<std::string, std::string> logins_;
+  // The names of the users' tokens, oldest first. Some are no longer valid.
+  std::vector<std::string> tokens_;
+  uint64_t names_ = 0;
+  // Without a login, a request in `ds` must see only the settings whose change was acknowledged.
+  size_t acknowledged_settings_ = 0;
+  std::vector<Timestamp> timestamps_;
+  // The acknowledged updates that have changed a graph of `ds`.
+  std::map<std::string, uint64_t> changes_of_graph_;
+  bool has_forced_erasure_ = false;
+};
+
+}  // namespace quadraft::sim::everything
+
+#endif  // QUADRAFT_SIM_EVERYTHING_WORKLOAD_H_
