@@ -467,6 +467,13 @@ constexpr Setting kOtherServers[] = {
      .while_running = true,
      .says = "Origins whose pages may read answers in a browser, comma-separated. Use * to allow "
              "all origins, or none to allow no origin."},
+    {.name = "enforce-shapes",
+     .type = kSwitch,
+     .standard = "true",
+     .of_cluster = true,
+     .while_running = true,
+     .says = "Storing quads in rdf4j:SHACLShapeGraph makes the cluster enforce them as shapes. "
+             "Turn it off beforehand if that must stay an ordinary graph."},
     {.name = "entailment",
      .standard = "none",
      .choices = "none, rdfs, owl2-rl",

@@ -11,6 +11,7 @@
 #include "node/http/settings_page.h"
 #include "node/http/shards_page.h"
 #include "node/placement/replicas_setting.h"
+#include "node/txn/schema_guard.h"
 #include "sparql/protocol/form.h"
 
 namespace quadraft::node {
@@ -98,6 +99,13 @@ void AdminHandler::SettingsPage(http::Request request, http::ResponseWriter writ
         "older programs would answer without inference; run `quadraft upgrade finalize` first");
     return RespondError(writer, refusal, accept);
   }
+  if (name == "enforce-shapes" && change->value == EncodeSettingValue({"false"}) &&
+      EnforcesShapes(parts_.shards.system().state().records())) {
+    const Status refusal = FailedPrecondition(
+        "nothing was done: this cluster has stored shapes, so that graph cannot become an ordinary "
+        "one again; DROP it to end the validation");
+    return RespondError(writer, refusal, accept);
+  }
   if (name == "replicas") {
     if (const Status allowed = CheckReplicasChange(parts_.shards, *change); !allowed.ok())
       return RespondError(writer, allowed, accept);
@@ -154,7 +162,8 @@ Task<void> AdminHandler::FinalizeUpgrade(bool dry_run, std::string accept,
   if (parts_.queries != nullptr && !parts_.storage.is_witness() &&
       parts_.replicas.formats() < kFormatsWithApplications) {
     const MonotonicTime deadline = parts_.env.clock().Now() + kReservedGraphsTimeout;
-    done = co_await CheckNoReservedGraph(*parts_.snapshots, *parts_.queries, deadline);
+    done = co_await CheckNoReservedGraph(*parts_.snapshots, *parts_.queries, deadline,
+                                         parts_.settings.Switch("enforce-shapes"));
   }
   if (done.ok() && dry_run) {
     done = co_await parts_.upgrade.CheckFinalize();

@@ -17,7 +17,7 @@ inline constexpr Duration kReservedGraphsTimeout = seconds(30);
 // Reads the names of all graphs, whatever rights the operator has. Returns FailedPrecondition if
 // one is reserved, and Unavailable if a shard cannot be read by the deadline.
 Task<Status> CheckNoReservedGraph(ReadSnapshots& snapshots, Queries& queries,
-                                  MonotonicTime deadline);
+                                  MonotonicTime deadline, bool reserves_shapes_graph = false);
 
 }  // namespace quadraft::node
 

@@ -66,7 +66,9 @@ Task<Status> SchemaCache::Enable(std::string random_text, MonotonicTime deadline
   if (parts_.metadata == nullptr || parts_.shards.system().formats() < kFormatsWithApplications) {
     co_return FailedPrecondition(
         "nothing was done: older programs would not enforce the shapes in <",
-        sparql::shacl::kShapesRoot, ">; run `quadraft upgrade finalize` first");
+        sparql::shacl::kShapesRoot,
+        ">; run `quadraft upgrade finalize` first, or turn enforce-shapes off to use it as an "
+        "ordinary graph");
   }
   ReadRequest request{.read_set = WholeDataset(), .deadline = deadline};
   StatusOr<ReadSnapshot> snapshot = co_await parts_.snapshots.Take(std::move(request));

@@ -11,6 +11,8 @@
 #include "core/rdf/internal_graph.h"
 #include "node/auth/access.h"
 #include "node/auth/readable_graphs.h"
+#include "node/base/service.h"
+#include "node/cluster/cluster_metadata.h"
 #include "node/query/dataset_work.h"
 #include "node/update/prepared_commit.h"
 #include "node/update/stored_names.h"
@@ -45,6 +47,15 @@ bool IsExemptFromShapes(const proto::MutationRequest& request, const Evaluated& 
 bool IsCommitWith(bool OptimisticCommit::* flag, const PendingUpdate& update) {
   const auto& optimistic = (**update.change)->optimistic;
   return optimistic != nullptr && optimistic->commit.*flag;
+}
+
+// Returns true if a write to the shapes graph does not turn shapes on. An upgraded cluster keeps the
+// rules of its earlier release until the finalization. One that names no formats may be new.
+bool IsOrdinaryGraph(const SchemaCache::Parts& parts) {
+  const Shard& system = parts.shards.system();
+  return !parts.resources.rules->Switch("enforce-shapes") ||
+         (system.formats() < kFormatsWithApplications &&
+          system.state().records().Find(kFormatsRecord) != nullptr);
 }
 
 // Decodes only the predicates and the graphs of a write set.
@@ -257,6 +268,10 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::CheckInDataset(PendingUpdate& upd
 Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Enable(const PendingUpdate& update,
                                                       const auth::Rights* rights) {
   if (IsBatch(update)) co_return MembersMustGoAlone();
+  const Status fresh = co_await parts_.shards.system().Freshen(update.deadline);
+  if (!fresh.ok()) co_return Unavailable(fresh.message());
+  if (enabled()) co_return Next::kEvaluateAgain;
+  if (IsOrdinaryGraph(parts_)) co_return Next::kCommit;
   if (rights != nullptr && !rights->graphs.Anywhere(auth::kManage))
     co_return GraphRefusal(rights->graphs, auth::kManage, shacl::kShapesRoot);
   const std::shared_ptr<SchemaCache> cache = CacheOf("");
@@ -415,7 +430,8 @@ void ShapeChecks::Widen(PendingUpdate& update) const {
 
 Task<Status> ShapeChecks::DryRun(Evaluated done, std::shared_ptr<const auth::Rights> rights,
                                  MonotonicTime deadline) {
-  if (!enabled() && !shacl::InsertsIntoShapesRoot(done.effect.writes)) co_return OkStatus();
+  if (!enabled() && (IsOrdinaryGraph(parts_) || !shacl::InsertsIntoShapesRoot(done.effect.writes)))
+    co_return OkStatus();
   if (IsExemptFromShapes(proto::MutationRequest(), done)) co_return OkStatus();
   JobPtr job;
   do {
