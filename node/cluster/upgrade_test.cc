@@ -59,6 +59,47 @@ TEST_F(UpgradeTest, ClusterFoundedWithAnOlderProgramWaitsForTheOperator) {
   EXPECT_FALSE(FinalizedAfter(seconds(10)));
 }
 
+TEST_F(UpgradeTest, NewNodeIsReadyOnlyOnceItIsFinalized) {
+  Found(1, {.disk = {.sync_latency = milliseconds(20)}});
+  const http::Request ready{.method = "GET", .path = "/readyz"};
+  while (cluster_->Call(NodeId{1}, ready).value_or(http::Response{.status = 0}).status != 200)
+    ASSERT_LT(cluster_->world().now(), seconds(5));
+  EXPECT_TRUE(FinalizedAfter(Duration(0)));
+}
+
+TEST_F(UpgradeTest, UpgradedClusterKeepsItsShapesGraphAndItsDistinctIndexes) {
+  held_back_speaks_ = replica::kWireVersionReleased;
+  Found(3);
+  Write();
+  cluster_->world().RunFor(seconds(1));
+  held_back_speaks_ = replica::kWireVersion;
+  cluster_->process(kThird).Crash();
+  cluster_->process(kThird).Start();
+  cluster_->world().RunFor(seconds(3));
+  // Release 3195bf9c has named its formats.
+  cluster_->node(cluster_->leader().value_or(kThird))
+      ->shards()
+      .system()
+      .Propose(txn::EncodeRecordChanges({{"formats", "15"}}), [](const auto&) {});
+  cluster_->world().RunFor(seconds(1));
+  const auto ask = [this](std::string method, std::string path, std::string body = {}) {
+    return cluster_
+        ->Call(NodeId{1},
+               {.method = std::move(method), .path = std::move(path), .body = std::move(body)})
+        .value();
+  };
+  const std::string ill_formed =
+      "INSERT DATA { GRAPH <http://rdf4j.org/schema/rdf4j#SHACLShapeGraph> { [] "
+      "<http://www.w3.org/ns/shacl#targetNode> 1 ; <http://www.w3.org/ns/shacl#minLength> 'x' } }";
+  EXPECT_EQ(cluster_->Update(NodeId{1}, ill_formed)->status, 200);
+  EXPECT_NE(ask("POST", "/upgrade").body.find("enforce-shapes"), std::string::npos);
+  ASSERT_EQ(ask("PUT", "/settings/enforce-shapes", "false").status, 200);
+  ASSERT_EQ(ask("POST", "/upgrade").status, 200);
+  EXPECT_EQ(cluster_->Update(NodeId{1}, ill_formed)->status, 200);
+  EXPECT_NE(ask("GET", "/settings").body.find(R"("batch-updates", "value": false)"),
+            std::string::npos);
+}
+
 // The node leads as soon as it starts, and applies its log only after a slow sync. Until then it
 // has neither quads nor sessions, like a new cluster.
 TEST_F(UpgradeTest, RestartedNodeThatHasNotReplayedItsLogIsNotNew) {

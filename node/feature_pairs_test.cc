@@ -1,0 +1,329 @@
+// Each case uses two features together, where one of them could forget the other.
+#include <gtest/gtest.h>
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "node/testing/burst.h"
+#include "node/testing/compliance_bed.h"
+#include "node/testing/elastic_cluster.h"
+#include "node/testing/feed_clients.h"
+#include "node/testing/privacy_bed.h"
+#include "node/testing/transaction_client.h"
+#include "node/testing/variants.h"
+#include "store/testing/file_search.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr std::string_view kPairPrologue =
+    "PREFIX : <urn:> PREFIX sh: <http://www.w3.org/ns/shacl#> "
+    "PREFIX rdfs: <http://www.w3.org/2000/01/rdf-schema#> "
+    "PREFIX shapes: <http://rdf4j.org/schema/rdf4j#SHACLShapeGraph> ";
+constexpr std::string_view kOneValueShape =
+    "GRAPH shapes: { :S sh:targetSubjectsOf :v ; sh:path :v ; sh:maxCount 1 }";
+
+std::string InsertionOf(std::string_view data) {
+  return StrCat(kPairPrologue, "INSERT DATA { ", data, " }");
+}
+
+testing::AssertionResult Says(const http::Response& response, int status,
+                              std::string_view text = {}) {
+  if (response.status == status && response.body.find(text) != std::string::npos)
+    return testing::AssertionSuccess();
+  return testing::AssertionFailure() << response.status << " " << response.body;
+}
+
+size_t FilesWithText(SimCluster& cluster, std::string_view text) {
+  size_t files = 0;
+  for (const NodeId id : cluster.all_nodes())
+    files += store::SearchFiles(cluster.process(id).env()->disk(), text).value().size();
+  return files;
+}
+
+class FeaturePairsTest : public testing::Test {
+ protected:
+  void SetUp() override { ASSERT_TRUE(AwaitTransactions(cluster_)); }
+  void Create(std::string_view dataset) {
+    ASSERT_TRUE(Says(bed_.Ask("POST", StrCat("/$/datasets?dbName=", dataset)), 200));
+  }
+  http::Response InsertIn(std::string_view dataset, std::string_view data,
+                          http::Headers headers = {}) {
+    headers.emplace_back("content-type", "application/sparql-update");
+    return bed_.Ask("POST", StrCat("/", dataset, "/update"), InsertionOf(data), std::move(headers));
+  }
+  // Raises a counter from many clients at once, and returns the number of distinct timestamps.
+  size_t CommitsOfIncrements(size_t count) {
+    const std::string text = StrCat(kPairPrologue,
+                                    "DELETE { :c :n ?n } INSERT { :c :n ?m . :a :no ?m . :b :no ?m "
+                                    ". :d :no ?m } WHERE { :c :n ?n BIND(?n + 1 AS ?m) }");
+    std::set<std::string> timestamps;
+    for (const http::Response& done :
+         SendBurst(cluster_, NodeId{1}, std::vector(count, SimCluster::UpdateRequest(text)))) {
+      EXPECT_TRUE(Says(done, 200));
+      timestamps.insert(PrivacyBed::Field(done, "log_index"));
+    }
+    return timestamps.size();
+  }
+
+  SimCluster cluster_{1};
+  PrivacyBed bed_{&cluster_};
+};
+
+TEST_F(FeaturePairsTest, CommitInAFurtherDatasetIsRepeatedAfterARestart) {
+  Create("b");
+  const std::string session = PrivacyBed::Field(bed_.Ask("POST", "/sessions"), "session");
+  const TransactionClient open(cluster_, NodeId{1}, "", {{"quadraft-dataset", "b"}});
+  ASSERT_TRUE(Says(open.Update(InsertionOf(":a :p 1")), 204));
+  const TransactionClient commit =
+      open.With({{"quadraft-session", session}, {"quadraft-sequence", "1"}});
+  const http::Response first = commit.Commit();
+  cluster_.process(NodeId{1}).Crash();
+  cluster_.process(NodeId{1}).Start();
+  cluster_.world().RunFor(seconds(3));
+  const http::Response again = commit.Commit();
+  EXPECT_TRUE(Says(again, 200, first.body));
+  EXPECT_EQ(http::Find(again.headers, "quadraft-outcome"), "repeated");
+}
+
+TEST_F_IN(kElasticVariant, FeaturePairsTest, IncrementsShareACommitOnlyIfNothingWouldMissOne) {
+  ASSERT_EQ(bed_.Insert(":c :n 0"), 200);
+  EXPECT_LT(CommitsOfIncrements(12), 12u);
+  ASSERT_TRUE(Says(bed_.Ask("PUT", "/feeds/all"), 201));
+  EXPECT_EQ(CommitsOfIncrements(12), 12u);
+  ASSERT_LT(bed_.Ask("DELETE", "/feeds/all").status, 300);
+  ASSERT_TRUE(Says(bed_.Ask("PUT", "/settings/batch-updates", "false"), 200));
+  EXPECT_EQ(CommitsOfIncrements(12), 12u);
+}
+
+TEST_F_IN(kElasticVariant, FeaturePairsTest, SagasOnOneCounterTakeTurns) {
+  constexpr int kSagas = 150;
+  ASSERT_EQ(bed_.Insert(":c :n 0"), 200);
+  const std::string step =
+      "DELETE { :c :n ?n } INSERT { :c :n ?m . $subject :no ?m } WHERE { :c :n ?n BIND(?n + 1 AS "
+      "?m) }";
+  ASSERT_LT(bed_.Ask("PUT", "/sagas/count",
+                     StrCat(R"({"steps": [{"name": "a", "do": {"update": ")", kPairPrologue, step,
+                            R"("}}]})"))
+                .status,
+            300);
+  ASSERT_LT(bed_.Ask("PUT", "/triggers/t", R"({"saga": "count", "predicate": "<urn:go>"})").status,
+            300);
+  std::string matches;
+  for (int i = 0; i < kSagas; ++i) StrAppend(&matches, ":s", i, " :go 1 . ");
+  ASSERT_EQ(bed_.Insert(matches), 200);
+  cluster_.world().RunFor(seconds(15));
+  EXPECT_EQ(cluster_.Select(NodeId{1}, "SELECT ?n { <urn:c> <urn:n> ?n }"), StrCat(kSagas, "\n"));
+  constexpr std::string_view kMetric = "\nquadraft_update_conflicts_total ";
+  int conflicts = 0;
+  for (const NodeId id : cluster_.all_nodes()) {
+    bed_.node = id;
+    const std::string metrics = bed_.Ask("GET", "/metrics").body;
+    conflicts += std::stoi(metrics.substr(metrics.find(kMetric) + kMetric.size()));
+  }
+  EXPECT_LT(conflicts, 5 * kSagas);
+}
+
+TEST_F(FeaturePairsTest, FollowerThatWasCutOffInfersByThePresentSettings) {
+  Create("b");
+  const NodeId behind = cluster_.follower();
+  cluster_.world().RunFor(seconds(1));
+  bed_.node = cluster_.leader().value_or(NodeId{1});
+  cluster_.Isolate(behind);
+  ASSERT_TRUE(Says(bed_.Ask("PUT", "/$/datasets/b?entailment=rdfs"), 200));
+  cluster_.world().RunFor(seconds(3));
+  ASSERT_TRUE(Says(InsertIn("b", ":x a :A . :A rdfs:subClassOf :B"), 200));
+  std::vector<http::Request> requests = {
+      SimCluster::QueryRequest("ASK { <urn:x> a <urn:B> }", "", "application/json"),
+      SimCluster::UpdateRequest("INSERT { <urn:x> <urn:seen> 1 } WHERE { <urn:x> a <urn:B> }")};
+  for (http::Request& request : requests) request.path = "/b";
+  cluster_.world().After(milliseconds(200), [&] { cluster_.Reconnect(behind); });
+  const std::vector<http::Response> answers = SendBurst(cluster_, behind, requests);
+  EXPECT_TRUE(Says(answers[0], 200, "true"));
+  EXPECT_TRUE(Says(answers[1], 200, "\"inserted\": 1"));
+}
+
+TEST_IN(kClassicVariants, FeaturePairsOfWitness, UpdateFollowsTheSettingsOfTheCluster) {
+  SimCluster cluster(1, 2, {}, 1,
+                     [](NodeId id, NodeOptions* options) { options->witness = id == NodeId{3}; });
+  ASSERT_TRUE(cluster.WaitForLeader());
+  cluster.world().RunFor(seconds(2));
+  PrivacyBed bed(&cluster);
+  ASSERT_TRUE(Says(bed.Ask("POST", "/members?witness=3@h3:7000"), 200));
+  for (const auto& [name, value] : {std::pair("entailment", "rdfs"),
+                                    {"union-default-graph", "true"},
+                                    {"union-in-updates", "true"}})
+    ASSERT_TRUE(Says(bed.Ask("PUT", StrCat("/settings/", name), value), 200));
+  ASSERT_TRUE(Says(bed.Update(InsertionOf("GRAPH :g { :x a :A . :A rdfs:subClassOf :B }")), 200));
+  bed.node = NodeId{3};
+  EXPECT_TRUE(Says(bed.Update("INSERT { ?s :seen 1 } WHERE { ?s a :B }"), 200, "\"inserted\": 1"));
+}
+
+TEST_F(FeaturePairsTest, LiveQueryFollowsARecreatedDatasetAndSurvivesAnOutage) {
+  FeedClients clients(cluster_);
+  Create("e");
+  FeedListener& live = clients.NewListener(
+      "/e/sparql", "query=" + http::PercentEncode("SELECT ?s { ?s <urn:p> ?o }"));
+  const NodeId follower = cluster_.follower();
+  live.Connect(follower);
+  clients.Settle();
+  // The follower hears of the drop and the creation at once.
+  bed_.node = cluster_.leader().value_or(NodeId{1});
+  cluster_.Isolate(follower);
+  ASSERT_TRUE(Says(bed_.Ask("DELETE", "/$/datasets/e"), 200));
+  Create("e");
+  cluster_.Reconnect(follower);
+  for (const char* subject : {"urn:a", "urn:b", "urn:c"}) {
+    ASSERT_TRUE(Says(InsertIn("e", StrCat("<", subject, "> :p 1")), 200));
+    cluster_.world().RunFor(seconds(2));
+    EXPECT_NE(live.Last("delta").find(subject), std::string::npos) << live.bytes;
+  }
+  cluster_.Isolate(follower);
+  live.Connect(follower);
+  clients.Settle();
+  EXPECT_EQ(live.status, 200);
+  EXPECT_NE(live.Last("end").find("503"), std::string::npos) << live.bytes;
+}
+
+TEST_F(FeaturePairsTest, CompactionErasesADatasetThatWasJustDropped) {
+  Create("b");
+  std::string triples;
+  for (int i = 0; i < 300; ++i)
+    StrAppend(&triples, "GRAPH :g", i, " { :s :p 'the tenant has left' } ");
+  ASSERT_TRUE(Says(InsertIn("b", triples), 200));
+  ASSERT_TRUE(Says(bed_.Ask("DELETE", "/$/datasets/b"), 200));
+  ASSERT_EQ(bed_.Compact(), "done");
+  EXPECT_EQ(FilesWithText(cluster_, "the tenant has left"), 0u);
+}
+
+TEST_F(FeaturePairsTest, CompactionErasesTheSlowQueries) {
+  ASSERT_TRUE(Says(bed_.Ask("PUT", "/settings/slow-query", "0"), 200));
+  cluster_.Select(NodeId{1}, "SELECT * { <urn:ann> ?p ?o }");
+  ASSERT_TRUE(Says(bed_.Ask("GET", "/queries/slow"), 200, "urn:ann"));
+  ASSERT_EQ(bed_.Compact(), "done");
+  EXPECT_FALSE(Says(bed_.Ask("GET", "/queries/slow"), 200, "urn:ann"));
+}
+
+TEST_F(FeaturePairsTest, ForcedErasurePrevailsOverTheShapesOfATenant) {
+  Create("a");
+  ASSERT_TRUE(Says(InsertIn("a",
+                            ":order :for :ann GRAPH shapes: { :S sh:targetNode :order ; sh:path "
+                            ":for ; sh:minCount 1 }"),
+                   200));
+  ASSERT_EQ(bed_.Insert(":ann :age 30"), 200);
+  EXPECT_TRUE(Says(bed_.Erase("subject=urn:ann"), 409, "the dataset a "));
+  EXPECT_TRUE(Says(bed_.Erase("subject=urn:ann", "dry-run=true"), 200, "\"dataset\": \"a\""));
+  EXPECT_EQ(bed_.Quads().size(), 1u);
+  EXPECT_TRUE(Says(bed_.Erase("subject=urn:ann", "force=true"), 200, "<urn:order>"));
+  EXPECT_EQ(bed_.Quads().size(), 0u);
+  EXPECT_TRUE(Says(InsertIn("a", ":order :for :bob"), 200));
+}
+
+TEST_F(FeaturePairsTest, ShapesOfAnotherDatasetLeaveOlderQuadsOfTheFirstAlone) {
+  ASSERT_TRUE(Says(bed_.Ask("PUT", "/settings/enforce-shapes", "false"), 200));
+  ASSERT_TRUE(Says(InsertIn("ds", StrCat(":a :v 1, 2 ", kOneValueShape)), 200));
+  ASSERT_TRUE(Says(bed_.Ask("DELETE", "/settings/enforce-shapes"), 200));
+  Create("b");
+  ASSERT_TRUE(Says(InsertIn("b", kOneValueShape), 200));
+  ASSERT_TRUE(Says(InsertIn("b", "GRAPH shapes: { :S sh:minCount 1 }"), 200));
+  EXPECT_TRUE(Says(InsertIn("b", ":a :v 1, 2"), 409));
+  EXPECT_TRUE(Says(InsertIn("ds", ":a :v 3"), 200));
+  EXPECT_TRUE(Says(InsertIn("ds", kOneValueShape), 409));
+  ASSERT_TRUE(Says(bed_.Update("CLEAR DEFAULT"), 200));
+  ASSERT_TRUE(Says(InsertIn("ds", kOneValueShape), 200));
+  EXPECT_TRUE(Says(InsertIn("ds", ":a :v 1, 2"), 409));
+  EXPECT_TRUE(Says(bed_.Ask("PUT", "/settings/enforce-shapes", "false"), 412));
+}
+
+TEST_IN(kElasticVariant, FeaturePairsOfRecovery, ShapesOutliveTheShardOfTheirVersion) {
+  ElasticCluster cluster(1, {.nodes = 4, .shards = 4, .replicas = 1});
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  cluster.world().RunFor(seconds(3));
+  const size_t position =
+      cluster.node(NodeId{1})->shards().map().Of(rdf::Term::Iri("urn:quadraft:schema"));
+  const placement::ShardRow lost = cluster.directory().shards[position];
+  PrivacyBed bed(&cluster);
+  bed.node = NodeId(lost.voters.front().value() % 4 + 1);
+  const std::string shape = cluster.SubjectIn((position + 1) % 4);
+  ASSERT_TRUE(Says(
+      bed.Update(InsertionOf(StrCat("GRAPH shapes: { ", shape,
+                                    " sh:targetSubjectsOf :v ; sh:path :v ; sh:maxCount 1 }"))),
+      200));
+  cluster.process(lost.voters.front()).Crash();
+  cluster.world().RunFor(seconds(10));
+  ASSERT_TRUE(Says(bed.Ask("POST", StrCat("/shards/", lost.id, "/recover?empty=true")), 200));
+  cluster.world().RunFor(seconds(15));
+  EXPECT_TRUE(Says(bed.Update(InsertionOf(":a :v 1, 2")), 409));
+  EXPECT_TRUE(Says(bed.Update(InsertionOf(":a :v 1")), 200));
+}
+
+TEST_F(FeaturePairsTest, ConditionsHoldBesideOtherDatasets) {
+  Create("b");
+  ASSERT_EQ(bed_.Insert(":a :p 1"), 200);
+  EXPECT_TRUE(Says(InsertIn("b", ":a :p 1", {{"if-match", "*"}}), 412));
+  EXPECT_TRUE(Says(InsertIn("b", ":a :p 1", {{"if-none-match", "*"}}), 200));
+  const std::string tag(http::Find(bed_.Ask("GET", "/b/store?all").headers, "etag"));
+  cluster_.world().RunFor(seconds(3));
+  EXPECT_TRUE(Says(InsertIn("b", ":a :p 2", {{"if-match", tag}}), 200));
+  EXPECT_TRUE(Says(InsertIn("b", ":a :p 3", {{"if-match", tag}}), 412));
+  cluster_.Isolate(bed_.node);
+  EXPECT_TRUE(Says(bed_.Ask("GET", "/$/datasets/new"), 503));
+}
+
+TEST(FeaturePairsOfRights, TokenEndsWithItsUser) {
+  ComplianceBed bed;
+  const http::Headers kim = bed.AddUser("kim", "reader");
+  ASSERT_EQ(bed.Graphs(kim), "urn:a urn:b");
+  bed.Must("DELETE", "/users/kim");
+  bed.Must("PUT", "/users/kim", R"({"role": "reader"})");
+  EXPECT_EQ(bed.Graphs(kim), "401");
+}
+
+TEST(FeaturePairsOfRights, ShapesStayWithinTheRightsOfTheWriter) {
+  ComplianceBed bed;
+  http::Headers kim = bed.AddUser("kim", "none");
+  for (const char* grant : {"manage graph urn:a", "read graph urn:b",
+                            "read,insert graph http://rdf4j.org/schema/rdf4j#SHACLShapeGraph"})
+    bed.Grant("kim", StrCat("allow ", grant));
+  kim.emplace_back("content-type", "application/sparql-update");
+  EXPECT_TRUE(
+      Says(bed.Ask(kim, "POST", "/update", InsertionOf("GRAPH shapes: { :a sh:shapesGraph :b }")),
+           403, "manage in <urn:b>"));
+  ASSERT_EQ(
+      bed.Update(bed.root,
+                 InsertionOf("GRAPH :hidden { :patient :doctor :d } GRAPH shapes: { :S "
+                             "sh:targetSubjectsOf :doctor ; sh:sparql [ sh:select 'SELECT $this "
+                             "?failure { $this <urn:doctor> ?d . ?d <urn:gone> ?failure }' ] }")),
+      200);
+  for (const char* target : {"/update", "/update?dry-run=true"}) {
+    const http::Response refusal =
+        bed.Ask(kim, "POST", target, InsertionOf("GRAPH :a { :d :gone true }"));
+    EXPECT_TRUE(Says(refusal, 400, "further graphs"));
+    EXPECT_FALSE(Says(refusal, 400, "patient"));
+  }
+}
+
+TEST(FeaturePairsOfRights, AuditHasReadsUnderInference) {
+  ComplianceBed bed;
+  bed.Select(bed.AddUser("kim", "reader"),
+             "SELECT * { GRAPH <http://www.ontotext.com/explicit> { ?s ?p ?o } }",
+             "entailment=rdfs&union-default-graph=true");
+  EXPECT_EQ(ComplianceBed::UsesIn(bed.Report("urn:a")), "kim read 1\nroot changed 1\n");
+}
+
+TEST(FeaturePairsOfRights, AuditHasRefusalsButNoTermsOfTheData) {
+  ComplianceBed bed(
+      [](NodeId, NodeOptions* options) { options->audit.of = AuditTrailOptions::Of::kChanges; });
+  bed.Must("POST", "/$/datasets?dbName=b");
+  EXPECT_TRUE(Says(bed.Ask(bed.AddUser("kim", "reader"), "GET", "/b/store?graph=urn:a"), 404));
+  ASSERT_EQ(bed.Update(bed.root, InsertionOf(kOneValueShape)), 200);
+  ASSERT_EQ(bed.Update(bed.root, InsertionOf(":annabel :v 1, 2")), 409);
+  bed.root.emplace_back("quadraft-dataset", "b");
+  EXPECT_EQ(ComplianceBed::UsesIn(bed.Report("urn:a")), "kim refused 1\n");
+  EXPECT_EQ(FilesWithText(bed.cluster, "would violate the shapes"), 1u);
+  EXPECT_EQ(FilesWithText(bed.cluster, "annabel"), 0u);
+}
+
+}  // namespace
+}  // namespace quadraft::node
