@@ -163,6 +163,7 @@ StatusOr<std::string> ChainReader::Add(size_t link, const BackupRecord& record) 
     passes_moment_ = stream.index.value() > moment_.at.value();
     keeps_metadata_ = passes_moment_ && !moment_.takes_later_metadata;
     tables_ = keeps_metadata_ ? tables_.OwnedBy(TableOwner::kGroup) : tables_.Emptied();
+    later_ = tables_.Emptied();
   }
   if (record.kind != BackupRecordKind::kChunk) return std::string();
   QR_ASSIGN_OR_RETURN(const std::optional<QuadChunk> quads, ParseQuadChunk(record.bytes));
@@ -186,6 +187,7 @@ StatusOr<std::string> ChainReader::AddQuads(size_t link, const QuadChunk& chunk)
     for (size_t i = 0; i < terms.size(); ++i) numbers[i] = builder.AddEncodedTerm(terms[i]);
     if (there == (later.size() % 2 == 0)) {
       builder.Insert(numbers);
+      if (keeps_metadata_ && chooser_ != nullptr) chooser_->NoteQuad(terms);
     } else {
       builder.Delete(numbers);
     }
@@ -200,16 +202,23 @@ Status ChainReader::AddTable(std::string_view chunk) {
   QR_ASSIGN_OR_RETURN(SnapshotChunk decoded, DecodeSnapshotChunk(chunk));
   const std::optional<SnapshotTableRows> rows = TableRowsOf(std::move(decoded));
   if (!rows) return OkStatus();
-  QR_ASSIGN_OR_RETURN(SideTable* const table, tables_.Find(rows->table));
+  QR_ASSIGN_OR_RETURN(SideTable * table, tables_.Find(rows->table));
   const SideTable::Traits traits = table->traits();
-  if (!traits.in_backups || (keeps_metadata_ && traits.owner == TableOwner::kGroup))
-    return OkStatus();
+  if (!traits.in_backups) return OkStatus();
+  if (keeps_metadata_ && traits.owner == TableOwner::kGroup) {
+    QR_ASSIGN_OR_RETURN(table, later_.Find(rows->table));
+  }
   for (const std::string& row : rows->encoded) QR_RETURN_IF_ERROR(table->RestoreFromBackup(row));
   return OkStatus();
 }
 
 StatusOr<std::vector<std::string>> ChainReader::LastChunks() {
   QR_RETURN_IF_ERROR(tables_.RewindTo(moment_.at));
+  if (keeps_metadata_ && chooser_ != nullptr) {
+    const std::vector<txn::RecordChange> changes =
+        chooser_->Choose(tables_.records(), later_.records());
+    if (!changes.empty()) QR_RETURN_IF_ERROR(tables_.records().Apply(changes));
+  }
   const GraphMeta meta{.applied_index = LogIndex(moment_.at.value()),
                        .applied_term = RaftTerm{1},
                        .quad_count = moment_.content.quads,

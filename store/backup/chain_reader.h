@@ -17,6 +17,7 @@
 #ifndef QUADRAFT_STORE_BACKUP_CHAIN_READER_H_
 #define QUADRAFT_STORE_BACKUP_CHAIN_READER_H_
 
+#include <array>
 #include <cstdint>
 #include <limits>
 #include <map>
@@ -101,6 +102,20 @@ class ChainReader {
               FingerprintOf fingerprint = &Fingerprint,
               KeyedTableKinds keyed_tables = kProductTables);
 
+  // Records have no timestamps, so a moment within an increment lies between two sets of them. A
+  // subclass decides from the quads which of the later records the moment needs.
+  class RecordChooser {
+   public:
+    virtual ~RecordChooser() = default;
+    // Gets the encoded terms of each quad of that increment which exists at the moment.
+    virtual void NoteQuad(const std::array<std::string_view, 4>& terms) = 0;
+    // Returns the changes that turn the `earlier` records into those of the moment.
+    virtual std::vector<txn::RecordChange> Choose(const txn::RecordTable& earlier,
+                                                  const txn::RecordTable& later) = 0;
+  };
+  // `chooser` must outlive this object. Without one, the moment gets the earlier records.
+  void Use(RecordChooser* chooser) { chooser_ = chooser; }
+
   std::string FirstChunk();
   // Returns the chunk that takes the record's place, or an empty string. The quads after a kStream
   // record may repeat earlier ones, and then replace them. Returns FailedPrecondition for the rows
@@ -129,6 +144,9 @@ class ChainReader {
   // The shards' tables come from the stream at hand, and are rewound in the end. The system group's
   // have no timestamps, so they usually come from the last stream before the moment.
   SideTables tables_;
+  // These are the system group's tables that were passed over.
+  SideTables later_ = tables_.Emptied();
+  RecordChooser* chooser_ = nullptr;
 };
 
 }  // namespace quadraft::store

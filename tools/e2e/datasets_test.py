@@ -194,6 +194,36 @@ def check_erasure_and_backups(stack, cluster):
     expect(rows(whole, "ds"), titles("ds"))
 
 
+def check_restore_to_a_moment(stack, program):
+    """Only the later of two backups has the records that the quads of the moment need."""
+    cluster, restored = Cluster(stack, program, 1), Cluster(stack, program, 1)
+    for one in (cluster, restored):
+        one.found(1, "--shards", "2", "--replicas", "1")
+    backups = str(cluster.folder / "backups")
+    run(cluster, "dataset", "create", "again")
+    run(cluster, "backup", "create", backups)
+    run(cluster, "dataset", "drop", "again", "--yes")
+    for name in ("again", "hr", "brief"):
+        run(cluster, "dataset", "create", name)
+        must(cluster, name, f"INSERT DATA {{ :a :title '{name} one' GRAPH :g {{ :b :title '{name} two' }} }}")
+    run(cluster, "ledger", "create", "books", "--all-graphs")
+    cluster.text(1, "GET", "/ledgers/books/checkpoint")
+    run(cluster, "merge", "create", "urn:quadraft:merge:notes")
+    shapes = "INSERT DATA { GRAPH root: { :S sh:targetNode :a ; sh:path :title ; sh:maxCount 1 } }"
+    moment = json.loads(must(cluster, "hr", shapes).text)["log_index"]
+    must(cluster, "hr", "DROP ALL")
+    run(cluster, "dataset", "drop", "brief", "--yes")
+    run(cluster, "backup", "create", backups)
+
+    restored.run("backup", "restore", backups, "--to-index", str(moment), "--into", restored.endpoints())
+    for name in ("again", "hr", "brief"):
+        expect(rows(restored, name), titles(name))
+    expect(rows(restored, "ds"), [])
+    expect(update(restored, "hr", "INSERT DATA { :a :title 'more' }").status, 409)
+    restored.text(1, "GET", "/ledgers/books/checkpoint")
+    must(restored, "ds", "INSERT DATA { GRAPH <urn:quadraft:merge:notes> { :a :p 1 } }")
+
+
 def check_drop(cluster):
     def stored():
         return sum(cluster.metric(node, "quadraft_dropped_dataset_quads_total") for node in cluster.nodes())
@@ -255,6 +285,8 @@ def check_rights(cluster):
 
 
 def main():
+    with contextlib.ExitStack() as stack:
+        check_restore_to_a_moment(stack, sys.argv[1])
     for size, flags in ((1, ()), (3, ("--shards", "4", "--replicas", "1"))):
         with contextlib.ExitStack() as stack:
             cluster = Cluster(stack, sys.argv[1], size)

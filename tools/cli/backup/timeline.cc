@@ -1,11 +1,13 @@
 #include "tools/cli/backup/timeline.h"
 
 #include <algorithm>
+#include <iostream>
 #include <optional>
 #include <tuple>
 #include <utility>
 
 #include "store/backup/increment_maker.h"
+#include "tools/cli/backup/moment_records.h"
 
 namespace quadraft::cli {
 namespace {
@@ -227,6 +229,8 @@ Task<Status> ReadChain(BackupStore& store, const std::vector<Link>& links,
     QR_CO_RETURN_IF_ERROR(co_await std::move(read));
   }
   store::ChainReader reader(moment, copied);
+  MomentRecords records;
+  reader.Use(&records);
   const std::string first = reader.FirstChunk();
   QR_CO_RETURN_IF_ERROR(co_await sink.add(first));
   for (size_t link = 0; link < links.size(); ++link) {
@@ -241,6 +245,11 @@ Task<Status> ReadChain(BackupStore& store, const std::vector<Link>& links,
     }
   }
   QR_CO_ASSIGN_OR_RETURN(const std::vector<std::string> last, reader.LastChunks());
+  for (const std::string& what : records.uncertain()) {
+    std::cerr << "quadraft: warning: " << what
+              << " was created, changed or dropped between the backups around this moment, which "
+                 "do not say when; check it after the restore\n";
+  }
   for (const std::string& chunk : last) QR_CO_RETURN_IF_ERROR(co_await sink.add(chunk));
   co_return OkStatus();
 }

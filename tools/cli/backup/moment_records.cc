@@ -1,0 +1,117 @@
+#include "tools/cli/backup/moment_records.h"
+
+#include <algorithm>
+#include <map>
+
+#include "core/rdf/internal_graph.h"
+#include "node/cluster/cluster_metadata.h"
+#include "node/cluster/dataset_records.h"
+#include "node/ledger/records.h"
+#include "node/privacy/stored_forms.h"
+#include "node/txn/schema_guard.h"
+
+namespace quadraft::cli {
+namespace {
+
+constexpr std::string_view kMergeableRecords = "merge/graph/";
+
+// Returns the name of each dataset by its id.
+std::map<std::string, std::string> DatasetNamesIn(const txn::RecordTable& records) {
+  std::map<std::string, std::string> names;
+  node::VisitRecords(records, node::kDatasetRecords,
+                     [&names](std::string_view name, const std::string& value) {
+                       if (const auto record = node::DatasetRecord::Decode(value))
+                         names[record->id] = name;
+                     });
+  return names;
+}
+
+}  // namespace
+
+void MomentRecords::NoteQuad(const std::array<std::string_view, 4>& terms) {
+  if (terms[3].find("urn:quadraft:") == std::string_view::npos) return;
+  const rdf::Term graph = rdf::DecodeTerm(terms[3]).value_or(rdf::Term());
+  if (const std::string_view id = rdf::DatasetOfGraph(graph); !id.empty()) datasets_.emplace(id);
+  if (!rdf::IsInternalGraph(graph)) return;
+  internal_names_.emplace(rdf::FamilyOfInternalName(graph.value));
+  if (graph == rdf::InternalGraph("ledger")) internal_names_.emplace(terms[1]);
+  if (graph == rdf::InternalGraph("merge/creations")) internal_names_.emplace(terms[0]);
+}
+
+bool MomentRecords::HasInternalName(std::string_view part) const {
+  return std::ranges::any_of(
+      internal_names_, [part](const std::string& name) { return name.find(part) != name.npos; });
+}
+
+bool MomentRecords::IsNeeded(std::string_view name, std::string_view value) const {
+  const auto has_graph = [this](std::string_view graph) {
+    return internal_names_.contains(rdf::InternalGraph(graph).value);
+  };
+  if (name == node::kHasDatasetsRecord) return !datasets_.empty();
+  if (name == node::kShapesRecord) return has_graph("schema");
+  if (name == node::kErasureKeyRecord) return has_graph("erasures") || has_graph("expiry");
+  if (name == node::kExpiryRecord) return has_graph("expiry");
+  if (name.starts_with(kMergeableRecords))
+    return HasInternalName(name.substr(kMergeableRecords.size()));
+  if (!name.starts_with(node::kLedgerRecords)) return false;
+  const auto ledger = node::LedgerRecord::Decode(name.substr(node::kLedgerRecords.size()), value);
+  return ledger.ok() && HasInternalName(ledger->id);
+}
+
+void MomentRecords::ChooseDatasets(const txn::RecordTable& earlier, const txn::RecordTable& later) {
+  const auto before = DatasetNamesIn(earlier), after = DatasetNamesIn(later);
+  for (const std::string& id : datasets_) {
+    const std::string dropped = StrCat(node::kDroppedDatasetRecords, id);
+    if (before.contains(id) || earlier.Find(dropped) != nullptr) continue;
+    // The cluster remembers the name of a dropped dataset for about an hour.
+    std::string name = after.contains(id)               ? after.at(id)
+                       : later.Find(dropped) != nullptr ? *later.Find(dropped)
+                                                        : "";
+    const auto successor = node::FindDataset(later, name);
+    const bool is_taken = chosen_.contains(StrCat(node::kDatasetRecords, name)) ||
+                          (successor && successor->id != id && datasets_.contains(successor->id));
+    if (name.empty() || is_taken) name = "restored-" + id;
+    chosen_[StrCat(node::kDatasetRecords, name)] =
+        after.contains(id) && successor ? successor->Encode() : node::DatasetRecord{id}.Encode();
+    if (!after.contains(id)) uncertain_.insert("the dataset " + name);
+    if (const auto replaced = node::FindDataset(earlier, name))
+      chosen_[StrCat(node::kDroppedDatasetRecords, replaced->id)] = name;
+    for (const auto folder : {node::kDatasetPrefixRecords, node::kDatasetIndexRecords}) {
+      const std::string prefix = StrCat(folder, id, "/");
+      node::VisitRecords(later, prefix, [&](std::string_view rest, const std::string& value) {
+        chosen_[StrCat(prefix, rest)] = value;
+      });
+    }
+  }
+}
+
+std::vector<txn::RecordChange> MomentRecords::Choose(const txn::RecordTable& earlier,
+                                                     const txn::RecordTable& later) {
+  ChooseDatasets(earlier, later);
+  for (const auto& [name, value] : later.records()) {
+    const std::string* const old = earlier.Find(name);
+    if (IsNeeded(name, value) && (old == nullptr || !IsNeeded(name, *old))) chosen_[name] = value;
+  }
+  // Those records need the formats of their features, and no later index may get their numbers.
+  for (const std::string_view name : {node::kFormatsRecord, std::string_view("index/last")}) {
+    if (!chosen_.empty() && later.Find(name) != nullptr)
+      chosen_[std::string(name)] = *later.Find(name);
+  }
+  for (const txn::RecordTable* const records : {&earlier, &later}) {
+    for (const auto& [name, value] : records->records()) {
+      if (chosen_.contains(name) || earlier.FingerprintOf(name) == later.FingerprintOf(name))
+        continue;
+      if (name.starts_with(node::kDatasetRecords))
+        uncertain_.insert("the dataset " + name.substr(node::kDatasetRecords.size()));
+      if (earlier.Find(name) != nullptr && later.Find(name) != nullptr) continue;
+      if (name.starts_with(node::kLedgerRecords))
+        uncertain_.insert("the ledger " + name.substr(node::kLedgerRecords.size()));
+      if (name.starts_with(kMergeableRecords)) uncertain_.insert("a mergeable graph");
+    }
+  }
+  std::vector<txn::RecordChange> changes;
+  for (const auto& [name, value] : chosen_) changes.push_back({name, value});
+  return changes;
+}
+
+}  // namespace quadraft::cli

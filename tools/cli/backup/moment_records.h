@@ -1,0 +1,45 @@
+// Gives a restored moment the records that its quads need: those of datasets, shapes, ledgers,
+// mergeable graphs, erasures and expiry rules.
+//
+// Such a record is written before the first of its quads. So if a quad exists at the moment, its
+// record did too, even if only the next increment has it. Nothing tells when a record without quads
+// came or went, so the moment then has the earlier state, and the operator gets a warning.
+#ifndef QUADRAFT_TOOLS_CLI_BACKUP_MOMENT_RECORDS_H_
+#define QUADRAFT_TOOLS_CLI_BACKUP_MOMENT_RECORDS_H_
+
+#include <array>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "store/backup/chain_reader.h"
+
+namespace quadraft::cli {
+
+class MomentRecords : public store::ChainReader::RecordChooser {
+ public:
+  void NoteQuad(const std::array<std::string_view, 4>& terms) override;
+  std::vector<txn::RecordChange> Choose(const txn::RecordTable& earlier,
+                                        const txn::RecordTable& later) override;
+
+  // After Choose, this names each dataset, ledger or graph that may differ from that of the moment.
+  const std::set<std::string>& uncertain() const { return uncertain_; }
+
+ private:
+  bool HasInternalName(std::string_view part) const;
+  bool IsNeeded(std::string_view name, std::string_view value) const;
+  void ChooseDatasets(const txn::RecordTable& earlier, const txn::RecordTable& later);
+
+  // The ids of the datasets that have quads.
+  std::set<std::string, std::less<>> datasets_;
+  // The terms of internal quads that say which feature, ledger or mergeable graph they belong to.
+  std::set<std::string, std::less<>> internal_names_;
+  // The new value of each record that changes.
+  txn::RecordTable::Records chosen_;
+  std::set<std::string> uncertain_;
+};
+
+}  // namespace quadraft::cli
+
+#endif  // QUADRAFT_TOOLS_CLI_BACKUP_MOMENT_RECORDS_H_
