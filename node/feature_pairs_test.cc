@@ -144,6 +144,14 @@ TEST_F(FeaturePairsTest, FollowerThatWasCutOffInfersByThePresentSettings) {
   EXPECT_TRUE(Says(answers[1], 200, "\"inserted\": 1"));
 }
 
+TEST_F(FeaturePairsTest, TransactionDoesNotMixTwoRegimes) {
+  const TransactionClient open(cluster_, NodeId{1});
+  EXPECT_EQ(open.Select("SELECT ?s { ?s a <urn:B> }"), "");
+  ASSERT_TRUE(Says(bed_.Ask("PUT", "/settings/entailment", "rdfs"), 200));
+  EXPECT_TRUE(
+      Says(open.Update("INSERT { ?s <urn:seen> 1 } WHERE { ?s a <urn:B> }"), 409, "entailment"));
+}
+
 TEST_IN(kClassicVariants, FeaturePairsOfWitness, UpdateFollowsTheSettingsOfTheCluster) {
   SimCluster cluster(1, 2, {}, 1,
                      [](NodeId id, NodeOptions* options) { options->witness = id == NodeId{3}; });

@@ -11,6 +11,7 @@
 #include "node/txn/changes.h"
 #include "node/update/dry_run.h"
 #include "node/update/prepared_commit.h"
+#include "node/update/update_dialect.h"
 #include "node/update/update_parts.h"
 #include "node/update/write_overlay.h"
 #include "sparql/exec/memory_pool.h"
@@ -68,16 +69,30 @@ Task<Status> Workspace::BeginAt(Freshness past, PrincipalPtr by, MonotonicTime d
   co_return OkStatus();
 }
 
+Status Workspace::CheckDefaults(const PrincipalPtr& by) {
+  sparql::Dialect unused;
+  const uint32_t present = ApplyDefaults(kDefaultRegime | kDefaultUnion, *parts_.resources.rules,
+                                         *parts_.resources.access, by, &unused);
+  if (defaults_ == 0) defaults_ = present;
+  if (defaults_ == present) return OkStatus();
+  failure_.Update(TransactionAborted(
+      "the default entailment or default graph has changed since its first request"));
+  return failure_;
+}
+
 Task<StatusOr<DatasetView>> Workspace::TakeSnapshot(const std::vector<txn::ReadPattern>& patterns,
                                                     PrincipalPtr by, MonotonicTime deadline,
                                                     bool opens_all) {
+  QR_CO_RETURN_IF_ERROR(CheckDefaults(by));
   Freshness freshness;
   freshness.at = snapshot_;
   if (!snapshot_) snapshot_taken_ = parts_.env.clock().Now();
   std::vector<txn::ReadPattern> subjects = SubjectsOf(patterns, parts_.shards.size());
-  QR_CO_ASSIGN_OR_RETURN(DatasetView dataset,
-                         co_await parts_.queries.ReadPart(std::move(subjects), freshness, deadline,
-                                                          std::move(by), opens_all));
+  QR_CO_ASSIGN_OR_RETURN(
+      DatasetView dataset,
+      co_await parts_.queries.ReadPart(std::move(subjects), freshness, deadline, by, opens_all));
+  // The read barrier may have brought other settings than those that the request was read under.
+  QR_CO_RETURN_IF_ERROR(CheckDefaults(by));
   snapshot_ = dataset.at;
   const uint64_t rights = ReadRightsFingerprint(dataset.rights);
   read_rights_ = read_rights_ == 0 || read_rights_ == rights ? rights : kMixedReadRights;
@@ -139,6 +154,7 @@ Task<Status> Workspace::Write(proto::MutationRequest request, PrincipalPtr by,
     co_return InvalidArgument(
         "the transaction is read-only; begin one without `read-only` and `at` to write");
   }
+  if (request.defaults() != 0) QR_CO_RETURN_IF_ERROR(CheckDefaults(by));
   const auto shared = std::make_shared<const proto::MutationRequest>(std::move(request));
   if (shared->update().empty() && !shared->has_condition()) {
     QR_CO_ASSIGN_OR_RETURN(Evaluated data, co_await EvaluateData(shared, deadline));

@@ -97,6 +97,8 @@ class Workspace {
   Task<Status> MakeFinal(Evaluated done);
   // Counts what the transaction holds against its limits.
   Status Charge();
+  // Ends the transaction if its requests would be read under different settings.
+  Status CheckDefaults(const PrincipalPtr& by);
 
   const Parts parts_;
   const InteractiveOptions options_;
@@ -105,6 +107,8 @@ class Workspace {
   RecordedReads reads_;
   // This is the value for OptimisticCommit::read_rights. It is zero before the first read.
   uint64_t read_rights_ = 0;
+  // The settings under which the first request was read, as MutationRequest::defaults, or zero.
+  uint32_t defaults_ = 0;
   std::vector<OpenRead> open_reads_;
   // Workers share this, and only one of them at a time uses it.
   const std::shared_ptr<sparql::NetWrites> writes_;
