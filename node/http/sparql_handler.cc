@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/rdf/dataset_graph.h"
 #include "net/http/percent.h"
 #include "node/base/errors.h"
 #include "node/http/dataset_routing.h"
@@ -11,6 +12,19 @@
 #include "sparql/results/result_writer.h"
 
 namespace quadraft::node {
+namespace {
+
+// Clients send their queries to the path that a description names, so it must have the rules of
+// the path that they asked. Another store's path has been translated to /sparql by now.
+std::string DescribedPath(const http::Request& request, sparql::Vendor vendor) {
+  if (vendor == sparql::Vendor::kNone) return PathInDataset(request);
+  const bool is_first = request.by == nullptr || request.by->dataset.empty();
+  const std::string_view dataset = is_first ? rdf::kFirstDataset : request.by->dataset;
+  return vendor == sparql::Vendor::kRdf4j ? StrCat("/repositories/", dataset)
+                                          : StrCat("/", dataset, "/sparql");
+}
+
+}  // namespace
 
 void SparqlHandler::Sparql(http::Request request, http::ResponseWriter writer) {
   SparqlAs(std::move(request), {}, std::move(writer));
@@ -18,7 +32,7 @@ void SparqlHandler::Sparql(http::Request request, http::ResponseWriter writer) {
 
 void SparqlHandler::SparqlAs(http::Request request, sparql::Dialect dialect,
                              http::ResponseWriter writer) {
-  if (sparql::AsksForDescription(request)) return Describe(request, std::move(writer));
+  if (sparql::AsksForDescription(request)) return Describe(request, dialect, std::move(writer));
   auto decoded = sparql::DecodeRequest(request);
   if (!decoded.ok()) return RespondError(writer, decoded.status(), AcceptOf(request));
   decoded->dialect = std::move(dialect);
@@ -30,12 +44,14 @@ void SparqlHandler::SparqlAs(http::Request request, sparql::Dialect dialect,
       parts_.updates.Update(*std::move(decoded), std::move(request), std::move(writer)));
 }
 
-void SparqlHandler::Describe(const http::Request& request, http::ResponseWriter writer) {
+void SparqlHandler::Describe(const http::Request& request, const sparql::Dialect& dialect,
+                             http::ResponseWriter writer) {
   const std::string accept = AcceptOf(request);
   const auto format = sparql::NegotiateFormat(sparql::QueryForm::kConstruct, accept);
   if (!format.ok()) return RespondError(writer, format.status(), accept);
-  const std::string url = sparql::RequestUrl(
-      {.path = PathInDataset(request), .headers = request.headers, .secure = request.secure});
+  const std::string path = DescribedPath(request, dialect.vendor);
+  const std::string url =
+      sparql::RequestUrl({.path = path, .headers = request.headers, .secure = request.secure});
   http::Response response{
       .headers = {{"content-type", std::string(sparql::ContentType(format->format))}}};
   auto out =
@@ -43,10 +59,11 @@ void SparqlHandler::Describe(const http::Request& request, http::ResponseWriter 
   if (!out.ok()) return RespondError(writer, out.status(), accept);
   (*out)->Begin({});
   for (const rdf::Quad& quad : sparql::DescribeService(
-           {.endpoint = url.empty() ? StrCat(http::UrlOf(parts_.server.address()), "/sparql") : url,
+           {.endpoint = url.empty() ? StrCat(http::UrlOf(parts_.server.address()), path) : url,
             .federates = parts_.remote.federates(),
             .loads = parts_.remote.loads(),
-            .union_default_graph = parts_.settings.Now().union_default_graph,
+            .union_default_graph = dialect.union_default_graph ||
+                                   parts_.settings.Now().union_default_graph,
             .entailment = RegimeOf({}, parts_.settings, parts_.access, request.by)})) {
     (*out)->Triple(quad).IgnoreError();  // Every syntax has these.
   }

@@ -29,7 +29,8 @@ class SparqlHandler {
   void SparqlAs(http::Request request, sparql::Dialect dialect, http::ResponseWriter writer);
 
  private:
-  void Describe(const http::Request& request, http::ResponseWriter writer);
+  void Describe(const http::Request& request, const sparql::Dialect& dialect,
+                http::ResponseWriter writer);
 
   const Parts parts_;
 };
