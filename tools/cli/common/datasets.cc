@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/base/strings.h"
@@ -31,7 +31,7 @@ std::optional<std::string> DatasetInUrl(const http::Url& url) {
   std::vector<std::string> path = absl::StrSplit(url.path, '/', absl::SkipEmpty());
   if (!url.query.empty()) return std::nullopt;
   if (path.empty() ||
-      (path.size() == 1 && is_among(path[0], {"sparql", "query", "update", "store"})))
+      (path.size() == 1 && is_among(path[0], {"sparql", "query", "update", "store", "console"})))
     return "";
   const bool is_repository = path[0] == "repositories";
   if (is_repository) path.erase(path.begin());
@@ -47,24 +47,17 @@ std::optional<std::string> DatasetInUrl(const http::Url& url) {
 
 }  // namespace
 
-Status CheckDatasetArgument(std::string_view name) {
-  const auto is_allowed = [](char c) {
-    return absl::ascii_isalnum(c) || c == '_' || c == '.' || c == '-';
-  };
-  if (!name.empty() && name.size() <= kDatasetArgumentBytesMax && absl::ascii_isalnum(name[0]) &&
-      std::ranges::all_of(name, is_allowed)) {
-    return OkStatus();
-  }
-  return InvalidArgument("the name of a dataset has 1 to ", kDatasetArgumentBytesMax,
-                         " letters, digits, '_', '.' and '-', and begins with a letter or a digit");
-}
+Status CheckDatasetArgument(std::string_view name) { return auth::CheckDatasetName(name); }
 
 StatusOr<std::string> DatasetInEndpoints(std::string_view endpoints) {
   std::optional<std::string> common;
   for (const auto endpoint : absl::StrSplit(Absl(endpoints), ',', absl::SkipEmpty())) {
     QR_ASSIGN_OR_RETURN(const http::Url url, http::ParseUrl(Std(endpoint)));
     const std::optional<std::string> name = DatasetInUrl(url);
-    if (!name) {
+    // The fragment of a page of the console may choose a dataset, which must not be ignored.
+    const bool is_page =
+        url.path.starts_with("/console") && name == "" && absl::StrContains(endpoint, "#");
+    if (!name || is_page) {
       return InvalidArgument("the path or the query of ", endpoint,
                              " is not that of a dataset; write http://HOST:PORT, or add /NAME, "
                              "/NAME/sparql or /repositories/NAME");

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/auth/grants.h"
 #include "core/base/status.h"
 #include "core/base/task.h"
 #include "core/env/env.h"
@@ -17,7 +18,7 @@
 namespace quadraft::cli {
 
 inline constexpr const char* kDatasetVariable = "QUADRAFT_DATASET";
-inline constexpr size_t kDatasetArgumentBytesMax = 64;
+inline constexpr size_t kDatasetArgumentBytesMax = auth::kDatasetNameBytesMax;
 
 // Returns InvalidArgument unless a dataset can have this name. Such a name needs no escaping in a
 // path, a header or a form.

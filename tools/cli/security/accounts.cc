@@ -13,6 +13,7 @@
 #include "core/rdf/dataset_graph.h"
 #include "core/rdf/text.h"
 #include "net/http/percent.h"
+#include "node/http/dataset_routing.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/datasets.h"
@@ -232,6 +233,9 @@ StatusOr<auth::Grant> GrantOf(const AccountOptions& options, WallTime now) {
   if (!dataset.empty() && dataset != rdf::kFirstDataset) {
     if (dataset != auth::kAllDatasets)
       QR_RETURN_IF_ERROR(Annotate(CheckDatasetArgument(dataset), "--dataset"));
+    // A grant that is stored under a reserved name can still be revoked.
+    if (options.command == "grant")
+      QR_RETURN_IF_ERROR(Annotate(node::CheckNameIsFree(dataset), "--dataset"));
     StrAppend(&limits, " in ", dataset);
   }
   const std::string scope = !options.graph.empty()    ? StrCat("graph ", options.graph)
