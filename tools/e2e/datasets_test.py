@@ -180,9 +180,10 @@ def check_erasure_and_backups(stack, cluster):
     run(cluster, "erase", "--subject", "urn:e:eve")
     gone = "SELECT * { { :eve ?p ?o } UNION { GRAPH :eve { ?s ?p ?o } } }"
     expect(rows(cluster, "books", gone), [])
+    # Only the cluster knows of the erasure so far, and the next backup tells the place.
+    cluster.run("backup", "restore", backups, "--number", "1", "--dataset", "books", "--as", "copy", "--into", cluster.endpoints())
     run(cluster, "backup", "create", backups)
 
-    cluster.run("backup", "restore", backups, "--number", "1", "--dataset", "books", "--as", "copy", "--into", cluster.endpoints())
     whole = Cluster(stack, cluster.program, 1)
     whole.found(1, "--shards", "2", "--replicas", "1")
     whole.run("backup", "restore", backups, "--number", "1", "--into", whole.endpoints())
@@ -222,6 +223,35 @@ def check_restore_to_a_moment(stack, program):
     expect(update(restored, "hr", "INSERT DATA { :a :title 'more' }").status, 409)
     restored.text(1, "GET", "/ledgers/books/checkpoint")
     must(restored, "ds", "INSERT DATA { GRAPH <urn:quadraft:merge:notes> { :a :p 1 } }")
+
+
+def check_restore_of_first_dataset(cluster):
+    run(cluster, "merge", "create", "urn:quadraft:merge:stock")
+    must(cluster, "ds", "INSERT DATA { GRAPH <urn:quadraft:merge:stock> { :nail :stock 7 } }")
+    backups = str(cluster.folder / "sealed")
+    provider = "tr A-Za-z N-ZA-Mn-za-m #"
+    run(cluster, "backup", "create", backups, "--backup-key", f"command:{provider}")
+    restore = ("backup", "restore", backups, "--dataset", "ds", "--into", cluster.endpoints(), "--backup-key")
+    said = cluster.run(*restore, f"command:{provider}", "--as", "first")
+    require("urn:quadraft:restored:" in said, said)
+    expect(rows(cluster, "first", "SELECT ?g { GRAPH ?g { :nail :stock 7 } }"), ["urn:quadraft:restored:urn:quadraft:merge:stock"])
+
+    # The key's provider runs after the restore has read the cluster's erasure list.
+    erase = f"{cluster.program} erase --subject urn:e:nail --no-compact -e {cluster.endpoints()} >/dev/null"
+    raced = cluster.command(*restore, f"command:{erase}; {provider}", "--as", "raced")
+    require(raced.returncode == 1 and "an erasure during the restore" in raced.stdout, raced.stdout)
+
+
+def check_descriptions(cluster):
+    for asked, named in (("/repositories/ds", ""), ("/repositories/books", ""), ("/ds/query", "/ds/sparql"), ("/books/sparql", ""), ("/sparql", "")):
+        description = cluster.text(1, "GET", asked, "", {"Accept": "application/n-triples"})
+        require(f"#endpoint> <http://127.0.0.1:{cluster.http_ports[1]}{named or asked}>" in description, f"{asked}: {description}")
+        expect("#UnionDefaultGraph" in description, asked.startswith("/repositories/"))
+
+
+def check_reserved_names(cluster):
+    refused = cluster.command("grant", "critics", "read", "--all", "--to", "group", "--dataset", "console", "-e", cluster.endpoints())
+    require(refused.returncode == 2 and "own paths" in refused.stdout, refused.stdout)
 
 
 def check_drop(cluster):
@@ -295,7 +325,7 @@ def main():
             for check in (check_creation, check_isolation, check_endpoint_paths, check_history_and_feeds, check_sessions_and_transactions, check_own_schemas):
                 check(cluster)
             check_erasure_and_backups(stack, cluster)
-            for check in (check_drop, check_graphdb_client, check_rights):
+            for check in (check_drop, check_graphdb_client, check_restore_of_first_dataset, check_descriptions, check_reserved_names, check_rights):
                 check(cluster)
             say(f"datasets on {size} node(s): ok")
 

@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "core/rdf/dataset_graph.h"
 #include "tools/cli/backup/create.h"
+#include "tools/cli/backup/dataset_extract.h"
 #include "tools/cli/backup/dataset_restore.h"
 #include "tools/cli/backup/erasure_commands.h"
 #include "tools/cli/backup/erasure_restore.h"
@@ -288,6 +289,11 @@ int RestoreOneDataset(const BackupOptions& options, const RestoreRequest& reques
             << (options.dataset == rdf::kFirstDataset
                     ? ", nor are sagas, ledgers, expiry rules and the merging of graphs.\n"
                     : ".\n");
+  if (result->renamed_graphs) {
+    std::cout
+        << "Mergeable graphs, and others with reserved names, are ordinary graphs there, with "
+        << kRestoredGraphPrefix << " before their names.\n";
+  }
   if (!is_encrypted)
     WarnOfPlainCopy(options, result->backup, "dataset", "restore into an encrypted cluster");
   if (result->refused.empty()) return 0;

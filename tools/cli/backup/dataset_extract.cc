@@ -39,6 +39,12 @@ StatusOr<search::IndexDefinition> IndexInRecord(std::string_view name, std::stri
   return DataLoss("this program cannot read the definition of the index ", name);
 }
 
+// The backup of an earlier release may have ordinary graphs with any of these names.
+bool IsRefusedInNewDataset(const rdf::Term& graph) {
+  return rdf::IsMergeableGraph(graph) || rdf::IsReservedGraphName(graph) ||
+         rdf::HasDatasetPrefix(graph);
+}
+
 }  // namespace
 
 StatusOr<DatasetOutline> OutlineOfDataset(const txn::RecordTable& records, std::string_view name) {
@@ -76,10 +82,14 @@ StatusOr<txn::WriteSetBuilder> DatasetQuads::Take(std::string_view write_set) {
   for (const txn::WriteSetParts::Numbers& quad : parts.inserts) {
     if (std::exchange(graph, quad[3]) != quad[3]) {
       QR_ASSIGN_OR_RETURN(const rdf::Term stored, rdf::DecodeTerm(parts.terms[quad[3]]));
-      const rdf::Term own = rdf::OwnGraphName(stored);
-      own_name = rdf::EncodeTerm(own);
+      rdf::Term own = rdf::OwnGraphName(stored);
       target = sparql::shacl::IsShapesRoot(own) ? &shapes_ : &data;
       if (rdf::IsInternalGraph(stored) || rdf::DatasetOfGraph(stored) != id_) target = nullptr;
+      if (target != nullptr && IsRefusedInNewDataset(own)) {
+        own = rdf::Term::Iri(StrCat(kRestoredGraphPrefix, own.value));
+        has_renamed_ = true;
+      }
+      own_name = rdf::EncodeTerm(own);
     }
     if (target == nullptr) continue;
     target->Insert(

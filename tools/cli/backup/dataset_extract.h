@@ -35,6 +35,10 @@ struct DatasetOutline {
 // if the definition of one of its indexes cannot be read.
 StatusOr<DatasetOutline> OutlineOfDataset(const txn::RecordTable& records, std::string_view name);
 
+// A new dataset cannot have a graph with a reserved name, such as a mergeable graph. It gets an
+// ordinary graph instead, whose name is this prefix followed by the reserved name.
+inline constexpr std::string_view kRestoredGraphPrefix = "urn:quadraft:restored:";
+
 class DatasetQuads {
  public:
   // The shapes must fit into one request, because a part of them may be ill-formed.
@@ -47,10 +51,12 @@ class DatasetQuads {
   // belong to no dataset. Returns ResourceExhausted once the shapes exceed kShapesBytesMax.
   StatusOr<txn::WriteSetBuilder> Take(std::string_view write_set);
   const txn::WriteSetBuilder& shapes() const { return shapes_; }
+  bool has_renamed() const { return has_renamed_; }
 
  private:
   const std::string id_;
   txn::WriteSetBuilder shapes_;
+  bool has_renamed_ = false;
 };
 
 }  // namespace quadraft::cli

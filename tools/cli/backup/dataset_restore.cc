@@ -1,5 +1,6 @@
 #include "tools/cli/backup/dataset_restore.h"
 
+#include <algorithm>
 #include <iostream>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -11,6 +12,7 @@
 #include "node/privacy/restore_erasures.h"
 #include "store/state/snapshot_chunk.h"
 #include "tools/cli/backup/dataset_extract.h"
+#include "tools/cli/backup/erasure_place.h"
 #include "tools/cli/backup/restore_world.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/datasets.h"
@@ -45,6 +47,28 @@ Task<Status> CheckDatasetIsNew(Env& env, const DatasetRestoreOptions& options, D
                           " already; choose another name with --as");
 }
 
+Task<StatusOr<privacy::ErasureList>> ErasuresOfTarget(Env& env,
+                                                      const DatasetRestoreOptions& options,
+                                                      Duration timeout) {
+  auto list = co_await FetchClusterErasures(env, options.endpoints, std::string(), timeout);
+  if (absl::IsUnimplemented(list.status())) co_return privacy::ErasureList();
+  QR_CO_RETURN_IF_ERROR(Annotate(list.status(), "the cluster's erasure list cannot be read"));
+  co_return std::move(*list).value_or(privacy::ErasureList());
+}
+
+// An erasure during the restore has missed the quads that were sent after it.
+Task<Status> CheckNoErasureSince(Env& env, const privacy::ErasureList& applied,
+                                 const DatasetRestoreOptions& options, Duration timeout) {
+  QR_CO_ASSIGN_OR_RETURN(const privacy::ErasureList now,
+                         co_await ErasuresOfTarget(env, options, timeout));
+  const auto concerns_only_first_dataset = [](const privacy::Erasure& erasure) {
+    return erasure.kind == privacy::ErasureKind::kExpiry || !erasure.only_in.empty();
+  };
+  if (std::ranges::all_of(privacy::MissingErasures(applied, now), concerns_only_first_dataset))
+    co_return OkStatus();
+  co_return FailedPrecondition("the cluster has made an erasure during the restore");
+}
+
 // Fills the selected dataset, which is new.
 class DatasetFiller {
  public:
@@ -77,6 +101,7 @@ class DatasetFiller {
     co_await SendDefinitions();
     status = co_await SendShapes();
     result_->quads = sender_.stored();
+    result_->renamed_graphs = quads_.has_renamed();
     co_return Annotate(status, StrCat("the dataset ", options_.new_name,
                                       " has its data, but storing its shapes has failed; store "
                                       "them yourself, or drop the dataset and repeat the restore"));
@@ -183,7 +208,17 @@ Task<Status> CreateAndFillDataset(Env& env, const store::GraphState& state,
   QR_CO_RETURN_IF_ERROR(Annotate(created.status(), "no quad was restored"));
   SelectDataset(options.new_name);
   DatasetFiller filler(env, request, options, outline, result);
-  co_return co_await filler.Run(state);
+  const Status filled = co_await filler.Run(state);
+  if (result->quads == 0) co_return filled;
+  // The erasure list belongs to no dataset.
+  SelectDataset("");
+  const Status current = co_await CheckNoErasureSince(env, request.target_erasures, options,
+                                                      seconds(request.common.timeout_s));
+  if (current.ok()) co_return filled;
+  co_return Annotate(
+      current,
+      StrCat("the dataset ", options.new_name, " may hold erased data: run `quadraft dataset drop ",
+             options.new_name, " --yes` and `quadraft compact --erase`, and repeat the restore"));
 }
 
 }  // namespace
@@ -194,11 +229,14 @@ StatusOr<RestoredDataset> RestoreDataset(const RestoreRequest& request,
   QR_ASSIGN_OR_RETURN(const auto asking, RestoreWorld::Open("", request));
   const Duration timeout = seconds(request.common.timeout_s);
   QR_RETURN_IF_ERROR(asking->Run(CheckDatasetIsNew(asking->plain(), options, timeout)));
+  RestoreRequest erasing = request;
+  QR_ASSIGN_OR_RETURN(erasing.target_erasures,
+                      asking->Run(ErasuresOfTarget(asking->plain(), options, timeout)));
   RestoredDataset result;
   const RestoredStateUse fill = [&](Env& env, const store::GraphState& state) {
-    return CreateAndFillDataset(env, state, request, options, &result);
+    return CreateAndFillDataset(env, state, erasing, options, &result);
   };
-  QR_ASSIGN_OR_RETURN(result.backup, UseRestoredState(request, options.scratch, fill));
+  QR_ASSIGN_OR_RETURN(result.backup, UseRestoredState(erasing, options.scratch, fill));
   return result;
 }
 

@@ -1,9 +1,9 @@
 // `quadraft backup restore --dataset` brings one dataset of a backup into a running cluster.
 //
 // The whole backup is put together in a scratch folder first, so that the archive and the erasure
-// list apply as in any restore. The dataset is then created and filled by ordinary requests, like
-// those of `quadraft load`. The shapes come last and in one transaction, because every commit must
-// conform to them, and a part of the data need not.
+// lists of the place and of the cluster apply. The dataset is then created and filled by ordinary
+// requests, like those of `quadraft load`. The shapes come last and in one transaction, because
+// every commit must conform to them, and a part of the data need not.
 #ifndef QUADRAFT_TOOLS_CLI_BACKUP_DATASET_RESTORE_H_
 #define QUADRAFT_TOOLS_CLI_BACKUP_DATASET_RESTORE_H_
 
@@ -31,6 +31,8 @@ struct RestoredDataset {
   size_t prefixes = 0, indexes = 0;
   // The cluster has refused these prefixes and indexes. Each error has the definition.
   std::vector<Status> refused;
+  // Some graphs have got names below kRestoredGraphPrefix (dataset_extract.h).
+  bool renamed_graphs = false;
 };
 
 // Returns AlreadyExists, and changes nothing, if the cluster has a dataset with the new name. The

@@ -26,11 +26,6 @@ struct ErasureObjects {
   Status damage;
 };
 
-void UniteErasures(const privacy::ErasureList& more, privacy::ErasureList* list) {
-  const privacy::ErasureList missing = privacy::MissingErasures(*list, more);
-  list->insert(list->end(), missing.begin(), missing.end());
-}
-
 Task<StatusOr<ErasureObjects>> ReadListedErasureObjects(BackupStore& store) {
   QR_CO_ASSIGN_OR_RETURN(const auto names, co_await store.List());
   ErasureObjects found;
@@ -78,6 +73,11 @@ std::string OldestDataQuery(const Catalog& catalog) {
 
 }  // namespace
 
+void UniteErasures(const privacy::ErasureList& more, privacy::ErasureList* list) {
+  const privacy::ErasureList missing = privacy::MissingErasures(*list, more);
+  list->insert(list->end(), missing.begin(), missing.end());
+}
+
 Task<StatusOr<std::optional<privacy::ErasureList>>> ReadPlaceErasures(BackupStore& store) {
   QR_CO_ASSIGN_OR_RETURN(ErasureObjects found, co_await ReadErasureObjects(store));
   if (!found.damage.ok()) {
@@ -121,9 +121,9 @@ std::string PlaceNameOf(const std::string& place) {
   return name;
 }
 
-Task<StatusOr<std::optional<privacy::ErasureList>>> ErasureCopier::Fetch(std::string query,
-                                                                         Duration timeout) {
-  ClusterClient client(env_, options_.endpoints);
+Task<StatusOr<std::optional<privacy::ErasureList>>> FetchClusterErasures(
+    Env& env, std::vector<std::string> endpoints, std::string query, Duration timeout) {
+  ClusterClient client(env, std::move(endpoints));
   http::Request request{.method = "GET", .path = "/backup/erasures", .query = std::move(query)};
   QR_CO_ASSIGN_OR_RETURN(const http::Response response,
                          co_await client.Send(std::move(request), timeout));
@@ -145,7 +145,7 @@ Task<Status> ErasureCopier::Report(std::string query) {
 
 Task<Status> ErasureCopier::Copy() {
   const StatusOr<std::optional<privacy::ErasureList>> fetched =
-      co_await Fetch(std::string(), kRequestTimeout);
+      co_await FetchClusterErasures(env_, options_.endpoints, std::string(), kRequestTimeout);
   if (absl::IsUnimplemented(fetched.status())) {
     noted_ = fetched.status();
     co_return OkStatus();
@@ -187,7 +187,8 @@ Task<void> ErasureCopier::CopyOrSay() {
 }
 
 Task<void> ErasureCopier::CopyIfNewer() {
-  const auto newer = co_await Fetch(StrCat("known=", entries()), kPollTimeout);
+  const auto newer = co_await FetchClusterErasures(env_, options_.endpoints,
+                                                   StrCat("known=", entries()), kPollTimeout);
   // The archive reports a cluster that does not answer.
   if (!newer.ok()) co_return;
   const std::optional<privacy::ErasureList>& list = *newer;

@@ -21,6 +21,14 @@ namespace quadraft::cli {
 // Returns nullopt if the place has no list, and DataLoss if a part of it is damaged.
 Task<StatusOr<std::optional<privacy::ErasureList>>> ReadPlaceErasures(BackupStore& store);
 
+// Asks a cluster for its list. Returns nullopt if it has none, or none that is newer than `query`
+// says. Returns Unimplemented if the cluster offers no erasures.
+Task<StatusOr<std::optional<privacy::ErasureList>>> FetchClusterErasures(
+    Env& env, std::vector<std::string> endpoints, std::string query, Duration timeout);
+
+// Appends the entries of `more` that `list` lacks.
+void UniteErasures(const privacy::ErasureList& more, privacy::ErasureList* list);
+
 // Adds `list` to that of the place. It replaces damaged objects, and returns their names.
 Task<StatusOr<std::vector<std::string>>> AddPlaceErasures(BackupStore& store,
                                                           privacy::ErasureList list);
@@ -64,8 +72,6 @@ class ErasureCopier {
   Task<void> Follow();
 
  private:
-  // Returns nullopt if the place needs no list, and Unimplemented if the cluster offers none.
-  Task<StatusOr<std::optional<privacy::ErasureList>>> Fetch(std::string query, Duration timeout);
   Task<Status> Report(std::string query);
 
   Env& env_;

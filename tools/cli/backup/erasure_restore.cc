@@ -7,12 +7,14 @@
 
 namespace quadraft::cli {
 
-Task<StatusOr<PlannedErasures>> PlanErasures(Env& env, BackupStore& store, bool keep_expired) {
+Task<StatusOr<PlannedErasures>> PlanErasures(Env& env, BackupStore& store, bool keep_expired,
+                                             privacy::ErasureList of_target) {
   QR_CO_ASSIGN_OR_RETURN(auto list, co_await ReadPlaceErasures(store));
-  if (!list && !keep_expired) co_return PlannedErasures();
-  co_return PlannedErasures({.newest = std::move(list).value_or(privacy::ErasureList()),
-                             .now = env.clock().WallNow(),
-                             .keep_expired = keep_expired});
+  if (!list && !keep_expired && of_target.empty()) co_return PlannedErasures();
+  privacy::ErasureList newest = std::move(list).value_or(privacy::ErasureList());
+  UniteErasures(of_target, &newest);
+  co_return PlannedErasures(
+      {.newest = std::move(newest), .now = env.clock().WallNow(), .keep_expired = keep_expired});
 }
 
 Task<StatusOr<node::Restored>> ResultWithErasures(Env& env, node::Restore& restore,

@@ -12,9 +12,10 @@
 
 namespace quadraft::cli {
 
-// A restore from a place without a list has none of these options, and needs no scratch folder.
+// A restore without any erasure list has none of these options, and needs no scratch folder.
 using PlannedErasures = std::optional<node::RestoreErasureOptions>;
-Task<StatusOr<PlannedErasures>> PlanErasures(Env& env, BackupStore& store, bool keep_expired);
+Task<StatusOr<PlannedErasures>> PlanErasures(Env& env, BackupStore& store, bool keep_expired,
+                                             privacy::ErasureList of_target = {});
 
 // Applies the erasures, if there are any, to the state of `restore`, and returns its result.
 Task<StatusOr<node::Restored>> ResultWithErasures(Env& env, node::Restore& restore,

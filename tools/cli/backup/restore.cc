@@ -139,7 +139,8 @@ Task<StatusOr<Plan>> MakePlan(Env& env, const RestoreRequest& request) {
   if (!request.into.stop_at_gap) QR_CO_RETURN_IF_ERROR(plan.archive_damage);
   const LogEnd known_end = log_end.value_or(LogEnd());
   QR_CO_RETURN_IF_ERROR(co_await PlanIncrements(*store, catalog, request, known_end, &plan));
-  QR_CO_ASSIGN_OR_RETURN(plan.erasures, co_await PlanErasures(env, *store, request.keep_expired));
+  QR_CO_ASSIGN_OR_RETURN(plan.erasures, co_await PlanErasures(env, *store, request.keep_expired,
+                                                              request.target_erasures));
   co_return plan;
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "core/privacy/erasure_list.h"
 #include "node/backup/restore.h"
 #include "store/backup/place_keys.h"
 #include "tools/cli/backup/catalog.h"
@@ -33,6 +34,8 @@ struct RestoreRequest {
   bool is_trial = false;
   // Graphs whose time to live has ended are restored, without their rules.
   bool keep_expired = false;
+  // The erasures of the cluster that receives the data. They apply together with the place's.
+  privacy::ErasureList target_erasures = {};
 };
 
 struct RestoreResult {
