@@ -121,6 +121,7 @@ TEST(ExportRulesTest, ErrorsSayWhereAndWhat) {
   const std::pair<std::string_view, std::string_view> cases[] = {
       {"# nothing\n", "no predicate has a rule"},
       {"\n<urn:p> mask", "line 2: expected keep, hash, decade"},
+      {"# rules\r\r\n<urn:p> mask\r", "line 3: expected keep, hash, decade"},
       {"<urn:p>", "found the end of the line"},
       {"<urn:p> round 0", "line 1: expected a positive step"},
       {"<urn:p> round", "expected a positive step"},

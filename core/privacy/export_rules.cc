@@ -21,7 +21,7 @@ constexpr std::string_view kActionNames = "keep, hash, decade, year, month, day 
 constexpr size_t kRuleIriBytesMax = 2048;
 
 std::vector<std::string_view> WordsOfRule(std::string_view line) {
-  constexpr std::string_view kSpaces = " \t\r";
+  constexpr std::string_view kSpaces = " \t";
   std::vector<std::string_view> words;
   for (size_t begin = line.find_first_not_of(kSpaces);
        begin != std::string_view::npos && line[begin] != '#';) {
@@ -154,8 +154,9 @@ StatusOr<ExportRules> ParseExportRules(std::string_view text) {
   QR_RETURN_IF_ERROR(rdf::CheckUtf8(text));
   RulesReader reader;
   for (size_t number = 1; !text.empty(); ++number) {
-    const std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(text.size(), line.size() + 1));
+    const std::string_view line = text.substr(0, text.find_first_of("\r\n"));
+    const size_t end_bytes = text.substr(line.size()).starts_with("\r\n") ? 2 : 1;
+    text.remove_prefix(std::min(text.size(), line.size() + end_bytes));
     const std::vector<std::string_view> words = WordsOfRule(line);
     if (!words.empty()) QR_RETURN_IF_ERROR(Annotate(reader.Add(words), StrCat("line ", number)));
   }

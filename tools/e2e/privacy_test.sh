@@ -81,7 +81,18 @@ dump 1 | grep -v ERASED-MARK >"$folder/middle"
 works export --subject "$alice"
 [ "$(wc -l <"$folder/out")" = 4 ] || fail "the export has: $(cat "$folder/out")"
 ends_with 2 "is no absolute IRI" erase --subject "$alice" --subject alice
-works erase --subject "$alice" --dry-run
+# None of these lists may erase its first line, which the numbers of the later erasures show.
+list_is_refused() { # MESSAGE FORMAT [FLAG...]
+  printf '%b' "$2" >"$folder/subjects"
+  ends_with 2 "$1" erase --subjects "$folder/subjects" "${@:3}"
+}
+list_is_refused "line 2: no quad names this IRI, but .* before ','" "urn:carol\r$alice,2026-01-05\r"
+list_is_refused "line 2: .* before a no-break space" "urn:carol\r\n$alice\xc2\xa0\r\n"
+list_is_refused "line 2, column 8: .*not UTF-8" "urn:carol\nurn:ren\xe9\n"
+list_is_refused "line 2: no quad names this IRI;" "urn:carol\nurn:nobody\n" --must-match
+ends_with 2 "not UTF-8" erase --subject urn:carol --subject $'urn:ren\xe9'
+printf '%s\n' "<$alice,1>" "$alice,_Texas" urn:nobody,1 urn:nobody | works erase --subjects - --dry-run
+works erase --subject "$alice" --dry-run --must-match
 says "Would delete 4 quads with 1 blank node"
 works erase --subject urn:back --no-compact
 insert "<urn:back> <urn:name> 'Back again'"

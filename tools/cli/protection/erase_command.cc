@@ -10,7 +10,9 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "core/rdf/text.h"
 #include "net/http/percent.h"
 #include "tools/cli/admin/compact.h"
 #include "tools/cli/applications/saga_client.h"
@@ -24,7 +26,8 @@ namespace quadraft::cli {
 namespace {
 
 constexpr size_t kErasedAtOnceMax = 10'000;
-constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
+// That is room for so many IRIs of 6 kB.
+constexpr size_t kSubjectsFileBytesMax = 64u << 20;
 
 struct EraseOptions {
   // This also has the endpoints, --force and the times to wait.
@@ -32,30 +35,61 @@ struct EraseOptions {
   std::string verb, place;
   std::vector<std::string> subjects, graphs;
   std::string subjects_file;
-  bool dry_run = false, no_compact = false;
+  bool dry_run = false, no_compact = false, must_match = false;
   std::string output = "table";
 };
 
 struct EraseTarget {
   std::string_view kind;
   std::string iri;
+  // Messages name the flag or the line instead of the IRI, which must not reach a log.
+  std::string origin;
+  // The result of LikelyIriIn, for a line of a file without angle brackets.
+  std::string likely_iri = {};
 };
 
-Status AddSubjectsOfFile(const std::string& path, std::vector<EraseTarget>* targets) {
+// A row of a spreadsheet, or an IRI before a no-break space, is a valid IRI as a whole. Returns the
+// IRI with which such a line begins, or nothing for any other line.
+std::string LikelyIriIn(std::string_view line) {
+  const std::string visible = rdf::Visible(line);
+  size_t end = line.find_first_of(",;");
+  // Names from Wikipedia, such as Paris,_Texas, are not two columns.
+  while (end != std::string_view::npos && line.substr(end + 1).starts_with('_'))
+    end = line.find_first_of(",;", end + 1);
+  end = std::min<size_t>(end, std::ranges::mismatch(line, visible).in1 - line.begin());
+  return end == line.size() ? "" : IriOfArgument(line.substr(0, end)).value_or("");
+}
+
+// Returns UTF-8 whose lines end with '\n'.
+StatusOr<std::string> ReadSubjectsFile(const std::string& path) {
   std::ifstream file;
   if (path != "-") file.open(path);
   std::istream& in = path == "-" ? std::cin : file;
-  size_t number = 0;
-  for (std::string line; targets->size() <= kErasedAtOnceMax && std::getline(in, line);) {
-    ++number;
-    if (number == 1 && line.starts_with(kByteOrderMark)) line.erase(0, kByteOrderMark.size());
-    absl::StripAsciiWhitespace(&line);
-    if (line.empty()) continue;
-    const StatusOr<std::string> iri = IriOfArgument(line);
-    QR_RETURN_IF_ERROR(Annotate(iri.status(), StrCat(path, ", line ", number)));
-    targets->push_back({"subject", *iri});
+  std::string text;
+  for (char c = 0; in.get(c); text += c) {
+    if (text.size() == kSubjectsFileBytesMax)
+      return InvalidArgument(path, " has more than ", kSubjectsFileBytesMax, " bytes; split it");
   }
-  return in.eof() || in.good() ? OkStatus() : InvalidArgument("cannot read ", path);
+  if (!in.eof()) return InvalidArgument("cannot read ", path);
+  text = absl::StrReplaceAll(Absl(rdf::WithoutByteOrderMark(text)), {{"\r\n", "\n"}, {"\r", "\n"}});
+  QR_RETURN_IF_ERROR(Annotate(rdf::CheckUtf8(text), path));
+  return text;
+}
+
+Status AddSubjectsOfFile(const std::string& path, std::vector<EraseTarget>* targets) {
+  QR_ASSIGN_OR_RETURN(const std::string text, ReadSubjectsFile(path));
+  size_t number = 0;
+  for (const auto padded : absl::StrSplit(text, '\n')) {
+    ++number;
+    const std::string_view line = Std(absl::StripAsciiWhitespace(padded));
+    if (line.empty()) continue;
+    const std::string origin = StrCat(path, ", line ", number);
+    const StatusOr<std::string> iri = IriOfArgument(line);
+    QR_RETURN_IF_ERROR(Annotate(iri.status(), origin));
+    targets->push_back({"subject", *iri, origin, line.starts_with('<') ? "" : LikelyIriIn(line)});
+    if (targets->size() > kErasedAtOnceMax) break;
+  }
+  return OkStatus();
 }
 
 // All IRIs are checked before the first is erased.
@@ -64,7 +98,8 @@ StatusOr<std::vector<EraseTarget>> TargetsOf(const EraseOptions& options) {
   for (const bool graphs : {false, true}) {
     for (const std::string& argument : graphs ? options.graphs : options.subjects) {
       QR_ASSIGN_OR_RETURN(std::string iri, IriOfArgument(argument));
-      targets.push_back({graphs ? "graph" : "subject", std::move(iri)});
+      targets.push_back({graphs ? "graph" : "subject", std::move(iri),
+                         StrCat("IRI ", targets.size() + 1, " of the flags")});
     }
   }
   if (!options.subjects_file.empty())
@@ -99,10 +134,10 @@ std::string ErasedText(const EraseTarget& target, const nlohmann::json& answer, 
 // Leaves the endpoint that has answered at the front. That node is no witness, so a compaction that
 // it coordinates is noted in the erasure list.
 Task<StatusOr<nlohmann::json>> SendErasure(Env& env, const EraseOptions& options,
-                                           const EraseTarget& target,
+                                           const EraseTarget& target, bool dry_run,
                                            std::vector<std::string>* endpoints) {
   http::Request request = RequestWithIri("/erasures", target.kind, target.iri);
-  request.query = StrCat("force=", options.compact.force, "&dry-run=", options.dry_run);
+  request.query = StrCat("force=", options.compact.force, "&dry-run=", dry_run);
   const Duration timeout = seconds(options.compact.wait.wait_s);
   EndpointFailures failures;
   for (size_t tried = 0; tried < endpoints->size(); ++tried) {
@@ -118,11 +153,61 @@ Task<StatusOr<nlohmann::json>> SendErasure(Env& env, const EraseOptions& options
   co_return failures.Summary();
 }
 
+Task<StatusOr<bool>> IsNamedByQuad(Env& env, const EraseOptions& options, std::string iri,
+                                   std::vector<std::string>* endpoints) {
+  const EraseTarget target{.kind = "subject", .iri = std::move(iri)};
+  QR_CO_ASSIGN_OR_RETURN(const nlohmann::json answer,
+                         co_await SendErasure(env, options, target, /*dry_run=*/true, endpoints));
+  co_return SagaField(answer, "quads") != "0";
+}
+
+// Returns why the target must not be erased as it is written, or nothing. An IRI without quads is
+// no mistake by itself: the command may be a repetition, or only a backup may have the IRI.
+Task<StatusOr<std::string>> FindMismatch(Env& env, const EraseOptions& options,
+                                         const EraseTarget& target,
+                                         std::vector<std::string>* endpoints) {
+  if (target.kind != "subject" || (!options.must_match && target.likely_iri.empty()))
+    co_return std::string();
+  QR_CO_ASSIGN_OR_RETURN(const bool matches,
+                         co_await IsNamedByQuad(env, options, target.iri, endpoints));
+  if (matches) co_return std::string();
+  if (options.must_match)
+    co_return std::string("no quad names this IRI; correct it, or leave out --must-match");
+  QR_CO_ASSIGN_OR_RETURN(const bool beginning_matches,
+                         co_await IsNamedByQuad(env, options, target.likely_iri, endpoints));
+  if (!beginning_matches) co_return std::string();
+  const char* const line = target.iri.data();
+  co_return StrCat(
+      "no quad names this IRI, but some name its part before ",
+      rdf::DescribeCharacter(line + target.likely_iri.size(), line + target.iri.size()),
+      "; remove the rest, or put the line in angle brackets if all of it is the IRI");
+}
+
+// Reports every mismatch, and returns the exit code.
+Task<int> CheckMatches(Env& env, const EraseOptions& options,
+                       const std::vector<EraseTarget>& targets,
+                       std::vector<std::string>* endpoints) {
+  bool all_match = true;
+  for (const EraseTarget& target : targets) {
+    const StatusOr<std::string> mismatch = co_await FindMismatch(env, options, target, endpoints);
+    if (!mismatch.ok())
+      co_return ComplainOfRead(
+          Annotate(mismatch.status(), StrCat("nothing was erased: ", target.origin)));
+    if (mismatch->empty()) continue;
+    std::cerr << "quadraft: " << target.origin << ": " << *mismatch << "\n";
+    all_match = false;
+  }
+  co_return all_match ? 0 : ComplainOfPrivacyUse(InvalidArgument("nothing was erased"));
+}
+
 Task<int> SendErasures(Env& env, const EraseOptions& options,
                        const std::vector<EraseTarget>& targets,
                        std::vector<std::string>* endpoints) {
+  const int checked = co_await CheckMatches(env, options, targets, endpoints);
+  if (checked != 0) co_return checked;
   for (size_t done = 0; done < targets.size(); ++done) {
-    const auto answer = co_await SendErasure(env, options, targets[done], endpoints);
+    const auto answer =
+        co_await SendErasure(env, options, targets[done], options.dry_run, endpoints);
     if (answer.ok()) {
       std::cout << ErasedText(targets[done], *answer, options.dry_run) << std::endl;
       if (targets[done].kind == "subject" && SagaField(*answer, "quads") == "0") {
@@ -278,6 +363,8 @@ void AddEraseCommand(CLI::App* app, const AddCommonOptions& common, CommandRunne
                    "Drop this graph, and delete the quads that name it elsewhere")
       ->allow_extra_args(false);
   erase->add_flag("--dry-run", options->dry_run, "Count what would be deleted, and change nothing");
+  erase->add_flag("--must-match", options->must_match,
+                  "Erase nothing, and exit with 2, if no quad names one of the subjects");
   erase->add_flag("--no-compact", options->no_compact,
                   "Leave the traces on the nodes for a later `compact --erase`");
   erase->add_flag("--force", options->compact.force,

@@ -10,6 +10,7 @@
 
 #include "core/promql/parser.h"
 #include "core/rdf/checked_term.h"
+#include "core/rdf/text.h"
 #include "net/http/percent.h"
 #include "tools/cli/applications/saga_client.h"
 #include "tools/cli/common/table.h"
@@ -102,6 +103,7 @@ void AddGraphCommand(CLI::App* app, const AddCommonOptions& common, CommandRunne
 }  // namespace
 
 StatusOr<std::string> IriOfArgument(std::string_view argument) {
+  QR_RETURN_IF_ERROR(Annotate(rdf::CheckUtf8(argument), "the IRI"));
   if (argument.starts_with('<') && argument.ends_with('>'))
     argument = argument.substr(1, argument.size() - 2);
   QR_RETURN_IF_ERROR(rdf::CheckedIri(argument).status());
