@@ -57,6 +57,8 @@ void AddCommon(CLI::App* command, ClientCommon* common) {
       ->envname("QUADRAFT_TLS_CA");
   command->add_option("--tls-cert", common->tls_cert, "PEM file with the client certificate, for nodes that require one")->envname("QUADRAFT_TLS_CERT");
   command->add_option("--tls-key", common->tls_key, "PEM file with the private key of --tls-cert")->envname("QUADRAFT_TLS_KEY");
+  command->add_option("--tls-ciphers", common->tls_ciphers, "The cipher suites of TLS 1.2, separated by commas (default: the strong ones)")
+      ->envname("QUADRAFT_TLS_CIPHERS");
 }
 
 void AddWait(CLI::App* command, const std::string& verbs, quadraft::cli::WaitOptions* wait) {
@@ -120,6 +122,8 @@ void AddLoad(CLI::App* app, quadraft::cli::LoadOptions* options) {
   load->add_option("--in-flight", options->in_flight, "The number of concurrent transactions")->capture_default_str()->check(CLI::Range(1, 64));
   load->add_flag("--dry-run", options->dry_run, "Only read the files and count");
   load->add_flag("--no-resume", options->no_resume, "Send everything, even what an interrupted run of this command has stored");
+  load->add_flag("--blank-nodes-by-base", options->blank_nodes_by_base, "Name blank nodes after --base instead of the file's path, to repeat a load of a release before 0c236bb1")
+      ->needs("--base");
   load->add_flag("--quiet", options->quiet, "Print neither progress nor a summary, only warnings and errors");
 }
 

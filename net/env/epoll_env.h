@@ -87,6 +87,7 @@ class EpollEnv : public Env, private Network {
   void Greet(std::string_view address) { mesh_->Greet(address); }  // As PeerMesh has it.
   std::string peer_address() const { return mesh_->address(); }  // As bound.
   const MeshStats& mesh_stats() const { return mesh_->stats(); }
+  const TlsPolicy& tls_policy() const { return options_.tls.policy; }
   TlsHandshakes tls_handshakes() const;  // With clients, other nodes and other servers.
   size_t connections_on_io_threads() const;
 

@@ -29,6 +29,16 @@ observations() { # Prints Turtle with a mistake at its end. The comments spread 
   echo ':last :result [ :value 0 ] ,'
 }
 
+# A flag gives the blank nodes with which an earlier release has loaded a file.
+echo '<urn:a> <urn:based> [ <urn:c> 1 ] .' >based.ttl
+load 0 based.ttl --base urn:base: --blank-nodes-by-base
+cp based.ttl moved.ttl
+load 0 moved.ttl --base urn:base: --blank-nodes-by-base
+if find_release 3195bf9c; then quadraft=$released load 0 based.ttl --base urn:base:; fi
+has 1 ':a :based ?node'
+load 2 based.ttl --blank-nodes-by-base
+update 'DROP ALL'
+
 # A corrected file continues with the blank nodes of its unfinished load, and keeps them afterwards.
 observations >obs.ttl
 load 1 obs.ttl

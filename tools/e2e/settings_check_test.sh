@@ -72,6 +72,7 @@ accepted "peers = \" 1=127.0.0.1:$peer, 2 = 127.0.0.1:$other \"" 'founders = "1,
 settings 'data = "used"'
 QUADRAFT_QUERY_TIMOUT=secret QUADRAFT_TLS_CLIENT_CA=x QUADRAFT_SLOW_QUERY=5 QUADRAFT_NODE_TLS_CA=certs/ca.crt QUADRAFT_TEST_SHARDS=1 \
   QUADRAFT_SHARED=x QUADRAFT_RELEASED=x QUADRAFT_SERVERS=x QUADRAFT_PORT=1 QUADRAFT_ENDPOINT=x QUADRAFT_TOKEN=x QUADRAFT_TLS_CA=x \
+  QUADRAFT_PKCS11_PROGRAM=x QUADRAFT_PROGRAM=x QUADRAFT_PURPOSE=x QUADRAFT_TRANSACTION=x QUADRAFT_TLS_CIPHERS=x \
   QUADRAFT_NODES_SERVICE_HOST=x start --config node.toml
 grep -q 'QUADRAFT_QUERY_TIMOUT is not a setting.*did you mean QUADRAFT_QUERY_TIMEOUT?' 1.log || fail "no warning of a misspelt variable"
 grep -q 'did you mean QUADRAFT_NODE_TLS_CLIENT_CA?' 1.log || fail "no warning of a variable without NODE_"

@@ -7,7 +7,8 @@ source "$(dirname "$0")/lib/hardening.sh"
 quadraft=$1
 folder=${TEST_TMPDIR:?}/suites
 mkdir -p "$folder"
-trap end_processes EXIT
+old_server=
+trap 'end_processes $old_server' EXIT
 openssl=${QUADRAFT_SERVERS:-/nonexistent}/../../conda/openssl/bin/openssl
 [ -x "$openssl" ] || skip "this test needs OpenSSL 3.6 (tools/test_services installs it)"
 export OPENSSL_CONF=/dev/null
@@ -40,6 +41,19 @@ start_alone 1 "$folder/data1" "${rsa[@]}"
 start_alone 2 "$folder/data2" "${ecdsa[@]}"
 start_alone 3 "$folder/data3" "${rsa[@]}" --tls-ciphers ECDHE-RSA-AES256-GCM-SHA384,AES128-SHA
 start_alone 4 "$folder/data4" "${ecdsa[@]}" --tls-min-version 1.3 --tls-groups P-384
+
+# The commands reach a server with only a CBC suite if they are told to. It answers with files.
+mkdir "$folder/served"
+echo '{"role": "older"}' >"$folder/served/status"
+(cd "$folder/served" && exec "$openssl" s_server -accept "$(http 5)" -WWW -tls1_2 -cipher ECDHE-ECDSA-AES128-SHA \
+  -cert ../ecdsa.crt -key ../ecdsa.key >../old-server.log 2>&1) &
+old_server=$!
+eventually grep -qs ACCEPT "$folder/old-server.log"
+old=(-e "$(url 5)" --tls-ca "$folder/both.crt")
+refused 'name one with --tls-ciphers' "$quadraft" query 'ASK {}' "${old[@]}"
+refused 'the strong ones are ECDHE' "$quadraft" status "${old[@]}" --tls-ciphers HIGH
+"$quadraft" status "${old[@]}" --tls-ciphers ECDHE-ECDSA-AES128-SHA | grep older || fail "--tls-ciphers is ignored"
+QUADRAFT_TLS_CIPHERS=ECDHE-ECDSA-AES128-SHA "$quadraft" status "${old[@]}" | grep older || fail "the variable is ignored"
 
 # Suites that need a pre-shared key or a password cannot be offered without one.
 mapfile -t suites < <("$openssl" ciphers -s -tls1_2 'ALL:COMPLEMENTOFALL:!PSK:!SRP:@SECLEVEL=0' | tr : '\n')

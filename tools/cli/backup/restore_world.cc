@@ -1,16 +1,15 @@
 #include "tools/cli/backup/restore_world.h"
 
 #include "node/keys/sealed_env.h"
+#include "tools/cli/common/world.h"
 
 namespace quadraft::cli {
 
 StatusOr<std::unique_ptr<RestoreWorld>> RestoreWorld::Open(const std::string& folder,
                                                            const RestoreRequest& request) {
-  const ClientCommon& common = request.common;
   net::EpollOptions options;
   options.data_dir = folder;
-  options.tls.client = {
-      .certificate = common.tls_cert, .key = common.tls_key, .authorities = common.tls_ca};
+  QR_RETURN_IF_ERROR(SetClientTls(request.common, &options.tls));
   options.log_level = LogLevel::kError;
   QR_ASSIGN_OR_RETURN(auto plain, net::EpollEnv::Create(std::move(options)));
   return std::unique_ptr<RestoreWorld>(new RestoreWorld(std::move(plain), request));

@@ -62,14 +62,18 @@ class S3TrustEnv : public Env, private Network {
 }  // namespace
 
 StatusOr<std::unique_ptr<Env>> WithS3Trust(Env& env, const std::string& ca_bundle) {
+  auto trusting = WithOwnTls(env, {.authorities = ca_bundle});
+  if (!trusting.ok()) return Annotate(trusting.status(), "s3: AWS_CA_BUNDLE");
+  return trusting;
+}
+
+StatusOr<std::unique_ptr<Env>> WithOwnTls(Env& env, const net::TlsFiles& files) {
   auto* const real = dynamic_cast<net::EpollEnv*>(&env);
-  if (real == nullptr) return InvalidArgument("s3: TLS needs a real network");
-  net::TlsFiles files;
-  files.authorities = ca_bundle;
-  auto tls = net::TlsContext::Load(net::TlsUse::kClient, std::move(files));
-  if (!tls.ok() && !ca_bundle.empty()) return Annotate(tls.status(), "s3: AWS_CA_BUNDLE");
+  if (real == nullptr) return InvalidArgument("TLS needs a real network");
+  auto tls = net::TlsContext::Load(net::TlsUse::kClient, files, real->tls_policy());
+  if (!tls.ok() && files != net::TlsFiles()) return tls.status();
   return std::unique_ptr<Env>(std::make_unique<S3TrustEnv>(
-      *real, tls.ok() ? *std::move(tls) : nullptr, /*exclusive=*/!ca_bundle.empty()));
+      *real, tls.ok() ? *std::move(tls) : nullptr, /*exclusive=*/!files.authorities.empty()));
 }
 
 }  // namespace quadraft::cli

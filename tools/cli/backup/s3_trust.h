@@ -1,4 +1,5 @@
-// An Env whose TLS connections trust the authorities of an S3 service instead of the cluster's.
+// An Env whose TLS connections trust the authorities of a service such as S3 or Consul, instead of
+// the cluster's. They keep the versions and the suites of the original.
 #ifndef QUADRAFT_TOOLS_CLI_BACKUP_S3_TRUST_H_
 #define QUADRAFT_TOOLS_CLI_BACKUP_S3_TRUST_H_
 
@@ -7,6 +8,7 @@
 
 #include "core/base/status.h"
 #include "core/env/env.h"
+#include "net/tls/context.h"
 
 namespace quadraft::cli {
 
@@ -15,6 +17,9 @@ namespace quadraft::cli {
 // `env` outlives the result. InvalidArgument: the bundle cannot be read, or `env` has no real
 // network.
 StatusOr<std::unique_ptr<Env>> WithS3Trust(Env& env, const std::string& ca_bundle);
+
+// Does the same with `files.authorities` as the bundle, and shows the certificate of `files`.
+StatusOr<std::unique_ptr<Env>> WithOwnTls(Env& env, const net::TlsFiles& files);
 
 }  // namespace quadraft::cli
 

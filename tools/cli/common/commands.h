@@ -23,6 +23,7 @@ struct ClientCommon {
   uint64_t timeout_s = 60;
   std::string tls_ca;             // PEM file: whom to believe that they are the https endpoint; empty: the system's authorities.
   std::string tls_cert, tls_key;  // What to show where the nodes want a certificate.
+  std::string tls_ciphers = {};   // The suites of TLS 1.2, as in the node's setting of that name.
 };
 
 // How a command waits for work that an elastic cluster does in the background.
@@ -40,6 +41,7 @@ struct LoadOptions {
   bool dry_run = false;
   bool quiet = false;
   bool no_resume = false;         // Ignore what an interrupted run has stored.
+  bool blank_nodes_by_base = false;  // As in LoadReader::Options.
 };
 int RunLoad(const LoadOptions& options);
 

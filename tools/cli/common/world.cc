@@ -17,6 +17,9 @@ std::string_view NextStep(const Status& status, bool reads) {
   if (absl::StrContains(status.message(), "CERTIFICATE_VERIFY_FAILED")) {
     return "--tls-ca FILE (or QUADRAFT_TLS_CA) names the authority to trust; `quadraft cert` makes a certificate for other hosts";
   }
+  if (absl::StrContains(status.message(), "HANDSHAKE_FAILURE")) {
+    return "if the server has only older cipher suites, name one with --tls-ciphers (or QUADRAFT_TLS_CIPHERS); docs/hardening.md lists them";
+  }
   switch (status.code()) {
     case absl::StatusCode::kUnauthenticated:
       return "to log in, set QUADRAFT_TOKEN, or QUADRAFT_USER with QUADRAFT_PASSWORD_FILE; if there is an identity provider, run `quadraft login`";
@@ -38,10 +41,18 @@ void Print(const Status& status, std::string_view next) {
 
 }  // namespace
 
+Status SetClientTls(const ClientCommon& common, net::TlsOptions* tls) {
+  tls->client = {.certificate = common.tls_cert, .key = common.tls_key, .authorities = common.tls_ca};
+  auto ciphers = net::ParseTlsCiphers(common.tls_ciphers);
+  if (!ciphers.ok()) return Annotate(ciphers.status(), "--tls-ciphers");
+  tls->policy.ciphers = *std::move(ciphers);
+  return OkStatus();
+}
+
 int RunFlow(const ClientCommon& common, absl::AnyInvocable<Task<int>(Env&)> flow) {
   if (const auto login = LoginHeaders(); !login.ok()) return Complain(login.status()), 2;
   net::EpollOptions options;
-  options.tls.client = {.certificate = common.tls_cert, .key = common.tls_key, .authorities = common.tls_ca};
+  if (const Status set = SetClientTls(common, &options.tls); !set.ok()) return Complain(set), 2;
   options.log_level = LogLevel::kError;
   options.offload_threads = 1;
   auto env = net::EpollEnv::Create(std::move(options));

@@ -9,7 +9,14 @@
 #include "core/env/env.h"
 #include "tools/cli/common/commands.h"
 
+namespace quadraft::net {
+struct TlsOptions;
+}  // namespace quadraft::net
+
 namespace quadraft::cli {
+
+// Applies the flags that begin with --tls-. InvalidArgument names a suite that is not known.
+Status SetClientTls(const ClientCommon& common, net::TlsOptions* tls);
 
 // The flow's result; 1 with the reason on stderr when the world could not be made.
 int RunFlow(const ClientCommon& common, absl::AnyInvocable<Task<int>(Env&)> flow);

@@ -420,7 +420,8 @@ int RunLoad(const LoadOptions& options) {
       .file = inputs->options,
       .threads = std::min<size_t>(CoreLimit(), kParserThreadsMax),
       .identifies = !options.dry_run,
-      .circumstances = StrCat(VersionText(), inputs->contexts.Digest().ToHex())};
+      .circumstances = StrCat(VersionText(), inputs->contexts.Digest().ToHex()),
+      .blank_nodes_by_base = options.blank_nodes_by_base};
   reading.file.reader.contexts = &inputs->contexts;
   if (!options.graph.empty()) reading.file.reader.graph = rdf::Term::Iri(options.graph);
   const auto files = InspectFiles(inputs->files, reading.file);

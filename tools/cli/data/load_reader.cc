@@ -105,7 +105,8 @@ Status LoadReader::Open(Source* source, std::string* warning) const {
   if (options_.identifies && file.bytes) {
     QR_ASSIGN_OR_RETURN(const Hash128 content, HashOfFile(file.path, stopping_));
     std::string place = BaseIriOf(file.path);
-    if (!reader.base.empty()) StrAppend(&place, "\n", reader.base);
+    if (!reader.base.empty())
+      place = options_.blank_nodes_by_base ? reader.base : StrCat(place, "\n", reader.base);
     const std::string all =
         Fingerprint(StrCat(content.ToHex(), reader.graph.value, "\n", place)).ToHex();
     reader.blank_prefix = StrCat(all.substr(0, kScopeDigits), "x");

@@ -82,6 +82,9 @@ class LoadReader {
     // A random number that makes the blank nodes of pipes new ones.
     uint64_t pipe_seed = 0;
     BlankNodeNotes blank_nodes;
+    // The base takes the place of a file's path in the prefix of its blank nodes, so equal files
+    // share them. That gives the labels of the releases before 0c236bb1.
+    bool blank_nodes_by_base = false;
   };
   LoadReader(std::vector<LoadFile> files, Options options);
   // Waits for the threads, including one that is reading from a pipe.

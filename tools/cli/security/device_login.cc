@@ -159,7 +159,8 @@ int RunLogin(const DeviceLoginOptions& options) {
   if (asked != 0) return asked;
   if (!options.client.empty()) provider["client"] = options.client;
   // Another world: the nodes' authority is rarely the provider's.
-  const ClientCommon to_provider{.tls_ca = options.provider_ca};
+  const ClientCommon to_provider{.tls_ca = options.provider_ca,
+                                 .tls_ciphers = options.common.tls_ciphers};
   const int logged_in = RunFlow(to_provider, [&](Env& env) -> Task<int> {
     const auto token = co_await LogInAtProvider(env, provider);
     if (!token.ok()) co_return ComplainOfRead(token.status());

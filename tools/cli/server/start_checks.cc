@@ -23,8 +23,12 @@ constexpr std::string_view kVariablePrefix = "QUADRAFT_";
 
 // The client commands and the scripts in tools/ read these variables, without the prefix.
 constexpr std::string_view kOtherVariables[] = {
-    "BAZEL_FLAGS", "BIN",    "CONFIG", "ENDPOINT", "PASSWORD_FILE", "PORT",  "RELEASED", "SERVERS",
-    "SHARED",      "TLS_CA", "SIM",    "TLS_CERT", "TLS_KEY",       "TOKEN", "USER",     "DATASET"};
+    "BAZEL_FLAGS",    "BIN",     "CONFIG",   "ENDPOINT",
+    "PASSWORD_FILE",  "PORT",    "RELEASED", "SERVERS",
+    "SHARED",         "TLS_CA",  "SIM",      "TLS_CERT",
+    "TLS_KEY",        "TOKEN",   "USER",     "DATASET",
+    "PKCS11_PROGRAM", "PROGRAM", "PURPOSE",  "TLS_CIPHERS",
+    "TRANSACTION"};
 constexpr std::string_view kOtherVariableFamilies[] = {"BENCH_", "FUZZ_", "RELEASED_", "SERVICES_",
                                                        "TEST_"};
 
