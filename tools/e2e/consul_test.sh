@@ -14,8 +14,11 @@ trap end_processes EXIT
 
 export CONSUL_HTTP_ADDR=127.0.0.1:8511
 api() { curl -fsS -H 'X-Consul-Token: root' "http://$CONSUL_HTTP_ADDR/v1/$1"; }
+"$quadraft" cert "$folder/ca" agent 127.0.0.1 >/dev/null
 start_consul() {
   consul agent -dev -bind 127.0.0.1 -http-port 8511 -hcl 'disable_update_check = true' \
+    -hcl "ports { https = 8512 } verify_incoming_https = true ca_file = \"$folder/ca/ca.crt\"" \
+    -hcl "cert_file = \"$folder/ca/agent.crt\" key_file = \"$folder/ca/agent.key\"" \
     -hcl 'acl { enabled = true default_policy = "deny" tokens { master = "root" agent = "root" } }' >>"$folder/consul.log" 2>&1 &
   agent=$!
   eventually consul acl policy create -token root -name node \
@@ -34,6 +37,10 @@ start_consul
 echo wrong >"$folder/token"
 for node in 1 2 3; do start $node --founders 1,2,3 --replicas 3; done
 eventually grep -q 'the node is not registered: .* HTTP 403 .* --consul-token-file' "$folder/1.log"
+# With this token the nodes register, but Consul lists none of them.
+consul acl policy create -token root -name blind -rules 'service "rdf" { policy = "write" }' >/dev/null
+consul acl token create -token root -policy-name blind | awk '/SecretID/ { print $2 }' >"$folder/token"
+eventually grep -q 'does not list it.*node_prefix' "$folder/1.log"
 mv "$folder/token.new" "$folder/token"
 eventually health_is "1:passing 2:passing 3:passing"
 
@@ -48,8 +55,9 @@ api health/checks/rdf | grep -q 'drain' || fail "the check does not say why the 
 stop_node 3
 health_is "1:passing 2:passing" || fail "a node that has stopped is still registered"
 
-# A node of another cluster shares the service's name, and is not greeted.
-start 4 --cluster-name other
+# A node of another cluster shares the service's name, and is not greeted. It reaches the agent over TLS.
+CONSUL_HTTP_ADDR=127.0.0.1:8512 CONSUL_HTTP_SSL=1 CONSUL_CACERT=$folder/ca/ca.crt \
+  CONSUL_CLIENT_CERT=$folder/ca/agent.crt CONSUL_CLIENT_KEY=$folder/ca/agent.key start 4 --cluster-name other
 eventually health_is "1:passing 2:passing 4:passing"
 
 # The agent comes back without its state.

@@ -54,6 +54,26 @@ for node in 1 2 3; do eventually curl -fs -o /dev/null "http://127.0.0.$node:800
 "$quadraft" update -e http://127.0.0.3:8001 'INSERT DATA { <urn:a> <urn:p> 1 }' >/dev/null
 [ "$(cat "$folder"/[1-3].log | grep -o 'found 127[0-9.]*' | sort -u | wc -l)" = 203 ] || fail "not all 203 instances were found, or others too"
 
+# Without a region, a node looks in the wrong one and says so.
+stop_nodes
+AWS_REGION= start 1
+eventually grep -q 'no running instance in us-east-1 has that tag' "$folder/1.log"
+grep -q 'no region is set' "$folder/1.log" || fail "the default region is not mentioned"
+
+# A rate limit is not blamed on the rights.
+python3 - 2>"$folder/throttling.log" <<'PY' &
+import http.server
+class Throttling(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        self.rfile.read(int(self.headers["content-length"]))
+        self.send_response(503)
+        self.end_headers()
+        self.wfile.write(b"<Response><Errors><Error><Code>RequestLimitExceeded</Code></Error></Errors></Response>")
+http.server.HTTPServer(("127.0.0.1", 5001), Throttling).serve_forever()
+PY
+start 2 --ec2-endpoint http://127.0.0.1:5001
+eventually grep -q 'RequestLimitExceeded.*asks less often' "$folder/2.log"
+
 ! "$quadraft" start --node 1 --listen 127.0.0.1:1 --http 127.0.0.1:2 --data "$folder/x" --discover ec2:cluster:7001 2>"$folder/error.log" || fail "a filter without a value was accepted"
 grep -q 'expected ec2:TAG=VALUE:PORT' "$folder/error.log" || fail "the error does not name the form"
 echo "ec2: ok"

@@ -85,8 +85,10 @@ StatusOr<AwsConfig> ReadAwsConfig(std::string_view service) {
   AwsSection profile = ReadAwsProfile();
   AwsSection services = ReadAwsSection(AwsConfigPath(), "services " + profile["services"]);
   AwsConfig config;
-  config.region = FirstNonEmpty({AwsVariable("AWS_REGION"), AwsVariable("AWS_DEFAULT_REGION"),
-                                 profile["region"], "us-east-1"});
+  config.region = FirstNonEmpty(
+      {AwsVariable("AWS_REGION"), AwsVariable("AWS_DEFAULT_REGION"), profile["region"]});
+  config.region_is_default = config.region.empty();
+  if (config.region_is_default) config.region = "us-east-1";
   const std::string variable = "AWS_ENDPOINT_URL_" + absl::AsciiStrToUpper(Absl(service));
   config.endpoint =
       FirstNonEmpty({AwsVariable(variable.c_str()), AwsVariable("AWS_ENDPOINT_URL"),

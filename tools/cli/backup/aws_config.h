@@ -16,6 +16,8 @@ struct AwsConfig {
   std::string endpoint;       // A URL, which may have a path.
   std::string ca_bundle;      // A PEM file, or empty for the system's authorities.
   bool virtual_host = false;  // Whether the bucket's name goes into the host instead of the path.
+  // No variable and no profile names a region, so `region` is AWS's oldest one.
+  bool region_is_default = false;
 };
 
 // `service` is "s3" or "ec2". InvalidArgument names a setting whose value is not known.

@@ -6,10 +6,12 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
 #include "core/env/network.h"
 #include "core/raft/configuration.h"
 #include "net/env/address.h"
 #include "net/http/client.h"
+#include "tools/cli/backup/s3_trust.h"
 #include "tools/cli/common/login.h"
 
 namespace quadraft::cli {
@@ -24,6 +26,8 @@ constexpr size_t kConsulNameBytesMax = 63;
 constexpr std::string_view kCheckTtl = "10s";
 // Consul forgets a node that has been critical for this long. A living one registers again.
 constexpr std::string_view kForgetAfter = "24h";
+// A registration takes a moment to reach Consul's servers, so the node warns after so many looks.
+constexpr uint64_t kLooksWithoutSelfMax = 3;
 
 std::string ConsulVariable(const char* name) {
   const char* const value = std::getenv(name);
@@ -53,14 +57,17 @@ std::string ConsulField(const nlohmann::json& entry, const char* pointer) {
 
 class ConsulSource : public DiscoverySource {
  public:
-  ConsulSource(Env& env, http::Url agent, std::string service, DiscoverySelf self,
-               std::string token_file)
-      : agent_(std::move(agent)),
+  // `trusting` is null unless Consul's variables name files for TLS.
+  ConsulSource(Env& env, std::unique_ptr<Env> trusting, http::Url agent, std::string service,
+               DiscoverySelf self, std::string token_file)
+      : trusting_(std::move(trusting)),
+        env_(trusting_ != nullptr ? *trusting_ : env),
+        agent_(std::move(agent)),
         service_(std::move(service)),
         self_(std::move(self)),
         token_file_(std::move(token_file)),
         id_(StrCat(service_, "-", http::PercentEncode(self_.cluster), "-", self_.node)),
-        client_(env, agent_.address, {.body_bytes_max = kConsulAnswerBytesMax}) {}
+        client_(env_, agent_.address, {.body_bytes_max = kConsulAnswerBytesMax}) {}
 
   Task<Found> Find() override {
     // Any server may answer, so that nodes also meet while Consul elects a leader.
@@ -76,6 +83,7 @@ class ConsulSource : public DiscoverySource {
         addresses.push_back(std::move(peer));
       }
     }
+    WarnIfHidden(entries);
     co_return addresses;
   }
 
@@ -102,6 +110,22 @@ class ConsulSource : public DiscoverySource {
  private:
   std::string Agent() const { return http::UrlOf(agent_.address); }
   std::string CheckId() const { return id_ + "-ready"; }
+
+  // Consul leaves out what a token may not read, and still answers 200.
+  void WarnIfHidden(const nlohmann::json& entries) {
+    const auto is_self = [this](const nlohmann::json& entry) {
+      return ConsulField(entry, "/Service/ID") == id_;
+    };
+    if (!registered_ || std::any_of(entries.begin(), entries.end(), is_self)) {
+      looks_without_self_ = 0;
+    } else if (++looks_without_self_ == kLooksWithoutSelfMax) {
+      env_.Log(LogLevel::kWarning,
+               StrCat("discover: consul:", service_, ": the agent at ", Agent(),
+                      " has registered this node but does not list it, so it may hide the others "
+                      "too; --consul-token-file needs a token with ",
+                      R"(node_prefix "" { policy = "read" })"));
+    }
+  }
 
   static std::string Text(const nlohmann::json& body) {
     return body.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
@@ -149,7 +173,9 @@ class ConsulSource : public DiscoverySource {
     });
     if (!response.ok()) {
       co_return Unavailable("the agent at ", Agent(), " does not answer (",
-                            Message(response.status()), "); --consul-address says where it is");
+                            Message(response.status()),
+                            "); --consul-address says where it is, and CONSUL_CACERT names the "
+                            "authority of an https agent");
     }
     if (response->status == 200) co_return std::move(response->body);
     std::string why = response->body.substr(0, kConsulErrorBytesMax);
@@ -159,12 +185,15 @@ class ConsulSource : public DiscoverySource {
     co_return Unavailable("the agent at ", Agent(), " answers HTTP ", response->status, " ", why);
   }
 
+  const std::unique_ptr<Env> trusting_;
+  Env& env_;
   const http::Url agent_;
   const std::string service_;
   const DiscoverySelf self_;
   const std::string token_file_, id_;
   http::HttpClient client_;
   bool registered_ = false;
+  uint64_t looks_without_self_ = 0;
 };
 
 }  // namespace
@@ -172,9 +201,14 @@ class ConsulSource : public DiscoverySource {
 StatusOr<http::Url> ConsulUrl(const std::string& setting) {
   std::string address = setting.empty() ? ConsulVariable("CONSUL_HTTP_ADDR") : setting;
   if (address.empty()) address = "127.0.0.1:8500";
-  if (address.find("://") == std::string::npos)
-    address.insert(0, ConsulVariable("CONSUL_HTTP_SSL") == "true" ? "https://" : "http://");
+  bool tls = false;
+  if (!absl::SimpleAtob(ConsulVariable("CONSUL_HTTP_SSL"), &tls)) tls = false;
+  if (address.find("://") == std::string::npos) address.insert(0, tls ? "https://" : "http://");
   StatusOr<http::Url> url = http::ParseUrl(address);
+  if (address.starts_with("unix://"))
+    url = InvalidArgument(
+        "a node cannot use a Unix socket; add 127.0.0.1 to addresses.http of the agent, and name "
+        "that in --consul-address");
   if (url.ok()) return url;
   return Annotate(url.status(), setting.empty() ? "CONSUL_HTTP_ADDR" : "--consul-address");
 }
@@ -193,8 +227,25 @@ Status CheckConsulSource(std::string_view service, const DiscoveryServers& serve
 MadeSource MakeConsulSource(Env& env, std::string_view service, const DiscoverySelf& self,
                             const DiscoveryServers& servers) {
   QR_ASSIGN_OR_RETURN(http::Url agent, ConsulUrl(servers.consul_address));
-  return std::unique_ptr<DiscoverySource>(std::make_unique<ConsulSource>(
-      env, std::move(agent), std::string(service), self, servers.consul_token_file));
+  const net::TlsFiles files{.certificate = ConsulVariable("CONSUL_CLIENT_CERT"),
+                            .key = ConsulVariable("CONSUL_CLIENT_KEY"),
+                            .authorities = ConsulVariable("CONSUL_CACERT")};
+  std::unique_ptr<Env> trusting;
+  if (agent.address.starts_with(kTlsScheme) && files != net::TlsFiles()) {
+    auto made = WithOwnTls(env, files);
+    if (made.ok()) {
+      trusting = *std::move(made);
+    } else {
+      // The variables may be meant for another user's programs, while tls-ca serves this node.
+      env.Log(LogLevel::kWarning,
+              StrCat("discover: consul:", service,
+                     ": tls-ca applies instead of CONSUL_CACERT and CONSUL_CLIENT_CERT: ",
+                     Message(made.status())));
+    }
+  }
+  return std::unique_ptr<DiscoverySource>(
+      std::make_unique<ConsulSource>(env, std::move(trusting), std::move(agent),
+                                     std::string(service), self, servers.consul_token_file));
 }
 
 }  // namespace quadraft::cli

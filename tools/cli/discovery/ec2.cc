@@ -1,5 +1,6 @@
 #include "tools/cli/discovery/ec2.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -22,6 +23,8 @@ constexpr int kEc2PageInstances = 200;
 constexpr size_t kEc2PageBytesMax = 32u << 20;
 // A page may be empty and still have a successor, since EC2 filters after it has cut the pages.
 constexpr int kEc2PagesMax = 500;
+// Each throttled look doubles the pause, up to so many times.
+constexpr int kEc2DoublingsMax = 4;
 constexpr std::string_view kEc2Instance =
     "/DescribeInstancesResponse/reservationSet/item/instancesSet/item";
 
@@ -85,13 +88,17 @@ class Ec2Source : public DiscoverySource {
       QR_CO_ASSIGN_OR_RETURN(const AwsDocument page, co_await Describe(token));
       AddInstances(page, filter_.port, &addresses);
       token = page.TextAt("/DescribeInstancesResponse/nextToken");
-      if (token.empty() || addresses.size() == kDiscoveredMax) co_return addresses;
+      if (!token.empty() && addresses.size() < kDiscoveredMax) continue;
+      doublings_ = 0;
+      if (!addresses.empty()) co_return addresses;
+      co_return NotFound("no running instance in ", region_,
+                         " has that tag; check the tag and AWS_REGION");
     }
     co_return Unavailable("the list of instances has more than ", kEc2PagesMax, " pages");
   }
 
   // All nodes of an account share one rate limit for this call.
-  Duration Pause(bool eager) const override { return seconds(eager ? 3 : 60); }
+  Duration Pause(bool eager) const override { return seconds(eager ? 3 : 60) * (1 << doublings_); }
 
  private:
   std::string Form(const std::string& token) const {
@@ -121,10 +128,16 @@ class Ec2Source : public DiscoverySource {
     if (!response.ok()) co_return Annotate(response.status(), at);
     AwsDocument page = AwsDocument::Parse(response->body);
     if (response->status != 200) {
-      co_return Unavailable(at, " answers HTTP ", response->status, " ",
-                            page.TextAt("/Response/Errors/Error/Code"), " ",
-                            page.TextAt("/Response/Errors/Error/Message"),
-                            "; the credentials need the right ec2:DescribeInstances in ", region_);
+      const std::string code(page.TextAt("/Response/Errors/Error/Code"));
+      std::string advice;
+      if (code == "RequestLimitExceeded" || response->status == 429 || response->status == 503) {
+        doublings_ = std::min(doublings_ + 1, kEc2DoublingsMax);
+        advice = "; the node asks less often until EC2 answers again";
+      } else if (response->status == 401 || response->status == 403) {
+        advice = StrCat("; the credentials need the right ec2:DescribeInstances in ", region_);
+      }
+      co_return Unavailable(at, " answers HTTP ", response->status, " ", code, " ",
+                            page.TextAt("/Response/Errors/Error/Message"), advice);
     }
     if (!page.well_formed || page.elements.back().first != "/DescribeInstancesResponse")
       co_return Unavailable(at, " does not answer as EC2 does");
@@ -137,6 +150,7 @@ class Ec2Source : public DiscoverySource {
   const std::string region_;
   const TagFilter filter_;
   http::HttpClient client_;
+  int doublings_ = 0;
 };
 
 }  // namespace
@@ -152,6 +166,11 @@ MadeSource MakeEc2Source(Env& env, std::string_view filter, const DiscoverySelf&
   QR_ASSIGN_OR_RETURN(TagFilter tag, ParseTagFilter(filter));
   QR_ASSIGN_OR_RETURN(const AwsConfig config, ReadAwsConfig("ec2"));
   QR_ASSIGN_OR_RETURN(http::Url endpoint, Ec2Url(config, servers));
+  if (config.region_is_default) {
+    env.Log(LogLevel::kWarning,
+            StrCat("discover: ec2:", filter, ": no region is set, so the node looks in ",
+                   config.region, "; set AWS_REGION"));
+  }
   std::unique_ptr<Env> trusting;
   if (endpoint.address.starts_with(kTlsScheme)) {
     QR_ASSIGN_OR_RETURN(trusting, WithS3Trust(env, config.ca_bundle));
