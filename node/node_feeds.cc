@@ -5,6 +5,7 @@
 #include "node/feed/feeds.h"
 #include "node/http/authorizer.h"
 #include "node/http/feed_handler.h"
+#include "node/http/forwarded_scheme.h"
 #include "node/http/handlers.h"
 #include "node/node.h"
 
@@ -37,6 +38,7 @@ void Node::MakeFeeds() {
                 .draining = *draining_,
                 .check_login =
                     [this](http::Request request) {
+                      TakeForwardedScheme(*live_settings_, &request);
                       return CheckLoginAgain(*authorizer_, std::move(request));
                     },
                 .holds_changed = [this] { ConfigureStates(); },

@@ -17,6 +17,12 @@
 {.name = "tls-groups",
  .says = "The key exchange groups with clients and other servers, separated by commas (default: "
          "X25519, P-256, P-384)."},
+{.name = "trust-forwarded-proto",
+ .type = kSwitch,
+ .standard = "false",
+ .while_running = true,
+ .says = "Take the scheme of URLs and cookies from the header X-Forwarded-Proto, for a proxy that "
+         "ends TLS. See operations.md."},
 {.name = "profile",
  .standard = "standard",
  .choices = "standard, strict",

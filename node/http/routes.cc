@@ -7,6 +7,7 @@
 #include "node/base/errors.h"
 #include "node/base/traces.h"
 #include "node/http/cors.h"
+#include "node/http/forwarded_scheme.h"
 #include "node/http/handlers.h"
 #include "node/http/responses.h"
 #include "node/http/transaction_handler.h"
@@ -60,6 +61,7 @@ Status CheckPurposeHeader(const http::Request& request) {
 }  // namespace
 
 void Routes::Handle(http::Request request, http::ResponseWriter writer) {
+  TakeForwardedScheme(parts_.settings, &request);
   std::optional<DatasetInPath> named = FindDatasetInPath(request);
   if (!named || named->name == rdf::kFirstDataset || parts_.authorizer.has_datasets()) return HandleIn(std::move(named), std::move(request), std::move(writer));
   parts_.tasks.Spawn(HandleAfterCatchingUp(*std::move(named), std::move(request), std::move(writer)));

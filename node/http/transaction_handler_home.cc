@@ -31,13 +31,21 @@ Status AsDoom(Status status) {
 
 // RDF4J's Java client sends a request again if its connection breaks, and the protocol has nothing
 // by which to tell that from a second, equal update.
+//
+// A proxy mixes the connections of its clients, and may send a request again itself. So it names
+// the client's connection in a header, followed by a space and its own id of the request.
 bool IsResentUpdate(const http::Request& request, Rdf4jAction action,
                     OpenTransaction* transaction) {
   const auto last = std::exchange(transaction->last_update, std::nullopt);
   if (action != Rdf4jAction::kUpdate) return false;
   const Hash128 content = Fingerprint(StrCat(Fingerprint(request.body).ToHex(), request.query));
-  transaction->last_update.emplace(content, request.client);
-  return last && last->first == content && last->second != request.client &&
+  const std::string_view proxied = http::Find(request.headers, "quadraft-connection");
+  const std::string_view origin = proxied.empty() ? request.client : proxied;
+  transaction->last_update.emplace(content, origin);
+  if (!last || last->first != content) return false;
+  const bool is_same_request = !proxied.empty() && last->second == proxied;
+  const auto connection = [](std::string_view text) { return text.substr(0, text.find(' ')); };
+  return (is_same_request || connection(last->second) != connection(origin)) &&
          !QR_MUTANT("resent-update-done-twice");
 }
 

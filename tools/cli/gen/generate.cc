@@ -6,6 +6,7 @@
 #include "absl/strings/str_replace.h"
 #include "core/alerts/standard_rules.h"
 #include "core/env/network.h"
+#include "node/feed/change_request.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/world.h"
@@ -30,6 +31,9 @@ ExecStart=@PROGRAM@ start --config /etc/quadraft/quadraft.toml
 ExecReload=/bin/kill -HUP $MAINPID
 Restart=on-failure
 RestartSec=2
+# A PKCS#11 token locks itself after a few wrong PINs, so the node must not try one again.
+Environment=QUADRAFT_WRONG_PIN_EXIT_CODE=67
+RestartPreventExitStatus=67
 # A node reads its log, and may convert its store, before it is ready, however long that is.
 TimeoutStartSec=infinity
 # More than the settings stop-delay and stop-grace together.
@@ -76,6 +80,9 @@ SystemCallErrorNumber=EPERM
 WantedBy=multi-user.target
 )";
 
+// A node is silent for longest during a long poll. The margin is for its work after the wait.
+constexpr uint64_t kProxyTimeoutSeconds = node::FeedRequest::kWaitSecondsMax + 15;
+
 struct Endpoint {
   std::string address;
   bool tls = false;
@@ -92,19 +99,25 @@ StatusOr<std::vector<Endpoint>> EndpointsOf(const std::string& text) {
 }
 
 std::string Haproxy(const std::vector<Endpoint>& endpoints) {
-  std::string out =
+  std::string out = StrCat(
       "# Sends clients to the nodes that are ready. Put it after your defaults; `haproxy -c -f "
       "FILE` checks it.\n"
       "frontend quadraft\n  mode http\n  bind :8000\n  timeout client 75s\n  default_backend "
       "quadraft_nodes\n\n"
       "backend quadraft_nodes\n  mode http\n  balance leastconn\n  timeout connect 2s\n"
-      "  timeout server 75s  # More than the setting query-timeout.\n"
+      "  timeout server ",
+      kProxyTimeoutSeconds,
+      "s  # More than a long poll, and than the setting query-timeout.\n"
+      "  http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)]\n"
+      "  http-request set-header Quadraft-Connection \"%ci:%cp %rt\"\n"
+      "  http-response replace-header Location ^https?(://[^/]*/([^?]*/)?transactions/.*) "
+      "%[ssl_fc,iif(https,http)]\\1\n"
       "  option httpchk GET /readyz\n  http-check expect status 200\n"
       "  # A node that is drained fails the check while it finishes its requests, so do not add\n"
       "  # `on-marked-down shutdown-sessions`.\n"
       "  default-server inter 1s fall 2 rise 1\n"
       "  # A request that a node has not started is safe to send to another one.\n"
-      "  option redispatch\n  retries 3\n  retry-on conn-failure 503\n";
+      "  option redispatch\n  retries 3\n  retry-on conn-failure 503\n");
   for (size_t i = 0; i < endpoints.size(); ++i) {
     StrAppend(&out, "  server node", i + 1, " ", endpoints[i].address, " check",
               endpoints[i].tls ? " ssl verify required ca-file /etc/quadraft/ca.crt" : "", "\n");
@@ -116,20 +129,25 @@ std::string Nginx(const std::vector<Endpoint>& endpoints) {
   std::string servers;
   for (const Endpoint& endpoint : endpoints)
     StrAppend(&servers, "  server ", endpoint.address, " max_fails=1 fail_timeout=2s;\n");
-  return StrCat("# For the http block; `nginx -t` checks it.\nupstream quadraft {\n  least_conn;\n",
-                servers,
-                "  keepalive 64;\n}\nserver {\n  listen 8000;\n  location / {\n    proxy_pass ",
-                endpoints.front().tls ? "https" : "http",
-                "://quadraft;\n"
-                "    proxy_http_version 1.1;\n"
-                "    proxy_set_header Connection \"\";\n"
-                "    proxy_set_header Host $http_host;  # Names of graphs below /store/ are "
-                "derived from it.\n"
-                "    proxy_next_upstream error timeout http_503;\n"
-                "    proxy_buffering off;\n"
-                "    proxy_read_timeout 75s;  # More than the setting query-timeout.\n"
-                "    client_max_body_size 64m;\n"
-                "  }\n}\n");
+  return StrCat(
+      "# For the http block; `nginx -t` checks it.\nupstream quadraft {\n  least_conn;\n", servers,
+      "  keepalive 64;\n}\nserver {\n  listen 8000;\n  location / {\n    proxy_pass ",
+      endpoints.front().tls ? "https" : "http",
+      "://quadraft;\n"
+      "    proxy_http_version 1.1;\n"
+      "    proxy_set_header Connection \"\";\n"
+      "    proxy_set_header Host $http_host;  # Names of graphs below /store/ are "
+      "derived from it.\n"
+      "    proxy_set_header X-Forwarded-Proto $scheme;\n"
+      "    proxy_set_header Quadraft-Connection \"$remote_addr:$remote_port $request_id\";\n"
+      "    proxy_redirect ~^https?(://[^/]*/([^?]*/)?transactions/.*) $scheme$1;\n"
+      "    proxy_next_upstream error timeout http_503;\n"
+      "    proxy_buffering off;\n"
+      "    proxy_read_timeout ",
+      kProxyTimeoutSeconds,
+      "s;  # More than a long poll, and than the setting query-timeout.\n"
+      "    client_max_body_size 64m;\n"
+      "  }\n}\n");
 }
 
 std::string PrometheusCredentials(const std::string& token_file) {
