@@ -8,6 +8,7 @@
 #include "node/http/keys_handler.h"
 #include "node/keys/keys.h"
 #include "node/keys/sealed_env.h"
+#include "node/monitor/cluster_view.h"
 #include "node/node.h"
 
 namespace quadraft::node {
@@ -67,6 +68,7 @@ void Node::MakeKeys() {
                           .audit = audit_ == nullptr ? nullptr : &audit_->log(),
                           .on_fatal = [this](const Status& refusal) { Fatal(refusal); }};
   keys_ = AddService<Keys>(parts);
+  cluster_view_->stop_check().Consult(*keys_);
   handlers_->Add<KeysHandler>(
       {.env = env_, .tasks = tasks_, .keys = *keys_, .leader_timeout = options_.leader_timeout});
   handlers_->Get<AdminHandler>().AddSettingCheck(

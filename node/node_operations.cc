@@ -14,6 +14,7 @@ void Node::MakeOperations() {
   OperationsContext context{monitoring_->parts(),
                             *monitoring_,
                             cluster_view_->stop_check(),
+                            *keys_,
                             *live_settings_,
                             *members_,
                             *snapshots_,

@@ -113,8 +113,12 @@ class Token {
     if (matches.empty()) return {EX_TEMPFAIL, "no token with the label " + label + " is present"};
     if (matches.size() > 1)
       return {EX_CONFIG, "several tokens have the label " + label + "; choose one with serial="};
-    done = Check("C_OpenSession", module_->C_OpenSession(matches[0], CKF_SERIAL_SESSION, nullptr,
-                                                         nullptr, &session_));
+    // A write-protected token has only read-only sessions, and AWS CloudHSM has none of those.
+    for (const CK_FLAGS access : {CK_FLAGS{0}, CK_FLAGS{CKF_RW_SESSION}}) {
+      done = Check("C_OpenSession", module_->C_OpenSession(matches[0], CKF_SERIAL_SESSION | access,
+                                                           nullptr, nullptr, &session_));
+      if (!done.failed()) break;
+    }
     if (done.failed() || pin.empty()) return done;
     const CK_RV result = module_->C_Login(session_, CKU_USER, Bytes(pin), pin.size());
     return Check("C_Login", result == CKR_USER_ALREADY_LOGGED_IN ? CKR_OK : result);

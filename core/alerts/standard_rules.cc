@@ -203,6 +203,17 @@ constexpr StandardRule kAlerts[] = {
      "Files are still plain or under an old key, so that key cannot be destroyed. Run quadraft "
      "keys status, and check the node's disk and its key provider.",
      "alerts.md#a-key-rotation-has-stalled"},
+    {"QuadraftMasterKeyFails", "quadraft_master_key_failing == 1", "10m", "critical",
+     "NODE could not start again, because its master key fails",
+     "Do not stop the node. Run quadraft keys status for the provider's error, which is often an "
+     "expired token.",
+     "alerts.md#a-master-key-fails"},
+    {"QuadraftTooFewVoters",
+     "max by (job) (quadraft_raft_voters) < 3 and max by (job) (quadraft_raft_voters + "
+     "quadraft_raft_learners) >= 3 unless max by (job) (quadraft_cluster_nodes)",
+     "30m", "warning", "The cluster has three or more members, but tolerates no voter's failure",
+     "Learners do not vote. Find them with quadraft member list, and run quadraft member promote.",
+     "alerts.md#too-few-members-vote"},
     {"QuadraftGraphExpiryOverdue", "quadraft_graphs_overdue > 0", "10m", "warning",
      "{{ $value }} expired graphs have not been dropped or erased",
      "The log of NODE says why. Usually an unfinished saga names the graph, or a trigger has "

@@ -16,7 +16,7 @@ struct CauseRow {
   Finding (*find)(const ClusterSigns&);
 };
 // The rows are in the order of Cause.
-constexpr std::array<CauseRow, 14> kCauses = {{{"silent-node", FindSilentNodes},
+constexpr std::array<CauseRow, 16> kCauses = {{{"silent-node", FindSilentNodes},
                                                {"full-disk", FindFullDisks},
                                                {"cut-link", FindCutLinks},
                                                {"slow-disk", FindSlowDisks},
@@ -29,7 +29,9 @@ constexpr std::array<CauseRow, 14> kCauses = {{{"silent-node", FindSilentNodes},
                                                {"surge", FindSurges},
                                                {"elections", FindElections},
                                                {"errors", FindErrors},
-                                               {"slow-requests", FindSlowRequests}}};
+                                               {"slow-requests", FindSlowRequests},
+                                               {"failing-master-key", FindFailingMasterKeys},
+                                               {"too-few-voters", FindTooFewVoters}}};
 
 void LimitEvidence(std::vector<std::string>* evidence) {
   if (evidence->size() <= kEvidenceMax) return;
@@ -51,7 +53,9 @@ std::vector<Finding> Diagnose(const ClusterSigns& signs) {
     // A wrong clock slows nothing down, so it explains no symptom.
     const auto cause = std::ranges::find_if(
         findings, [](const Finding& one) { return one.cause != Cause::kSkewedClock; });
-    if (finding.cause < Cause::kUnavailable || cause == findings.end()) {
+    const bool is_symptom =
+        finding.cause >= Cause::kUnavailable && finding.cause <= Cause::kSlowRequests;
+    if (!is_symptom || cause == findings.end()) {
       findings.push_back(std::move(finding));
     } else {
       std::ranges::move(finding.evidence, std::back_inserter(cause->evidence));

@@ -17,8 +17,9 @@
 
 namespace quadraft::diagnosis {
 
-// A cause can explain the later ones, so findings are listed in this order. The last six are
-// symptoms, which are named by themselves only when no cause is known.
+// A cause can explain the later ones, so findings are listed in this order. Those from
+// kUnavailable to kSlowRequests are symptoms, which are named by themselves only when no cause is
+// known. The last two are dangers, which have no symptom until a node stops.
 enum class Cause : uint8_t {
   kSilentNode,
   kFullDisk,
@@ -34,6 +35,8 @@ enum class Cause : uint8_t {
   kElections,
   kErrors,
   kSlowRequests,
+  kFailingMasterKey,
+  kTooFewVoters,
 };
 // Returns the name by which programs know a cause, such as "slow-disk".
 std::string_view NameOf(Cause cause);
@@ -62,6 +65,10 @@ struct ClusterSigns {
   uint64_t lost_shards = 0;
   // A shard with more requests a second is hot even if that is usual. Zero turns this off.
   double hot_load = 0;
+  // The nodes that could not start again, each with the error of its key provider.
+  std::map<NodeId, std::string> failing_master_keys = {};
+  // The learners without whose votes the cluster tolerates no failure.
+  std::vector<NodeId> learners_to_promote = {};
 };
 
 // A finding lists at most so many pieces of evidence, and then says how many it leaves out.

@@ -221,4 +221,16 @@ Finding FindSlowRequests(const ClusterSigns& signs) {
   return finding;
 }
 
+Finding FindFailingMasterKeys(const ClusterSigns& signs) {
+  Finding finding;
+  for (const auto& [node, error] : signs.failing_master_keys) {
+    finding.nodes.push_back(node);
+    finding.evidence.push_back(StrCat("Node ", node, " cannot unwrap its keyring: ", error, "."));
+  }
+  finding.what = StrCat("The master key fails on ", NodesText(finding.nodes), ".");
+  finding.advice = "Such a node could not start again. Repair its key provider before it stops.";
+  finding.command = "quadraft keys status";
+  return finding;
+}
+
 }  // namespace quadraft::diagnosis

@@ -190,4 +190,16 @@ Finding FindHotShard(const ClusterSigns& signs) {
   return finding;
 }
 
+Finding FindTooFewVoters(const ClusterSigns& signs) {
+  Finding finding{.nodes = signs.learners_to_promote};
+  finding.what = "The cluster tolerates no voter's failure, although it has enough members.";
+  finding.advice = "Promote learners until at least three members vote.";
+  finding.command = "quadraft member promote";
+  for (const NodeId node : finding.nodes) {
+    finding.evidence.push_back(StrCat("Node ", node, " is a learner, and does not vote."));
+    StrAppend(&finding.command, " ", node);
+  }
+  return finding;
+}
+
 }  // namespace quadraft::diagnosis

@@ -14,6 +14,7 @@ Finding FindCutLinks(const ClusterSigns& signs);
 Finding FindSkewedClocks(const ClusterSigns& signs);
 Finding FindHotShard(const ClusterSigns& signs);
 Finding FindUnavailableData(const ClusterSigns& signs);
+Finding FindTooFewVoters(const ClusterSigns& signs);
 
 // These judge each node by itself (node_rules.cc).
 Finding FindFullDisks(const ClusterSigns& signs);
@@ -25,6 +26,7 @@ Finding FindSurges(const ClusterSigns& signs);
 Finding FindElections(const ClusterSigns& signs);
 Finding FindErrors(const ClusterSigns& signs);
 Finding FindSlowRequests(const ClusterSigns& signs);
+Finding FindFailingMasterKeys(const ClusterSigns& signs);
 
 }  // namespace quadraft::diagnosis
 

@@ -37,7 +37,7 @@ constexpr openapi::Schema kKeysSchemas[] = {
     {"NodeKeys", "The encryption of one member's folder. It has names and ids, and never a key.",
      "node:integer state:'plain'|'encrypting'|'encrypted'|'rotating'|'decrypting'|'unknown' "
      "master_key?:string data_keys?:DataKey[] next_rotation?:string files_left?:integer "
-     "bytes_left?:integer stalled?:boolean problem?:string"},
+     "bytes_left?:integer stalled?:boolean problem?:string master_key_problem?:string"},
     {"DataKey", "A key in a node's keyring.", "id:string created:string"},
 };
 

@@ -114,6 +114,7 @@ constexpr Schema kSchemas[] = {
      "history?:HistoryMarks sagas?:SagaStatus ledgers?:LedgerStatus "
      "interactive_transactions:integer tls_groups?:string peer_groups?:string "
      "encryption?:string encryption_state?:string encryption_stalled?:boolean "
+     "master_key_failing?:boolean "
      "privacy?:PrivacyStatus merges?:MergesStatus feed_consumers?:integer named_feeds?:integer "
      "datasets?:integer indexes_building?:IndexInProgress[]"},
     {"Holdings", "What a node of an elastic cluster holds itself.",
@@ -140,7 +141,7 @@ constexpr Schema kSchemas[] = {
      "stalled_shards:integer[] under_replicated_shards:integer[]"},
     {"HealthProblem", "One thing that is wrong, and what to do next. The worst is listed first.",
      "kind:'no_leader'|'restoring'|'lost_shards'|'stalled_shards'|'under_replicated_shards'|"
-     "'system_voter_missing'|'full_disks' what:string next:string"},
+     "'system_voter_missing'|'full_disks'|'too_few_voters' what:string next:string"},
     {"ClusterNode",
      "One member. Most fields are absent if it does not answer; `error` says why. In an elastic "
      "cluster it has `held_quads`, those of its own replicas, in place of `quads` and `digest`.",

@@ -82,7 +82,8 @@ Keys::Keys(const Parts& parts)
                .policy = policy_,
                .throttle = parts.throttle,
                .on_change = [this](const std::string& sentence) { NoteChange(sentence); },
-               .on_fatal = parts.on_fatal}) {
+               .on_fatal = parts.on_fatal}),
+      watch_(env_, parts.folder) {
   parts_.node.rpc.Handle(RpcMethod::kKeys,
                          [this](NodeId, std::string_view request, RpcEndpoint::Reply reply) {
                            const StatusOr<KeysRequest::Kind> kind = KindOfKeysRequest(request);
@@ -93,6 +94,7 @@ Keys::Keys(const Parts& parts)
 
 void Keys::Start() {
   started_ = true;
+  parts_.node.tasks.Spawn(watch_.Run(seconds(parts_.node.settings.Number("master-key-check"))));
   if (parts_.node.witness && parts_.folder != nullptr) policy_.MarkOutdated();
   OnRecordsChanged();
 }
@@ -134,6 +136,7 @@ Task<void> Keys::SetForCluster() {
 
 KeysReport Keys::OwnReport() const {
   KeysReport report = keeper_.Report();
+  report.set_master_problem(Message(watch_.result()));
   if (policy_.HasSettingForCluster()) {
     report.set_busy(true);
     if (report.problem().empty()) report.set_problem(Message(obstacle_));
@@ -165,7 +168,10 @@ Task<StatusOr<std::string>> Keys::Answer(KeysRequest::Kind kind) {
   if (kind == KeysRequest::POLICY_CHANGED && parts_.node.witness) policy_.MarkOutdated();
   OnRecordsChanged();
   if (kind == KeysRequest::POLICY_CHANGED) co_return std::string();
-  if (kind == KeysRequest::REPORT) co_return OwnReport().SerializeAsString();
+  if (kind == KeysRequest::REPORT) {
+    co_await watch_.Refresh();
+    co_return OwnReport().SerializeAsString();
+  }
   co_return Unimplemented("this request about keys is of a newer program");
 }
 
@@ -253,6 +259,17 @@ Task<std::string> Keys::Report() {
   co_return KeysJson(policy.value_or(policy_.Hint()), policy.ok(), reports);
 }
 
+Task<std::map<NodeId, std::string>> Keys::FailingMasterKeys(std::vector<NodeId> nodes) {
+  std::map<NodeId, std::string> failing;
+  if (parts_.folder == nullptr || nodes.empty()) co_return failing;
+  const Answers answers = co_await AskAll(std::move(nodes), KeysRequest::REPORT, kKeysCallTimeout);
+  for (const auto& [node, answer] : answers) {
+    const StatusOr<KeysReport> report = ReportIn(answer);
+    if (report.ok() && !report->master_problem().empty()) failing[node] = report->master_problem();
+  }
+  co_return failing;
+}
+
 void Keys::AddGauges(std::vector<Gauge>* out) const {
   const auto add = [out](std::string_view name, std::string_view help, uint64_t value) {
     out->push_back(GaugeOf(name, help, static_cast<double>(value)));
@@ -272,6 +289,9 @@ void Keys::AddGauges(std::vector<Gauge>* out) const {
   add("quadraft_key_rotation_stalled",
       "1 while a change of this node's encryption has made no progress for ten minutes.",
       report.stalled());
+  add("quadraft_master_key_failing",
+      "1 while this node could not start again, because its master key fails.",
+      !watch_.result().ok());
 }
 
 void Keys::AddStatus(JsonObject* status) const {
@@ -280,6 +300,7 @@ void Keys::AddStatus(JsonObject* status) const {
   status->Add("encryption", "on");
   status->Add("encryption_state", EncryptionStateName(report.state()));
   if (report.stalled()) status->AddRaw("encryption_stalled", "true");
+  if (!watch_.result().ok()) status->AddRaw("master_key_failing", "true");
 }
 
 }  // namespace quadraft::node

@@ -13,6 +13,7 @@
 #include "node/cluster/cluster_metadata.h"
 #include "node/keys/folder_keeper.h"
 #include "node/keys/key_policy.h"
+#include "node/keys/master_key_watch.h"
 
 namespace quadraft::node {
 
@@ -51,6 +52,9 @@ class Keys : public Service {
   Task<Status> RequestRotation(MonotonicTime deadline);
   // Returns the body of GET /keys, even if some members do not answer.
   Task<std::string> Report();
+  // Returns those of `nodes` that say that they could not start again, each with its provider's
+  // error. A node without a master key asks no other.
+  Task<std::map<NodeId, std::string>> FailingMasterKeys(std::vector<NodeId> nodes);
 
  private:
   using Answers = std::map<NodeId, StatusOr<std::string>>;
@@ -68,6 +72,7 @@ class Keys : public Service {
   Env& env_;
   KeyPolicy policy_;
   FolderKeeper keeper_;
+  MasterKeyWatch watch_;
   bool started_ = false;
   // SetForCluster is running, and this member without a working key is in its way.
   bool setting_for_cluster_ = false;

@@ -57,6 +57,7 @@ std::string NodeJson(NodeId node, const StatusOr<KeysReport>& report) {
   row.Add("bytes_left", report->bytes_left());
   row.AddRaw("stalled", report->stalled() ? "true" : "false");
   if (!report->problem().empty()) row.Add("problem", report->problem());
+  if (!report->master_problem().empty()) row.Add("master_key_problem", report->master_problem());
   return row.Text();
 }
 

@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "node/keys/keys.h"
+
 namespace quadraft::node {
 namespace {
 
@@ -41,10 +43,14 @@ Task<void> StopCheck::RunBatches() {
     const raft::NodeSet nodes = NodesToAsk(*batch);
     survey_.Ask(nodes, [batch](HealthFacts facts) {
       batch->facts = std::move(facts);
-      batch->ended.Notify();
+      batch->surveyed.Notify();
     });
-    co_await batch->ended.After(0, parts_.env.clock().Now() + 2 * HealthSurvey::kTimeout);
-    const auto asked = std::max<int64_t>(1, std::ssize(nodes.nodes()));
+    co_await batch->surveyed.After(0, parts_.env.clock().Now() + 2 * HealthSurvey::kTimeout);
+    std::vector<NodeId> running = batch->subjects.nodes();
+    std::erase_if(running, [&batch](NodeId node) { return !batch->facts.contains(node); });
+    if (keys_ != nullptr) batch->failing_keys = co_await keys_->FailingMasterKeys(running);
+    if (batch->surveyed.count() != 0) batch->ended.Notify();
+    const auto asked = std::max<int64_t>(1, std::ssize(nodes.nodes()) + std::ssize(running));
     co_await Sleep(parts_.env.executor(), kPauseForEachNode * asked);
   }
   running_ = false;
@@ -76,6 +82,10 @@ Status StopCheck::Judge(NodeId node, const Batch& batch) const {
   }
   for (const auto& [why, shards] : shards_by_reason)
     obstacles += ObstacleLine(NameShards(shards), why);
+  // The provider's error is left out, because the caller need not have logged in.
+  if (batch.failing_keys.contains(node))
+    obstacles +=
+        "\nit could not start again, because its master key fails; `quadraft keys status` says why";
 
   // A node that does not follow the system group may have an outdated list of the groups.
   const replica::GroupStatus own = parts_.replicas.status(kSystemGroup);

@@ -8,7 +8,9 @@
 #ifndef QUADRAFT_NODE_MONITOR_STOP_CHECK_H_
 #define QUADRAFT_NODE_MONITOR_STOP_CHECK_H_
 
+#include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "core/base/task.h"
@@ -17,9 +19,11 @@
 
 namespace quadraft::node {
 
+class Keys;
+
 class StopCheck {
  public:
-  // The next survey waits this long for each node of the last one. Clients therefore cause at most
+  // The next survey waits this long for each call of the last one. Clients therefore cause at most
   // 100 calls a second.
   static constexpr Duration kPauseForEachNode = milliseconds(10);
   // Further questions are refused while so many wait.
@@ -28,6 +32,9 @@ class StopCheck {
   // Both must outlive this object.
   StopCheck(const WatchedParts& parts, HealthSurvey& survey) : parts_(parts), survey_(survey) {}
 
+  // From now on, a node whose master key fails cannot stop, because it would not start again.
+  void Consult(Keys& keys) { keys_ = &keys; }
+
   // Returns OK if every group in which `node` votes has a majority of other voters that are live
   // and have caught up. Returns FailedPrecondition, with a line for each obstacle, if not. Returns
   // Unavailable if this node cannot tell.
@@ -35,13 +42,14 @@ class StopCheck {
 
  private:
   struct Batch {
-    explicit Batch(Env& env) : ended(env) {}
+    explicit Batch(Env& env) : surveyed(env), ended(env) {}
     raft::NodeSet subjects;
     size_t questions = 0;
-    // These two are set when `ended` is notified.
+    // These three are set when `ended` is notified.
     std::vector<KnownGroup> groups;
     HealthFacts facts;
-    Signal ended;
+    std::map<NodeId, std::string> failing_keys;
+    Signal surveyed, ended;
   };
 
   Task<void> RunBatches();
@@ -50,6 +58,7 @@ class StopCheck {
 
   const WatchedParts& parts_;
   HealthSurvey& survey_;
+  Keys* keys_ = nullptr;
   // The questions that wait for the next survey, or null if there are none.
   std::shared_ptr<Batch> next_;
   bool running_ = false;

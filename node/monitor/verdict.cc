@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "core/diagnosis/texts.h"
 #include "node/base/json.h"
 #include "node/shard/restore_mark.h"
 
@@ -16,7 +17,8 @@ Verdict BeginVerdict(const WatchedParts& parts, ShardsHealth shards) {
           .has_leader = !parts.shards.awaits_directory(),
           .restoring = !CheckNotRestoring(parts.shards.system().state().records()).ok(),
           .shards = std::move(shards),
-          .full_disks = parts.disk_guard.LowNodes()};
+          .full_disks = parts.disk_guard.LowNodes(),
+          .learners_to_promote = LearnersToPromote(parts)};
 }
 
 std::string ShardListJson(const std::vector<ShardId>& shards) {
@@ -106,6 +108,12 @@ std::string ProblemsJson(const Verdict& verdict) {
     problems.Add("system_voter_missing", "A voter of the system group is silent or behind.",
                  "Start it again, and ask quadraft node can-stop before you stop another node.");
   }
+  if (!verdict.learners_to_promote.empty()) {
+    problems.Add("too_few_voters",
+                 "The cluster tolerates no voter's failure, because its learners do not vote.",
+                 StrCat("Run quadraft member promote for ",
+                        diagnosis::NodesText(verdict.learners_to_promote), "."));
+  }
   return problems.Json();
 }
 
@@ -114,7 +122,8 @@ std::string ProblemsJson(const Verdict& verdict) {
 Verdict::State Verdict::state() const {
   if (!has_leader || restoring || !shards.lost.empty() || !shards.stalled.empty())
     return State::kUnavailable;
-  const bool lacks_replica = system_lacks_voter || shards.under_replicated_count > 0;
+  const bool lacks_replica =
+      system_lacks_voter || shards.under_replicated_count > 0 || !learners_to_promote.empty();
   return lacks_replica || !full_disks.empty() ? State::kDegraded : State::kWell;
 }
 
@@ -127,6 +136,16 @@ std::string Verdict::Json() const {
   out.AddRaw("stalled_shards", ShardListJson(shards.stalled));
   out.AddRaw("under_replicated_shards", ShardListJson(shards.under_replicated));
   return out.Text();
+}
+
+std::vector<NodeId> LearnersToPromote(const WatchedParts& parts) {
+  constexpr size_t kTolerantVotersMin = 3;
+  const raft::Configuration& members = parts.replicas.raft(kSystemGroup).configuration();
+  const bool elastic = parts.placement.wanted_replicas() != 0 || parts.shards.awaits_directory();
+  if (elastic || members.voters().size() >= kTolerantVotersMin ||
+      members.Members().size() < kTolerantVotersMin)
+    return {};
+  return members.state().learners.nodes();
 }
 
 Verdict VerdictOfSurvey(const WatchedParts& parts, const std::vector<KnownGroup>& system,

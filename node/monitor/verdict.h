@@ -17,7 +17,7 @@ namespace quadraft::node {
 struct Verdict {
   enum class State : uint8_t {
     kWell,
-    // The cluster serves all its data, but some group lacks a replica, or a disk lacks room.
+    // The cluster serves all its data, but some group lacks a voter, or a disk lacks room.
     kDegraded,
     // Some or all requests fail.
     kUnavailable,
@@ -34,11 +34,17 @@ struct Verdict {
   ShardsHealth shards;
   // These nodes refuse to add data, because their disks are nearly or completely full.
   std::vector<NodeId> full_disks;
+  // The result of LearnersToPromote.
+  std::vector<NodeId> learners_to_promote = {};
 
   State state() const;
   // Returns the JSON of the schema Health (node/http/openapi_schemas.cc).
   std::string Json() const;
 };
+
+// Returns the learners of a classic cluster that has enough members to survive a failure, but too
+// few voters. An elastic cluster promotes its learners itself.
+std::vector<NodeId> LearnersToPromote(const WatchedParts& parts);
 
 // Returns the verdict by a survey of all members. `system` and `shards` are the groups as this node
 // knew them when the survey began.

@@ -9,6 +9,8 @@
 #include "core/diagnosis/diagnosis.h"
 #include "core/env/executor.h"
 #include "node/base/json.h"
+#include "node/keys/keys.h"
+#include "node/monitor/verdict.h"
 
 namespace quadraft::node {
 namespace {
@@ -54,15 +56,19 @@ Task<StatusOr<std::string>> Doctor::Examine() {
       .can_split = !context_.shards.directory().shards.empty(),
       .has_leader = had_leader || context_.replicas.leader(kSystemGroup).has_value(),
       .lost_shards = context_.placement.summary().shards_without_majority,
-      .hot_load = static_cast<double>(context_.settings.Number("shard-load"))};
+      .hot_load = static_cast<double>(context_.settings.Number("shard-load")),
+      .learners_to_promote = LearnersToPromote(context_)};
+  std::vector<NodeId> answering;
   int64_t calls = 0, learned_s = std::numeric_limits<int64_t>::max();
   for (const auto& [node, reply] : replies) {
     if (absl::IsDeadlineExceeded(reply.status())) signs.silent.insert(node);
     if (!reply.ok()) continue;
+    answering.push_back(node);
     signs.nodes[node] = reply->signs();
     calls += reply->signs().peers_size();
     learned_s = std::min<int64_t>(learned_s, reply->signs().learned_s());
   }
+  signs.failing_master_keys = co_await context_.keys.FailingMasterKeys(std::move(answering));
   shared_until_ = context_.Now() + std::max(kSharedFor, calls * kSharedForEachCall);
   std::vector<std::string> findings;
   for (const diagnosis::Finding& finding : diagnosis::Diagnose(signs))

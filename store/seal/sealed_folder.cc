@@ -37,10 +37,13 @@ StatusOr<bool> LooksSealed(Disk& disk) {
 // Only the disk's errors may end a start with another code than this.
 Status AsRefusal(const Status& error) {
   if (absl::IsUnavailable(error)) return error;
-  return FailedPrecondition(
-      "the folder's keyring cannot be unlocked: ", Message(error),
-      ". The data is not damaged, and nothing was changed: give the right key with --master-key, "
-      "or with --old-master-key while you change to a new one");
+  const std::string_view advice =
+      keys::IsWrongKey(error)
+          ? "give the right key with --master-key, or with --old-master-key while you change to a "
+            "new one"
+          : "repair the provider's login or configuration (docs/key-providers.md)";
+  return FailedPrecondition("the folder's keyring cannot be unlocked: ", Message(error),
+                            ". The data is not damaged, and nothing was changed: ", advice);
 }
 
 }  // namespace

@@ -76,6 +76,46 @@ test_wrong_pin() { # PROVIDER
   schedule=
 }
 
+# The packaged unit does not restart a node whose PIN is wrong. Elsewhere the exit code is 1.
+test_exit_code() { # PROVIDER
+  local variable prevented
+  variable=$("$quadraft" gen systemd | sed -n 's/^Environment=//p')
+  prevented=$("$quadraft" gen systemd | sed -n 's/^RestartPreventExitStatus=//p')
+  exits_with() { # CODE PROVIDER [VARIABLE]
+    local code=0 cluster_flags=(--master-key "$2") launcher=(env "${@:3}")
+    start_node 1
+    await_exit 1 || code=$?
+    [ "$code" = "$1" ] || fail "the node ends with $code instead of $1"
+  }
+  stop_node 1
+  exits_with 1 "$1"
+  grep -q "refuses the PIN.*repair the provider's login" "$folder/1.log" || fail "the advice is not about the login"
+  exits_with "$prevented" "$1" "$variable"
+  exits_with 1 "file:$folder/file.key" "$variable"
+  start_node 1
+  nodes_ready
+}
+
+# Wraps SoftHSM in a module that refuses read-only sessions, as that of AWS CloudHSM does.
+test_read_write_sessions() { # PROVIDER
+  cc -shared -fPIC -DMODULE="\"$module\"" -o "$folder/read-write.so" -x c - <<'C'
+#include <dlfcn.h>
+#include <p11-kit-1/p11-kit/pkcs11.h>
+static CK_FUNCTION_LIST own, *real;
+static CK_RV Open(CK_SLOT_ID slot, CK_FLAGS flags, void* data, CK_NOTIFY notify, CK_SESSION_HANDLE* session) {
+  return flags & CKF_RW_SESSION ? real->C_OpenSession(slot, flags, data, notify, session) : CKR_FUNCTION_FAILED;
+}
+CK_RV C_GetFunctionList(CK_FUNCTION_LIST** list) {
+  ((CK_C_GetFunctionList)dlsym(dlopen(MODULE, RTLD_NOW), "C_GetFunctionList"))(&real);
+  own = *real;
+  own.C_OpenSession = Open;
+  *list = &own;
+  return CKR_OK;
+}
+C
+  works list "$place" --backup-key "${1/$module/$folder/read-write.so}"
+}
+
 test_softhsm() {
   export SOFTHSM2_CONF=$folder/softhsm2.conf
   printf 'directories.tokendir = %s\nlog.level = ERROR\n' "$folder/tokens" >"$SOFTHSM2_CONF"
@@ -91,6 +131,8 @@ test_softhsm() {
   move_to "$uri"
   refused 'wrong key: it was wrapped by pkcs11:token=the token;object=key01' "${uri/key01/key02}"
   refused 'refuses the PIN' "${uri%pin}wrong-pin"
+  test_exit_code "${uri%pin}wrong-pin"
+  test_read_write_sessions "$uri"
   test_wrong_pin "${uri%pin}wrong-pin"
   refused 'no secret key key03' "${uri/key01/key03}"
   refused 'does not answer.*no token with the label' "${uri/the%20token/other}"
@@ -108,6 +150,34 @@ unseal_vault() {
   eventually curl -fs -o /dev/null --cacert "$folder/vault-ca/ca.crt" "$vault_url/v1/sys/health"
 }
 
+new_token() { ask_vault auth/token/create '{"policies": ["wrap"], "period": "1h"}' | from_json '["auth"]["client_token"]' >"$folder/token"; }
+prints() { # PATTERN COMMAND...
+  "${@:2}" >"$folder/printed.log" 2>&1 || true
+  grep -q -- "$1" "$folder/printed.log"
+}
+
+# A running node renews its token, and says everywhere when that has ended all the same.
+test_token() {
+  stop_node 1
+  new_token
+  # Vault's agent runs as another user, and lets its group read the file.
+  chmod 640 "$folder/token"
+  [ "$(id -u)" != 0 ] || chown 1 "$folder/token"
+  start_node 1 --master-key-check 1
+  nodes_ready
+  local token
+  token="{\"token\": \"$(cat "$folder/token")\"}"
+  eventually prints last_renewal ask_vault auth/token/lookup "$token"
+  ask_vault auth/token/revoke "$token"
+  eventually prints '^quadraft_master_key_failing 1' curl -s "$all/metrics"
+  prints 'could not start again.*HTTP 403' "$quadraft" keys status -e "$all" || fail "keys status"
+  prints 'could not start again' "$quadraft" status -e "$all" || fail "status"
+  prints 'could not start again' "$quadraft" node can-stop 1 -e "$all" || fail "node can-stop"
+  prints 'failing-master-key' "$quadraft" doctor -e "$all" || fail "doctor"
+  new_token
+  eventually prints '^quadraft_master_key_failing 0' curl -s "$all/metrics"
+}
+
 test_vault() {
   eventually is_listening
   ask_vault sys/init '{"secret_shares": 1, "secret_threshold": 1}' >"$folder/init.json"
@@ -119,10 +189,11 @@ test_vault() {
   local rules='' path
   for path in {en,de}crypt/{one,two}; do rules+="path \\\"team/transit/$path\\\" { capabilities = [\\\"update\\\"] }\\n"; done
   ask_vault sys/policies/acl/wrap "{\"policy\": \"$rules\"}"
-  ask_vault auth/token/create '{"policies": ["wrap"]}' | from_json '["auth"]["client_token"]' >"$folder/token"
+  new_token
   local bare=transit:$vault_url/team/transit/one
   local url="$bare?token-file=$folder/token&ca=$folder/vault-ca/ca.crt"
   move_to "$url"
+  test_token
   VAULT_TOKEN=$(cat "$folder/token") VAULT_CACERT=$folder/vault-ca/ca.crt works list "$place" --backup-key "$bare"
   refused "wrong key: it was wrapped by $bare" "${url/\/one\?//two?}"
   refused 'HTTP 403' "$bare?ca=$folder/vault-ca/ca.crt"
@@ -157,4 +228,11 @@ test_vault() {
 module=/usr/lib/softhsm/libsofthsm2.so
 if [ -f "$module" ] && command -v softhsm2-util >/dev/null; then test_softhsm; else skip_part "SoftHSM is not installed: tools/test_services installs it"; fi
 if [ -n "$vault" ]; then test_vault; else skip_part "Vault is not installed: tools/test_services installs it"; fi
+
+# Another node learns of a failing provider when it is asked, long before the next regular check.
+delete_cluster
+found_cluster 3 --encryption on --master-key "command:[ ! -e $folder/broken{node} ] && tr A-Za-z N-ZA-Mn-za-m #"
+touch "$folder/broken2"
+eventually prints 'could not start again' "$quadraft" node can-stop 2 -e "$(url 1)"
+eventually "$quadraft" node can-stop 3 -e "$(url 1)"
 echo "key providers: ok"

@@ -20,6 +20,24 @@ has_members() { # COUNT
   [ "$(grep -c -E "^[0-9]+ +($roles)" "$folder/list")" -eq "$1" ] || fail "expected $1 members: $(cat "$folder/list")"
 }
 
+# A single node that has grown to three says that it tolerates no failure, until the others vote.
+if [ -z "$elastic" ]; then
+  found_cluster 1
+  for node in 2 3; do
+    start_node $node
+    member add $node "$(peer $node)" >/dev/null 2>"$folder/note.log" || fail "add"
+  done
+  nodes_ready 2 3
+  grep -q 'quadraft member promote 2 3' "$folder/note.log" || fail "member add does not name the next step"
+  status_warns() { "$quadraft" status -e "$all" 2>&1 | grep 'member promote for nodes 2 and 3' >/dev/null; }
+  eventually status_warns
+  ! "$quadraft" doctor -e "$all" >"$folder/doctor.log" && grep -q too-few-voters "$folder/doctor.log" || fail "the doctor finds nothing"
+  member promote 2 3 >/dev/null || fail "promote"
+  is_well() { curl -s "$all/cluster" | grep '"state": "well"' >/dev/null; }
+  eventually is_well
+  delete_cluster
+fi
+
 found_cluster 3
 size=${#nodes[@]} joiner=$(url 5)
 start_node 5

@@ -183,6 +183,29 @@ tests:
           - {labels: '{alertname="QuadraftGraphExpiryOverdue"}', value: 1}
       - {expr: 'ALERTS{alertname="QuadraftAdminAdded"}', eval_time: 125m, exp_samples: []}
 
+  - name: a master key that fails once, and then for good
+    interval: 1m
+    input_series:
+      - {series: 'quadraft_master_key_failing{job="quadraft",instance="a"}', values: '1x5 0x10 1x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 5m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="QuadraftMasterKeyFails",alertstate="firing"})', eval_time: 30m, exp_samples: [{value: 1}]}
+
+  - name: learners in a grown, a small, a tolerant and an elastic cluster
+    interval: 4m
+    input_series:
+      - {series: 'quadraft_raft_voters{job="grown",instance="a"}', values: '1x10'}
+      - {series: 'quadraft_raft_learners{job="grown",instance="a"}', values: '2x10'}
+      - {series: 'quadraft_raft_voters{job="small",instance="a"}', values: '1x10'}
+      - {series: 'quadraft_raft_learners{job="small",instance="a"}', values: '1x10'}
+      - {series: 'quadraft_raft_voters{job="tolerant",instance="a"}', values: '3x10'}
+      - {series: 'quadraft_raft_learners{job="tolerant",instance="a"}', values: '1x10'}
+      - {series: 'quadraft_raft_voters{job="elastic",instance="a"}', values: '1x10'}
+      - {series: 'quadraft_raft_learners{job="elastic",instance="a"}', values: '2x10'}
+      - {series: 'quadraft_cluster_nodes{job="elastic",instance="a"}', values: '3x10'}
+    promql_expr_test:
+      - {expr: 'count by (job) (ALERTS{alertname="QuadraftTooFewVoters",alertstate="firing"})', eval_time: 35m, exp_samples: [{labels: '{job="grown"}', value: 1}]}
+
   - name: a receiver that fails once, and one that always does
     interval: 1m
     input_series:

@@ -145,6 +145,17 @@ void Print(const json& view) {
             << (view["committed"] == true ? "" : ", not committed yet") << (view["joint"] == true ? ", joint" : "") << "\n";
 }
 
+// The note goes to standard error, so that standard output remains the list.
+void PrintLearnerNote(const json& view) {
+  std::string learners;
+  for (const json& row : view["members"]) {
+    if (row["votes"] != true) StrAppend(&learners, " ", row["id"].dump());
+  }
+  if (learners.empty()) return;
+  std::cerr << "quadraft: a learner does not vote, so it does not help the cluster to survive a failure. `quadraft member promote"
+            << learners << "` changes that.\n";
+}
+
 // An earlier try of the same may have come as far as this.
 bool AddedBefore(const MemberOptions& options, const StatusOr<http::Response>& response) {
   return (options.verb == "replace" || options.witness) && response.ok() && response->body.find("is a member already") != std::string::npos;
@@ -199,6 +210,7 @@ Task<int> Member(Env& env, std::vector<std::string> endpoints, std::vector<std::
     std::cout << view.dump(2) << "\n";
   } else {
     Print(view);
+    if (!elastic) PrintLearnerNote(view);
     if (elastic) std::cout << "These are the roles in the system group, whose voters the cluster chooses. Learners hold shards too: see `quadraft node list`.\n";
   }
   co_return 0;

@@ -87,6 +87,13 @@ void PrintProblems(const json& health) {
     std::cerr << "quadraft: " << Printable(StrCat(Cell(problem, "what"), " ", Cell(problem, "next")), TextLayout::kLines) << "\n";
 }
 
+void PrintFailingMasterKeys(const json& nodes) {
+  for (const json& node : nodes) {
+    if (!node.contains("master_key_failing")) continue;
+    std::cerr << "quadraft: node " << Cell(node, "node") << " could not start again, because its master key fails. See `quadraft keys status`.\n";
+  }
+}
+
 // Each node counts the sagas of the shards that it leads.
 void PrintSagaProblems(const json& nodes) {
   uint64_t stuck = 0;
@@ -213,6 +220,7 @@ Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusO
       if (node.contains("error")) std::cerr << "quadraft: " << Cell(node, "endpoint") << ": " << Cell(node, "error") << "\n";
     }
     if (health.is_object()) PrintProblems(health);
+    PrintFailingMasterKeys(nodes);
     PrintSagaProblems(nodes);
     PrintStalledLedgers(nodes);
     PrintStoppedMerges(nodes);

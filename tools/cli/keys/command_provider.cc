@@ -21,6 +21,8 @@ namespace {
 // The shell ends with these codes if a line is malformed, or names no program that it can run.
 constexpr int kShellSyntaxError = 2, kShellCannotRun = 126, kShellFindsNothing = 127;
 constexpr std::string_view kPkcs11Program = "quadraft-pkcs11";
+constexpr std::string_view kWrongPinAdvice =
+    "; put the right PIN into the file that pin-source names";
 
 // Appends the operation to the command's line, and `input` to the command's own. It sets
 // `exit_code` if that is not null and the command has ended by itself.
@@ -75,28 +77,27 @@ class Pkcs11Calls {
 
   StatusOr<std::string> Run(KeyOperation operation, const std::string& input) {
     const std::lock_guard lock(mutex_);
-    if (!refusal_.ok() && !TakeChangedPin()) return refusal_;
+    TakeChangedPin();
+    if (!refusal_.ok()) return refusal_;
     // The program reads the PIN from the first line of its input.
     net::Command command = command_;
     command.input = pin_ + '\n';
     int exit_code = 0;
     StatusOr<std::string> answer = RunKeyCommand(std::move(command), operation, input, &exit_code);
     if (exit_code != EX_NOUSER) return answer;
-    refusal_ = InvalidArgument(answer.status().message(),
-                               "; put the right PIN into the file that pin-source names");
+    refusal_ = InvalidArgument(answer.status().message(), kWrongPinAdvice);
     return refusal_;
   }
 
  private:
   // A pipe can be read only once.
-  bool TakeChangedPin() {
+  void TakeChangedPin() {
     std::error_code error;
-    if (!std::filesystem::is_regular_file(pin_file_, error)) return false;
+    if (!std::filesystem::is_regular_file(pin_file_, error)) return;
     StatusOr<std::string> pin = ReadPin(pin_file_, protected_folder_);
-    if (!pin.ok() || *pin == pin_) return false;
+    if (!pin.ok() || *pin == pin_) return;
     pin_ = *std::move(pin);
     refusal_ = OkStatus();
-    return true;
   }
 
   const net::Command command_;
@@ -153,6 +154,11 @@ StatusOr<std::unique_ptr<keys::KeyProvider>> MakePkcs11Provider(
                               [calls](KeyOperation operation, const std::string& input) {
                                 return calls->Run(operation, input);
                               });
+}
+
+// The layers between a provider and its user replace an error's code, but keep its text.
+bool IsWrongPin(const Status& status) {
+  return Message(status).find(kWrongPinAdvice) != std::string::npos;
 }
 
 }  // namespace quadraft::cli

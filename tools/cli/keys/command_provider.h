@@ -18,6 +18,9 @@ StatusOr<std::unique_ptr<keys::KeyProvider>> MakeCommandProvider(const std::stri
 StatusOr<std::unique_ptr<keys::KeyProvider>> MakePkcs11Provider(
     const std::string& attributes, const std::string& protected_folder);
 
+// Returns true if the error goes back to a token that has refused the PIN.
+bool IsWrongPin(const Status& status);
+
 }  // namespace quadraft::cli
 
 #endif  // QUADRAFT_TOOLS_CLI_KEYS_COMMAND_PROVIDER_H_

@@ -30,10 +30,11 @@ Status CannotReadSecret(const std::string& path) {
   return InvalidArgument(path, " cannot be read: ", std::generic_category().message(errno));
 }
 
-StatusOr<std::string> ReadPrivateFile(int fd, const std::string& path) {
+StatusOr<std::string> ReadPrivateFile(int fd, const std::string& path, GroupAccess group) {
   struct stat file = {};
   if (fstat(fd, &file) != 0) return CannotReadSecret(path);
-  const mode_t forbidden = S_IROTH | S_IWOTH | S_IWGRP | (file.st_uid == 0 ? 0 : S_IRGRP);
+  const bool group_may_read = group == GroupAccess::kAlways || file.st_uid == 0;
+  const mode_t forbidden = S_IROTH | S_IWOTH | S_IWGRP | (group_may_read ? 0 : S_IRGRP);
   if (!S_ISDIR(file.st_mode) && (file.st_mode & forbidden) != 0) {
     return InvalidArgument("other users may read or change ", path,
                            ", which holds a secret; run `chmod 600` on it");
@@ -56,7 +57,8 @@ StatusOr<std::string> ReadPrivateFile(int fd, const std::string& path) {
 
 }  // namespace
 
-StatusOr<std::string> ReadSecretFile(const std::string& path, const std::string& protected_folder) {
+StatusOr<std::string> ReadSecretFile(const std::string& path, const std::string& protected_folder,
+                                     GroupAccess group) {
   if (!protected_folder.empty() && LiesInFolder(path, protected_folder)) {
     return InvalidArgument(path, " lies inside ", protected_folder,
                            ", so every copy of the data would include the secret that opens it; "
@@ -64,7 +66,7 @@ StatusOr<std::string> ReadSecretFile(const std::string& path, const std::string&
   }
   const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0) return CannotReadSecret(path);
-  StatusOr<std::string> content = ReadPrivateFile(fd, path);
+  StatusOr<std::string> content = ReadPrivateFile(fd, path, group);
   close(fd);
   return content;
 }

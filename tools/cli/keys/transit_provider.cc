@@ -3,9 +3,14 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
+#include <chrono>
+#include <condition_variable>
 #include <cstdlib>
+#include <mutex>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <stop_token>
+#include <thread>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -22,6 +27,11 @@ namespace {
 
 constexpr size_t kTransitAnswerBytesMax = 64u << 10;
 constexpr Duration kTransitTurn = milliseconds(100);
+// A token is renewed after a third of its lease, so that Vault may be away for another third.
+constexpr int kRenewalsPerLease = 3;
+constexpr std::chrono::seconds kRenewalPauseMin{1}, kRenewalPauseMax{3600};
+// A token that Vault does not renew may be replaced by one that it does.
+constexpr std::chrono::seconds kRenewalPauseAfterSilence{10}, kRenewalPauseAfterRefusal{300};
 
 struct TransitKey {
   std::string address;
@@ -52,7 +62,8 @@ bool IsLoopbackAddress(const std::string& address) {
 StatusOr<http::Headers> TransitHeaders(const TransitKey& key) {
   std::string token = key.token;
   if (!key.token_file.empty()) {
-    QR_ASSIGN_OR_RETURN(token, ReadSecretFile(key.token_file, key.protected_folder));
+    QR_ASSIGN_OR_RETURN(token,
+                        ReadSecretFile(key.token_file, key.protected_folder, GroupAccess::kAlways));
   }
   if (!std::ranges::all_of(token + key.name_space, absl::ascii_isgraph))
     return InvalidArgument("the token or the namespace is not one word of printable ASCII");
@@ -65,7 +76,8 @@ StatusOr<http::Headers> TransitHeaders(const TransitKey& key) {
 
 // Runs an event loop of its own. So the request trusts Vault's authority and not the cluster's, and
 // shows none of the node's certificates.
-StatusOr<http::Response> SendToTransit(const TransitKey& key, http::Request request) {
+StatusOr<http::Response> SendToTransit(const TransitKey& key, http::Request request,
+                                       const std::stop_token& stop = {}) {
   net::EpollOptions options;
   options.tls.client.authorities = key.authorities;
   options.log_level = LogLevel::kError;
@@ -76,10 +88,15 @@ StatusOr<http::Response> SendToTransit(const TransitKey& key, http::Request requ
     http::HttpClient client(*env, key.address, {.body_bytes_max = kTransitAnswerBytesMax});
     client.Send(std::move(request), {.timeout = kProviderTimeout},
                 [&response](StatusOr<http::Response> answer) { response = std::move(answer); });
-    while (!response) env->RunOnce(kTransitTurn);
+    while (!response && !stop.stop_requested()) env->RunOnce(kTransitTurn);
   }
   env->loop().Shutdown();
-  return *std::move(response);
+  return std::move(response).value_or(Cancelled("the program is ending"));
+}
+
+// A sealed server answers 503, a standby may redirect, and a replica that lags answers 412.
+bool IsTransientInVault(int status) {
+  return status / 100 != 4 || status == 408 || status == 412 || status == 429;
 }
 
 Status TransitRefusal(KeyOperation operation, int status, const nlohmann::json& body) {
@@ -90,14 +107,13 @@ Status TransitRefusal(KeyOperation operation, int status, const nlohmann::json& 
     }
   }
   why = SafeErrorText(why);
-  // A sealed server answers 503, a standby may redirect, and a replica that lags answers 412.
-  if (status / 100 != 4 || status == 408 || status == 412 || status == 429) return Unavailable(why);
+  if (IsTransientInVault(status)) return Unavailable(why);
   const bool is_of_vault = body.contains("errors");
   if (status == 400 && is_of_vault && operation == KeyOperation::kUnwrap)
     return keys::WrongKey(why);
   return InvalidArgument(why,
-                         "; check the URL, and that the token may update the key's encrypt "
-                         "and decrypt paths");
+                         "; check the URL, and that the token has not expired and may update the "
+                         "key's encrypt and decrypt paths");
 }
 
 StatusOr<std::string> AskTransit(const TransitKey& key, KeyOperation operation,
@@ -123,6 +139,61 @@ StatusOr<std::string> AskTransit(const TransitKey& key, KeyOperation operation,
   return body["data"][field].get<std::string>();
 }
 
+// Returns the pause before the next renewal. A failure needs no report of its own, because a token
+// that has ended fails the node's check of its master key, or the next backup.
+std::chrono::seconds RenewVaultToken(const TransitKey& key, const std::stop_token& stop) {
+  StatusOr<http::Headers> headers = TransitHeaders(key);
+  if (!headers.ok()) return kRenewalPauseAfterSilence;
+  const StatusOr<http::Response> response = SendToTransit(key,
+                                                          {.method = "POST",
+                                                           .path = "/v1/auth/token/renew-self",
+                                                           .headers = *std::move(headers),
+                                                           .body = "{}"},
+                                                          stop);
+  if (!response.ok()) return kRenewalPauseAfterSilence;
+  if (response->status != 200)
+    return IsTransientInVault(response->status) ? kRenewalPauseAfterSilence
+                                                : kRenewalPauseAfterRefusal;
+  const auto body = nlohmann::json::parse(response->body, nullptr, /*allow_exceptions=*/false);
+  const nlohmann::json::json_pointer lease("/auth/lease_duration");
+  if (!body.contains(lease) || !body[lease].is_number_integer()) return kRenewalPauseAfterRefusal;
+  return std::clamp(std::chrono::seconds(body[lease].get<int64_t>() / kRenewalsPerLease),
+                    kRenewalPauseMin, kRenewalPauseMax);
+}
+
+// Calls Vault, and from the first call on keeps the token alive. A thread does that, because a
+// provider has no event loop of its own, and both a node and `backup schedule` may not use it for
+// longer than a lease.
+class TransitCalls {
+ public:
+  explicit TransitCalls(TransitKey key) : key_(std::move(key)) {}
+
+  StatusOr<std::string> Run(KeyOperation operation, const std::string& input) {
+    // An agent that adds the token also renews it.
+    if (!key_.token.empty() || !key_.token_file.empty()) {
+      std::call_once(started_, [this] {
+        renewer_ = std::jthread([this](const std::stop_token& stop) { KeepRenewing(stop); });
+      });
+    }
+    return AskTransit(key_, operation, input);
+  }
+
+ private:
+  void KeepRenewing(const std::stop_token& stop) const {
+    std::mutex mutex;
+    std::unique_lock lock(mutex);
+    std::condition_variable_any sleeper;
+    std::chrono::seconds pause = kRenewalPauseMin;
+    while (!sleeper.wait_for(lock, stop, pause, [&stop] { return stop.stop_requested(); }))
+      pause = RenewVaultToken(key_, stop);
+  }
+
+  const TransitKey key_;
+  std::once_flag started_;
+  // It comes last, so that it is stopped and joined first.
+  std::jthread renewer_;
+};
+
 }  // namespace
 
 StatusOr<std::unique_ptr<keys::KeyProvider>> MakeTransitProvider(
@@ -147,9 +218,10 @@ StatusOr<std::unique_ptr<keys::KeyProvider>> MakeTransitProvider(
                        .name_space = (*attributes)["namespace"],
                        .protected_folder = protected_folder};
   QR_RETURN_IF_ERROR(Annotate(TransitHeaders(key).status(), "transit"));
+  const auto calls = std::make_shared<TransitCalls>(key);
   return MakeExternalProvider("transit", http::UrlOf(key.address) + parts->path,
-                              [key](KeyOperation operation, const std::string& input) {
-                                return AskTransit(key, operation, input);
+                              [calls](KeyOperation operation, const std::string& input) {
+                                return calls->Run(operation, input);
                               });
 }
 

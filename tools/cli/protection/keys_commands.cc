@@ -51,6 +51,11 @@ void PrintKeysTable(const nlohmann::json& page) {
 std::string KeysProblemsText(const nlohmann::json& page) {
   std::string text;
   for (const nlohmann::json& node : ArrayAt(page, "nodes")) {
+    if (node.contains("master_key_problem")) {
+      StrAppend(&text, "quadraft: node ", TextAt(node, "node"),
+                " could not start again, so repair its master key before it stops: ",
+                Printable(TextAt(node, "master_key_problem"), TextLayout::kLines), "\n");
+    }
     if (!node.contains("problem")) continue;
     StrAppend(&text, "quadraft: node ", TextAt(node, "node"), ": ",
               Printable(TextAt(node, "problem"), TextLayout::kLines), "\n");

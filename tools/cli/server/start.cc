@@ -12,10 +12,12 @@
 #include "absl/strings/str_join.h"
 #include "core/settings/usable.h"
 #include "net/env/file_disk.h"
+#include "node/cluster/runtime_settings.h"
 #include "node/keys/sealed_env.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/signal_watch.h"
 #include "tools/cli/common/world.h"
+#include "tools/cli/keys/command_provider.h"
 #include "tools/cli/keys/providers.h"
 #include "tools/cli/server/discovery.h"
 #include "tools/cli/server/first_admin.h"
@@ -44,6 +46,10 @@ Status SetMasterKeys(const SettingsInForce& settings, const std::string& data, n
   if (keys.master != nullptr) options->master_keys = std::make_shared<const node::MasterKeys>(keys);
   if (keys.master != nullptr || keys.old_master == nullptr) return OkStatus();
   return InvalidArgument(settings.at("old-master-key").origin, ": the new key is missing; give it with --master-key");
+}
+
+int ExitCodeOf(const Status& failure, const SettingsInForce& settings) {
+  return IsWrongPin(failure) ? static_cast<int>(node::NumberOf(settings.at("wrong-pin-exit-code").value)) : 1;
 }
 
 // The node of this process, and what it goes by.
@@ -76,7 +82,7 @@ class Running {
   const uint64_t memory_limit_ = MemoryLimit();
   uint64_t cores_ = 1;
   std::string tls_groups_, peer_groups_;  // As in MachineStats.
-  bool failed_ = false;
+  int exit_code_ = 0;
   bool stopping_ = false;
 };
 
@@ -210,8 +216,8 @@ int Running::Run(SignalWatch& signals) {
   for (const std::string& warning : plan->warnings) env_->Log(LogLevel::kWarning, warning);
   if (const std::string pins = plan->pinning.Describe(); !pins.empty()) env_->Log(LogLevel::kInfo, pins);
   if (settings_.at("data").origin == "default") env_->Log(LogLevel::kInfo, StrCat("a single node, with its data in ./", data));
-  plan->node.on_fatal = [this](const Status&) {
-    failed_ = true;
+  plan->node.on_fatal = [this](const Status& failure) {
+    exit_code_ = ExitCodeOf(failure, settings_);
     env_->Stop();
   };
   plan->node.reload = [this] { return ReloadForClient(); };
@@ -237,7 +243,7 @@ int Running::Run(SignalWatch& signals) {
   DiscoverySelf self{id, plan->node.peer_address, env_->cluster(), "", [this] { return node_->ReadyResponse(); }};
   node_ = std::make_unique<node::Node>(*env_, std::move(plan->node));
   if (const Status started = node_->Start(); !started.ok()) {
-    return Complain(Annotate(started, StrCat("node ", id, " cannot start (data: ", data, ")")));
+    return Complain(Annotate(started, StrCat("node ", id, " cannot start (data: ", data, ")"))), ExitCodeOf(started, settings_);
   }
   self.http_address = node_->http_address();
   const StartOptions options = OptionsOf(settings_);
@@ -250,7 +256,7 @@ int Running::Run(SignalWatch& signals) {
   env_->loop().Shutdown();  // No worker may touch the node while it is destroyed.
   tasks_.DestroyAll();
   discovery_.reset();
-  return failed_ ? 1 : 0;
+  return exit_code_;
 }
 
 }  // namespace

@@ -61,7 +61,7 @@ function problems(cluster: Cluster): Finding[] {
     full_disks: cluster.nodes.some((node) => disk(node).length > 0),
     under_replicated_shards: someSilent && !cluster.elastic,
   };
-  const mild = ["under_replicated_shards", "system_voter_missing"];
+  const mild = ["under_replicated_shards", "system_voter_missing", "too_few_voters"];
   return (cluster.health?.problems ?? [])
     .filter(({ kind }) => !saidElsewhere[kind])
     .map(({ kind, what, next }): Finding => ({ level: mild.includes(kind) ? "warn" : "bad", what, next }));
