@@ -13,6 +13,8 @@ namespace {
 constexpr size_t kDistinctBlocksMax = 4;  // Blocks read to estimate how many values a column has.
 constexpr std::ptrdiff_t kFewRows = 4;
 constexpr std::ptrdiff_t kDerivedRows = 64;  // A cursor reorders this many recent rows at a time.
+// The values of a column in more recent rows than this are estimated, with twice kDistinctSamples searches.
+constexpr size_t kCountedRecentRowsMax = 2048, kDistinctSamples = 64;
 
 size_t ColumnOfPosition(Permutation permutation, Position position) {
   const auto columns = PermutationColumns(permutation);
@@ -97,6 +99,25 @@ size_t FirstBlock(const std::vector<KeyIds>& fences, std::span<const uint64_t> t
     return compared < 0 || (after_equal && compared == 0);
   });
   return it == fences.begin() ? 0 : static_cast<size_t>(it - fences.begin()) - 1;
+}
+
+// Returns about how many values the ascending column has. A path search plans a query for each level, so this must not read
+// all rows. The first values are counted, and a sampled row among n with the same value counts as 1/n of a value.
+uint64_t DistinctInColumn(std::span<const Row> rows, size_t column) {
+  const auto value_of = [column](const Row& row) { return row.ids[column]; };
+  uint64_t values = 0;
+  for (; values < kDistinctSamples && rows.size() > kCountedRecentRowsMax; ++values)
+    rows = {std::ranges::upper_bound(rows, value_of(rows.front()), {}, value_of), rows.end()};
+  if (rows.size() <= kCountedRecentRowsMax) {
+    for (size_t i = 0; i < rows.size(); ++i) values += i == 0 || value_of(rows[i - 1]) != value_of(rows[i]);
+    return values;
+  }
+  uint64_t sum = 0;
+  for (size_t i = 0; i < kDistinctSamples; ++i) {
+    const Row& sample = rows[(2 * i + 1) * rows.size() / (2 * kDistinctSamples)];
+    sum += rows.size() / std::ranges::equal_range(rows, value_of(sample), {}, value_of).size();
+  }
+  return values + sum / kDistinctSamples;
 }
 
 }  // namespace
@@ -262,12 +283,7 @@ uint64_t RunCursor::RowsAtLeast() const {
 // value of the next block's has none; of the others a few are looked at.
 StatusOr<uint64_t> RunCursor::Distinct() const {
   const size_t column = prefix_.size();
-  if (stored_ == nullptr) {
-    const size_t held = derives_ ? (column + 1) % 4 : column;
-    uint64_t values = first_ != last_;
-    for (const Row* row = first_; row != last_ && row + 1 != last_; ++row) values += row[0].ids[held] != row[1].ids[held];
-    return values;
-  }
+  if (stored_ == nullptr) return DistinctInColumn({first_, last_}, derives_ ? (column + 1) % 4 : column);
   const auto [first, last] = BlocksBegunInside();
   if (first == last) return uint64_t{0};
   std::vector<uint32_t> changing;  // Those with a change in or behind them.
