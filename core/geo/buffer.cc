@@ -4,8 +4,11 @@
 #include <GeographicLib/Math.hpp>
 #include <cmath>
 #include <utility>
+#include <vector>
 
+#include "core/geo/budget.h"
 #include "core/geo/constructions.h"
+#include "core/geo/crossings.h"
 #include "core/geo/geos.h"
 #include "core/geo/measures.h"
 
@@ -20,6 +23,13 @@ constexpr double kMetresPerDegree = 111'700;
 constexpr double kBendFactor = 50'000;
 constexpr double kEdgeMetresMin = 200;
 constexpr size_t kWorkPerProjection = 1024;
+// The outlines around two near edges cross each other up to four times, and GEOS compares each
+// separate outline with all others. Beyond these bounds, a buffer is a union of smaller ones.
+constexpr EdgePairs kPairsBufferedAtOnce = {.near = 10'000};
+constexpr size_t kPathsBufferedAtOnce = 100;
+constexpr size_t kEdgesPerBufferedPiece = 64;
+// A vertex of a piece is held by GEOS, as a Shape, and in the union.
+constexpr size_t kBytesPerPieceVertex = 192;
 
 // Divides all edges that are longer than `step`. *vertices counts those of all results.
 Status DivideEdges(Shape* shape, double step, size_t* vertices) {
@@ -31,6 +41,7 @@ Status DivideEdges(Shape* shape, double step, size_t* vertices) {
     const auto count = static_cast<size_t>(std::sqrt(dx * dx + dy * dy) / step) + 1;
     QR_RETURN_IF_ERROR(CheckVertices(*vertices += count, kVerticesMax,
                                      "a buffer, for which long edges are divided,"));
+    QR_RETURN_IF_ERROR(Budget::Reserve(*vertices * kBytesPerPieceVertex));
     for (size_t j = 1; j <= count; ++j) {
       const double share = static_cast<double>(j) / static_cast<double>(count);
       shape->positions.push_back(
@@ -38,6 +49,48 @@ Status DivideEdges(Shape* shape, double step, size_t* vertices) {
     }
   }
   return OkStatus();
+}
+
+// Returns the buffers of the paths, which it cuts into pieces. The radius must be positive.
+StatusOr<std::vector<Geos::Owned>> BuffersOfPieces(const Geos& geos, ShapeList paths,
+                                                   double radius) {
+  std::vector<Geos::Owned> buffers;
+  size_t bytes = 0;
+  for (const Shape* const path : paths) {
+    const auto& all = path->positions;
+    // GEOS buffers a closed line by a heuristic for its hole, so no piece is a whole ring.
+    const size_t edges = std::clamp<size_t>(all.size() / 2, 1, kEdgesPerBufferedPiece);
+    for (size_t first = 0; first == 0 || first + 1 < all.size(); first += edges) {
+      const size_t end = std::min(all.size(), first + edges + 1);
+      const Shape piece = {all.size() == 1 ? Type::kPoint : Type::kLineString,
+                           {all.begin() + first, all.begin() + end}};
+      QR_ASSIGN_OR_RETURN(const Geos::Owned plain, geos.FromShape(piece));
+      QR_ASSIGN_OR_RETURN(buffers.emplace_back(), geos.Own(GEOSBuffer_r(geos.handle(), plain.get(),
+                                                                        radius, kBufferSegments)));
+      bytes += kBytesPerPieceVertex * GEOSGetNumCoordinates_r(geos.handle(), buffers.back().get());
+      QR_RETURN_IF_ERROR(Budget::Reserve(bytes));
+    }
+  }
+  return buffers;
+}
+
+StatusOr<Geos::Owned> PlanarBuffer(const Geos& geos, const GEOSGeometry* valid, double radius) {
+  const Shape shape = geos.ToShape(valid);
+  std::vector<const Shape*> paths;
+  ForEachPath(shape, [&](const Shape& path, bool ring) {
+    if (ring || radius > 0) paths.push_back(&path);
+  });
+  QR_ASSIGN_OR_RETURN(const EdgePairs pairs,
+                      CountEdgePairs(paths, std::fabs(radius), kPairsBufferedAtOnce));
+  if (paths.size() <= kPathsBufferedAtOnce && !pairs.Exceeds(kPairsBufferedAtOnce))
+    return geos.Own(GEOSBuffer_r(geos.handle(), valid, radius, kBufferSegments));
+  const Shape polygons = std::move(LayersOf(shape)[2]);
+  QR_ASSIGN_OR_RETURN(Geos::Owned areas, geos.FromShape(polygons));
+  if (radius == 0) return areas;
+  QR_ASSIGN_OR_RETURN(auto pieces, BuffersOfPieces(geos, paths, std::fabs(radius)));
+  QR_ASSIGN_OR_RETURN(Geos::Owned rim, geos.UnionOf(std::move(pieces)));
+  if (polygons.parts.empty()) return rim;
+  return geos.Apply(radius > 0 ? GEOSUnion_r : GEOSDifference_r, areas.get(), rim.get());
 }
 
 class MetricBuffer {
@@ -83,7 +136,7 @@ class MetricBuffer {
 
   StatusOr<Shape> Clip(const GEOSGeometry* geometry, const Box& box) const {
     QR_ASSIGN_OR_RETURN(const Geos::Owned frame, geos_.FromShape(ShapeOfBox(box)));
-    return geos_.Take(GEOSIntersection_r(geos_.handle(), geometry, frame.get()));
+    return geos_.Take(geos_.Apply(GEOSIntersection_r, geometry, frame.get()));
   }
 
   Status AddTile(Shape shape, const Box& box) {
@@ -98,8 +151,7 @@ class MetricBuffer {
       projection_.Forward(middle_.y, middle_.x, degrees.y, degrees.x, at.x, at.y);
     });
     QR_ASSIGN_OR_RETURN(const Geos::Owned projected, Unite(shape));
-    QR_ASSIGN_OR_RETURN(
-        shape, geos_.Take(GEOSBuffer_r(geos_.handle(), projected.get(), metres_, kBufferSegments)));
+    QR_ASSIGN_OR_RETURN(shape, geos_.Take(PlanarBuffer(geos_, projected.get(), metres_)));
     QR_RETURN_IF_ERROR(DivideEdges(&shape, step, &vertices_));
     if (shape.type == Type::kPolygon) return AddPolygon(shape);
     for (const Shape& polygon : shape.parts) QR_RETURN_IF_ERROR(AddPolygon(polygon));
@@ -116,7 +168,7 @@ class MetricBuffer {
     QR_ASSIGN_OR_RETURN(Geos::Owned area, Unite(shell));
     if (!holes.parts.empty()) {
       QR_ASSIGN_OR_RETURN(const Geos::Owned cut, Unite(holes));
-      QR_ASSIGN_OR_RETURN(area, geos_.Own(GEOSDifference_r(geos_.handle(), area.get(), cut.get())));
+      QR_ASSIGN_OR_RETURN(area, geos_.Apply(GEOSDifference_r, area.get(), cut.get()));
     }
     pieces_.parts.push_back(geos_.ToShape(area.get()));
     return OkStatus();
@@ -190,7 +242,7 @@ StatusOr<Shape> Buffer(Figure& figure, double radius, const Unit& unit, WorkCoun
   const Geos& geos = figure.geos();
   QR_ASSIGN_OR_RETURN(const GEOSGeometry* const valid, figure.Valid());
   if (SurfaceOf(unit) == Surface::kPlane || size == 0) {
-    return geos.Take(GEOSBuffer_r(geos.handle(), valid, size, kBufferSegments));
+    return geos.Take(PlanarBuffer(geos, valid, size));
   }
   if (size > 0) {
     QR_ASSIGN_OR_RETURN(const Geos::Owned around,
@@ -198,11 +250,11 @@ StatusOr<Shape> Buffer(Figure& figure, double radius, const Unit& unit, WorkCoun
     return geos.ToShape(around.get());
   }
   // A buffer of zero keeps only the areas. Their rim is then cut off.
-  QR_ASSIGN_OR_RETURN(const Geos::Owned areas, geos.Own(GEOSBuffer_r(geos.handle(), valid, 0, 1)));
+  QR_ASSIGN_OR_RETURN(const Geos::Owned areas, PlanarBuffer(geos, valid, 0));
   QR_ASSIGN_OR_RETURN(const Shape rings, geos.Take(GEOSBoundary_r(geos.handle(), areas.get())));
   if (VertexCount(rings) == 0) return Shape{.type = Type::kPolygon};
   QR_ASSIGN_OR_RETURN(const Geos::Owned rim, MetricBuffer(geos, -size, count).Around(rings));
-  return geos.Take(GEOSDifference_r(geos.handle(), areas.get(), rim.get()));
+  return geos.Take(geos.Apply(GEOSDifference_r, areas.get(), rim.get()));
 }
 
 }  // namespace quadraft::geo

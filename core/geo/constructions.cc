@@ -3,6 +3,7 @@
 #include <array>
 #include <cmath>
 
+#include "core/geo/budget.h"
 #include "core/geo/geos.h"
 
 namespace quadraft::geo {
@@ -11,6 +12,8 @@ namespace {
 constexpr int kCircleSegments = 48;
 // A regular polygon of 4 * kCircleSegments sides with this radius just covers the unit circle.
 constexpr double kCoveringRadius = 1.000134;
+// This was measured for the triangulation of a concave hull in GEOS 3.11.
+constexpr size_t kBytesPerTriangulatedVertex = 1024;
 
 // Hulls depend only on the vertices, so they need no repair.
 StatusOr<Geos::Owned> HullOf(Figure& figure) {
@@ -48,10 +51,9 @@ Status AddPieces(const Geos& geos, const Shape& a, const Shape& b, bool intersec
       QR_ASSIGN_OR_RETURN(const Geos::Owned other, geos.FromShape(other_layer));
       if (intersection) {
         QR_ASSIGN_OR_RETURN(pieces->parts.emplace_back(),
-                            geos.Take(GEOSIntersection_r(geos.handle(), rest.get(), other.get())));
+                            geos.Take(geos.Apply(GEOSIntersection_r, rest.get(), other.get())));
       } else {
-        QR_ASSIGN_OR_RETURN(rest,
-                            geos.Own(GEOSDifference_r(geos.handle(), rest.get(), other.get())));
+        QR_ASSIGN_OR_RETURN(rest, geos.Apply(GEOSDifference_r, rest.get(), other.get()));
       }
     }
     if (!intersection) pieces->parts.push_back(geos.ToShape(rest.get()));
@@ -88,7 +90,7 @@ StatusOr<Shape> Combine(Overlay overlay, Figure& a, Figure& b) {
   QR_ASSIGN_OR_RETURN(const GEOSGeometry* const second, b.Valid());
   constexpr std::array kOverlays = {GEOSIntersection_r, GEOSUnion_r, GEOSDifference_r,
                                     GEOSSymDifference_r};
-  return a.geos().Take(kOverlays[static_cast<size_t>(overlay)](a.geos().handle(), first, second));
+  return a.geos().Take(a.geos().Apply(kOverlays[static_cast<size_t>(overlay)], first, second));
 }
 
 StatusOr<Shape> Boundary(Figure& figure) {
@@ -128,6 +130,7 @@ StatusOr<Shape> ConcaveHull(Figure& figure, double ratio) {
   QR_RETURN_IF_ERROR(CheckVertices(figure.vertices(), kConstructionVerticesMax, "a concave hull"));
   QR_ASSIGN_OR_RETURN(Shape convex, ConvexHull(figure));
   if (convex.type != Type::kPolygon || ratio == 1) return convex;
+  QR_RETURN_IF_ERROR(Budget::Reserve(figure.vertices() * kBytesPerTriangulatedVertex));
   const Geos& geos = figure.geos();
   QR_ASSIGN_OR_RETURN(const Geos::Owned plain, geos.FromShape(figure.shape()));
   Shape pieces;

@@ -1,7 +1,8 @@
 // The functions that make a geometry of others. They work in the plane on the repaired geometries,
 // and their results have only x and y.
 //
-// All return ResourceExhausted for too many vertices, and InvalidArgument if GEOS fails.
+// All return ResourceExhausted for too many vertices or crossings, InvalidArgument if GEOS fails,
+// and the errors of the Budget.
 #ifndef QUADRAFT_CORE_GEO_CONSTRUCTIONS_H_
 #define QUADRAFT_CORE_GEO_CONSTRUCTIONS_H_
 

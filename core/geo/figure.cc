@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/geo/budget.h"
 #include "core/geo/geos.h"
 
 namespace quadraft::geo {
@@ -18,7 +19,8 @@ struct Figure::Derived {
 Figure::Figure(Geometry geometry)
     : geometry_(std::move(geometry)),
       box_(BoxOf(geometry_.shape)),
-      vertices_(VertexCount(geometry_.shape)) {}
+      vertices_(VertexCount(geometry_.shape)),
+      bytes_(vertices_ * kBytesPerVertex) {}
 
 Figure::~Figure() = default;
 
@@ -32,9 +34,13 @@ const Geos& Figure::geos() { return Derive().geos; }
 StatusOr<const GEOSGeom_t*> Figure::Valid() {
   Derived& derived = Derive();
   if (derived.valid == nullptr) {
+    QR_RETURN_IF_ERROR(Budget::Reserve(bytes_));
     bool changed = false;
     QR_ASSIGN_OR_RETURN(derived.valid, derived.geos.ValidFromShape(shape(), &changed));
-    if (changed) derived.repaired = derived.geos.ToShape(derived.valid.get());
+    if (changed) {
+      derived.repaired = derived.geos.ToShape(derived.valid.get());
+      bytes_ = std::max(bytes_, VertexCount(*derived.repaired) * kBytesPerVertex);
+    }
   }
   return derived.valid.get();
 }

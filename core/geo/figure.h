@@ -35,6 +35,8 @@ class Figure {
   const ReferenceSystem& system() const { return geometry_.notation.system; }
   const Box& box() const { return box_; }
   size_t vertices() const { return vertices_; }
+  // Returns about how much memory it holds. A repair may add to that.
+  size_t bytes() const { return bytes_; }
   bool empty() const { return vertices_ == 0; }
 
   // These four describe the repaired geometry (Geos::ValidFromShape). The results live as long as
@@ -54,6 +56,7 @@ class Figure {
   const Geometry geometry_;
   const Box box_;
   const size_t vertices_;
+  size_t bytes_;
   std::unique_ptr<Derived> derived_;
 };
 

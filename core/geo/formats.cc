@@ -4,10 +4,13 @@
 #include <charconv>
 #include <cmath>
 
+#include "core/geo/budget.h"
+
 namespace quadraft::geo {
 namespace {
 
 constexpr size_t kQuotedBytesMax = 16;
+constexpr size_t kParsedPerCharge = 1024;
 
 bool IsDigit(char c) { return c >= '0' && c <= '9'; }
 bool IsLetter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
@@ -68,11 +71,23 @@ Status Scanner::Unexpected(std::string_view expected) {
   return InvalidArgument("found \"", found, "\" at byte ", at_ + 1, ", expected ", expected);
 }
 
+// A vector that grows holds its old and its new array at once.
+Status ChargeParsed(size_t count, size_t bytes_each) {
+  if (count % kParsedPerCharge != 0) return OkStatus();
+  QR_RETURN_IF_ERROR(Budget::Spend(kParsedPerCharge * bytes_each));
+  return Budget::Reserve(2 * count * bytes_each);
+}
+
+Status SizeLimit::AddVertex() {
+  QR_RETURN_IF_ERROR(ChargeParsed(++vertices_, sizeof(Position)));
+  return CheckVertices(vertices_, kVerticesMax, "a geometry literal");
+}
+
 Status SizeLimit::AddMember(int depth) {
   if (depth > kNestingMax) {
     return InvalidArgument("more than ", kNestingMax, " collections lie inside each other");
   }
-  if (++members_ <= kVerticesMax) return OkStatus();
+  if (++members_ <= kVerticesMax) return ChargeParsed(members_, sizeof(Shape));
   return ResourceExhausted("a geometry literal has more than ", kVerticesMax,
                            " members; divide it into parts");
 }

@@ -51,7 +51,7 @@ class Scanner {
 // Counts the vertices and members of one literal while it is read.
 class SizeLimit {
  public:
-  Status AddVertex() { return CheckVertices(++vertices_, kVerticesMax, "a geometry literal"); }
+  Status AddVertex();
   Status AddMember(int depth);
 
  private:
@@ -67,6 +67,9 @@ void AppendNumber(std::string* out, double number);
 // Appends x, y and perhaps z of each position, with these separators.
 void AppendPositions(std::string* out, const Shape& path, bool has_z, std::string_view within,
                      std::string_view between);
+
+// Tells the Budget about every so many vertices, members or elements, of which `count` were read.
+Status ChargeParsed(size_t count, size_t bytes_each);
 
 }  // namespace quadraft::geo
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "core/geo/budget.h"
 #include "core/geo/cells.h"
 #include "core/geo/geo_search.h"
 #include "core/geo/literal.h"
@@ -118,6 +119,8 @@ class GeoIndexer final : public search::Indexer {
     const auto post = [&](std::string_view key, const Payload& payload) {
       add(key, std::string_view(payload.data(), payload.size()));
     };
+    // Postings outlive the search that has them made, so they must not depend on its limits.
+    Budget unlimited;
     const StatusOr<Geometry> geometry = ParseLiteral(literal.value, *format);
     // Every search meets such a literal and fails, as a scan does, instead of leaving it out.
     if (absl::IsResourceExhausted(geometry.status())) {

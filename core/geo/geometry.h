@@ -20,7 +20,7 @@
 
 namespace quadraft::geo {
 
-// GEOS cannot be interrupted, so the size of its input is bounded instead. The first limit holds
+// GEOS cannot be interrupted everywhere, so the size of its input is bounded. The first limit holds
 // for one literal and for all arguments of one call, and the second for the calls that cost most.
 inline constexpr size_t kVerticesMax = 1'000'000;
 inline constexpr size_t kConstructionVerticesMax = 250'000;

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/geo/budget.h"
+#include "core/geo/crossings.h"
 
 namespace quadraft::geo {
 namespace {
@@ -13,10 +15,33 @@ constexpr std::array<int, 7> kGeosTypes = {
     GEOS_POINT,           GEOS_LINESTRING,   GEOS_POLYGON,           GEOS_MULTIPOINT,
     GEOS_MULTILINESTRING, GEOS_MULTIPOLYGON, GEOS_GEOMETRYCOLLECTION};
 
+// GEOS may work for a millisecond between two callbacks.
+constexpr size_t kWorkPerCallback = 16U << 10;
+// Members with more pairs are united half by half, which removes the edges inside each half.
+constexpr EdgePairs kPairsUnitedAtOnce = {.near = 10'000'000, .crossing = 10'000};
+
+// GEOS retries after a std::exception, whereas only its C interface catches this one.
+struct Interruption {};
+
+// GEOS_interruptRequest would stop the calls of all threads, so the callback throws by itself.
+void RegisterInterruption() {
+  [[maybe_unused]] static GEOSInterruptCallback* const kReplaced =
+      GEOS_interruptRegisterCallback([] {
+        if (!Budget::Spend(kWorkPerCallback).ok()) throw Interruption();
+      });
+}
+
 }  // namespace
+
+struct Geos::Member {
+  Owned geometry;
+  Shape shape;
+  Box box;
+};
 
 Geos::Geos() : handle_(GEOS_init_r()) {
   QR_CHECK(handle_ != nullptr) << "no memory for a context of GEOS";
+  RegisterInterruption();
   GEOSContext_setErrorMessageHandler_r(
       handle_, [](const char* message, void* to) { *static_cast<std::string*>(to) = message; },
       &message_);
@@ -24,15 +49,18 @@ Geos::Geos() : handle_(GEOS_init_r()) {
 
 Geos::~Geos() { GEOS_finish_r(handle_); }
 
-Status Geos::Error() const { return InvalidArgument("GEOS cannot do this: ", message_); }
+Status Geos::Error() const {
+  QR_RETURN_IF_ERROR(Budget::Spend(0));
+  return InvalidArgument("GEOS cannot do this: ", message_);
+}
 
 StatusOr<Geos::Owned> Geos::Own(GEOSGeometry* result) const {
   if (result == nullptr) return Error();
   return Owned(result, Deleter{handle_});
 }
 
-StatusOr<Shape> Geos::Take(GEOSGeometry* result) const {
-  QR_ASSIGN_OR_RETURN(const Owned owned, Own(result));
+StatusOr<Shape> Geos::Take(StatusOr<Owned> result) const {
+  QR_ASSIGN_OR_RETURN(const Owned owned, std::move(result));
   return ToShape(owned.get());
 }
 
@@ -91,7 +119,11 @@ StatusOr<Geos::Owned> Geos::ValidFromShape(const Shape& shape, bool* changed) co
     QR_ASSIGN_OR_RETURN(Owned plain, FromShape(shape));
     if (DimensionOf(shape) == 0 || GEOSisValid_r(handle_, plain.get()) == 1) return plain;
     *changed = true;
-    if (shape.type != Type::kMultiPolygon) return Own(GEOSMakeValid_r(handle_, plain.get()));
+    if (shape.type != Type::kMultiPolygon) {
+      QR_RETURN_IF_ERROR(
+          CheckCrossings({&shape}, "the repair of an invalid geometry", kRepairedCrossingsMax));
+      return Own(GEOSMakeValid_r(handle_, plain.get()));
+    }
   }
   *changed = true;
   std::vector<Owned> parts;
@@ -99,7 +131,45 @@ StatusOr<Geos::Owned> Geos::ValidFromShape(const Shape& shape, bool* changed) co
     if (VertexCount(part) == 0) continue;
     QR_ASSIGN_OR_RETURN(parts.emplace_back(), ValidFromShape(part, changed));
   }
+  return UnionOf(std::move(parts));
+}
+
+StatusOr<Geos::Owned> Geos::Apply(decltype(&GEOSUnion_r) overlay, const GEOSGeometry* a,
+                                  const GEOSGeometry* b) const {
+  const Shape first = ToShape(a), second = ToShape(b);
+  QR_RETURN_IF_ERROR(CheckCrossings({&first, &second}, "an intersection, union or difference"));
+  return Own(overlay(handle_, a, b));
+}
+
+StatusOr<Geos::Owned> Geos::UnionOf(std::vector<Owned> parts) const {
   if (parts.size() == 1) return std::move(parts.front());
+  std::vector<Member> members;
+  for (Owned& part : parts) {
+    Shape shape = ToShape(part.get());
+    const Box box = BoxOf(shape);
+    if (!box.empty()) members.push_back({std::move(part), std::move(shape), box});
+  }
+  return UnionOfMembers(members);
+}
+
+StatusOr<Geos::Owned> Geos::UnionOfMembers(std::span<Member> members) const {
+  std::vector<const Shape*> shapes;
+  for (const Member& member : members) shapes.push_back(&member.shape);
+  std::vector<Owned> parts;
+  if (members.size() <= 2) {
+    QR_RETURN_IF_ERROR(CheckCrossings(shapes, "a union"));
+  } else {
+    QR_ASSIGN_OR_RETURN(const EdgePairs pairs,
+                        CountEdgePairs(shapes, /*margin=*/0, kPairsUnitedAtOnce));
+    if (pairs.Exceeds(kPairsUnitedAtOnce)) {
+      HalveByPlace(members);
+      QR_ASSIGN_OR_RETURN(parts.emplace_back(), UnionOfMembers(members.first(members.size() / 2)));
+      QR_ASSIGN_OR_RETURN(parts.emplace_back(),
+                          UnionOfMembers(members.subspan(members.size() / 2)));
+      return UnionOf(std::move(parts));
+    }
+  }
+  for (Member& member : members) parts.push_back(std::exchange(member, {}).geometry);
   QR_ASSIGN_OR_RETURN(const Owned all, Assemble(Type::kCollection, std::move(parts)));
   return Own(GEOSUnaryUnion_r(handle_, all.get()));
 }

@@ -11,7 +11,9 @@
 #include <geos_c.h>
 
 #include <memory>
+#include <span>
 #include <string>
+#include <vector>
 
 #include "core/geo/geometry.h"
 
@@ -35,12 +37,13 @@ class Geos {
   ~Geos();
 
   GEOSContextHandle_t handle() const { return handle_; }
-  // Returns InvalidArgument with GEOS's message about the last failed call.
+  // Returns the error of the Budget, or InvalidArgument with GEOS's message about the last call.
   Status Error() const;
 
   // These take what a call has returned, and turn its failure into Error().
   StatusOr<Owned> Own(GEOSGeometry* result) const;
-  StatusOr<Shape> Take(GEOSGeometry* result) const;
+  StatusOr<Shape> Take(GEOSGeometry* result) const { return Take(Own(result)); }
+  StatusOr<Shape> Take(StatusOr<Owned> result) const;
   StatusOr<bool> Truth(char result) const;
 
   // Leaves out heights, measures and empty members.
@@ -51,7 +54,15 @@ class Geos {
   StatusOr<Owned> ValidFromShape(const Shape& shape, bool* changed) const;
   Shape ToShape(const GEOSGeometry* geometry) const;
 
+  // These two take valid geometries, and also return the errors of CheckCrossings.
+  StatusOr<Owned> Apply(decltype(&GEOSUnion_r) overlay, const GEOSGeometry* a,
+                        const GEOSGeometry* b) const;
+  StatusOr<Owned> UnionOf(std::vector<Owned> parts) const;
+
  private:
+  struct Member;
+
+  StatusOr<Owned> UnionOfMembers(std::span<Member> members) const;
   GEOSCoordSequence* SequenceOf(const Shape& path) const;
   StatusOr<Owned> Assemble(Type type, std::vector<Owned> parts) const;
 

@@ -76,8 +76,9 @@ std::string_view DatatypeOf(Format format) { return RowOf(format).datatype; }
 StatusOr<Geometry> ParseLiteral(std::string_view text, Format format) {
   StatusOr<Geometry> geometry = Scanner(text).AtEnd() ? Geometry() : RowOf(format).read(text);
   Status status = geometry.ok() ? CheckShape(&geometry->shape) : geometry.status();
-  if (absl::IsResourceExhausted(status)) return status;
-  if (!status.ok()) return Annotate(status, StrCat("malformed ", RowOf(format).name));
+  if (absl::IsInvalidArgument(status))
+    return Annotate(status, StrCat("malformed ", RowOf(format).name));
+  QR_RETURN_IF_ERROR(status);
   geometry->notation.format = format;
   if (geometry->notation.system.axes == Axes::kLatitudeLongitude) SwapAxes(&geometry->shape);
   return geometry;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/geo/constructions.h"
+#include "core/geo/crossings.h"
 #include "core/geo/geos.h"
 
 namespace quadraft::geo {
@@ -20,6 +21,7 @@ char Higher(char a, char b) { return a == 'F' || (b != 'F' && b > a) ? b : a; }
 char DigitOf(const Shape& shape) { return static_cast<char>('0' + DimensionOf(shape)); }
 
 StatusOr<std::string> MatrixByGeos(Figure& a, Figure& b) {
+  QR_RETURN_IF_ERROR(CheckCrossings({&a.shape(), &b.shape()}, "a test of geometries"));
   QR_ASSIGN_OR_RETURN(const GEOSGeometry* const first, a.Valid());
   QR_ASSIGN_OR_RETURN(const GEOSGeometry* const second, b.Valid());
   char* const text = GEOSRelate_r(a.geos().handle(), first, second);
@@ -47,7 +49,7 @@ StatusOr<char> DimensionOutside(Figure& figure, std::deque<Figure>& layers) {
     QR_ASSIGN_OR_RETURN(const Shape* const shape, layer.ValidShape());
     if (DimensionOf(*shape) < DimensionOf(figure.shape())) continue;
     QR_ASSIGN_OR_RETURN(const GEOSGeometry* const cover, layer.Valid());
-    QR_ASSIGN_OR_RETURN(owned, geos.Own(GEOSDifference_r(geos.handle(), rest, cover)));
+    QR_ASSIGN_OR_RETURN(owned, geos.Apply(GEOSDifference_r, rest, cover));
     rest = owned.get();
   }
   return GEOSisEmpty_r(geos.handle(), rest) == 1 ? 'F' : DigitOf(figure.shape());

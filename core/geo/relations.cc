@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "core/geo/crossings.h"
 #include "core/geo/geos.h"
 #include "core/geo/matrix.h"
 
@@ -83,6 +84,14 @@ StatusOr<std::optional<bool>> HoldsByIndex(const Relation& relation, Figure& a, 
   // GEOS's prepared tests overlook some members of mixed collections.
   if (outer_shape->type == Type::kCollection || inner_shape->type == Type::kCollection) {
     return std::optional<bool>();
+  }
+  // A prepared test cannot be interrupted. It may compare all pairs of edges, and a containment
+  // may fall back to the matrix, which has a node wherever a line crosses itself.
+  if (outer.vertices() * inner.vertices() > kNearEdgePairsMax)
+    QR_RETURN_IF_ERROR(CheckCrossings({outer_shape, inner_shape}, kTestName));
+  for (const Shape* const shape : {outer_shape, inner_shape}) {
+    if (contains && (shape->type == Type::kLineString || shape->type == Type::kMultiLineString))
+      QR_RETURN_IF_ERROR(CheckCrossings({shape}, kTestName));
   }
   QR_ASSIGN_OR_RETURN(const GEOSPreparedGeometry* const prepared, outer.Prepared());
   QR_ASSIGN_OR_RETURN(const GEOSGeometry* const other, inner.Valid());

@@ -26,6 +26,10 @@ struct TreeBuilder {
     if (status.ok()) status = std::move(why);
     XML_StopParser(parser, XML_FALSE);
   }
+  void CountNode() {
+    if (Status charged = ChargeParsed(++nodes, sizeof(XmlElement)); !charged.ok())
+      Stop(std::move(charged));
+  }
 };
 
 void StartElement(void* user, const char* name, const char** attributes) {
@@ -34,10 +38,11 @@ void StartElement(void* user, const char* name, const char** attributes) {
   tree.open.push_back(&element);
   const std::string_view qualified = name;
   element.name = qualified.substr(qualified.find(':') + 1);
-  for (; *attributes != nullptr; attributes += 2) {
+  tree.CountNode();
+  for (; *attributes != nullptr && tree.status.ok(); attributes += 2) {
+    tree.CountNode();
     element.attributes.emplace_back(attributes[0], attributes[1]);
   }
-  tree.nodes += 1 + element.attributes.size();
   if (tree.open.size() > kXmlDepthMax) {
     tree.Stop(InvalidArgument("more than ", kXmlDepthMax, " elements lie inside each other"));
   } else if (tree.nodes > kXmlNodesMax) {
