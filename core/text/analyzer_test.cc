@@ -135,5 +135,34 @@ TEST(CollationTest, OrdersByTheLanguage) {
   EXPECT_TRUE(before("en", "ﷺﷺﷺﷺa", "ﷺﷺﷺﷺb"));
 }
 
+// With quadratic work, this test does not end.
+TEST(CombiningMarksTest, LongRunsAreFoldedAndCollated) {
+  constexpr int kPairs = 500'000;
+  std::string mixed = "A", below, above, tibetan, folded;
+  for (int i = 0; i < kPairs; ++i) {
+    mixed += "\u0301\u0316";
+    below += "\u0316";
+    if (i > 0) above += "\u0301";
+    tibetan += "\u0f73";
+  }
+  AppendFolded(mixed, {}, &folded);
+  EXPECT_TRUE(folded == "\u00e1" + below + above);
+  EXPECT_EQ(CountWords(mixed), 1U);
+  EXPECT_TRUE(CollationKey("en", mixed) < CollationKey("en", tibetan));
+}
+
+TEST(CombiningMarksTest, LongTextsAreFoldedLikeShortOnes) {
+  const std::string_view word = "\u1e69\u0316e\u0301 \ud55c\u0f73\u0f71\U0001d15e\u0344\u212b ";
+  for (const bool accents : {false, true}) {
+    std::string text, by_word, at_once;
+    for (int i = 0; i < 100; ++i) {
+      text += word;
+      AppendFolded(word, {.accents = accents}, &by_word);
+    }
+    AppendFolded(text, {.accents = accents}, &at_once);
+    EXPECT_EQ(at_once, by_word);
+  }
+}
+
 }  // namespace
 }  // namespace quadraft::text

@@ -73,16 +73,17 @@ class HitCollector {
         waiting_.capacity() * sizeof(Candidate) + (hits_.size() + uncertain.size()) * kHitBytes;
     QR_RETURN_IF_ERROR(corpus_.Hold(held_bytes));
     if (uncertain.empty()) return OkStatus();
-    LiteralMatch match(query_);
+    WorkMeter meter(&corpus_);
+    LiteralMatch match(query_, meter);
     const auto check = [&](TermId id, uint32_t quads, const rdf::TermView& text) {
       match.Load(text);
       if (const std::optional<double> exact = match.Sum(query_.root, weights_, mean_length_)) {
         hits_.push_back({id, weights_.ScoreOf(*exact)});
         checked_.emplace_back(weights_.ScoreOf(*exact), quads);
       }
-      return OkStatus();
+      return meter.status();
     };
-    return ReadVisibleTexts(uncertain, query_.matchers.size(), held_bytes, corpus_, check);
+    return ReadVisibleTexts(uncertain, held_bytes, corpus_, check);
   }
 
   // Returns true if at least `limit` quads have hits that reach `floor`.

@@ -2,6 +2,7 @@
 
 #include <unicode/coll.h>
 #include <unicode/locid.h>
+#include <unicode/uchar.h>
 #include <unicode/ucol.h>
 #include <unicode/unistr.h>
 
@@ -17,6 +18,26 @@ namespace {
 
 // No tag that selects a collation is longer.
 constexpr size_t kCollationTagBytesMax = 128;
+
+// ICU takes quadratic time for a run of combining marks. As in the Stream-Safe Text Format of
+// Unicode's annex 15, a character that collations ignore ends each run of this length.
+constexpr size_t kMarksInRunMax = 30;
+
+icu::UnicodeString WithShortRunsOfMarks(const icu::UnicodeString& text) {
+  constexpr UChar32 kGraphemeJoiner = 0x034f;
+  icu::UnicodeString cut;
+  size_t marks = 0;
+  for (int32_t at = 0; at < text.length(); at = text.moveIndex32(at, 1)) {
+    const UChar32 c = text.char32At(at);
+    marks = u_getIntPropertyValue(c, UCHAR_LEAD_CANONICAL_COMBINING_CLASS) == 0 ? 0 : marks + 1;
+    if (marks > kMarksInRunMax) {
+      cut.append(kGraphemeJoiner);
+      marks = 1;
+    }
+    cut.append(c);
+  }
+  return cut;
+}
 
 bool HasCollation(const std::string& locale) {
   static const std::set<std::string>* const kAvailable = [] {
@@ -54,8 +75,8 @@ std::optional<std::string> CollationKey(std::string_view tag, std::string_view t
       icu::Collator::createInstance(LocaleOf(tag), error));
   if (U_FAILURE(error)) return std::nullopt;
   collator->setAttribute(UCOL_NORMALIZATION_MODE, UCOL_ON, error);
-  const auto source =
-      icu::UnicodeString::fromUTF8({text.data(), static_cast<int32_t>(text.size())});
+  const auto source = WithShortRunsOfMarks(
+      icu::UnicodeString::fromUTF8({text.data(), static_cast<int32_t>(text.size())}));
   std::string key(2 * text.size() + 16, '\0');
   const auto fill = [&]() -> size_t {
     return collator->getSortKey(source, reinterpret_cast<uint8_t*>(key.data()),

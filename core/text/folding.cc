@@ -5,9 +5,11 @@
 #include <unicode/unistr.h>
 #include <unicode/uversion.h>
 
+#include <algorithm>
 #include <array>
 #include <span>
 #include <utility>
+#include <vector>
 
 #include "core/base/check.h"
 #include "core/text/characters.h"
@@ -15,11 +17,40 @@
 namespace quadraft::text {
 namespace {
 
+// ICU orders combining marks by insertion, which takes quadratic time. A text of more code units
+// is therefore given to it with its marks in order, which does not change the normal form.
+constexpr int32_t kUnorderedUnitsMax = 256;
+
+// Returns the normal form D (The Unicode Standard, section 3.11).
+icu::UnicodeString WithOrderedMarks(const icu::UnicodeString& text, const icu::Normalizer2& form) {
+  icu::UnicodeString ordered, parts;
+  std::vector<UChar32> marks;
+  const auto append_marks = [&] {
+    std::ranges::stable_sort(marks, {}, u_getCombiningClass);
+    for (const UChar32 mark : marks) ordered.append(mark);
+    marks.clear();
+  };
+  for (int32_t at = 0; at < text.length(); at = text.moveIndex32(at, 1)) {
+    if (form.getDecomposition(text.char32At(at), parts) == 0) parts = text.char32At(at);
+    for (int32_t i = 0; i < parts.length(); i = parts.moveIndex32(i, 1)) {
+      if (const UChar32 c = parts.char32At(i); u_getCombiningClass(c) != 0) {
+        marks.push_back(c);
+      } else {
+        append_marks();
+        ordered.append(c);
+      }
+    }
+  }
+  append_marks();
+  return ordered;
+}
+
 icu::UnicodeString Normalized(icu::UnicodeString text, UNormalization2Mode mode) {
   UErrorCode error = U_ZERO_ERROR;
   const icu::Normalizer2* const form = icu::Normalizer2::getInstance(nullptr, "nfc", mode, error);
   QR_CHECK(U_SUCCESS(error)) << "ICU cannot normalize: " << u_errorName(error);
   if (form->spanQuickCheckYes(text, error) == text.length()) return text;
+  if (text.length() > kUnorderedUnitsMax) text = WithOrderedMarks(text, *form);
   return form->normalize(text, error);
 }
 

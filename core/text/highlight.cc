@@ -167,8 +167,8 @@ StatusOr<HighlightOptions> HighlightOptions::Parse(std::string_view text) {
 }
 
 std::string Highlight(const Query& query, const HighlightOptions& options,
-                      const rdf::TermView& literal) {
-  LiteralMatch match(query);
+                      const rdf::TermView& literal, WorkMeter& meter) {
+  LiteralMatch match(query, meter);
   match.Load(literal);
   const Words& words = match.words();
   Marks marks(words.size());

@@ -1,7 +1,8 @@
 // Marks the matches in a literal and chooses its best fragments, as Jena does with Lucene's
 // Highlighter and SimpleFragmenter.
 //
-//   Highlight(query, *HighlightOptions::Parse("s:<em> | e:</em>"), literal);   // "a <em>fox</em>"
+//   Highlight(query, *HighlightOptions::Parse("s:<em> | e:</em>"), literal, meter);
+//   // "a <em>fox</em>"
 #ifndef QUADRAFT_CORE_TEXT_HIGHLIGHT_H_
 #define QUADRAFT_CORE_TEXT_HIGHLIGHT_H_
 
@@ -34,7 +35,7 @@ struct HighlightOptions {
 };
 
 std::string Highlight(const Query& query, const HighlightOptions& options,
-                      const rdf::TermView& literal);
+                      const rdf::TermView& literal, WorkMeter& meter);
 
 }  // namespace quadraft::text
 

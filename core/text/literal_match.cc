@@ -18,8 +18,8 @@ const std::vector<size_t>& LiteralMatch::PositionsOf(size_t matcher) {
   if (positions.known) return positions.list;
   positions.known = true;
   positions.list.clear();
-  for (size_t i = 0; i < words_.size(); ++i) {
-    if (query_.matchers[matcher].Matches(words_[i], stemmer_)) positions.list.push_back(i);
+  for (size_t i = 0; i < words_.size() && meter_.status().ok(); ++i) {
+    if (query_.matchers[matcher].Matches(words_[i], stemmer_, meter_)) positions.list.push_back(i);
   }
   return positions.list;
 }
@@ -69,7 +69,7 @@ bool LiteralMatch::VisitPhrase(const Clause& phrase, PhraseVisitor visit) {
     }
   }
   bool found = false;
-  for (auto low = -static_cast<int64_t>(terms.size());;) {
+  for (auto low = -static_cast<int64_t>(terms.size()); meter_.Count(terms.size());) {
     int64_t first = INT64_MAX, last = INT64_MIN;
     for (size_t i = 0; i < terms.size(); ++i) {
       const std::vector<size_t>& positions = PositionsOf(*terms[i].matcher);
@@ -87,6 +87,7 @@ bool LiteralMatch::VisitPhrase(const Clause& phrase, PhraseVisitor visit) {
     }
     low = std::max(first + 1, last - slop);
   }
+  return false;
 }
 
 }  // namespace quadraft::text

@@ -1,7 +1,7 @@
 // Evaluates a query on the text of one literal. Phrases and highlighting need that, because
 // postings have no positions.
 //
-//   LiteralMatch match(query);
+//   LiteralMatch match(query, meter);
 //   match.Load(literal);
 //   const std::optional<double> sum = match.Sum(query.root, weights, mean_length);
 #ifndef QUADRAFT_CORE_TEXT_LITERAL_MATCH_H_
@@ -24,7 +24,9 @@ class LiteralMatch {
   // Gets the position of each term of a phrase, and returns whether to look for more occurrences.
   using PhraseVisitor = absl::FunctionRef<bool(std::span<const size_t> positions)>;
 
-  explicit LiteralMatch(const Query& query) : query_(query), positions_(query.matchers.size()) {}
+  // No result is valid once `meter` has an error.
+  LiteralMatch(const Query& query, WorkMeter& meter)
+      : query_(query), meter_(meter), positions_(query.matchers.size()) {}
 
   // Analyzes another literal. Its language is not tested here.
   void Load(const rdf::TermView& literal);
@@ -46,6 +48,7 @@ class LiteralMatch {
   bool HaveSameWords(const Clause& a, const Clause& b);
 
   const Query& query_;
+  WorkMeter& meter_;
   Words words_;
   StemmerId stemmer_ = kNoStemmer;
   std::vector<Positions> positions_;

@@ -19,7 +19,7 @@ size_t AfterCharacter(std::string_view word, size_t at) {
 }
 
 // Only the last `*` ever takes more characters, so the time is at most the product of the lengths.
-bool MatchesPattern(std::string_view pattern, std::string_view word) {
+bool MatchesPattern(std::string_view pattern, std::string_view word, WorkMeter& meter) {
   size_t in_pattern = 0, in_word = 0;
   size_t retry_pattern = 0, retry_word = 0;
   while (in_word < word.size()) {
@@ -34,7 +34,7 @@ bool MatchesPattern(std::string_view pattern, std::string_view word) {
     } else if (more && pattern[in_pattern] == word[in_word]) {
       ++in_pattern;
       ++in_word;
-    } else if (retry_pattern != 0) {
+    } else if (retry_pattern != 0 && meter.Count(in_pattern - retry_pattern + 1)) {
       in_pattern = retry_pattern;
       in_word = retry_word = AfterCharacter(word, retry_word);
     } else {
@@ -84,14 +84,15 @@ bool Matcher::IsWithinEdits(std::string_view word) const {
   return WithinEdits(fuzzy_characters_, {characters.data(), characters.size()}, term_.edits);
 }
 
-bool Matcher::Matches(std::string_view word, StemmerId stemmer) const {
+bool Matcher::Matches(std::string_view word, StemmerId stemmer, WorkMeter& meter) const {
+  if (!meter.Count(word.size())) return false;
   if (is_word()) return word == WordFor(stemmer);
   if (term_.kind == QueryTerm::Kind::kFuzzy) return IsWithinEdits(word);
-  return MatchesPattern(term_.text, word);
+  return MatchesPattern(term_.text, word, meter);
 }
 
-bool Matcher::Wants(const WordKey& key, StemmerId stemmer) const {
-  if (key.word.size() < kKeyWordBytesMax) return Matches(key.word, stemmer);
+bool Matcher::Wants(const WordKey& key, StemmerId stemmer, WorkMeter& meter) const {
+  if (key.word.size() < kKeyWordBytesMax) return Matches(key.word, stemmer, meter);
   if (is_word()) return WordFor(stemmer).starts_with(key.word);
   if (term_.kind == QueryTerm::Kind::kFuzzy)
     return term_.text.size() + kCharacterBytesMax * term_.edits >= key.word.size();

@@ -12,6 +12,7 @@
 #include "core/search/companion.h"
 #include "core/text/postings.h"
 #include "core/text/stemmer.h"
+#include "core/text/work_meter.h"
 
 namespace quadraft::text {
 
@@ -37,9 +38,9 @@ class Matcher {
 
   bool is_word() const { return term_.kind == QueryTerm::Kind::kWord; }
   // Tests a word of a literal, to which `stemmer` has been applied.
-  bool Matches(std::string_view word, StemmerId stemmer) const;
+  bool Matches(std::string_view word, StemmerId stemmer, WorkMeter& meter) const;
   // Returns true if the key's word matches, or if the key is cut and the whole word might.
-  bool Wants(const WordKey& key, StemmerId stemmer) const;
+  bool Wants(const WordKey& key, StemmerId stemmer, WorkMeter& meter) const;
   // Returns ranges that hold all wanted keys.
   std::vector<search::KeyRange> Ranges() const;
 

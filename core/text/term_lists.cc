@@ -64,7 +64,8 @@ class TermListReader {
         counted_(counted),
         mean_length_(mean_length),
         held_bytes_(held_bytes),
-        corpus_(corpus) {}
+        corpus_(corpus),
+        meter_(&corpus) {}
 
   StatusOr<TermList> Read(const search::Companions& companions) && {
     for (const search::KeyRange& range : matcher_.Ranges()) {
@@ -93,6 +94,7 @@ class TermListReader {
     return held_bytes_ + 2 * list_.bytes() + inexact_.capacity() * sizeof(TermId);
   }
   void Report() {
+    status_.Update(meter_.status());
     if (status_.ok()) status_ = corpus_.CountWork(std::exchange(work_, 0));
     if (status_.ok()) status_ = corpus_.Hold(HeldBytes());
   }
@@ -107,7 +109,7 @@ class TermListReader {
     if (!status_.ok()) return true;
     const WordKey key = WordKey::Parse(bytes);
     return (counted_ || key.is_cut() || query_.language.Accepts(key.tag)) &&
-           matcher_.Wants(key, query_.analyzer.StemmerFor(key.tag));
+           matcher_.Wants(key, query_.analyzer.StemmerFor(key.tag), meter_);
   }
 
   Status Add(const search::PostingList& postings) {
@@ -149,7 +151,7 @@ class TermListReader {
   Status ReadInexact() {
     if (inexact_.empty()) return OkStatus();
     SortDistinct(&inexact_);
-    LiteralMatch match(query_);
+    LiteralMatch match(query_, meter_);
     const auto check = [&](TermId id, uint32_t, const rdf::TermView& text) {
       match.Load(text);
       const std::optional<double> share = match.ShareOf(number_, mean_length_);
@@ -159,9 +161,9 @@ class TermListReader {
       } else if (share && counted_) {
         list_.other_ids.push_back(id);
       }
-      return OkStatus();
+      return meter_.status();
     };
-    return ReadVisibleTexts(inexact_, 1, HeldBytes(), corpus_, check);
+    return ReadVisibleTexts(inexact_, HeldBytes(), corpus_, check);
   }
 
   const Query& query_;
@@ -171,6 +173,7 @@ class TermListReader {
   const double mean_length_;
   const size_t held_bytes_;
   search::Corpus& corpus_;
+  WorkMeter meter_;
 
   TermList list_;
   std::vector<TermId> inexact_;
@@ -183,13 +186,15 @@ class TermListReader {
 StatusOr<std::vector<TermList>> ReadTermLists(const Query& query, std::span<const size_t> counted,
                                               const search::Indexer& indexer,
                                               search::Corpus& corpus) {
-  const auto needed = [&query](std::string_view bytes, std::string_view) {
+  WorkMeter meter(&corpus);
+  const auto needed = [&](std::string_view bytes, std::string_view) {
     const WordKey key = WordKey::Parse(bytes);
     const StemmerId stemmer = query.analyzer.StemmerFor(key.tag);
-    return std::ranges::any_of(query.matchers,
-                               [&](const Matcher& matcher) { return matcher.Wants(key, stemmer); });
+    return std::ranges::any_of(
+        query.matchers, [&](const Matcher& matcher) { return matcher.Wants(key, stemmer, meter); });
   };
   QR_ASSIGN_OR_RETURN(const search::Companions companions, corpus.CompanionsOf(indexer, needed));
+  QR_RETURN_IF_ERROR(meter.status());
   std::vector<TermList> lists;
   size_t held_bytes = 0;
   for (size_t matcher = 0; matcher < query.matchers.size(); ++matcher) {
@@ -202,8 +207,14 @@ StatusOr<std::vector<TermList>> ReadTermLists(const Query& query, std::span<cons
   return lists;
 }
 
-Status ReadVisibleTexts(std::span<const TermId> ids, size_t passes, size_t held_bytes,
-                        search::Corpus& corpus, TextVisitor visit) {
+Status ChargeAnalysis(const rdf::TermView& text, size_t held_bytes, search::Corpus& corpus) {
+  QR_RETURN_IF_ERROR(corpus.CountWork(text.value.size()));
+  if (text.value.size() < kReportedBytes) return OkStatus();
+  return corpus.Hold(held_bytes + kAnalysisGrowth * text.value.size());
+}
+
+Status ReadVisibleTexts(std::span<const TermId> ids, size_t held_bytes, search::Corpus& corpus,
+                        TextVisitor visit) {
   if (ids.empty()) return OkStatus();
   std::vector<uint32_t> quads;
   QR_RETURN_IF_ERROR(corpus.CountQuads(ids, &quads));
@@ -213,9 +224,7 @@ Status ReadVisibleTexts(std::span<const TermId> ids, size_t passes, size_t held_
   }
   std::erase(quads, 0);
   return corpus.ReadLiterals(visible, [&](size_t i, const rdf::TermView& text) {
-    QR_RETURN_IF_ERROR(corpus.CountWork(passes * text.value.size()));
-    if (text.value.size() >= kReportedBytes)
-      QR_RETURN_IF_ERROR(corpus.Hold(held_bytes + kAnalysisGrowth * text.value.size()));
+    QR_RETURN_IF_ERROR(ChargeAnalysis(text, held_bytes, corpus));
     return visit(visible[i], quads[i], text);
   });
 }

@@ -34,10 +34,12 @@ StatusOr<std::vector<TermList>> ReadTermLists(const Query& query, std::span<cons
 
 using TextVisitor = absl::FunctionRef<Status(TermId id, uint32_t quads, const rdf::TermView& text)>;
 
-// Visits those of the ascending `ids` that have a quad in the corpus. It counts the work of going
-// over each text `passes` times, and the memory for analyzing it on top of `held_bytes`.
-Status ReadVisibleTexts(std::span<const TermId> ids, size_t passes, size_t held_bytes,
-                        search::Corpus& corpus, TextVisitor visit);
+// Visits those of the ascending `ids` that have a quad in the corpus, each after ChargeAnalysis.
+Status ReadVisibleTexts(std::span<const TermId> ids, size_t held_bytes, search::Corpus& corpus,
+                        TextVisitor visit);
+
+// Tells the corpus of the work and the memory that the words of a text take, besides `held_bytes`.
+Status ChargeAnalysis(const rdf::TermView& text, size_t held_bytes, search::Corpus& corpus);
 
 }  // namespace quadraft::text
 

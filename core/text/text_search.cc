@@ -65,7 +65,12 @@ class TextSearch final : public search::Search {
 
   bool highlights() const override { return highlight_.has_value(); }
   std::string Highlight(const rdf::TermView& literal) const override {
-    return highlight_ ? text::Highlight(query_, *highlight_, literal) : std::string(literal.value);
+    WorkMeter unlimited(nullptr);
+    return Highlight(literal, unlimited);
+  }
+  std::string Highlight(const rdf::TermView& literal, WorkMeter& meter) const {
+    return highlight_ ? text::Highlight(query_, *highlight_, literal, meter)
+                      : std::string(literal.value);
   }
 
  private:
@@ -120,6 +125,17 @@ StatusOr<std::unique_ptr<search::Search>> NewTextSearch(const search::Indexer& i
   }
   return std::unique_ptr<search::Search>(
       std::make_unique<TextSearch>(indexer, std::move(query), std::move(highlight)));
+}
+
+StatusOr<std::string> HighlightWithin(search::Corpus& corpus, const search::Search& search,
+                                      const rdf::TermView& literal) {
+  const auto* const words = dynamic_cast<const TextSearch*>(&search);
+  if (words == nullptr) return search.Highlight(literal);
+  QR_RETURN_IF_ERROR(ChargeAnalysis(literal, /*held_bytes=*/0, corpus));
+  WorkMeter meter(&corpus);
+  std::string text = words->Highlight(literal, meter);
+  QR_RETURN_IF_ERROR(meter.status());
+  return text;
 }
 
 }  // namespace quadraft::text

@@ -42,6 +42,10 @@ std::unique_ptr<search::Indexer> NewTextIndexer(search::IndexDefinition definiti
 StatusOr<std::unique_ptr<search::Search>> NewTextSearch(const search::Indexer& indexer,
                                                         const TextRequest& request);
 
+// Does what Search::Highlight does, within the time and the memory that the corpus allows.
+StatusOr<std::string> HighlightWithin(search::Corpus& corpus, const search::Search& search,
+                                      const rdf::TermView& literal);
+
 }  // namespace quadraft::text
 
 #endif  // QUADRAFT_CORE_TEXT_TEXT_SEARCH_H_
