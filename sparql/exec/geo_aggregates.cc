@@ -9,7 +9,7 @@
 #include "core/geo/aggregation.h"
 #include "core/geo/literal.h"
 #include "sparql/functions/figure_cache.h"
-#include "sparql/own_limit.h"
+#include "sparql/functions/geo_budget.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -106,15 +106,18 @@ class GeoAggregate final : public Aggregate {
       literals.emplace_back(*format, value.text);
     }
     std::ranges::sort(literals);
+    GeoBudget budget(context_);
     geo::Aggregation all(kind_, group.ratio.value_or(geo::kDefaultConcaveRatio));
     for (const auto& [format, text] : literals) {
       QR_RETURN_IF_ERROR(context_->CountWork(kWorkPerLiteralByte * text.size()));
       StatusOr<geo::Geometry> geometry = geo::ParseLiteral(text, format);
-      QR_RETURN_IF_ERROR(AsOwnLimit(geometry.status()));
-      QR_RETURN_IF_ERROR(AsOwnLimit(all.Add(std::move(*geometry))));
+      QR_RETURN_IF_ERROR(budget.Explain(geometry.status()));
+      QR_RETURN_IF_ERROR(budget.Explain(all.Add(std::move(*geometry))));
       QR_RETURN_IF_ERROR(shapes.Set(all.bytes()));
     }
-    return std::move(all).Finish();
+    StatusOr<geo::Geometry> result = std::move(all).Finish();
+    QR_RETURN_IF_ERROR(budget.Explain(result.status()));
+    return result;
   }
 
   ExecContext* const context_;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/geo/literal.h"
+#include "sparql/functions/geo_budget.h"
 #include "sparql/own_limit.h"
 
 namespace quadraft::sparql {
@@ -43,20 +44,22 @@ void FigureCache::Free(Slot* slot) {
 }
 
 Status FigureCache::Fill(Slot* slot, const Value& value, geo::Format format) {
-  size_t bytes = charge_.bytes() - slot->bytes;
   Free(slot);
+  GeoBudget budget(&env_->context());
   StatusOr<geo::Geometry> geometry = geo::ParseLiteral(value.text, format);
   if (geometry.ok()) {
-    slot->bytes =
-        slot->figure.emplace(*std::move(geometry)).vertices() * geo::Figure::kBytesPerVertex;
+    slot->figure.emplace(*std::move(geometry));
   } else if (!absl::IsInvalidArgument(geometry.status())) {
-    return AsOwnLimit(geometry.status());
+    return budget.Explain(geometry.status());
   }
   slot->id = value.id;
   slot->format = format;
   if (value.id == kNoTerm) slot->text = value.text;
-  slot->bytes += slot->text.size();
-  bytes += slot->bytes;
+  size_t bytes = 0;
+  for (Slot& kept : slots_) {
+    kept.bytes = kept.text.size() + (kept.figure ? kept.figure->bytes() : 0);
+    bytes += kept.bytes;
+  }
   for (Slot& other : slots_) {
     if (bytes <= kKeptBytesMax) break;
     if (&other == slot || other.last_use == uses_) continue;

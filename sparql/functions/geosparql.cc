@@ -10,6 +10,7 @@
 #include "core/geo/relations.h"
 #include "sparql/functions/families.h"
 #include "sparql/functions/figure_cache.h"
+#include "sparql/functions/geo_budget.h"
 
 #define QR_GEOF(name) "http://www.opengis.net/def/function/geosparql/" name
 
@@ -93,7 +94,9 @@ Value Geo(EvaluationEnvironment& env, FunctionArguments args) {
   Figure* const first = FigureCache::Of(env).Find(args[0]);
   if (first == nullptr) return Value::Error();
   const GeoCall call(env, args, *first);
-  return call.Result(kFunction(call));
+  GeoBudget budget(&env.context());
+  auto result = kFunction(call);
+  return budget.status().ok() ? call.Result(std::move(result)) : env.Fail(budget.status());
 }
 
 template <auto kFunction>
