@@ -18,6 +18,7 @@ struct ForeignPredicateRow {
 };
 
 constexpr ForeignPredicateRow kForeignPredicates[] = {
+    {"urn:quadraft:nearest", "the vector search"},
     {"http://jena.apache.org/text#query", "Jena's text search"},
     {"http://jena.apache.org/ARQ/list#", "Jena's list functions"},
     {"http://jena.hpl.hp.com/ARQ/list#", "Jena's list functions"},

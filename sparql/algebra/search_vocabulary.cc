@@ -1,6 +1,7 @@
 #include "sparql/algebra/search_vocabulary.h"
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -15,6 +16,7 @@ constexpr std::string_view kListEnd = "http://www.w3.org/1999/02/22-rdf-syntax-n
 
 constexpr std::pair<std::string_view, SearchForm> kForms[] = {
     {"http://jena.apache.org/text#query", SearchForm::kTextQuery},
+    {kContainsCall, SearchForm::kVirtuosoContains},
     {"bif:contains", SearchForm::kVirtuosoContains},
     {"http://www.openlinksw.com/schemas/bif#contains", SearchForm::kVirtuosoContains},
     {"http://www.bigdata.com/rdf/search#search", SearchForm::kBlazegraphSearch},
@@ -37,12 +39,22 @@ std::string_view IriAt(const VarOrTerm& position) {
   return term != nullptr && term->is_iri() ? std::string_view(term->value) : std::string_view();
 }
 
-const TriplePattern* FindCell(std::span<const TriplePattern> triples, const VarOrTerm& cell,
-                              std::string_view predicate) {
-  const auto found = std::ranges::find_if(triples, [&](const TriplePattern& triple) {
-    return triple.subject == cell && triple.path == nullptr && IriAt(triple.predicate) == predicate;
-  });
-  return found == triples.end() ? nullptr : &*found;
+struct ListCell {
+  const TriplePattern *first = nullptr, *rest = nullptr;
+};
+
+std::map<Var, ListCell> ListCellsIn(std::span<const TriplePattern> triples) {
+  std::map<Var, ListCell> cells;
+  for (const TriplePattern& triple : triples) {
+    const Var* const node = std::get_if<Var>(&triple.subject);
+    const std::string_view predicate = IriAt(triple.predicate);
+    if (node == nullptr || triple.path != nullptr ||
+        (predicate != kListFirst && predicate != kListRest))
+      continue;
+    const TriplePattern*& known = predicate == kListFirst ? cells[*node].first : cells[*node].rest;
+    if (known == nullptr) known = &triple;
+  }
+  return cells;
 }
 
 std::vector<rdf::Term> PredicatesOfPlaces() {
@@ -79,6 +91,10 @@ SearchForm SearchFormIn(const Path& path) {
   return form;
 }
 
+SearchForm SearchFormIn(const TriplePattern& triple) {
+  return triple.path != nullptr ? SearchFormIn(*triple.path) : SearchFormOf(triple);
+}
+
 SearchForm SearchFormOf(std::string_view iri) {
   for (const auto& [name, form] : kForms) {
     if (iri == name) return form;
@@ -94,12 +110,12 @@ std::optional<std::vector<VarOrTerm>> ListMembers(std::span<const TriplePattern>
                                                   std::vector<size_t>* cells) {
   std::vector<VarOrTerm> members;
   std::vector<size_t> used;
+  std::map<Var, ListCell> all = ListCellsIn(triples);
   for (const VarOrTerm* cell = &head; IriAt(*cell) != kListEnd;) {
     const Var* const node = std::get_if<Var>(cell);
     if (node == nullptr || (variables != nullptr && !(*variables)[node->index].starts_with('.')))
       return std::nullopt;
-    const TriplePattern* const first = FindCell(triples, *cell, kListFirst);
-    const TriplePattern* const rest = FindCell(triples, *cell, kListRest);
+    const auto [first, rest] = all[*node];
     // Labelled blank nodes can form a cycle.
     if (first == nullptr || rest == nullptr || used.size() >= triples.size()) return std::nullopt;
     members.push_back(first->object);
@@ -144,9 +160,7 @@ std::optional<std::vector<rdf::Term>> PredicatesReadBy(std::span<const TriplePat
 
 bool MaySearch(const Pattern& pattern) {
   for (const TriplePattern& triple : pattern.triples) {
-    const SearchForm form =
-        triple.path != nullptr ? SearchFormIn(*triple.path) : SearchFormOf(triple);
-    if (form != SearchForm::kNone) return true;
+    if (SearchFormIn(triple) != SearchForm::kNone) return true;
   }
   for (const auto& child : pattern.children) {
     if (MaySearch(*child)) return true;

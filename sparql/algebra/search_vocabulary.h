@@ -19,6 +19,8 @@ inline constexpr std::string_view kBlazegraphSearch = "http://www.bigdata.com/rd
 inline constexpr std::string_view kOwnFunctions = "urn:quadraft:";
 inline constexpr std::string_view kLatitude = "http://www.w3.org/2003/01/geo/wgs84_pos#lat";
 inline constexpr std::string_view kLongitude = "http://www.w3.org/2003/01/geo/wgs84_pos#long";
+// A call of the function bif:contains becomes a triple with this predicate, which no quad can have.
+inline constexpr std::string_view kContainsCall = "the function bif:contains";
 // These are local names in kGeoNamespace.
 inline constexpr std::string_view kSerializations[] = {"asWKT", "asGML", "asGeoJSON", "asKML"};
 inline constexpr std::string_view kHasGeometry = "hasGeometry";
@@ -41,6 +43,8 @@ SearchForm SearchFormOf(const TriplePattern& triple);
 SearchForm SearchFormOf(std::string_view iri);
 // Returns the form of a step of the path that searches. Any other form goes before kRelation.
 SearchForm SearchFormIn(const Path& path);
+// Returns the form of the triple or of its path.
+SearchForm SearchFormIn(const TriplePattern& triple);
 constexpr bool IsTextSearch(SearchForm form) {
   return form >= SearchForm::kTextQuery && form <= SearchForm::kBlazegraphSearch;
 }

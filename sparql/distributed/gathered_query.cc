@@ -89,14 +89,14 @@ class QueryInStages : public GatheredQuery, public std::enable_shared_from_this<
         view != nullptr || pushdown_->sorted_runs() != nullptr) {
       run_ = gatherer_->BeginRun();
       run_.view = std::move(view);
-      Closure start = [self = shared_from_this()] { self->run_status_ = self->Start(); };
+      quadraft::Closure start = [self = shared_from_this()] { self->run_status_ = self->Start(); };
       co_await RunOffloaded(*gatherer_->options().executor, std::move(start));
       counts_ = true;
     }
     while (!counts_) {
       run_ = gatherer_->BeginRun();
       for (run_ended_ = false; !run_ended_;) {
-        Closure step = [self = shared_from_this()] { self->Step(); };
+        quadraft::Closure step = [self = shared_from_this()] { self->Step(); };
         co_await RunOffloaded(*gatherer_->options().executor, std::move(step));
       }
       QR_CO_ASSIGN_OR_RETURN(counts_, co_await gatherer_->EndRun());
@@ -326,6 +326,7 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
     }
     may_try_ = given.pushes && given.joins != JoinStrategy::kCentral && MayStopEarly() &&
                given.shards->ChooseNodes(any_shard, /*evenly=*/false).front() != 0;
+    QR_CO_RETURN_IF_ERROR(co_await RewriteForShards());
     Status status = co_await PlanAndFill();
     if (!absl::IsResourceExhausted(status)) co_return status;
     GatherOptions options = gatherer_->options();
@@ -359,7 +360,7 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
   }
 
   Task<Status> PlanAndFill() {
-    Closure plan = [self = shared_from_this()] { self->MakePlan(); };
+    quadraft::Closure plan = [self = shared_from_this()] { self->MakePlan(); };
     co_await RunOffloaded(*gatherer_->options().executor, std::move(plan));
     QR_CO_RETURN_IF_ERROR(planned_.status());
     co_return co_await (*planned_)->Fill();
@@ -367,22 +368,22 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
 
   // Searches must be patterns of their own before the query is cut. Under an entailment regime it
   // is not cut, and the estimates would lack the entailed quads.
-  Status RewriteSearchesOnce() {
-    if (std::exchange(rewritten_, true) || query_.pattern == nullptr ||
-        query_.entailment != Entailment::kSimple || !gatherer_->options().pushes ||
-        !MaySearch(*query_.pattern))
+  Task<Status> RewriteForShards() {
+    if (query_.pattern == nullptr || query_.entailment != Entailment::kSimple ||
+        !gatherer_->options().pushes || !MaySearch(*query_.pattern))
+      co_return OkStatus();
+    Gatherer::Work rewrite = [self = shared_from_this()](const GatherRun& run) {
+      Query query = CloneQuery(self->query_);
+      QR_RETURN_IF_ERROR(RewriteSearches(*run.view, run.limits, SearchSite::kShards, &query.pattern,
+                                         &query.variables));
+      if (!run.missed()) self->query_ = std::move(query);
       return OkStatus();
-    const GatherRun run = gatherer_->BeginRun();
-    return RewriteSearches(*run.view, run.limits, SearchSite::kShards, &query_.pattern,
-                           &query_.variables);
+    };
+    co_return co_await gatherer_->Evaluate(std::move(rewrite));
   }
 
   void MakePlan() {
     const GatherOptions& options = gatherer_->options();
-    if (const Status rewritten = RewriteSearchesOnce(); !rewritten.ok()) {
-      planned_ = rewritten;
-      return;
-    }
     if (options.plan_memory != nullptr && query_.pattern != nullptr)
       form_.memory = &memory_.emplace(options.plan_memory, query_);
     RemoteMethod method = RemoteMethod::kRounds;
@@ -402,7 +403,6 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
   }
 
   Query query_;
-  bool rewritten_ = false;
   const StreamablePatterns patterns_;
   std::shared_ptr<Gatherer> gatherer_;
   AnswerForm form_;

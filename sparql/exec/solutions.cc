@@ -83,7 +83,9 @@ class PatternSolutions : public Solutions {
     if (!HasProcedure(written)) return Prepare(written, dataset);
     rewritten_ = ClonePattern(written);
     dataset_of_procedures_ = dataset;
-    return context_.limits().estimate_only ? RunProcedures() : CheckSupported(written, context_.view());
+    if (context_.limits().estimate_only) return RunProcedures();
+    // A search would be refused here, because only Prepare rewrites it.
+    return MaySearch(written) ? OkStatus() : CheckSupported(written, context_.view());
   }
 
   Status Prepare(const Pattern& written, const Dataset& dataset) {

@@ -1,44 +1,25 @@
 #include "sparql/exec/supported.h"
 
-#include <optional>
-
 #include "sparql/algebra/foreign_vocabulary.h"
 #include "sparql/algebra/search_vocabulary.h"
 #include "sparql/functions/registry.h"
-#include "store/read/term_id.h"
+#include "sparql/search/rewrite.h"
 
 namespace quadraft::sparql {
 namespace {
-
-StatusOr<bool> IsUsedInData(const ComputedPredicate& predicate, const store::ReadView& view) {
-  QR_ASSIGN_OR_RETURN(const std::optional<TermId> id, view.Find(*predicate.iri));
-  if (!id) return false;
-  const auto scan = view.Scan({.permutation = store::Permutation::kPosg,
-                               .prefix = {*id},
-                               .first_rows = 1,
-                               .need = store::ScanNeed::kAnyRows});
-  // The ids of literals come after those of IRIs and blank nodes.
-  if (predicate.with_literal) {
-    QR_RETURN_IF_ERROR(scan->SeekTo({store::MakeTermId(store::IdTag::kLiteral, 0)}));
-  }
-  store::ColumnBatch batch;
-  QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
-  return rows > 0;
-}
 
 Status CheckSupportedPredicates(const TriplePattern& triple, const store::ReadView& view) {
   for (const ComputedPredicate& predicate : ComputedPredicatesOf(triple)) {
     QR_ASSIGN_OR_RETURN(const bool used, IsUsedInData(predicate, view));
     if (used) continue;
-    if (const SearchForm form = SearchFormOf(triple); form == SearchForm::kRelation) {
+    if (SearchFormOf(triple) == SearchForm::kRelation) {
       return Unimplemented("the predicate <", predicate.iri->value,
                            "> with a literal matches only stored quads, and no quad has it. ",
                            "Compute GeoSPARQL's relations with `quadraft index create places --geo "
                            "--relations`, or use a FILTER.");
-    } else if (form != SearchForm::kNone) {
-      return InvalidArgument("the argument of <", predicate.iri->value,
-                             "> is unbound; give it a value with VALUES, BIND or a pattern ",
-                             "before the search");
+    }
+    if (SearchFormOf(triple) != SearchForm::kNone) {
+      return InvalidArgument("the search <", predicate.iri->value, "> takes no triple term");
     }
     return Unimplemented("the predicate <", predicate.iri->value, ">",
                          predicate.with_literal ? " with a literal" : "", " is not supported: it ",
@@ -49,6 +30,12 @@ Status CheckSupportedPredicates(const TriplePattern& triple, const store::ReadVi
 }
 
 Status CheckSupportedCalls(const Expression& expression, const store::ReadView& view) {
+  if (SearchFormOf(expression.function) == SearchForm::kVirtuosoContains) {
+    return Unimplemented(
+        "bif:contains searches stored literals, so it works only in FILTER or BIND, and its two "
+        "arguments must be variables or constants; write bif:contains(?text, \"words\") without "
+        "STR or another function");
+  }
   if (expression.kind == ExpressionKind::kFunction) {
     QR_RETURN_IF_ERROR(ResolveFunction(expression.function, expression.args.size()).status());
   }

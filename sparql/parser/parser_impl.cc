@@ -126,6 +126,10 @@ std::string Parser::Describe(const Token& token) const {
 
 Status Parser::Unexpected(std::string_view expected) const {
   if (token_.kind == TokenKind::kError) return ErrorAt(token_.begin, token_.text);
+  if (AtWord("OPTION")) {
+    return ErrorAt(token_.begin, "found Virtuoso's OPTION, which is not supported; remove it, write OPTIONAL if that was meant, "
+                                 "or get a score with (?s ?score) text:query \"words\"");
+  }
   return ErrorAt(token_.begin, StrCat("found ", Describe(token_), ", expected ", expected));
 }
 

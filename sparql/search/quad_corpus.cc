@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "sparql/own_limit.h"
+#include "sparql/functions/geo_budget.h"
 #include "store/read/companion_request.h"
 
 namespace quadraft::sparql {
@@ -122,9 +122,10 @@ StatusOr<search::Companions> QuadCorpus::CompanionsOf(const search::Indexer& ind
 StatusOr<std::vector<search::Hit>> QuadCorpus::Run(search::Search& search,
                                                    std::span<const uint64_t> sums,
                                                    std::optional<uint64_t> limit) {
+  GeoBudget budget(context_);
   StatusOr<std::vector<search::Hit>> hits = search.Find(*this, sums, limit);
   if (hits.ok() || hits.status() == refusal_) return hits;
-  return AsOwnLimit(hits.status());
+  return budget.Explain(hits.status());
 }
 
 Status QuadCorpus::CountQuads(std::span<const TermId> literals, std::vector<uint32_t>* counts) {

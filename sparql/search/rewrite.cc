@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "core/vector/vector.h"
 #include "sparql/algebra/clone.h"
 #include "sparql/algebra/walk.h"
+#include "sparql/exec/context.h"
 #include "sparql/search/rewriter.h"
 #include "sparql/search/search_call.h"
 
@@ -23,16 +25,6 @@ size_t PartsOf(const Pattern& pattern) {
     return false;
   });
   return parts;
-}
-
-bool HasUnreadSearch(const Pattern& pattern) {
-  return AnyPattern(pattern, [](const Pattern& part) {
-    return part.kind == PatternKind::kService ||
-           std::ranges::any_of(part.triples, [](const TriplePattern& triple) {
-             return (triple.path != nullptr ? SearchFormIn(*triple.path) : SearchFormOf(triple)) !=
-                    SearchForm::kNone;
-           });
-  });
 }
 
 // Returns the conditions that the rows of a child must pass, given those for the pattern's rows.
@@ -70,7 +62,7 @@ void SpellCallsAsExists(Expression* expression) {
   }
   if (expression->args.size() != 2 || positions.size() != 2) return;
   OwnedPattern triple =
-      PatternOfTriple({positions[0], rdf::Term::Iri(expression->function), positions[1]});
+      PatternOfTriple({positions[0], rdf::Term::Iri(kContainsCall), positions[1]});
   *expression = Expression{.kind = ExpressionKind::kExists, .pattern = std::move(triple)};
 }
 
@@ -86,7 +78,65 @@ OwnedPattern OrdinaryTriples(const Pattern& basic, const std::vector<bool>& spec
   return copy;
 }
 
+// A vector that a pattern supplies is not refused, because the other solutions may have matches.
+Status CheckConstantVector(const SearchCall& call) {
+  const auto* const nearest = std::get_if<vectors::VectorRequest>(&call.request);
+  std::vector<float> wanted;
+  if (nearest == nullptr || nearest->metric != search::Metric::kCosine ||
+      !vectors::ParseVector(nearest->vector, &wanted).ok() ||
+      std::ranges::count(wanted, 0.0F) < std::ssize(wanted))
+    return OkStatus();
+  return InvalidArgument(
+      "the vector of qr:nearest has only zeros, so it has no cosine with any other and would match "
+      "nothing; check how it was computed");
+}
+
 }  // namespace
+
+Status SearchRewriter::FindStoredPredicates(const Pattern& pattern) {
+  std::vector<ComputedPredicate> predicates;
+  AnyPattern(pattern, [&predicates](const Pattern& part) {
+    for (const TriplePattern& triple : part.triples)
+      std::ranges::copy(ComputedPredicatesOf(triple), std::back_inserter(predicates));
+    return false;
+  });
+  for (const ComputedPredicate& predicate : predicates) {
+    const std::string& iri = predicate.iri->value;
+    const SearchForm form = SearchFormOf(iri);
+    if (form == SearchForm::kNone || form == SearchForm::kRelation || is_stored_.contains(iri))
+      continue;
+    QR_ASSIGN_OR_RETURN(is_stored_[iri], IsUsedInData(predicate, view_));
+  }
+  return OkStatus();
+}
+
+bool SearchRewriter::Searches(const rdf::Term& predicate) const {
+  const SearchForm form = SearchFormOf(predicate.value);
+  if (form == SearchForm::kRelation) {
+    return limits_.indexes != nullptr &&
+           std::ranges::any_of(limits_.indexes->indexes, &search::IndexDefinition::relations);
+  }
+  const auto stored = is_stored_.find(predicate.value);
+  return form != SearchForm::kNone && (stored == is_stored_.end() || !stored->second);
+}
+
+bool SearchRewriter::Searches(const Path& path) const {
+  if (path.kind == PathKind::kLink) return Searches(path.iri);
+  return std::ranges::any_of(path.args, [this](const auto& step) { return Searches(*step); });
+}
+
+bool SearchRewriter::Searches(const TriplePattern& triple) const {
+  if (!triple.terms.empty() || SearchFormIn(triple) == SearchForm::kNone) return false;
+  return triple.path != nullptr ? Searches(*triple.path)
+                                : Searches(std::get<rdf::Term>(triple.predicate));
+}
+
+bool SearchRewriter::HasUnreadSearch(const Pattern& pattern) const {
+  return AnyPattern(pattern, [this](const Pattern& part) {
+    return part.kind == PatternKind::kService ||
+           std::ranges::any_of(part.triples, [this](const auto& one) { return Searches(one); });
+  });
+}
 
 Status SearchRewriter::Rewrite(OwnedPattern* slot) {
   Pattern* const pattern = slot->get();
@@ -161,7 +211,15 @@ Status SearchRewriter::RewriteGroup(OwnedPattern* slot) {
   std::vector<bool> special(count, false);
   for (size_t i = 0; i < count; ++i) {
     const TriplePattern& triple = written.triples[i];
-    if (SearchFormOf(triple) == SearchForm::kNone) continue;
+    if (!Searches(triple)) continue;
+    QR_RETURN_IF_ERROR(CheckInterrupted(limits_));
+    if ((copied_ += 2 * PartsOf(written)) > kCopiedPartsMax) {
+      return InvalidArgument(
+          "the query has too many searches in one group: their number times that of the group's "
+          "triples may be ",
+          kCopiedPartsMax / (2 * kCopiedPartsOfNode),
+          ", and each member of a list is two triples; split the query");
+    }
     searches.push_back(i);
     special[i] = true;
     ListMembers(written.triples, variables_, triple.subject, &cells);
@@ -172,8 +230,6 @@ Status SearchRewriter::RewriteGroup(OwnedPattern* slot) {
   Group group{std::move(ClonePattern(written)->triples), std::vector<bool>(count, false)};
   OwnedPattern found = NewPattern(PatternKind::kBasic);
   for (const size_t number : searches) {
-    if ((copied_ += 2 * PartsOf(written)) > kCopiedPartsMax)
-      return InvalidArgument("the query has too many searches in one group; split it");
     const OwnedPattern before = OrdinaryTriples(written, special, 0, number);
     const OwnedPattern after = OrdinaryTriples(written, special, number, count);
     const size_t outer = neighbours_.size();
@@ -182,7 +238,6 @@ Status SearchRewriter::RewriteGroup(OwnedPattern* slot) {
         {{before.get(), graph_, true}, {found.get(), graph_, true}, {after.get(), graph_, false}});
     QR_ASSIGN_OR_RETURN(OwnedPattern search, RewriteTriple(&group, number));
     neighbours_.resize(outer);
-    if (search == nullptr) continue;
     group.used[number] = true;
     found = Conjoin(std::move(found), std::move(search));
   }
@@ -195,18 +250,8 @@ Status SearchRewriter::RewriteGroup(OwnedPattern* slot) {
 }
 
 StatusOr<OwnedPattern> SearchRewriter::RewriteTriple(Group* group, size_t number) {
-  const TriplePattern& triple = group->triples[number];
-  const SearchForm form = SearchFormOf(triple);
-  if (!triple.terms.empty()) return OwnedPattern();
+  const SearchForm form = SearchFormOf(group->triples[number]);
   if (form == SearchForm::kRelation) return RewriteRelation(*group, number);
-  // A store may hold such a predicate as data, and `?s text:query ?o` then asks for that.
-  const Var* const object = std::get_if<Var>(&triple.object);
-  if (object != nullptr && !ListMembers(group->triples, variables_, *object, nullptr) &&
-      !ListMembers(group->triples, variables_, triple.subject, nullptr)) {
-    QR_ASSIGN_OR_RETURN(const OwnedPattern supplier, SupplierAmong({*object}, false, false));
-    QR_ASSIGN_OR_RETURN(const OwnedPattern later, SupplierAmong({*object}, true, true));
-    if (supplier == nullptr && later == nullptr) return OwnedPattern();
-  }
   if (form == SearchForm::kCircle || form == SearchForm::kBox)
     return RewriteJenaSearch(group, number, form);
   if (form == SearchForm::kTextQuery || form == SearchForm::kNearest)
@@ -297,6 +342,7 @@ StatusOr<OwnedPattern> SearchRewriter::NewSearch(SearchPattern search, OwnedPatt
   if (takes_text && constants.size() == search.arguments.size()) {
     QR_ASSIGN_OR_RETURN(const std::optional<SearchCall> call, ParseCall(search, constants));
     if (!call) return Internal("a search by words or vectors has no call");
+    QR_RETURN_IF_ERROR(CheckConstantVector(*call));
     search.separable = site_ == SearchSite::kShards && !order_matters_ && !call->limit;
     std::vector<search::IndexDefinition> used;
     for (const PredicateGroup& group : call->groups) {
@@ -315,9 +361,27 @@ StatusOr<OwnedPattern> SearchRewriter::NewSearch(SearchPattern search, OwnedPatt
   return pattern;
 }
 
+StatusOr<bool> IsUsedInData(const ComputedPredicate& predicate, const store::ReadView& view) {
+  QR_ASSIGN_OR_RETURN(const std::optional<TermId> id, view.Find(*predicate.iri));
+  if (!id) return false;
+  const auto scan = view.Scan({.permutation = store::Permutation::kPosg,
+                               .prefix = {*id},
+                               .first_rows = 1,
+                               .need = store::ScanNeed::kAnyRows});
+  // The ids of literals come after those of IRIs and blank nodes.
+  if (predicate.with_literal) {
+    QR_RETURN_IF_ERROR(scan->SeekTo({store::MakeTermId(store::IdTag::kLiteral, 0)}));
+  }
+  store::ColumnBatch batch;
+  QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
+  return rows > 0;
+}
+
 Status RewriteSearches(const store::ReadView& view, const QueryLimits& limits, SearchSite site,
                        OwnedPattern* pattern, std::vector<std::string>* variables) {
-  return SearchRewriter(view, limits, site, variables).Rewrite(pattern);
+  SearchRewriter rewriter(view, limits, site, variables);
+  QR_RETURN_IF_ERROR(rewriter.FindStoredPredicates(**pattern));
+  return rewriter.Rewrite(pattern);
 }
 
 }  // namespace quadraft::sparql

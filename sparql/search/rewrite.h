@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "sparql/algebra/algebra.h"
+#include "sparql/algebra/foreign_vocabulary.h"
 #include "sparql/engine.h"
 
 namespace quadraft::sparql {
@@ -25,6 +26,10 @@ enum class SearchSite : uint8_t {
   kShards,
 };
 
+// Returns true if a quad of the view, in any graph, has the predicate.
+StatusOr<bool> IsUsedInData(const ComputedPredicate& predicate, const store::ReadView& view);
+
+// A triple whose predicate IsUsedInData is no search, so a gathered view may miss quads here.
 // The view supplies estimates, and `limits` the indexes. New variables are added to *variables.
 // Returns InvalidArgument for a search that is malformed or has an argument that nothing binds.
 Status RewriteSearches(const store::ReadView& view, const QueryLimits& limits, SearchSite site,

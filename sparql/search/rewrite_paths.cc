@@ -7,16 +7,6 @@
 
 namespace quadraft::sparql {
 
-bool SearchRewriter::ComputesRelations() const {
-  return limits_.indexes != nullptr &&
-         std::ranges::any_of(limits_.indexes->indexes, &search::IndexDefinition::relations);
-}
-
-bool SearchRewriter::Searches(const Path& path) const {
-  const SearchForm form = SearchFormIn(path);
-  return form == SearchForm::kRelation ? ComputesRelations() : form != SearchForm::kNone;
-}
-
 Status SearchRewriter::ExpandPath(TriplePattern triple, OwnedPattern* basic, OwnedPattern* unions) {
   const std::unique_ptr<Path> path = std::move(triple.path);
   const auto step = [](VarOrTerm from, std::unique_ptr<Path>& along, VarOrTerm to) {
@@ -55,7 +45,7 @@ Status SearchRewriter::ExpandPath(TriplePattern triple, OwnedPattern* basic, Own
 
 StatusOr<bool> SearchRewriter::ExpandPaths(OwnedPattern* slot) {
   const auto expands = [this](const TriplePattern& triple) {
-    return triple.path != nullptr && triple.terms.empty() && Searches(*triple.path);
+    return triple.path != nullptr && Searches(triple);
   };
   if (std::ranges::none_of((*slot)->triples, expands)) return false;
   OwnedPattern unions;

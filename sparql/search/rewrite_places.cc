@@ -7,6 +7,7 @@
 #include "core/base/mutant.h"
 #include "core/search/kinds.h"
 #include "sparql/algebra/clone.h"
+#include "sparql/functions/geo_budget.h"
 #include "sparql/functions/value.h"
 #include "sparql/search/rewriter.h"
 #include "sparql/search/search_call.h"
@@ -156,7 +157,10 @@ StatusOr<std::vector<OwnedPattern>> SearchRewriter::GeometriesOf(const Group& gr
   std::vector<OwnedPattern> alternatives;
   if (const auto* const term = std::get_if<rdf::Term>(&side);
       term != nullptr && term->is_literal()) {
-    QR_RETURN_IF_ERROR(Annotate(CheckGeometry(*term, std::nullopt), "a spatial relation"));
+    ExecContext context(nullptr, limits_);
+    GeoBudget budget(&context);
+    QR_RETURN_IF_ERROR(
+        budget.Explain(Annotate(CheckGeometry(*term, std::nullopt), "a spatial relation")));
     alternatives.push_back(
         NewExtension(NewPattern(PatternKind::kBasic), geometry, NewConstant(*term)));
     return alternatives;
@@ -196,7 +200,6 @@ StatusOr<std::vector<OwnedPattern>> SearchRewriter::GeometriesOf(const Group& gr
 }
 
 StatusOr<OwnedPattern> SearchRewriter::RewriteRelation(const Group& group, size_t number) {
-  if (!ComputesRelations()) return OwnedPattern();
   const TriplePattern& triple = group.triples[number];
   const auto& relation = std::get<rdf::Term>(triple.predicate);
   // The stored triples are asked for in a way that a second rewriting leaves alone.

@@ -4,6 +4,7 @@
 #ifndef QUADRAFT_SPARQL_SEARCH_REWRITER_H_
 #define QUADRAFT_SPARQL_SEARCH_REWRITER_H_
 
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -22,6 +23,8 @@ class SearchRewriter {
                  std::vector<std::string>* variables)
       : view_(view), limits_(limits), site_(site), variables_(variables) {}
 
+  // Call this first, with the whole pattern.
+  Status FindStoredPredicates(const Pattern& pattern);
   Status Rewrite(OwnedPattern* slot);
 
  private:
@@ -44,9 +47,11 @@ class SearchRewriter {
   // Spells the paths with a searching step as triples and unions. Returns false if there is none.
   StatusOr<bool> ExpandPaths(OwnedPattern* slot);
   Status ExpandPath(TriplePattern triple, OwnedPattern* basic, OwnedPattern* unions);
+  // These return false for what matches only stored quads.
+  bool Searches(const rdf::Term& predicate) const;
   bool Searches(const Path& path) const;
-  bool ComputesRelations() const;
-  // Returns null if the triple stays an ordinary one.
+  bool Searches(const TriplePattern& triple) const;
+  bool HasUnreadSearch(const Pattern& pattern) const;
   StatusOr<OwnedPattern> RewriteTriple(Group* group, size_t number);
   // Returns a pattern with the distinct values that the neighbours give to `wanted`, or null if
   // they do not bind them all.
@@ -92,6 +97,8 @@ class SearchRewriter {
   const QueryLimits& limits_;
   const SearchSite site_;
   std::vector<std::string>* const variables_;
+  // For the predicates of the searches, this says whether quads have them.
+  std::map<std::string, bool> is_stored_;
 
   // These describe the place of the pattern at hand.
   GraphOfPattern graph_;

@@ -242,7 +242,7 @@ TEST_F(SearchTest, PlanDoesNotShowHowManyHiddenLiteralsMatch) {
 TEST_F(SearchTest, MalformedSearchesSayWhatIsWrong) {
   Load(kAnimals);
   for (const auto& [where, error] : std::vector<std::pair<std::string, std::string>>{
-           {"?s text:query ?w", "INVALID_ARGUMENT: the argument of"},
+           {"?s text:query ?w", "INVALID_ARGUMENT: the argument ?w of"},
            {"?s text:query (:label ?w)",
             "INVALID_ARGUMENT: the argument ?w of text:query is unbound"},
            {"VALUES ?w { UNDEF } ?s text:query (:label ?w)",
@@ -255,17 +255,57 @@ TEST_F(SearchTest, MalformedSearchesSayWhatIsWrong) {
            {"?s qr:nearest (:vector 5)", "qr:nearest needs a vector"},
            {"?s qr:nearest (:vector '[1,' 5)", "INVALID_ARGUMENT: qr:nearest: "},
            {"?s qr:nearest (:vector '[1]' 5 'probes:0')", "does not know the argument"},
+           {"?s qr:nearest (:vector '[0,0]' 5)", "has only zeros"},
+           {"?s :label ?l FILTER bif:contains(STR(?l), 'fox')", "without STR"},
            {"?s spatial:nearby (95 8 1)",
             "spatial:nearby: the latitude must be a number from -90 to 90"},
            {"?s spatial:nearby (45 8 1 :furlong)", "INVALID_ARGUMENT: spatial:nearby: "},
            {"?s spatial:withinBox (1 2 3)", "it takes the list (SOUTH WEST NORTH EAST [LIMIT])"},
            {"?s geo:sfWithin 'POINT(1 1)'^^geo:wktLiteral", "--relations"}})
     EXPECT_THAT(Ask(StrCat("SELECT * { ", where, " }")), HasSubstr(error));
+  EXPECT_THAT(Message(ParseQuery("ASK { ?l bif:contains 'a' OPTION (score ?s) }", {}).status()),
+              HasSubstr("Virtuoso's OPTION"));
 }
 
 TEST_F(SearchTest, StoredSearchPredicateIsStillData) {
-  Load(":saved text:query 'fox'");
-  EXPECT_EQ(Ask("SELECT * { ?s text:query ?o }"), "saved,fox");
+  for (const char* const predicate :
+       {"text:query", "bif:contains", "bds:search", "spatial:nearby", "qr:nearest"}) {
+    SCOPED_TRACE(predicate);
+    Load(StrCat(":story :title 'a fox' . :saved :by :ann ; ", predicate, " 'fox', (1)"));
+    for (const char* const rest : {" ?o", " 'fox'", " (1)", "+ 'fox'", " 'fox' ; :by ?who"})
+      EXPECT_EQ(Ask(StrCat("SELECT DISTINCT ?s { ?s ", predicate, rest, " }")), "saved");
+    EXPECT_EQ(Ask(StrCat("SELECT (COUNT(*) AS ?n) { :story ", predicate, " 'fox' }")), "0");
+    EXPECT_EQ(Ask("SELECT ?s { ?s :title ?t FILTER bif:contains(?t, 'fox') }"), "story");
+    const auto update = ParseUpdate(
+        StrCat(kSearchPrefixes, "DELETE { ?s ?p ?o } WHERE { ?s ", predicate, " 'fox' ; ?p ?o }"),
+        {});
+    EXPECT_EQ(
+        EvaluateUpdate(*update, MemoryView::Of(quads_), "b", limits_).value().writes.deletes.size(),
+        3U);
+  }
+}
+
+TEST_F(SearchTest, PredicateInHiddenGraphDoesNotStopSearches) {
+  Load(":story :title 'a fox' . GRAPH :secret { :saved text:query 'fox' }");
+  const std::string_view text = "SELECT ?s { ?s text:query 'fox' }";
+  EXPECT_EQ(Ask(text), "");
+  const auto view = store::Restrict(MemoryView::Dense(quads_),
+                                    auth::GraphRights({*auth::Grant::Parse("allow read default")}));
+  EXPECT_EQ(RowsOf(Drain(StartQuery(Parse(text), view, ResultFormat::kCsv, limits_))), "story");
+}
+
+TEST_F(SearchTest, VariablePredicateNeverSearches) {
+  Load(kAnimals);
+  EXPECT_EQ(Ask("SELECT ?s { VALUES ?p { text:query } ?s ?p 'fox' }"), "");
+  EXPECT_EQ(Ask("SELECT ?s { VALUES ?p { text:query } GRAPH ?g { ?s ?p 'fox' } }"), "");
+}
+
+TEST_F(SearchTest, SearchWorksBesideProcedure) {
+  Load(":a :label 'fox' ; :next :b");
+  EXPECT_EQ(Ask("PREFIX path: <http://www.ontotext.com/path#> SELECT ?s { ?s text:query 'fox' . "
+                "SERVICE path:search { [] path:findPath path:shortestPath ; path:sourceNode ?s ; "
+                "path:destinationNode :b } }"),
+            "a");
 }
 
 TEST_F(SearchTest, LaterOperationOfAnUpdateFindsWhatAnEarlierOneWrote) {

@@ -7,7 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/rdf/syntax.h"
-#include "sparql/own_limit.h"
+#include "sparql/functions/geo_budget.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -110,11 +110,12 @@ StatusOr<Searcher::Call> Searcher::Prepare(const Probe& probe) {
   call.parsed = *std::move(parsed);
   for (const PredicateGroup& group : call.parsed.groups) {
     QR_ASSIGN_OR_RETURN(Source* const source, SourceOf(call.parsed, group));
+    GeoBudget budget(context_);
     auto search = call.parsed.NewSearch(source->indexer.get(), /*exact=*/false);
     const bool is_expression =
         pattern_.kind == SearchKind::kSpatial || pattern_.kind == SearchKind::kRank;
     if (is_expression && absl::IsInvalidArgument(search.status())) return Call();
-    if (!search.ok()) return AsOwnLimit(Annotate(search.status(), CallText(planned_, written)));
+    if (!search.ok()) return budget.Explain(Annotate(search.status(), CallText(planned_, written)));
     call.sums.resize(call.sums.size() + (*search)->statistic_count());
     call.groups.push_back({source, *std::move(search)});
   }
@@ -208,8 +209,10 @@ Status Searcher::Highlight(const Call& call, std::span<SearchMatch> matches) {
     });
     if (group == call.groups.end()) continue;
     QR_ASSIGN_OR_RETURN(rdf::Term literal, context_->Lookup(match.quad[kQuadLiteral]));
-    QR_RETURN_IF_ERROR(context_->CountWork(literal.value.size()));
-    literal.value = group->search->Highlight(rdf::TermView::Of(literal));
+    QuadCorpus& corpus = *group->source->active;
+    QR_ASSIGN_OR_RETURN(literal.value,
+                        text::HighlightWithin(corpus, *group->search, rdf::TermView::Of(literal)));
+    corpus.EndSearches();
     QR_ASSIGN_OR_RETURN(match.quad[kQuadLiteral], context_->IdOf(literal));
   }
   return OkStatus();

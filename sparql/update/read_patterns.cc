@@ -16,6 +16,9 @@ namespace {
 
 using Graphs = std::vector<std::optional<rdf::Term>>;  // nullopt: any graph.
 
+// Finding the predicates of a search takes a pass over its group. More searches count as reading all.
+constexpr size_t kExaminedSearchesMax = 64;
+
 std::optional<rdf::Term> TermOf(const VarOrTerm& position) {
   const auto* term = std::get_if<rdf::Term>(&position);
   return term != nullptr ? std::optional<rdf::Term>(*term) : std::nullopt;
@@ -110,8 +113,9 @@ class WhereReader {
   }
 
   void ReadSearch(const Pattern& basic, const TriplePattern& search, const Graphs& active) {
-    const SearchForm form = search.path != nullptr ? SearchFormIn(*search.path) : SearchFormOf(search);
+    const SearchForm form = SearchFormIn(search);
     if (form == SearchForm::kNone) return;
+    if (form != SearchForm::kRelation && ++searches_ > kExaminedSearchesMax) return out_->AddAll();
     // The scores of a text search depend on its predicates in all graphs of the dataset.
     const Graphs graphs = IsTextSearch(form) ? Graphs{std::nullopt} : active;
     const auto predicates = PredicatesReadBy(basic.triples, search);
@@ -135,6 +139,7 @@ class WhereReader {
 
   const Dataset& dataset_;
   ReadPatterns* const out_;
+  size_t searches_ = 0;
 };
 
 void ReadPatterns::AddWhere(const Pattern& pattern, const Dataset& dataset) {
