@@ -91,18 +91,19 @@ Status Derivation::ForEach(const IdTriple& pattern, StoredTriples::Use use) {
 Status Derivation::Solve(const IdTriple& pattern) {
   if (has_whole_closure_) return OkStatus();
   needs_whole_closure_ = ontology_.depends_on_data();
-  QR_RETURN_IF_ERROR(Demand(pattern).status());
+  QR_RETURN_IF_ERROR(Demand(pattern, kTriples).status());
   // Goals come first, so that a wide one can spare the narrow ones that facts would raise.
   while (!needs_whole_closure_ && (expanded_ < goals_.size() || taken_ < facts_.size())) {
     if (expanded_ == goals_.size()) {
       QR_RETURN_IF_ERROR(TakeNextFact());
       continue;
     }
-    const IdTriple goal = goals_[expanded_++];
+    const auto [goal, wanted] = goals_[expanded_++];
     const bool is_further_alias =
         IsRuleId(goal[1]) && goal[0] != pattern[0] && goal[2] != pattern[0];
     if (QR_MUTANT("same-as-one-step") && is_further_alias) continue;
-    if (GoalOver(goal, /*strictly=*/true) == kEnd) QR_RETURN_IF_ERROR(Expand(goal));
+    if (GoalOver({goal, wanted}, /*strictly=*/true) == kEnd)
+      QR_RETURN_IF_ERROR(Expand(goal, wanted));
   }
   solved_ = expanded_;
   used_bytes_ -= waiters_.size() * kBytesPerWaiter;
@@ -121,30 +122,34 @@ Status Derivation::Charge(size_t bytes) {
   return charge_.Set(used_bytes_ + std::min(used_bytes_, kChargeStepBytes));
 }
 
-uint32_t Derivation::GoalOver(const IdTriple& pattern, bool strictly) const {
+uint32_t Derivation::GoalOver(const Goal& goal, bool strictly) const {
+  const auto& [pattern, wanted] = goal;
   const size_t own = ShapeOf(pattern);
   uint32_t earliest = kEnd;
   for (size_t shape = 0; shape < kShapes; ++shape) {
     if ((goal_shapes_ >> shape & 1) == 0 || (shape & ~own) != 0) continue;
-    if ((strictly && shape == own) || !ShapeFits(shape, pattern)) continue;
-    const auto found = goal_numbers_.find(Masked(pattern, shape));
-    if (found != goal_numbers_.end()) earliest = std::min(earliest, found->second);
+    if (!ShapeFits(shape, pattern)) continue;
+    for (size_t kind = kTriples; kind <= wanted; ++kind) {
+      if (strictly && shape == own && kind == wanted) continue;
+      const auto found = goal_numbers_[kind].find(Masked(pattern, shape));
+      if (found != goal_numbers_[kind].end()) earliest = std::min(earliest, found->second);
+    }
   }
   return earliest;
 }
 
-StatusOr<bool> Derivation::Demand(const IdTriple& pattern) {
+StatusOr<bool> Derivation::Demand(const IdTriple& pattern, Wanted wanted) {
   const auto [subject, predicate, object] = pattern;
   const bool needs_node = predicate == ontology_.names().same;
   if ((subject != store::kNoTerm && !IsNodeId(subject)) || IsRuleId(object) ||
       (needs_node && object != store::kNoTerm && !IsNodeId(object))) {
     return true;
   }
-  if (const uint32_t goal = GoalOver(pattern, /*strictly=*/false); goal != kEnd)
+  if (const uint32_t goal = GoalOver({pattern, wanted}, /*strictly=*/false); goal != kEnd)
     return goal < solved_;
   QR_RETURN_IF_ERROR(Charge(kBytesPerGoal));
-  goal_numbers_.emplace(pattern, static_cast<uint32_t>(goals_.size()));
-  goals_.push_back(pattern);
+  goal_numbers_[wanted].emplace(pattern, static_cast<uint32_t>(goals_.size()));
+  goals_.push_back({pattern, wanted});
   goal_shapes_ |= 1u << ShapeOf(pattern);
   return false;
 }
@@ -162,7 +167,7 @@ Status Derivation::AddGivenFacts(const IdTriple& goal) {
   });
 }
 
-Status Derivation::Expand(const IdTriple& goal) {
+Status Derivation::Expand(const IdTriple& goal, Wanted wanted) {
   QR_RETURN_IF_ERROR(AddGivenFacts(goal));
   // A goal without variables needs no second proof.
   if (goal[1] == ontology_.names().stored_same_as || known_.contains(goal)) return OkStatus();
@@ -179,9 +184,10 @@ Status Derivation::Expand(const IdTriple& goal) {
     QR_RETURN_IF_ERROR(AddFact(fact));
   }
   for (const DemandRule& rule : ontology_.rules()) {
+    if (rule.is_transitivity && wanted == kLinks) continue;
     RuleBindings bindings{};
     if (!ConstantsFit(rule.head, goal, own) || !BindVariables(rule.head, goal, &bindings)) continue;
-    QR_RETURN_IF_ERROR(Continue(rule, (1u << rule.body.size()) - 1, bindings));
+    QR_RETURN_IF_ERROR(Continue(rule, (1u << rule.body.size()) - 1, bindings, wanted));
   }
   return OkStatus();
 }
@@ -303,11 +309,12 @@ StatusOr<Derivation::Choice> Derivation::Choose(const DemandRule& rule, uint32_t
 }
 
 // It is as deep as a rule's body is long.
-Status Derivation::Continue(const DemandRule& rule, uint32_t open, const RuleBindings& bindings) {
+Status Derivation::Continue(const DemandRule& rule, uint32_t open, const RuleBindings& bindings,
+                            Wanted wanted) {
   QR_RETURN_IF_ERROR(stored_->context()->CountWork(kWorkPerRuleStep));
   if (open == 0) return Conclude(rule, bindings);
   QR_ASSIGN_OR_RETURN(const Choice choice, Choose(rule, open, bindings));
-  Waiter waiter{&rule, bindings, choice.premise, open & ~(1u << choice.premise), kEnd};
+  Waiter waiter{&rule, bindings, choice.premise, open & ~(1u << choice.premise), kEnd, wanted};
   if ((rule.ontology_premises >> choice.premise & 1) != 0) {
     for (const IdTriple& axiom : choice.matches) {
       IdTriple fact{};
@@ -320,7 +327,11 @@ Status Derivation::Continue(const DemandRule& rule, uint32_t open, const RuleBin
     return OkStatus();
   }
   QR_ASSIGN_OR_RETURN(const IdTriple pattern, Instantiate(rule.body[choice.premise], bindings));
-  QR_ASSIGN_OR_RETURN(const bool complete, Demand(pattern));
+  const bool extends = rule.is_transitivity && (waiter.open & ~rule.ontology_premises) == 0;
+  const bool copies_link =
+      wanted == kLinks && rule.keeps_chains && rule.body[choice.premise][1].variable >= 0;
+  QR_ASSIGN_OR_RETURN(const bool complete,
+                      Demand(pattern, extends || copies_link ? kLinks : kTriples));
   if (!complete) {
     QR_RETURN_IF_ERROR(Charge(kBytesPerWaiter));
     uint32_t& last = last_waiter_.try_emplace(pattern, kEnd).first->second;
@@ -334,7 +345,7 @@ Status Derivation::Continue(const DemandRule& rule, uint32_t open, const RuleBin
 Status Derivation::Resume(const Waiter& waiter, const IdTriple& fact) {
   RuleBindings bindings = waiter.bindings;
   if (!BindVariables(waiter.rule->body[waiter.premise], fact, &bindings)) return OkStatus();
-  return Continue(*waiter.rule, waiter.open, bindings);
+  return Continue(*waiter.rule, waiter.open, bindings, waiter.wanted);
 }
 
 Status Derivation::Conclude(const DemandRule& rule, const RuleBindings& bindings) {

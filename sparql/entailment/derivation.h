@@ -7,6 +7,10 @@
 // ontology's closure, and by each rule whose conclusion fits it. Such a rule makes one premise
 // after another a goal, with the terms that it has bound so far, and waits for its matches. This is
 // tabled resolution, which derives what magic sets would. Goals and facts are kept for later calls.
+//
+// Every triple of a transitive property is a chain of LINKS, which follow without its transitivity.
+// So prp-trp extends a triple by one link, and a goal with a subject does not raise the same goal
+// for each node that it reaches. A goal for links may also find other triples, which are true too.
 #ifndef QUADRAFT_SPARQL_ENTAILMENT_DERIVATION_H_
 #define QUADRAFT_SPARQL_ENTAILMENT_DERIVATION_H_
 
@@ -43,6 +47,11 @@ class Derivation {
   // The SHAPE of a pattern has bit i set if position i is given.
   static constexpr size_t kShapes = 8;
 
+  enum Wanted : uint8_t { kTriples, kLinks };
+  struct Goal {
+    IdTriple pattern;
+    Wanted wanted;
+  };
   // A rule that has come as far as its premise `premise`, and has the premises in `open` left.
   struct Waiter {
     const DemandRule* rule;
@@ -50,6 +59,7 @@ class Derivation {
     uint32_t premise, open;
     // This is the previous waiter for the same pattern.
     uint32_t before;
+    Wanted wanted;
   };
   // The facts with the same terms in the positions of one shape form a list, newest first.
   struct FactIndex {
@@ -65,11 +75,11 @@ class Derivation {
   };
 
   Status Solve(const IdTriple& pattern);
-  // Returns the number of the earliest goal that includes `pattern`, or kEnd.
-  uint32_t GoalOver(const IdTriple& pattern, bool strictly) const;
+  // Returns the number of the earliest goal that includes `goal`, or kEnd.
+  uint32_t GoalOver(const Goal& goal, bool strictly) const;
   // Returns true if all matches of the pattern are known already.
-  StatusOr<bool> Demand(const IdTriple& pattern);
-  Status Expand(const IdTriple& goal);
+  StatusOr<bool> Demand(const IdTriple& pattern, Wanted wanted);
+  Status Expand(const IdTriple& goal, Wanted wanted);
   Status AddGivenFacts(const IdTriple& goal);
   Status AddFact(const IdTriple& triple);
   Status TakeNextFact();
@@ -77,7 +87,8 @@ class Derivation {
   // Calls `use` for the facts that have been taken and match.
   Status ForEachFact(const IdTriple& pattern, StoredTriples::Use use);
 
-  Status Continue(const DemandRule& rule, uint32_t open, const RuleBindings& bindings);
+  Status Continue(const DemandRule& rule, uint32_t open, const RuleBindings& bindings,
+                  Wanted wanted);
   Status Resume(const Waiter& waiter, const IdTriple& fact);
   Status Conclude(const DemandRule& rule, const RuleBindings& bindings);
   StatusOr<Choice> Choose(const DemandRule& rule, uint32_t open, const RuleBindings& bindings);
@@ -104,7 +115,7 @@ class Derivation {
   uint32_t taken_ = 0;
   std::array<FactIndex, kShapes> indexes_;
   // The first `solved_` goals belong to earlier calls, and the first `expanded_` have their rules.
-  std::vector<IdTriple> goals_;
+  std::vector<Goal> goals_;
   uint32_t solved_ = 0, expanded_ = 0;
   std::vector<Waiter> waiters_;
   // Bit i is set if some goal, or some waiter, has the shape i.
@@ -112,7 +123,8 @@ class Derivation {
 
   // No hash table of this class is ever iterated.
   absl::flat_hash_set<IdTriple> known_;
-  absl::flat_hash_map<IdTriple, uint32_t> goal_numbers_, last_waiter_;
+  std::array<absl::flat_hash_map<IdTriple, uint32_t>, 2> goal_numbers_;  // By Wanted.
+  absl::flat_hash_map<IdTriple, uint32_t> last_waiter_;
   absl::flat_hash_map<TermId, bool> memberships_;
 };
 

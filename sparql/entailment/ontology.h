@@ -64,6 +64,9 @@ struct DemandRule {
   uint32_t ontology_premises = 0;
   // The rule fires only if the predicate of its first premise is rdf:_1, rdf:_2 and so on.
   bool needs_membership = false;
+  // The first marks prp-trp. The second marks a rule that copies the triple of its premise with a
+  // variable predicate, so that it turns a chain of such triples into a chain of its conclusions.
+  bool is_transitivity = false, keeps_chains = false;
 };
 
 class Ontology {

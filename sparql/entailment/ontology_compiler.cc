@@ -42,6 +42,10 @@ constexpr Rule kMembership = {"membership",
 constexpr std::string_view kHarmlessRules[] = {"rdfs6", "rdfs8", "rdfs10", "data-class",
                                                "membership"};
 
+// See DemandRule::keeps_chains.
+constexpr std::string_view kChainKeepingRules[] = {"prp-spo1", "prp-inv1", "prp-symp",
+                                                   "eq-rep-s", "eq-rep-p", "eq-rep-o"};
+
 constexpr std::string_view kRulePredicatesOfOntology[] = {"q:single", "q:has", "q:some",
                                                           "q:belowAll", "q:allBelow"};
 
@@ -208,7 +212,9 @@ class OntologyCompiler {
     if (static_cast<size_t>(std::popcount(of_ontology)) == parsed.body.size()) return OkStatus();
     for (const Atom& head : parsed.head) {
       listed_.push_back(
-          {rule.name, {head, parsed.body, of_ontology, rule.name == kMembership.name}});
+          {rule.name,
+           {head, parsed.body, of_ontology, rule.name == kMembership.name, rule.name == "prp-trp",
+            std::ranges::count(kChainKeepingRules, rule.name) > 0}});
     }
     return OkStatus();
   }
