@@ -12,6 +12,8 @@
 namespace quadraft::sparql {
 namespace {
 
+constexpr std::string_view kImplicitGraph = "http://www.ontotext.com/implicit";
+
 // Translates the special graph names of one request, and keeps the first error.
 class NameTranslator {
  public:
@@ -110,6 +112,12 @@ StatusOr<Entailment> RegimeLeftBy(Vendor vendor, Entailment regime, Dataset* dat
   const auto has = [&graphs](std::string_view iri) {
     return std::ranges::count(graphs, rdf::Term::Iri(iri)) > 0;
   };
+  if (has(kImplicitGraph)) {
+    return Unimplemented("<", kImplicitGraph,
+                         "> is not supported in FROM or USING; to match only inferred triples, "
+                         "write { ?s ?p ?o MINUS { GRAPH <",
+                         kExplicitGraph, "> { ?s ?p ?o } } }");
+  }
   if (!has(kExplicitGraph)) {
     if (regime != Entailment::kOwlRlOnDemand || !has("http://www.ontotext.com/disable-sameAs"))
       return regime;

@@ -3,6 +3,7 @@
 #include <charconv>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "core/rdf/chars.h"
 #include "core/rdf/iri.h"
 #include "sparql/entailment/regimes.h"
@@ -55,14 +56,15 @@ struct OwnFields {
 
 // Clients of RDF4J write `infer` as their language prints a boolean.
 Status DecodeInference(std::string_view name, const std::string& value, OwnFields* fields) {
+  const std::string word = absl::AsciiStrToLower(value);
   if (name == "infer") {
-    const bool off = value == "false" || value == "False" || value == "FALSE" || value == "0";
-    const bool on = value.empty() || value == "true" || value == "True" || value == "TRUE" || value == "1";
+    const bool off = word == "false" || word == "no" || word == "off" || word == "0";
+    const bool on = word.empty() || word == "true" || word == "yes" || word == "on" || word == "1";
     if (!on && !off) return InvalidArgument("the parameter infer is '", value, "', expected true or false");
     fields->infers = fields->infers && on;
     return OkStatus();
   }
-  const std::optional<Entailment> regime = OnDemandRegimeNamed(value);
+  const std::optional<Entailment> regime = word == "simple" ? Entailment::kSimple : OnDemandRegimeNamed(word);
   if (!regime) return InvalidArgument("the parameter entailment is '", value, "', expected none, rdfs or owl2-rl");
   if (fields->entailment && fields->entailment != regime)
     return InvalidArgument("the parameter entailment has two different values, expected one");

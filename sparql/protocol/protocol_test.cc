@@ -41,6 +41,15 @@ TEST(DecodeRequestTest, QueryByGet) {
   EXPECT_EQ(r->options.consistency, Consistency::kLocal);
 }
 
+TEST(DecodeRequestTest, SpellingsOfInference) {
+  const auto regime = [](std::string_view fields) {
+    return DecodeRequest(Get(StrCat("query=x&", fields))).value().options.entailment;
+  };
+  EXPECT_EQ(regime("entailment=simple"), Entailment::kSimple);
+  EXPECT_EQ(regime("entailment=rdfs&infer=no"), Entailment::kSimple);
+  EXPECT_EQ(regime("entailment=RDFS&infer=Yes"), Entailment::kRdfsOnDemand);
+}
+
 TEST(DecodeRequestTest, FormsOfPost) {
   const auto query =
       DecodeRequest(Post("application/x-www-form-urlencoded; charset=UTF-8", "query=ASK%20%7B%7D"));

@@ -247,6 +247,13 @@ TEST(InferenceTest, TheWorkCountsAgainstTheLimits) {
   EXPECT_TRUE(absl::IsCancelled(bed.Select("SELECT ?c { :c7 a ?c }").status()));
 }
 
+TEST(ImplicitGraphTest, IsRefusedUnderInference) {
+  const std::string_view query = "SELECT * FROM <http://www.ontotext.com/implicit> { ?s a :Pet }";
+  EXPECT_TRUE(absl::IsUnimplemented(
+      KnowledgeBed(Trig(kPets), {.entailment = kRdfs}).Select(query).status()));
+  EXPECT_EQ(Ask(kPets, query, {}), Rows());
+}
+
 }  // namespace
 
 }  // namespace quadraft::sim::oracle
