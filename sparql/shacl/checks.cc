@@ -116,11 +116,14 @@ Status CoreChecks::CheckPairs(const Constraint& constraint, TermId focus,
   const Component component = constraint.component;
   QR_ASSIGN_OR_RETURN(const TermId predicate, data_->IdOf(constraint.terms.front()));
   QR_ASSIGN_OR_RETURN(const IdSet others, data_->Objects(focus, predicate));
+  // Each pair may fail. The caller charges the failures only once it has them all.
+  MemoryCharge charge(&data_->context());
   for (const TermId id : values) {
     if (component == Component::kEquals || component == Component::kDisjoint) {
       if (Has(others, id) != (component == Component::kEquals)) failures->push_back({.value = id});
       continue;
     }
+    QR_RETURN_IF_ERROR(charge.Set(2 * failures->capacity() * sizeof(Failure)));
     // The environment may reuse the place of one value for the next.
     const Value value = environment_.ValueOf(id);
     for (const TermId other : others) {

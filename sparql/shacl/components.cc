@@ -11,6 +11,9 @@
 namespace quadraft::sparql::shacl {
 namespace {
 
+// A reference to a shape is held by its constraint, and twice by the search for cycles.
+constexpr size_t kBytesPerReference = 6 * sizeof(ShapeId);
+
 // What the value of a parameter must be.
 enum class ValueForm : uint8_t {
   kAnyTerm,
@@ -96,6 +99,7 @@ class CoreReader {
       Constraint constraint{parameter.component, NameOfComponent(parameter.name), {value}};
       QR_RETURN_IF_ERROR(ReadValue(parameter.form, predicate, value, &constraint));
       QR_ASSIGN_OR_RETURN(const bool applies, Complete(predicate, &constraint));
+      QR_RETURN_IF_ERROR(graph_.budget().Charge(sizeof(Constraint) + BytesOfTerm(value)));
       if (applies) constraints->push_back(std::move(constraint));
     }
     return OkStatus();
@@ -181,6 +185,7 @@ class CoreReader {
     QR_ASSIGN_OR_RETURN(const rdf::Term* const flags, graph_.AtMostOne(shape_.node, Sh("flags")));
     if (flags != nullptr && !IsString(*flags)) return WrongValue(Sh("flags"), *flags, "a string");
     constraint->terms.push_back(flags != nullptr ? *flags : rdf::Term::Literal(""));
+    QR_RETURN_IF_ERROR(graph_.budget().CountWork(kWorkPerLook));
     ExecContext context(nullptr, QueryLimits());
     const Status valid = EvaluationEnvironment(&context).CheckRegex(constraint->terms[0].value,
                                                                     constraint->terms[1].value);
@@ -193,7 +198,7 @@ class CoreReader {
     if (constraint->component == Component::kProperty && !has_path)
       return WrongValue(predicate, node, "a shape with sh:path");
     constraint->shapes.push_back(number_of_(node));
-    return OkStatus();
+    return graph_.budget().Charge(kBytesPerReference);
   }
 
   // Adds what the modifiers say, and returns false if the constraint is switched off.
@@ -222,6 +227,7 @@ class CoreReader {
     }
     for (const rdf::Term& property : graph_.Objects(shape_.node, Sh("property"))) {
       for (const rdf::Term& path : graph_.Objects(property, Sh("path"))) {
+        QR_RETURN_IF_ERROR(graph_.budget().Charge(BytesOfTerm(path)));
         if (path.is_iri()) constraint->terms.push_back(path);
       }
     }
@@ -239,11 +245,13 @@ class CoreReader {
     QR_RETURN_IF_ERROR(AddShape(qualified, *own, constraint));
     if (!disjoint) return OkStatus();
     for (const auto& [parent, properties] : graph_.subjects()) {
+      QR_RETURN_IF_ERROR(graph_.budget().CountWork(sizeof(parent)));
       const auto siblings = properties.find(property);
       if (siblings == properties.end() ||
           !std::ranges::binary_search(siblings->second, shape_.node))
         continue;
       for (const rdf::Term& sibling : siblings->second) {
+        QR_RETURN_IF_ERROR(graph_.budget().CountWork(BytesOfTerm(sibling)));
         for (const rdf::Term& other : graph_.Objects(sibling, qualified)) {
           if (other != *own) QR_RETURN_IF_ERROR(AddShape(qualified, other, constraint));
         }

@@ -10,7 +10,7 @@
 namespace quadraft::sparql::shacl {
 namespace {
 
-constexpr size_t kBytesPerReachedNode = 32;
+constexpr size_t kBytesPerReachedNode = 48;
 // A scan costs as much as going over so many bytes, besides its rows.
 constexpr size_t kWorkPerScan = 256;
 
@@ -143,41 +143,52 @@ StatusOr<IdSet> DataGraph::Step(TermId predicate, const IdSet& nodes, bool inver
   return reached;
 }
 
-StatusOr<IdSet> DataGraph::Reach(IdSet nodes,
+// The rest of a path is the same whenever one of its repetitions reaches a node, so it is followed
+// only the first time. Otherwise each level of nested repetitions would double the work.
+struct DataGraph::Walk {
+  MemoryCharge charge;
+  absl::flat_hash_set<std::pair<const Path*, TermId>> seen;  // It is never iterated.
+};
+
+StatusOr<IdSet> DataGraph::Reach(Walk* walk, const Path* repetition, IdSet nodes,
                                  absl::FunctionRef<StatusOr<IdSet>(const IdSet&)> step) {
   IdSet reached;
-  absl::flat_hash_set<TermId> seen;  // It is never iterated.
-  MemoryCharge charge(context_);
   while (!nodes.empty()) {
     QR_ASSIGN_OR_RETURN(nodes, step(nodes));
-    std::erase_if(nodes, [&seen](TermId node) { return !seen.insert(node).second; });
+    std::erase_if(nodes, [&](TermId node) { return !walk->seen.emplace(repetition, node).second; });
     reached.insert(reached.end(), nodes.begin(), nodes.end());
-    QR_RETURN_IF_ERROR(charge.Set(reached.size() * kBytesPerReachedNode));
+    QR_RETURN_IF_ERROR(walk->charge.Set(walk->seen.size() * kBytesPerReachedNode));
   }
   std::ranges::sort(reached);
   return reached;
 }
 
 StatusOr<IdSet> DataGraph::Follow(const Path& path, const IdSet& nodes, bool inverse) {
+  Walk walk{MemoryCharge(context_)};
+  return Continue(&walk, path, nodes, inverse);
+}
+
+StatusOr<IdSet> DataGraph::Continue(Walk* walk, const Path& path, const IdSet& nodes,
+                                    bool inverse) {
   if (path.kind == PathKind::kLink) {
     QR_ASSIGN_OR_RETURN(const TermId predicate, IdOf(path.iri));
     return Step(predicate, nodes, inverse);
   }
-  if (path.kind == PathKind::kInverse) return Follow(*path.args[0], nodes, !inverse);
+  if (path.kind == PathKind::kInverse) return Continue(walk, *path.args[0], nodes, !inverse);
   IdSet reached;
   if (path.kind == PathKind::kSequence) {
     reached = nodes;
-    for (size_t i = 0; i < path.args.size(); ++i) {
+    for (size_t i = 0; i < path.args.size() && !reached.empty(); ++i) {
       const Path& part = *path.args[inverse ? path.args.size() - 1 - i : i];
-      QR_ASSIGN_OR_RETURN(reached, Follow(part, reached, inverse));
+      QR_ASSIGN_OR_RETURN(reached, Continue(walk, part, reached, inverse));
     }
     return reached;
   }
   if (path.kind == PathKind::kZeroOrMore || path.kind == PathKind::kZeroOrOne) reached = nodes;
   const bool repeats = path.kind == PathKind::kZeroOrMore || path.kind == PathKind::kOneOrMore;
   for (const auto& part : path.args) {
-    const auto step = [&](const IdSet& from) { return Follow(*part, from, inverse); };
-    QR_ASSIGN_OR_RETURN(const IdSet more, repeats ? Reach(nodes, step) : step(nodes));
+    const auto step = [&](const IdSet& from) { return Continue(walk, *part, from, inverse); };
+    QR_ASSIGN_OR_RETURN(const IdSet more, repeats ? Reach(walk, &path, nodes, step) : step(nodes));
     reached.insert(reached.end(), more.begin(), more.end());
   }
   SortAndDeduplicate(&reached);
@@ -186,7 +197,8 @@ StatusOr<IdSet> DataGraph::Follow(const Path& path, const IdSet& nodes, bool inv
 
 StatusOr<const IdSet*> DataGraph::SubclassesOf(TermId type) {
   if (const auto known = subclasses_.find(type); known != subclasses_.end()) return &known->second;
-  QR_ASSIGN_OR_RETURN(IdSet classes, Reach({type}, [this](const IdSet& above) {
+  Walk walk{MemoryCharge(context_)};
+  QR_ASSIGN_OR_RETURN(IdSet classes, Reach(&walk, nullptr, {type}, [this](const IdSet& above) {
                         return Step(subclass_of_, above, /*inverse=*/true);
                       }));
   classes.push_back(type);

@@ -76,6 +76,7 @@ class DataGraph {
   StatusOr<IdSet> DirectInstancesOf(const rdf::Term& type);
 
  private:
+  struct Walk;
   using RowVisitor = absl::FunctionRef<void(TermId first, TermId second)>;
 
   DataGraph(std::shared_ptr<const store::ReadView> view, const Dataset& dataset,
@@ -87,8 +88,11 @@ class DataGraph {
   // visitor gets the next two columns, of which the second may be the graph.
   Status Scan(bool by_predicate, std::vector<TermId> prefix, RowVisitor visit);
   StatusOr<IdSet> Step(TermId predicate, const IdSet& nodes, bool inverse);
-  // Returns the nodes that one or more applications of `step` reach.
-  StatusOr<IdSet> Reach(IdSet nodes, absl::FunctionRef<StatusOr<IdSet>(const IdSet&)> step);
+  // Leaves out the nodes that the same repetition has returned before in this walk.
+  StatusOr<IdSet> Continue(Walk* walk, const Path& path, const IdSet& nodes, bool inverse);
+  // Returns the new nodes that one or more applications of `step` reach.
+  static StatusOr<IdSet> Reach(Walk* walk, const Path* repetition, IdSet nodes,
+                               absl::FunctionRef<StatusOr<IdSet>(const IdSet&)> step);
 
   const std::shared_ptr<const store::ReadView> view_;
   const Dataset& dataset_;

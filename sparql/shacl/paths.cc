@@ -36,6 +36,7 @@ class PathReader {
       return InvalidArgument("sh:path contains itself, or has more than ", kPathPartsMax,
                              " parts or ", kShapeNestingMax, " levels");
     }
+    QR_RETURN_IF_ERROR(graph_.budget().Charge(sizeof(Path) + HeapBytes(node)));
     if (node.is_iri()) return std::make_unique<Path>(Path{.kind = PathKind::kLink, .iri = node});
     if (!node.is_blank()) return WrongValue(Sh("path"), node, "an IRI, a list or a blank node");
     QR_ASSIGN_OR_RETURN(const auto form, FormAt(node));

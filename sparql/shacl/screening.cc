@@ -5,6 +5,10 @@
 #include <vector>
 
 #include "sparql/algebra/clone.h"
+#include "sparql/algebra/foreign_vocabulary.h"
+#include "sparql/algebra/search_vocabulary.h"
+#include "sparql/shacl/pattern_bytes.h"
+#include "sparql/shacl/reading_budget.h"
 #include "sparql/shacl/value_tests.h"
 #include "sparql/shacl/vocabulary.h"
 
@@ -13,13 +17,9 @@ namespace {
 
 // Beyond these, a screen skips nested shapes, and suspects every node that has a value.
 constexpr size_t kScreenDepthMax = 3, kScreenBranchesMax = 32;
+// The plan for a join of n steps has n * n / 2 columns, so a longer path is left to the validator.
+constexpr size_t kScreenedStepsMax = 16;
 constexpr Var kFocus{0};
-
-OwnedPattern NewTriple(VarOrTerm subject, VarOrTerm predicate, VarOrTerm object) {
-  OwnedPattern basic = NewPattern(PatternKind::kBasic);
-  basic->triples.push_back({std::move(subject), std::move(predicate), std::move(object)});
-  return basic;
-}
 
 OwnedPattern NewJoin(OwnedPattern left, OwnedPattern right) {
   return NewPattern(PatternKind::kJoin, std::move(left), std::move(right));
@@ -50,12 +50,19 @@ bool HasFixedLength(const Path& path) {
          std::ranges::all_of(path.args, [](const auto& part) { return HasFixedLength(*part); });
 }
 
+size_t StepCountOf(const Path& path) {
+  size_t steps = path.kind == PathKind::kLink ? 1 : 0;
+  for (const auto& part : path.args) steps += StepCountOf(*part);
+  return steps;
+}
+
 }  // namespace
 
 // Builds one query. Its branches each bind the focus node to some of the suspects.
 class Screening::Compiler {
  public:
-  explicit Compiler(const Screening& screening) : screening_(screening) {}
+  explicit Compiler(const Screening& screening)
+      : screening_(screening), charge_(screening.context_) {}
 
   // Returns null if the shape has no targets of these kinds.
   StatusOr<OwnedPattern> TargetsOf(const Targets& targets) {
@@ -103,6 +110,30 @@ class Screening::Compiler {
 
   Var Fresh() { return AddHiddenVariable(&variables_); }
 
+  // The validator reads stored triples, so a variable stands for a computed predicate.
+  OwnedPattern NewTriple(VarOrTerm subject, VarOrTerm predicate, VarOrTerm object) {
+    OwnedPattern basic = NewPattern(PatternKind::kBasic);
+    basic->triples.push_back({std::move(subject), std::move(predicate), std::move(object)});
+    TriplePattern& triple = basic->triples.back();
+    if (SearchFormOf(triple) == SearchForm::kNone && ComputedPredicatesOf(triple).empty())
+      return basic;
+    const Var stored = Fresh();
+    OwnedPattern only =
+        NewValues(stored, {std::get<rdf::Term>(std::exchange(triple.predicate, stored))});
+    return NewJoin(std::move(only), std::move(basic));
+  }
+
+  Status Charge(size_t bytes) {
+    QR_RETURN_IF_ERROR(charge_.Add(bytes));
+    return screening_.context_->CountWork(bytes);
+  }
+
+  Status ChargeNewBranches() {
+    while (charged_branches_ < branches_.size())
+      QR_RETURN_IF_ERROR(Charge(BytesOfPattern(*branches_[charged_branches_++])));
+    return OkStatus();
+  }
+
   StatusOr<OwnedPattern> InstancesOf(const std::vector<rdf::Term>& types, Var node) {
     std::vector<rdf::Term> classes;
     for (const rdf::Term& type : types) {
@@ -110,6 +141,7 @@ class Screening::Compiler {
       QR_ASSIGN_OR_RETURN(const IdSet* const below, screening_.data_->SubclassesOf(id));
       for (const TermId one : *below) {
         QR_ASSIGN_OR_RETURN(classes.emplace_back(), screening_.context_->Lookup(one));
+        QR_RETURN_IF_ERROR(Charge(BytesOfTerm(classes.back())));
       }
     }
     if (classes.size() == 1) return NewTriple(node, Rdf("type"), classes.front());
@@ -143,6 +175,7 @@ class Screening::Compiler {
 
   Status AddShape(ShapeId id, const Reached& nodes) {
     const Shape& shape = screening_.shapes_.all[id];
+    QR_RETURN_IF_ERROR(ChargeNewBranches());
     if (shape.cycle || nodes.depth > kScreenDepthMax || branches_.size() > kScreenBranchesMax) {
       SuspectAll(nodes);
       return OkStatus();
@@ -152,7 +185,8 @@ class Screening::Compiler {
 
   Status AddConstraints(const Shape& shape, std::span<const Constraint> constraints,
                         const Reached& focus) {
-    if (shape.path != nullptr && !HasFixedLength(*shape.path)) {
+    if (shape.path != nullptr &&
+        (!HasFixedLength(*shape.path) || StepCountOf(*shape.path) > kScreenedStepsMax)) {
       SuspectAll(focus);
       return OkStatus();
     }
@@ -165,7 +199,9 @@ class Screening::Compiler {
     }
     OwnedExpression tests;
     for (const Constraint& constraint : constraints) {
+      QR_RETURN_IF_ERROR(ChargeNewBranches());
       if (OwnedExpression test = ValueTestOf(screening_.shapes_, constraint, values.node)) {
+        QR_RETURN_IF_ERROR(Charge(BytesOfExpression(*test)));
         AddConjunct(std::move(test), &tests);
       } else if (shape.path == nullptr ||
                  !AddTestOfAllValues(*shape.path, constraint, focus, values)) {
@@ -288,6 +324,8 @@ class Screening::Compiler {
   }
 
   const Screening& screening_;
+  MemoryCharge charge_;
+  size_t charged_branches_ = 0;
   std::vector<std::string> variables_ = {"this"};
   std::vector<OwnedPattern> branches_;
   bool suspects_all_ = false;

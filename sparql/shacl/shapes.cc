@@ -60,16 +60,20 @@ Status CheckSupported(const rdf::Term& predicate) {
 
 class ShapesReader {
  public:
-  explicit ShapesReader(std::span<const rdf::Quad> triples)
-      : triples_(triples), graph_(triples), sparql_(graph_) {}
+  ShapesReader(std::span<const rdf::Quad> triples, ReadingBudget* budget)
+      : triples_(triples), graph_(triples, budget), sparql_(graph_) {}
 
   StatusOr<std::shared_ptr<const Shapes>> Read() {
+    ReadingBudget& budget = graph_.budget();
+    QR_RETURN_IF_ERROR(budget.status());
+    const size_t bytes_before = budget.used_bytes();
     QR_RETURN_IF_ERROR(sparql_.ReadComponents());
     QR_RETURN_IF_ERROR(FindRoots());
     // Reading a shape adds those that it refers to.
     for (ShapeId id = 0; id < nodes_.size(); ++id) {
       Shape shape{.node = nodes_[id]};
       const Status read = ReadShape(&shape);
+      QR_RETURN_IF_ERROR(budget.Charge(sizeof(Shape) + BytesOfTerm(shape.node)));
       if (!read.ok()) return AsOwnLimit(Annotate(read, StrCat("in ", Describe(id))));
       shapes_->all.push_back(std::move(shape));
       referrers_.resize(nodes_.size(), id);
@@ -79,6 +83,7 @@ class ShapesReader {
       QR_ASSIGN_OR_RETURN(shapes_->view, ViewOfTriples({triples_.begin(), triples_.end()}));
     }
     AddWarnings();
+    shapes_->bytes = budget.used_bytes() - bytes_before;
     return std::shared_ptr<const Shapes>(shapes_);
   }
 
@@ -223,6 +228,7 @@ class ShapesReader {
     }
     for (const rdf::Term& constraint : graph_.Objects(shape.node, Sh("sparql"))) {
       for (const auto& [predicate, objects] : graph_.PropertiesOf(constraint)) {
+        if (!graph_.budget().CountWork(BytesOfTerm(predicate)).ok()) return;
         const std::string_view name = ShaclNameOf(predicate);
         if (!name.empty() && std::ranges::count(kSparqlProperties, name) == 0)
           warnings->insert(
@@ -278,7 +284,20 @@ class ShapesReader {
 }  // namespace
 
 StatusOr<std::shared_ptr<const Shapes>> ReadShapes(std::span<const rdf::Quad> triples) {
-  return ShapesReader(triples).Read();
+  return ReadShapes(triples, QueryLimits());
+}
+
+StatusOr<std::shared_ptr<const Shapes>> ReadShapes(std::span<const rdf::Quad> triples,
+                                                   const QueryLimits& limits) {
+  ReadingBudget budget(limits);
+  return ReadShapes(triples, &budget);
+}
+
+StatusOr<std::shared_ptr<const Shapes>> ReadShapes(std::span<const rdf::Quad> triples,
+                                                   ReadingBudget* budget) {
+  StatusOr<std::shared_ptr<const Shapes>> shapes = ShapesReader(triples, budget).Read();
+  QR_RETURN_IF_ERROR(budget->status());
+  return shapes;
 }
 
 }  // namespace quadraft::sparql::shacl

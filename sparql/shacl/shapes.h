@@ -15,9 +15,12 @@
 
 #include "core/base/status.h"
 #include "sparql/algebra/algebra.h"
+#include "sparql/engine.h"
 #include "store/read/read_view.h"
 
 namespace quadraft::sparql::shacl {
+
+class ReadingBudget;
 
 using ShapeId = uint32_t;
 
@@ -129,11 +132,18 @@ struct Shapes {
   std::vector<std::string> warnings;
   // This has the shapes graph if a query reads it, and is null otherwise.
   std::shared_ptr<const store::ReadView> view;
+  // The shapes take about so much memory.
+  size_t bytes = 0;
 };
 
 // Returns InvalidArgument for ill-formed shapes, and Unimplemented for a part of SHACL or of its
-// extensions that is not supported. The message names the shape.
+// extensions that is not supported. The message names the shape. It also returns the errors of
+// the limits, which are the default ones in the first form.
 StatusOr<std::shared_ptr<const Shapes>> ReadShapes(std::span<const rdf::Quad> triples);
+StatusOr<std::shared_ptr<const Shapes>> ReadShapes(std::span<const rdf::Quad> triples,
+                                                   const QueryLimits& limits);
+StatusOr<std::shared_ptr<const Shapes>> ReadShapes(std::span<const rdf::Quad> triples,
+                                                   ReadingBudget* budget);
 
 }  // namespace quadraft::sparql::shacl
 

@@ -6,9 +6,16 @@
 
 namespace quadraft::sparql::shacl {
 
-ShapesGraph::ShapesGraph(std::span<const rdf::Quad> quads) {
-  for (const rdf::Quad& quad : quads)
-    subjects_[quad.subject][quad.predicate].push_back(quad.object);
+ShapesGraph::ShapesGraph(std::span<const rdf::Quad> quads, ReadingBudget* budget)
+    : default_budget_(budget == nullptr ? std::make_shared<ReadingBudget>(QueryLimits()) : nullptr),
+      budget_(budget == nullptr ? default_budget_.get() : budget) {
+  for (const rdf::Quad& quad : quads) {
+    Properties& properties = subjects_[quad.subject];
+    const size_t of_subject = properties.empty() ? BytesOfTerm(quad.subject) : 0;
+    if (!budget_->Charge(of_subject + BytesOfTerm(quad.predicate) + BytesOfTerm(quad.object)).ok())
+      return;
+    properties[quad.predicate].push_back(quad.object);
+  }
   for (auto& [subject, properties] : subjects_) {
     for (auto& [predicate, objects] : properties) {
       std::ranges::sort(objects);
@@ -82,6 +89,7 @@ StatusOr<std::vector<rdf::Term>> ShapesGraph::Members(const rdf::Term& list) con
     }
     if (members.size() == subjects_.size()) return InvalidArgument("a list never ends");
     members.push_back(Objects(*cell, first).front());
+    QR_RETURN_IF_ERROR(budget_->Charge(BytesOfTerm(members.back())));
   }
   return members;
 }

@@ -4,6 +4,7 @@
 #define QUADRAFT_SPARQL_SHACL_SHAPES_GRAPH_H_
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <span>
@@ -12,6 +13,7 @@
 
 #include "core/base/status.h"
 #include "core/rdf/term.h"
+#include "sparql/shacl/reading_budget.h"
 
 namespace quadraft::sparql::shacl {
 
@@ -20,7 +22,11 @@ class ShapesGraph {
   using Properties = std::map<rdf::Term, std::vector<rdf::Term>>;
 
   // The graphs of the quads are ignored.
-  explicit ShapesGraph(std::span<const rdf::Quad> quads);
+  // The graph is incomplete if `budget` has an error afterwards. Null means the default limits.
+  explicit ShapesGraph(std::span<const rdf::Quad> quads, ReadingBudget* budget = nullptr);
+
+  // The readers charge what they copy from the graph. Members does so by itself.
+  ReadingBudget& budget() const { return *budget_; }
 
   const std::map<rdf::Term, Properties>& subjects() const { return subjects_; }
   const Properties& PropertiesOf(const rdf::Term& subject) const;
@@ -36,6 +42,8 @@ class ShapesGraph {
   StatusOr<std::vector<rdf::Term>> Members(const rdf::Term& list) const;
 
  private:
+  std::shared_ptr<ReadingBudget> default_budget_;
+  ReadingBudget* budget_;
   std::map<rdf::Term, Properties> subjects_;
   const Properties none_;
 };

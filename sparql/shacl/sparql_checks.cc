@@ -14,6 +14,7 @@
 #include "sparql/federation/virtual_graph.h"
 #include "sparql/fragment/algebra_builders.h"
 #include "sparql/shacl/paths.h"
+#include "sparql/shacl/reading_budget.h"
 #include "sparql/shacl/sparql_constraints.h"
 #include "sparql/shacl/vocabulary.h"
 
@@ -32,12 +33,13 @@ std::optional<Var> VariableNamed(const Query& query, std::string_view name) {
 }
 
 // Replaces {?name} and {$name} by the values that are bound.
-rdf::Term FillIn(rdf::Term message, const Bindings& bindings) {
+StatusOr<rdf::Term> FillIn(rdf::Term message, const Bindings& bindings, MemoryCharge* charge) {
   std::string text;
   std::string_view rest = message.value;
   for (size_t open = rest.find('{'); open != rest.npos; open = rest.find('{')) {
-    const size_t close = rest.find('}', open);
-    const bool is_variable = close != rest.npos && (rest[open + 1] == '?' || rest[open + 1] == '$');
+    const size_t close = rest.find_first_of("{}", open + 1);
+    const bool is_variable = close != rest.npos && rest[close] == '}' &&
+                             (rest[open + 1] == '?' || rest[open + 1] == '$');
     const auto value =
         is_variable ? bindings.find(rest.substr(open + 2, close - open - 2)) : bindings.end();
     if (value == bindings.end()) {
@@ -46,6 +48,7 @@ rdf::Term FillIn(rdf::Term message, const Bindings& bindings) {
       continue;
     }
     const rdf::Term& term = value->second;
+    QR_RETURN_IF_ERROR(charge->Add(2 * term.value.size()));
     StrAppend(&text, rest.substr(0, open), term.is_literal() ? term.value : Spell(term));
     rest.remove_prefix(close + 1);
   }
@@ -89,7 +92,7 @@ class ConstraintRun {
   using Case = std::pair<TermId, TermId>;
 
   // Returns the query with all cases pre-bound. Its projection begins with their variables.
-  StatusOr<Query> BoundQuery() const {
+  StatusOr<Query> BoundQuery(MemoryCharge* charge) const {
     Query query = CloneQuery(prepared_);
     Pattern values{.kind = PatternKind::kValues};
     for (const std::string_view name : {"this", "value"}) {
@@ -113,6 +116,8 @@ class ConstraintRun {
         QR_ASSIGN_OR_RETURN(row.emplace_back(), context_.Lookup(id));
       }
       row.insert(row.end(), constants.begin(), constants.end());
+      for (const auto& value : row)
+        QR_RETURN_IF_ERROR(charge->Add(value ? BytesOfTerm(*value) : 0));
     }
     PreBind(values, &query.pattern);
     if (!asks_) return query;
@@ -123,7 +128,8 @@ class ConstraintRun {
 
   Status RunCases() {
     if (cases_.empty()) return OkStatus();
-    QR_ASSIGN_OR_RETURN(const Query query, BoundQuery());
+    MemoryCharge of_query(&context_);
+    QR_ASSIGN_OR_RETURN(const Query query, BoundQuery(&of_query));
     QR_ASSIGN_OR_RETURN(const auto solutions,
                         Solutions::Open(*query.pattern, query.variables, data_->dataset(),
                                         data_->view(), LimitsWithin(context_), query.projection));
@@ -178,16 +184,21 @@ class ConstraintRun {
   }
 
   Status AddFailures(const std::vector<size_t>& indexes, Failure failure, Bindings bindings) {
+    MemoryCharge of_values(&context_);
     if (failure.messages.empty()) {
       bindings.insert(constraint_.constants.begin(), constraint_.constants.end());
       if (shape_.path != nullptr)
         bindings.emplace("PATH", rdf::Term::Literal(PathText(*shape_.path, Spell)));
       for (const rdf::Term& message :
-           constraint_.messages.empty() ? shape_.messages : constraint_.messages)
-        failure.messages.push_back(FillIn(message, bindings));
+           constraint_.messages.empty() ? shape_.messages : constraint_.messages) {
+        QR_ASSIGN_OR_RETURN(failure.messages.emplace_back(), FillIn(message, bindings, &of_values));
+      }
     }
+    size_t bytes = kBytesPerSolution;
+    for (const rdf::Term& message : failure.messages) bytes += BytesOfTerm(message);
     for (const size_t index : indexes) {
-      QR_RETURN_IF_ERROR(charge_.Add(kBytesPerSolution));
+      QR_RETURN_IF_ERROR(charge_.Add(bytes));
+      QR_RETURN_IF_ERROR(context_.CountWork(bytes));
       failures_->emplace_back(failure).focus = index;
     }
     return OkStatus();

@@ -10,6 +10,7 @@
 #include "sparql/algebra/walk.h"
 #include "sparql/parser/parser.h"
 #include "sparql/shacl/paths.h"
+#include "sparql/shacl/pattern_bytes.h"
 #include "sparql/shacl/vocabulary.h"
 
 namespace quadraft::sparql::shacl {
@@ -18,6 +19,9 @@ namespace {
 // SHACL pre-binds or reads these variables itself, so no parameter may have their names.
 constexpr std::string_view kReservedVariables[] = {"this", "shapesGraph", "currentShape",
                                                    "path", "PATH",        "value"};
+
+// A step of a path has at least 8 bytes of text, and may become a triple pattern.
+constexpr size_t kParsedBytesPerPathByte = sizeof(TriplePattern) / 8;
 
 bool IsNameCharacter(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_' ||
@@ -31,14 +35,15 @@ std::string FullIri(const rdf::Term& iri) {
 }
 
 // SHACL substitutes the path in the text of a query.
-std::string WithPath(std::string_view text, const Path& path) {
+StatusOr<std::string> WithPath(std::string_view text, const Path& path, ReadingBudget& budget) {
   constexpr std::string_view kVariable = "$PATH";
   std::string out;
   for (size_t at = text.find(kVariable); at != text.npos; at = text.find(kVariable)) {
     const size_t end = at + kVariable.size();
     const bool is_longer_name = end < text.size() && IsNameCharacter(text[end]);
-    StrAppend(&out, text.substr(0, at),
-              is_longer_name ? std::string(kVariable) : PathText(path, FullIri));
+    const std::string value = is_longer_name ? std::string(kVariable) : PathText(path, FullIri);
+    QR_RETURN_IF_ERROR(budget.Charge(kParsedBytesPerPathByte * value.size()));
+    StrAppend(&out, text.substr(0, at), value);
     text.remove_prefix(end);
   }
   return StrCat(out, text);
@@ -112,6 +117,7 @@ StatusOr<SparqlReader::Parameter> SparqlReader::ReadParameter(const rdf::Term& n
   if (path == nullptr || !path->is_iri())
     return InvalidArgument("a value of sh:parameter needs an IRI as its sh:path");
   const auto begin = std::find_if_not(path->value.rbegin(), path->value.rend(), IsNameCharacter);
+  QR_RETURN_IF_ERROR(graph_.budget().Charge(2 * BytesOfTerm(*path)));
   Parameter parameter{*path, std::string(begin.base(), path->value.end())};
   if (parameter.variable.empty() || std::ranges::count(kReservedVariables, parameter.variable) > 0)
     return InvalidArgument("the local name of the parameter ", Spell(*path), " is not allowed");
@@ -142,14 +148,18 @@ StatusOr<Query> SparqlReader::Parse(const rdf::Term& node, const rdf::Term& pred
   if (text == nullptr) return InvalidArgument("a SPARQL constraint or target lacks its query");
   if (!text->is_literal()) return WrongValue(predicate, *text, "a string");
   QR_ASSIGN_OR_RETURN(const std::string prefixes, PrefixesOf(graph_, node));
-  StatusOr<Query> query =
-      ParseQuery(prefixes + (path != nullptr ? WithPath(text->value, *path) : text->value), {});
+  ReadingBudget& budget = graph_.budget();
+  QR_ASSIGN_OR_RETURN(const std::string body,
+                      path != nullptr ? WithPath(text->value, *path, budget) : text->value);
+  QR_RETURN_IF_ERROR(budget.CountWork(kWorkPerLook));
+  StatusOr<Query> query = ParseQuery(prefixes + body, {});
   if (!query.ok()) return Annotate(query.status(), Spell(predicate));
   const bool asks = ShaclNameOf(predicate) == "ask";
   if (query->form != (asks ? QueryForm::kAsk : QueryForm::kSelect))
     return InvalidArgument(Spell(predicate), " needs ", asks ? "an ASK" : "a SELECT", " query");
   if (query->dataset.set || query->entailment != Entailment::kSimple)
     return Unimplemented("FROM and ENTAILMENT are not supported in ", Spell(predicate));
+  QR_RETURN_IF_ERROR(budget.Charge(body.size() + BytesOfPattern(*query->pattern)));
   return query;
 }
 
@@ -165,7 +175,10 @@ StatusOr<std::shared_ptr<ConstraintQuery>> SparqlReader::ReadQuery(const rdf::Te
   read->constants.emplace_back("shapesGraph", rdf::Term::Iri(kShapesGraphName));
   std::vector<std::string> bound = {"this"};
   if (asks) bound.emplace_back("value");
-  for (const auto& [name, value] : read->constants) bound.push_back(name);
+  for (const auto& [name, value] : read->constants) {
+    QR_RETURN_IF_ERROR(graph_.budget().Charge(name.size() + BytesOfTerm(value)));
+    bound.push_back(name);
+  }
   QR_RETURN_IF_ERROR(CheckPreBinding(read->query, bound));
   UnifyVariables(bound, &read->query);
   reads_shapes_graph_ |= std::ranges::count(read->query.variables, "shapesGraph") > 0;
@@ -207,7 +220,7 @@ Status SparqlReader::AddUse(const DefinedComponent& component, Constants constan
     warnings->push_back(StrCat("The component ", Spell(component.node), " has no validator for ",
                                shape->path ? "property" : "node",
                                " shapes, and is ignored there."));
-    return OkStatus();
+    return graph_.budget().Charge(warnings->back().capacity());
   }
   QR_ASSIGN_OR_RETURN(const auto read, ReadQuery(validators.front(), *shape, std::move(constants)));
   if (read->messages.empty()) {
@@ -216,7 +229,8 @@ Status SparqlReader::AddUse(const DefinedComponent& component, Constants constan
   }
   shape->constraints.push_back(
       {.component = Component::kSparql, .name = component.node, .query = read});
-  return OkStatus();
+  QR_RETURN_IF_ERROR(graph_.budget().Charge(BytesOfTerm(component.node)));
+  return graph_.budget().ChargeCopies(read->messages);
 }
 
 Status SparqlReader::AddConstraints(Shape* shape, std::vector<std::string>* warnings) {
@@ -227,10 +241,12 @@ Status SparqlReader::AddConstraints(Shape* shape, std::vector<std::string>* warn
       return WrongValue(Sh("sparql"), node, "a node with sh:select");
     QR_ASSIGN_OR_RETURN(const auto read, ReadQuery(node, *shape, {}));
     read->source = node;
+    QR_RETURN_IF_ERROR(graph_.budget().ChargeCopies(read->messages));
     shape->constraints.push_back(
         {.component = Component::kSparql, .name = Sh("SPARQLConstraintComponent"), .query = read});
   }
   for (const DefinedComponent& component : components_) {
+    QR_RETURN_IF_ERROR(graph_.budget().CountWork(component.parameters.size() * sizeof(Parameter)));
     QR_ASSIGN_OR_RETURN(std::vector<Constants> uses, UsesOf(component, *shape));
     for (Constants& constants : uses) {
       const Status added = AddUse(component, std::move(constants), shape, warnings);

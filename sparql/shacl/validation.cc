@@ -7,6 +7,7 @@
 #include "sparql/algebra/clone.h"
 #include "sparql/algebra/procedure_call.h"
 #include "sparql/exec/procedure.h"
+#include "sparql/shacl/pattern_bytes.h"
 #include "sparql/shacl/report.h"
 #include "sparql/shacl/screening.h"
 #include "sparql/shacl/validator.h"
@@ -27,9 +28,14 @@ constexpr size_t kAllConstraints = SIZE_MAX;
 class ValidationTask : public ProcedureTask {
  public:
   ValidationTask(const Shapes& shapes, const ValidationOptions& options, ProcedureHost* host)
-      : shapes_(shapes), options_(options), host_(host), context_(&host->context()) {}
+      : shapes_(shapes),
+        options_(options),
+        host_(host),
+        context_(&host->context()),
+        charge_(context_) {}
 
   StatusOr<std::vector<Query>> Step(const std::vector<RowsPtr>& answers) override {
+    QR_RETURN_IF_ERROR(charge_.Set(shapes_.bytes));
     QR_ASSIGN_OR_RETURN(const auto data,
                         DataGraph::Open(host_->view(), host_->dataset(), context_));
     // The step works on a copy, so that it can be repeated.
@@ -65,7 +71,14 @@ class ValidationTask : public ProcedureTask {
                                                                   : kUnscreenedFocusNodesMax + 1;
   }
 
-  Status AskForFocusNodes(DataGraph* data, State* state, std::vector<Query>* queries) const {
+  Status Ask(Query query, std::vector<Query>* queries) {
+    const size_t bytes = BytesOfPattern(*query.pattern);
+    queries->push_back(std::move(query));
+    QR_RETURN_IF_ERROR(charge_.Add(bytes));
+    return context_->CountWork(bytes);
+  }
+
+  Status AskForFocusNodes(DataGraph* data, State* state, std::vector<Query>* queries) {
     if (options_.requires_data) {
       QR_ASSIGN_OR_RETURN(const bool is_empty, data->IsEmpty());
       if (is_empty) {
@@ -82,11 +95,12 @@ class ValidationTask : public ProcedureTask {
       if (query) {
         query->pattern = NewPattern(PatternKind::kSlice, std::move(query->pattern));
         query->pattern->limit = SampleRows();
-        queries->push_back(*std::move(query));
+        QR_RETURN_IF_ERROR(Ask(*std::move(query), queries));
         state->sources.push_back({.shape = id, .is_sample = true});
       }
       for (const Query& target : shape.targets.queries) {
-        queries->emplace_back(CloneQuery(target)).dataset = host_->dataset();
+        QR_RETURN_IF_ERROR(Ask(CloneQuery(target), queries));
+        queries->back().dataset = host_->dataset();
         state->sources.push_back({.shape = id});
       }
     }
@@ -94,7 +108,7 @@ class ValidationTask : public ProcedureTask {
     return OkStatus();
   }
 
-  Status AskForSuspects(DataGraph* data, State* state, std::vector<Query>* queries) const {
+  Status AskForSuspects(DataGraph* data, State* state, std::vector<Query>* queries) {
     Screening screening(shapes_, host_->dataset(), data, context_);
     std::vector<Source> awaited;
     for (Source& sample : state->sources) {
@@ -107,7 +121,7 @@ class ValidationTask : public ProcedureTask {
         if (!query) {
           QR_ASSIGN_OR_RETURN(query, screening.FocusNodesOf(shape, nullptr));
         }
-        queries->push_back(*std::move(query));
+        QR_RETURN_IF_ERROR(Ask(*std::move(query), queries));
         awaited.push_back({.shape = sample.shape, .constraint = i});
       }
     }
@@ -160,6 +174,8 @@ class ValidationTask : public ProcedureTask {
   const ValidationOptions& options_;
   ProcedureHost* const host_;
   ExecContext* const context_;
+  // This counts the shapes, and the queries of the last step.
+  MemoryCharge charge_;
   State state_;
 };
 

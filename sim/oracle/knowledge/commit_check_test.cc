@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "core/base/mutant.h"
+#include "core/search/definition.h"
 #include "gtest/gtest.h"
 #include "sim/oracle/knowledge/knowledge_bed.h"
 #include "sparql/testing/memory_view.h"
@@ -68,6 +69,41 @@ TEST(CommitCheckTest, ValidWritesOfOneSubjectReadNoOther) {
   EXPECT_TRUE(ReadsOnly(Commit(state, ":c :zip 2 ; a :City .", ":c :zip 1 .").value(), "urn:q:c"));
   EXPECT_NE(SummaryOf(Commit(state, "", ":c :zip 1 .")), "conforms");
   EXPECT_TRUE(Commit(state, ":a :other 3 .").value().reads.empty());
+}
+
+TEST(CommitCheckTest, ComputedPredicatesReadOtherSubjects) {
+  const std::string geo = "PREFIX geo: <http://www.opengis.net/ont/geosparql#> ";
+  const std::string inside = ":g geo:asWKT 'POINT(1 1)'^^geo:wktLiteral . ";
+  const std::string data = geo + inside +
+                           ":a a :C ; geo:hasGeometry :g ; :label 'red fox' . :zone geo:asWKT "
+                           "'POLYGON((0 0,9 0,0 9,0 0))'^^geo:wktLiteral . ";
+  const auto indexes = std::make_shared<search::IndexCatalog>(search::IndexCatalog{
+      {{.name = "places", .kind = search::IndexKind::kGeo, .relations = true}}});
+  const txn::WriteSet harmless{.inserts = Trig(":b a :D ; :label 'dog' . :a a :C .")};
+  const txn::WriteSet harmful{.deletes = Trig(geo + inside), .inserts = Trig(":b :label 'fox' .")};
+  for (const char* const required :
+       {"geo:sfWithin <urn:q:zone>", "<http://jena.apache.org/spatial#nearby> (1 1 5)",
+        "<http://jena.apache.org/text#query> (\"fox\" 1)"}) {
+    for (const size_t shards : {0, 3}) {
+      KnowledgeBed bed(Trig(data + InRoot(StrCat(":S sh:targetClass :C ; sh:sparql [ sh:select '",
+                                                 geo, "SELECT $this { FILTER NOT EXISTS { $this ",
+                                                 required, " } }' ]"))),
+                       {.shards = shards});
+      bed.limits().indexes = indexes;
+      EXPECT_EQ(SummaryOf(bed.CheckCommit({.writes = harmless})), "conforms") << required;
+      EXPECT_TRUE(bed.CheckCommit({.writes = harmful}).value().violations) << required;
+    }
+  }
+  // A path of SHACL Core reads stored triples, whether or not its focus nodes are screened.
+  for (const bool eager : {false, true}) {
+    KnowledgeBed bed(Trig(data), {.eager = eager});
+    bed.limits().indexes = indexes;
+    EXPECT_GT(
+        bed.Validate(Trig(geo + ":S sh:targetClass :C ; sh:path geo:sfWithin ; sh:minCount 1 ."))
+            .value()
+            .size(),
+        2U);
+  }
 }
 
 struct PlantedCase {

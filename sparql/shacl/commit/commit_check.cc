@@ -141,6 +141,7 @@ class CommitChecker {
   }
 
   Status CheckScope(const Scope& scope) {
+    QR_RETURN_IF_ERROR(context_.CountWork(written_.size() * sizeof(WrittenQuad)));
     const Scope* const former = FormerScope(scope);
     std::vector<WrittenQuad> written;
     std::ranges::copy_if(written_, std::back_inserter(written), [&](const WrittenQuad& one) {

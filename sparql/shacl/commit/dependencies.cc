@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "sparql/algebra/search_vocabulary.h"
 #include "sparql/algebra/walk.h"
 #include "sparql/shacl/vocabulary.h"
 #include "sparql/update/read_patterns.h"
@@ -11,16 +12,25 @@
 namespace quadraft::sparql::shacl {
 namespace {
 
+bool CallsSearch(const Expression* expression) {
+  return SearchFormOf(expression->function) != SearchForm::kNone ||
+         std::ranges::any_of(expression->args,
+                             [](const auto& one) { return CallsSearch(one.get()); });
+}
+
+// A search or a computed relation reads other subjects than its own. Indexes change without the
+// shapes, so every relation counts as computed.
 bool IsStarOn(const Query& query, std::string_view name) {
   const auto found = std::ranges::find(query.variables, name);
   const VarOrTerm center = Var{static_cast<uint32_t>(found - query.variables.begin())};
   const auto leaves_center = [&center](const TriplePattern& triple) {
-    return triple.subject != center ||
+    return triple.subject != center || SearchFormIn(triple) != SearchForm::kNone ||
            (triple.path != nullptr && triple.path->kind != PathKind::kLink);
   };
   return !AnyPattern(*query.pattern, [&](const Pattern& part) {
     return part.kind == PatternKind::kGraph || part.call != nullptr ||
-           std::ranges::any_of(part.triples, leaves_center);
+           std::ranges::any_of(part.triples, leaves_center) ||
+           std::ranges::any_of(ExpressionsOf(part), CallsSearch);
   });
 }
 

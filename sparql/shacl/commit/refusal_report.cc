@@ -71,6 +71,7 @@ StatusOr<Violations> RefusalReport::Write() {
   Violations violations{.fingerprints = std::move(fingerprints_)};
   if (results_.empty()) return violations;
   QR_ASSIGN_OR_RETURN(violations.summary, Summarize(results_.front()));
+  MemoryCharge charge(&context_);
   rdf::Term report;
   const auto write = [&](const std::array<TermId, 3>& triple) -> Status {
     rdf::Quad quad;
@@ -80,7 +81,7 @@ StatusOr<Violations> RefusalReport::Write() {
     quad.graph = rdf::Term::DefaultGraph();
     if (violations.report.empty()) report = quad.subject;
     rdf::AppendNQuad(&violations.report, quad);
-    return OkStatus();
+    return charge.Set(violations.report.capacity());
   };
   QR_RETURN_IF_ERROR(WriteReport(std::move(results_), &context_, write));
   rdf::AppendNQuad(&violations.report,

@@ -7,6 +7,7 @@
 #include "core/rdf/internal_graph.h"
 #include "sparql/own_limit.h"
 #include "sparql/shacl/commit/graph_views.h"
+#include "sparql/shacl/reading_budget.h"
 #include "sparql/shacl/vocabulary.h"
 #include "sparql/update/read_patterns.h"
 
@@ -16,7 +17,8 @@ namespace {
 constexpr std::string_view kSubclassOf = "http://www.w3.org/2000/01/rdf-schema#subClassOf";
 // RDF4J names the default graph by this IRI.
 constexpr std::string_view kNilGraph = "http://rdf4j.org/schema/rdf4j#nil";
-constexpr size_t kQuadsBetweenLooks = 1024;
+
+auto KeyOfScope(const Scope& scope) { return std::tie(scope.source, scope.graph); }
 
 bool AnyWrittenQuad(const txn::WriteSet& writes, absl::FunctionRef<bool(const rdf::Quad&)> test) {
   return std::ranges::any_of(writes.inserts, test) || std::ranges::any_of(writes.deletes, test);
@@ -25,10 +27,12 @@ bool AnyWrittenQuad(const txn::WriteSet& writes, absl::FunctionRef<bool(const rd
 class SchemaReader {
  public:
   SchemaReader(const store::ReadView& view, const QueryLimits& limits)
-      : view_(view), limits_(limits) {}
+      : view_(view), budget_(limits) {}
 
   StatusOr<std::shared_ptr<const Schema>> Read() {
     const Status read = ReadAll();
+    // The schema is shared, so the limits of one request must not become its fault.
+    QR_RETURN_IF_ERROR(budget_.status());
     if (quads_ > kSchemaQuadsMax) {
       schema_->fault = read;
     } else {
@@ -50,7 +54,7 @@ class SchemaReader {
     std::vector<Scope>& scopes = schema_->scopes;
     if (!triples.empty() && std::ranges::count(scopes, root, &Scope::source) == 0)
       scopes.push_back({.source = root});
-    std::ranges::sort(scopes, {}, [](const Scope& one) { return std::tie(one.source, one.graph); });
+    std::ranges::sort(scopes, {}, KeyOfScope);
 
     std::map<rdf::Term, std::shared_ptr<const CompiledShapes>> compiled;
     for (Scope& scope : scopes) scope.compiled = std::make_shared<const CompiledShapes>();
@@ -68,19 +72,20 @@ class SchemaReader {
     return OkStatus();
   }
 
-  Status Count() {
+  Status Count(const rdf::Quad& quad) {
     if (++quads_ > kSchemaQuadsMax) {
       return OverOwnLimit("the shapes and the subclasses of their classes have more than ",
                           kSchemaQuadsMax, " quads");
     }
-    return quads_ % kQuadsBetweenLooks == 0 ? CheckInterrupted(limits_) : OkStatus();
+    return budget_.Charge(sizeof(quad) + HeapBytes(quad.subject) + HeapBytes(quad.predicate) +
+                          HeapBytes(quad.object) + HeapBytes(quad.graph));
   }
 
   StatusOr<std::vector<rdf::Quad>> Match(const txn::ReadPattern& pattern) {
     std::vector<rdf::Quad> quads;
     QR_RETURN_IF_ERROR(ForEachQuad(view_, pattern, [&](rdf::Quad quad) {
       quads.push_back(std::move(quad));
-      return Count();
+      return Count(quads.back());
     }));
     return quads;
   }
@@ -103,7 +108,7 @@ class SchemaReader {
                                                 const std::vector<rdf::Quad>& triples) {
     const auto compiled = std::make_shared<CompiledShapes>();
     for (const rdf::Quad& triple : triples) compiled->fingerprint.Add(rdf::QuadFingerprint(triple));
-    StatusOr<std::shared_ptr<const Shapes>> shapes = ReadShapes(triples);
+    StatusOr<std::shared_ptr<const Shapes>> shapes = ReadShapes(triples, &budget_);
     for (size_t i = 0; shapes.ok() && i < (*shapes)->all.size(); ++i) {
       const Shape& shape = (*shapes)->all[i];
       if (!shape.cycle) continue;
@@ -127,11 +132,13 @@ class SchemaReader {
     for (std::vector<rdf::Term> open = {type}; !open.empty();) {
       const rdf::Term above = std::move(open.back());
       open.pop_back();
+      QR_RETURN_IF_ERROR(budget_.Charge(BytesOfTerm(above)));
       if (schema_->classes.insert(above).second) {
         QR_ASSIGN_OR_RETURN(links_[above],
                             Match({.predicate = rdf::Term::Iri(kSubclassOf), .object = above}));
       }
       for (const rdf::Quad& link : links_[above]) {
+        QR_RETURN_IF_ERROR(budget_.CountWork(sizeof(link)));
         if (!schema_->Constrains(*scope, link.graph)) continue;
         schema_->graphs_of_classes.insert(link.graph);
         if (all.insert(link.subject).second) open.push_back(link.subject);
@@ -141,7 +148,7 @@ class SchemaReader {
   }
 
   const store::ReadView& view_;
-  const QueryLimits& limits_;
+  ReadingBudget budget_;
   const std::shared_ptr<Schema> schema_ = std::make_shared<Schema>();
   // For each class, these are the quads that name its direct subclasses.
   std::map<rdf::Term, std::vector<rdf::Quad>> links_;
@@ -156,11 +163,10 @@ bool Schema::IsData(const rdf::Term& graph) const {
 
 const Scope* Schema::SameScopeIn(const Schema& other, const Scope& scope) const {
   if (!scope.graph && sources != other.sources) return nullptr;
-  const auto found = std::ranges::find_if(other.scopes, [&scope](const Scope& one) {
-    return one.source == scope.source && one.graph == scope.graph &&
-           one.compiled->fingerprint == scope.compiled->fingerprint;
-  });
-  return found == other.scopes.end() ? nullptr : &*found;
+  const auto found = std::ranges::lower_bound(other.scopes, KeyOfScope(scope), {}, KeyOfScope);
+  const bool is_same = found != other.scopes.end() && KeyOfScope(*found) == KeyOfScope(scope) &&
+                       found->compiled->fingerprint == scope.compiled->fingerprint;
+  return is_same ? &*found : nullptr;
 }
 
 bool Schema::IsChangedBy(const txn::WriteSet& writes,

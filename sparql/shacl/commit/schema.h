@@ -53,6 +53,7 @@ struct Schema {
   bool IsConcernedBy(const txn::WriteSet& writes,
                      const std::optional<txn::GraphClear>& clear) const;
 
+  // They ascend by their sources, and then by their graphs.
   std::vector<Scope> scopes;
   // These graphs hold shapes. The root is among them if it has any quad.
   std::set<rdf::Term> sources;
