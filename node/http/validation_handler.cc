@@ -16,6 +16,7 @@
 #include "node/http/responses.h"
 #include "sparql/algebra/graph_sets.h"
 #include "sparql/dialect/graph_names.h"
+#include "sparql/exec/context.h"
 #include "sparql/own_limit.h"
 #include "sparql/protocol/form.h"
 #include "sparql/shacl/validation.h"
@@ -102,8 +103,9 @@ StatusOr<ValidationRequest> DecodeValidation(const http::Request& request) {
 }
 
 StatusOr<ShapesPtr> ReadShapesDocument(rdf::Syntax syntax, std::string base, std::string_view text,
-                                       const rdf::ReadLimits& limits) {
-  rdf::ReadBudget budget(text.size(), limits);
+                                       const sparql::QueryLimits& limits) {
+  rdf::ReadBudget budget(text.size(), {limits.memory_bytes_max,
+                                       [&limits] { return sparql::CheckInterrupted(limits); }});
   std::vector<rdf::Quad> triples;
   const auto reader = rdf::NewReader(
       syntax, {.base = std::move(base), .blank_prefix = "shapes_", .refuse_losses = true});
@@ -115,7 +117,7 @@ StatusOr<ShapesPtr> ReadShapesDocument(rdf::Syntax syntax, std::string base, std
   Status read = reader->Feed(text);
   if (read.ok()) read = reader->Finish();
   if (!read.ok()) return sparql::AsOwnLimit(Annotate(read, "the shapes cannot be read"));
-  return sparql::shacl::ReadShapes(triples);
+  return sparql::shacl::ReadShapes(triples, limits);
 }
 
 // A warning has text of the request, and a header holds only printable ASCII.
@@ -147,10 +149,12 @@ Task<void> ValidationHandler::Serve(http::Request request, http::ResponseWriter 
   StatusOr<ValidationRequest> decoded = DecodeValidation(request);
   if (!decoded.ok()) co_return RespondError(writer, decoded.status(), accept);
   const auto shapes = std::make_shared<StatusOr<ShapesPtr>>();
-  const MonotonicTime deadline =
-      DeadlineOf(parts_.env.clock(), decoded->query.options, parts_.settings.Now().query_timeout);
-  Closure read = [shapes, limits = BodyLimits(parts_.env.clock(), parts_.settings, deadline),
-                  syntax = decoded->syntax, base = sparql::RequestUrl(request),
+  const sparql::QueryLimits limits{
+      .clock = &parts_.env.clock(),
+      .deadline = DeadlineOf(parts_.env.clock(), decoded->query.options,
+                             parts_.settings.Now().query_timeout),
+      .memory_bytes_max = parts_.settings.Now().query_memory_bytes_max};
+  Closure read = [shapes, limits, syntax = decoded->syntax, base = sparql::RequestUrl(request),
                   body = std::move(request.body)] {
     *shapes = ReadShapesDocument(syntax, base, body, limits);
   };
