@@ -66,6 +66,29 @@ TEST_F(ForeignTest, Fuseki) {
   EXPECT_EQ(Counts(), "0 1 ");
 }
 
+TEST_F(ForeignTest, StatementsOfRdf4jNeverSearch) {
+  const std::string statements = "/repositories/ds/statements";
+  const std::string predicate = "<http://jena.apache.org/text#query>";
+  const std::string target =
+      StrCat(statements, "?obj=%22fox%22&pred=", http::PercentEncode(predicate));
+  const std::string saved = StrCat("<urn:saved> ", predicate, " \"fox\" .\n");
+  EXPECT_EQ(Call("POST", statements, kTurtle, "<urn:story> <urn:title> 'a fox' .").status, 204);
+  EXPECT_EQ(Call("GET", target, "", "", kQuads).body, "");
+  EXPECT_EQ(Call("POST", statements, kTurtle, saved).status, 204);
+  EXPECT_EQ(Call("GET", target, "", "", kQuads).body, saved);
+  EXPECT_EQ(Call("DELETE", target).status, 200);
+  EXPECT_EQ(Call("DELETE", statements + "?pred=%3Curn:quadraft:nearest%3E").status, 200);
+  EXPECT_EQ(Counts(), "1 1 ");
+}
+
+TEST_F(ForeignTest, QueryThatCannotBeLiveGetsAnotherAcceptedType) {
+  for (const char* const target :
+       {"/sparql?query=ASK%7B%7D", "/sparql?query=DESCRIBE%3Curn:a%3E"}) {
+    EXPECT_EQ(Call("GET", target, "", "", "text/event-stream, */*").status, 200);
+    EXPECT_EQ(Call("GET", target, "", "", "text/event-stream").status, 400);
+  }
+}
+
 TEST_F(ForeignTest, StatementsOfRdf4j) {
   const std::string statements = "/repositories/ds/statements";
   const std::string g = "context=%3Chttp%3A%2F%2Fe%2Fg%3E", h = "context=%3Chttp%3A%2F%2Fe%2Fh%3E",

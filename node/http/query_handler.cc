@@ -47,7 +47,11 @@ void QueryHandler::Answer(sparql::Query query, sparql::ProtocolRequest request, 
                           http::ResponseWriter writer, std::string preamble,
                           std::shared_ptr<QueryReading> reading) {
   if (parts_.audited) writer.notes().graphs = GraphsIn(query);
-  if (live_ && request.accept.starts_with("text/event-stream")) {
+  const auto format = sparql::NegotiateFormat(query.form, request.accept);
+  // What cannot be a live query gets another type if the client accepts one.
+  const bool may_be_live = query.form == sparql::QueryForm::kSelect && !request.options.explain &&
+                           !request.options.at && TransactionOf(writer) == nullptr;
+  if (live_ && request.accept.starts_with("text/event-stream") && (may_be_live || !format.ok())) {
     if (TransactionOf(writer) != nullptr) {
       const Status refusal = InvalidArgument(
           "a live query cannot be part of a transaction; leave out Quadraft-Transaction");
@@ -61,7 +65,6 @@ void QueryHandler::Answer(sparql::Query query, sparql::ProtocolRequest request, 
     live.explain = request.options.explain;
     return live_(std::move(query), std::move(live), std::move(writer));
   }
-  const auto format = sparql::NegotiateFormat(query.form, request.accept);
   if (!format.ok()) return RespondError(writer, format.status(), request.accept);
   if (request.options.estimate && query.pattern != nullptr && sparql::HasService(*query.pattern)) {
     const Status refusal = InvalidArgument(

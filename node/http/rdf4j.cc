@@ -8,6 +8,8 @@
 #include "core/rdf/portable_labels.h"
 #include "core/rdf/syntax.h"
 #include "net/http/percent.h"
+#include "sparql/algebra/foreign_vocabulary.h"
+#include "sparql/algebra/search_vocabulary.h"
 #include "sparql/parser/parser.h"
 #include "sparql/protocol/errors.h"
 #include "sparql/protocol/form.h"
@@ -209,7 +211,14 @@ std::string Assignment(std::string_view variable, std::string_view text) {
 struct TripleText {
   std::string triple;
   std::string assignments;
+  // If the engine could compute the predicate, the triple has a variable, which this clause binds.
+  std::string restriction;
 };
+
+bool MayBeComputed(const rdf::Term& predicate) {
+  return sparql::SearchFormOf(predicate.value) != sparql::SearchForm::kNone ||
+         !sparql::ComputedPredicatesOf({.predicate = predicate}).empty();
+}
 
 // `names` has the one-letter names of the three variables.
 TripleText TripleTextOf(const StatementPattern& pattern, std::string_view names,
@@ -220,7 +229,10 @@ TripleText TripleTextOf(const StatementPattern& pattern, std::string_view names,
     const std::string variable = StrCat("?", names.substr(i, 1));
     const std::string slot = *parts[i] ? TermText(**parts[i], blank_nodes) : variable;
     if (*parts[i]) text.assignments += Assignment(variable, slot);
-    StrAppend(&text.triple, i == 0 ? "" : " ", slot);
+    // A variable as the predicate matches only stored quads.
+    const bool restricts = i == 1 && pattern.predicate && MayBeComputed(*pattern.predicate);
+    if (restricts) text.restriction = Assignment(variable, slot);
+    StrAppend(&text.triple, i == 0 ? "" : " ", restricts ? variable : slot);
   }
   return text;
 }
@@ -370,9 +382,14 @@ StatusOr<StatementPattern> DecodeStatementPattern(std::string_view query) {
 std::string DeleteText(const StatementPattern& pattern, sparql::Bindings* blank_nodes) {
   const bool whole = !pattern.subject && !pattern.predicate && !pattern.object;
   if (whole && pattern.contexts.empty()) return "CLEAR SILENT ALL";
-  const std::string triple = TripleTextOf(pattern, "spo", blank_nodes).triple;
-  if (pattern.contexts.empty())
-    return StrCat("DELETE WHERE { ", triple, " } ; DELETE WHERE { GRAPH ?g { ", triple, " } }");
+  const TripleText match = TripleTextOf(pattern, "spo", blank_nodes);
+  const auto delete_in = [&match](std::string_view graph) {
+    const std::string quad =
+        graph.empty() ? match.triple : StrCat(graph, " { ", match.triple, " }");
+    if (match.restriction.empty()) return StrCat("DELETE WHERE { ", quad, " }");
+    return StrCat("DELETE { ", quad, " } WHERE { ", match.restriction, quad, " }");
+  };
+  if (pattern.contexts.empty()) return StrCat(delete_in(""), " ; ", delete_in("GRAPH ?g"));
   std::string text;
   for (const rdf::Term& context : pattern.contexts) {
     const bool unnamed = context.is_default_graph();
@@ -381,8 +398,7 @@ std::string DeleteText(const StatementPattern& pattern, sparql::Bindings* blank_
     if (whole && !context.is_blank()) {
       StrAppend(&text, "CLEAR SILENT ", unnamed ? "DEFAULT" : graph);
     } else {
-      StrAppend(&text, "DELETE WHERE { ", unnamed ? triple : StrCat(graph, " { ", triple, " }"),
-                " }");
+      text += delete_in(graph);
     }
   }
   return text;
