@@ -535,7 +535,7 @@ int main(int argc, char** argv) {
   if (!dataset.ok()) return quadraft::cli::Complain(dataset.status()), 2;
   const std::string named = dataset->empty() && variable != nullptr ? variable : *dataset;
   if (const auto warning = quadraft::cli::DatasetWarning(command, named); !warning.empty())
-    std::cerr << "Warning: the dataset " << named << " is named, but " << warning << ".\n";
+    std::cerr << "Warning: the dataset " << (named.empty() ? "ds" : named) << " is named, but " << warning << ".\n";
   quadraft::cli::SelectDataset(*dataset);
   if (name == "query" || name == "watch" || name == "convert" || name == "audit" || name == "diff" || name == "export" || name == "ledger") terminal.KeepRedirectedOutputExact();
   return RunCommand(&app, name, all);

@@ -12,10 +12,22 @@
 namespace quadraft::node {
 namespace {
 
-Status FeedsHoldUpErasure(const std::vector<std::string>& names, Duration waited) {
+// The stored name of a feed of a further dataset begins with the dataset's id.
+std::string ShownNameOfFeed(const txn::RecordTable& records, const std::string& stored) {
+  const std::string_view id = DatasetOfFeed(stored);
+  std::string shown = stored;
+  VisitRecords(records, kDatasetRecords, [&](std::string_view dataset, const std::string& value) {
+    if (!id.empty() && value.starts_with(id))
+      shown = StrCat(stored.substr(id.size() + 1), " in the dataset ", dataset);
+  });
+  return shown;
+}
+
+Status FeedsHoldUpErasure(const txn::RecordTable& records, const std::vector<std::string>& names,
+                          Duration waited) {
   std::string list;
   for (size_t i = 0; i < std::min(names.size(), FeedErasure::kNamedInErrorMax); ++i)
-    StrAppend(&list, i == 0 ? "" : ", ", names[i]);
+    StrAppend(&list, i == 0 ? "" : ", ", ShownNameOfFeed(records, names[i]));
   if (names.size() > FeedErasure::kNamedInErrorMax)
     StrAppend(&list, " and ", names.size() - FeedErasure::kNamedInErrorMax, " more");
   return Aborted("these named feeds have not acknowledged their changes within ",
@@ -52,7 +64,7 @@ Task<StatusOr<Timestamp>> FeedErasure::AwaitFeeds(ErasureRequest request) {
       QR_CO_RETURN_IF_ERROR(co_await TryPass(name, through, over && request.force, &known));
     const std::vector<std::string> behind = FeedsBehind(through.at);
     if (behind.empty()) break;
-    if (over) co_return FeedsHoldUpErasure(behind, wait);
+    if (over) co_return FeedsHoldUpErasure(parts_.records(), behind, wait);
     co_await Sleep(parts_.env.executor(), kPollInterval);
   }
   QR_CO_RETURN_IF_ERROR(co_await RedactFilters(through.at));

@@ -94,7 +94,7 @@ Status NormalizeDatasetHeader(const Path& path, http::Request* request) {
   }
   // These cannot be narrowed, and would erase or disclose the quads of other datasets.
   if (IsAmong(feature, {"export", "backup", "restore"}) ||
-      (feature == "erasures" && request->method == "POST")) {
+      (IsAmong(feature, {"erasures", "compact"}) && request->method == "POST")) {
     return InvalidArgument("nothing was done: /", feature,
                            " covers all datasets, and Quadraft-Dataset names one; leave that "
                            "header out if you mean all of them");

@@ -84,6 +84,8 @@ def check_endpoint_paths(cluster):
     expect(command("/a/b/c", "update", "DROP ALL").returncode, 2)
     expect(command("/films/update", "update", "--dataset", "ds", "DROP ALL").returncode, 2)
     expect(command("/films", "erase", "--graph", "urn:e:g", "--yes").returncode, 2)
+    expect(command("", "erase", "--dataset", "", "--graph", "urn:e:g").returncode, 2)
+    expect(cluster.call(1, "POST", "/compact?erase=true", headers={"Quadraft-Dataset": "films"}).status, 400)
     expect(command("/films/sparql", "status").returncode, 0)
     expect(command("", "group", "add", "critics").returncode, 0)
     granted = command("/films/sparql", "grant", "critics", "read", "--all", "--to", "group")

@@ -44,7 +44,10 @@ constexpr DatasetRule kDatasetRules[] = {
     {"auth", Reach::kChosen},
     {"backup", Reach::kCluster, "create", "a backup covers all datasets"},
     {"backup", Reach::kCluster, "restore", "only --dataset limits a restore to one dataset"},
+    {"backup", Reach::kNone, "list"},
+    {"backup", Reach::kNone, "verify"},
     {"compact", Reach::kCluster, "", "a compaction covers all datasets"},
+    {"config", Reach::kNone, "check"},
     {"dataset", Reach::kNone},
     {"diff", Reach::kChosen},
     {"doctor", Reach::kNone},
@@ -60,6 +63,7 @@ constexpr DatasetRule kDatasetRules[] = {
     {"group", Reach::kCluster, "--role", kRoleWarning},
     {"index", Reach::kChosen},
     {"infer", Reach::kChosen},
+    {"keys", Reach::kNone, "generate"},
     {"ledger", Reach::kFirst},
     {"load", Reach::kChosen},
     {"login", Reach::kNone},
@@ -77,6 +81,7 @@ constexpr DatasetRule kDatasetRules[] = {
     {"transaction", Reach::kChosen},
     {"trigger", Reach::kFirst},
     {"update", Reach::kChosen},
+    {"upgrade", Reach::kNone, "status"},
     {"user", Reach::kCluster, "--role", kRoleWarning},
     {"validate", Reach::kChosen},
     {"watch", Reach::kChosen},
@@ -174,6 +179,7 @@ StatusOr<std::string> ChosenDataset(const CLI::App& command, std::string_view va
       break;
     case Reach::kFirst:
     case Reach::kAll:
+      if (has_flag) QR_RETURN_IF_ERROR(Annotate(CheckDatasetArgument(named.name), named.source));
       QR_RETURN_IF_ERROR(CheckUnlimited(command, reach, named));
       QR_RETURN_IF_ERROR(CheckUnlimited(command, reach, path));
       break;
@@ -191,6 +197,13 @@ StatusOr<std::string> ChosenDataset(const CLI::App& command, std::string_view va
 std::string_view DatasetWarning(const CLI::App& command, std::string_view named) {
   const DatasetRule rule = RuleOf(command);
   const std::string role = GivenValue(command, "--role");
+  const std::string endpoints = GivenValue(command, "--endpoint");
+  if ((rule.command == "query" || rule.command == "update") &&
+      endpoints.find("/repositories/") != endpoints.npos)
+    return "the path only selects the dataset; unlike in RDF4J, a pattern without GRAPH does not "
+           "match named graphs by default";
+  const bool names_first = DatasetInEndpoints(endpoints).value_or("") == rdf::kFirstDataset;
+  if (rule.command == "compact" && names_first) return rule.warning;
   if (named.empty() || named == rdf::kFirstDataset) return {};
   if (rule.form == "restore" && command.count("--dataset") > 0) return {};
   return rule.form != "--role" || role == "reader" || role == "writer" ? rule.warning : "";

@@ -64,7 +64,9 @@ TEST(DatasetFlagTest, PathOfEndpointSelectsDataset) {
   for (const std::string path :
        {"/books", "/books/", "/books/update", "/books/data", "/books/store", "/repositories/books",
         "/repositories/books/statements"})
-    EXPECT_EQ(ChoiceOf("query -e http://h:1" + path), "books") << path;
+    EXPECT_EQ(ChoiceOf("query -e http://h:1" + path),
+              path.starts_with("/repositories") ? "books!" : "books")
+        << path;
   EXPECT_EQ(ChoiceOf("query -e http://h:1/books,http://h:2/books/sparql"), "books");
   EXPECT_EQ(ChoiceOf("query -e http://h:1/books --dataset books", "films"), "books");
   for (const std::string path : {"", "/", "/sparql", "/update", "/console/"}) {
@@ -75,9 +77,10 @@ TEST(DatasetFlagTest, PathOfEndpointSelectsDataset) {
 
 TEST(DatasetFlagTest, PathThatCannotBeObeyedIsRefused) {
   for (const std::string path :
-       {"/a/b/c", "/books/other", "/repositories", "/%24/datasets",
-        "/console/#/query?dataset=books", "/status", "/sparql?default-graph-uri=urn:g",
-        "/books,http://h:2", "/books,http://h:2/films", "/books --dataset films"})
+       {"/a/b/c", "//update", "/repositories//statements", "/#/dataset/b/query", "/books/other",
+        "/repositories", "/%24/datasets", "/console/#/query?dataset=books", "/status",
+        "/sparql?default-graph-uri=urn:g", "/books,http://h:2", "/books,http://h:2/films",
+        "/books --dataset films"})
     EXPECT_EQ(ChoiceOf("query -e http://h:1" + path), "refused") << path;
   EXPECT_EQ(ChoiceOf("query -e http://h:1/ds/sparql", "films"), "refused");
   for (const std::string command : {"backup create", "saga", "audit show", "erase", "export"}) {

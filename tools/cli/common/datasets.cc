@@ -29,7 +29,8 @@ std::optional<std::string> DatasetInUrl(const http::Url& url) {
     return std::ranges::find(words, word) != words.end();
   };
   std::vector<std::string> path = absl::StrSplit(url.path, '/', absl::SkipEmpty());
-  if (!url.query.empty()) return std::nullopt;
+  // An empty segment is mostly a variable of a script that was not set.
+  if (!url.query.empty() || absl::StrContains(url.path, "//")) return std::nullopt;
   if (path.empty() ||
       (path.size() == 1 && is_among(path[0], {"sparql", "query", "update", "store", "console"})))
     return "";
@@ -54,10 +55,8 @@ StatusOr<std::string> DatasetInEndpoints(std::string_view endpoints) {
   for (const auto endpoint : absl::StrSplit(Absl(endpoints), ',', absl::SkipEmpty())) {
     QR_ASSIGN_OR_RETURN(const http::Url url, http::ParseUrl(Std(endpoint)));
     const std::optional<std::string> name = DatasetInUrl(url);
-    // The fragment of a page of the console may choose a dataset, which must not be ignored.
-    const bool is_page =
-        url.path.starts_with("/console") && name == "" && absl::StrContains(endpoint, "#");
-    if (!name || is_page) {
+    // The fragment of a browser's page may choose a dataset, which must not be ignored.
+    if (!name || absl::StrContains(endpoint, "#")) {
       return InvalidArgument("the path or the query of ", endpoint,
                              " is not that of a dataset; write http://HOST:PORT, or add /NAME, "
                              "/NAME/sparql or /repositories/NAME");
