@@ -33,8 +33,10 @@ Status RdfXmlReader::OnStart(const XmlElement& element) {
     return LimitHere(StrCat("more than ", kReaderNestingMax, " elements inside each other"));
   }
   if (kind == Kind::kLiteral) {
+    // Each element of the literal repeats the namespaces that it uses.
     literal_.Start(element);
-    return OkStatus();
+    if (literal_.text().size() <= kStatementBytesMax) return OkStatus();
+    return LimitHere("a literal of more than 64 MiB");
   }
   QR_RETURN_IF_ERROR(ReadAttributes(element));
   if (kind == Kind::kClosed)
@@ -117,7 +119,10 @@ Status RdfXmlReader::Push() {
   frame.language = attributes_.language.value_or(outer.language);
   frame.base = outer.base;
   if (attributes_.base) frame.base = ResolveIri(outer.base, *attributes_.base);
-  return OkStatus();
+  // Every level has its own copy of these.
+  const size_t bytes = attributes_.element.size() + frame.base.size() + frame.language.size();
+  if (depth_ * bytes <= kStatementBytesMax) return OkStatus();
+  return LimitHere("nested names and bases of more than 64 MiB");
 }
 
 Status RdfXmlReader::ReadRdfAttribute(std::string_view local, const XmlAttribute& attribute) {

@@ -67,6 +67,8 @@ class TurtleReader : public ReaderBase {
     Term subject;             // Of ( : the node of the latest item.
     Term predicate;
     Term object;  // Of the quad that annotations would be about. Of ( : the first node.
+    // The bytes of the terms in the frames around this one.
+    size_t outer_bytes = 0;
     bool in_triple() const { return part == Part::kReified || part == Part::kTriple; }
   };
   enum class Literal : uint8_t { kNone, kAfterString, kDatatype };

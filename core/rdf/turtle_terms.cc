@@ -68,7 +68,12 @@ Status TurtleReader::Push(State state) {
     return LimitAt(text_, at_,
                    StrCat("more than ", kReaderNestingMax, " [, ( and << inside each other"));
   }
+  const Frame& outer = top();
+  const size_t held = outer.outer_bytes + outer.subject.value.size() + outer.predicate.value.size() +
+                      outer.object.value.size() + outer.object.datatype.size();
+  if (held > 2 * kStatementBytesMax) return LimitAt(text_, at_, "nested terms of more than 128 MiB");
   frames_.emplace_back().state = state;
+  top().outer_bytes = held;
   return OkStatus();
 }
 
