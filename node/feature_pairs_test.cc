@@ -159,6 +159,7 @@ TEST_IN(kClassicVariants, FeaturePairsOfWitness, UpdateFollowsTheSettingsOfTheCl
   cluster.world().RunFor(seconds(2));
   PrivacyBed bed(&cluster);
   ASSERT_TRUE(Says(bed.Ask("POST", "/members?witness=3@h3:7000"), 200));
+  cluster.world().RunFor(seconds(2));
   for (const auto& [name, value] : {std::pair("entailment", "rdfs"),
                                     {"union-default-graph", "true"},
                                     {"union-in-updates", "true"}})

@@ -5,6 +5,7 @@
 #include <expat.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "core/base/check.h"
@@ -21,6 +22,25 @@ constexpr size_t kPieceBytes = 64u << 10;
 // A token (a tag, a comment) of which so much has come unfinished is looked at again only when it
 // has doubled: expat scans it from its start each time.
 constexpr size_t kHoldFromBytes = 16u << 10;
+
+// expat copies a namespace into the name of each attribute before it reports the tag, so only its
+// allocator can stop that. One piece may allocate this much, and so much for each of its bytes.
+constexpr size_t kAllocatedBytesMax = 128u << 20, kAllocatedPerByteMax = 16;
+// The allocator has no context. Parse sets this for the duration of one call of expat.
+thread_local size_t allocation_left = SIZE_MAX;  // lint: allow determinism: it is set for one call
+
+void* Reallocate(void* old, size_t bytes) {
+  if (bytes > allocation_left) return nullptr;
+  allocation_left -= bytes;
+  return std::realloc(old, bytes);
+}
+
+XML_Parser NewParser() {
+  constexpr XML_Memory_Handling_Suite kAllocator = {[](size_t bytes) { return Reallocate(nullptr, bytes); }, Reallocate,
+                                                    [](void* memory) { std::free(memory); }};
+  constexpr char kSeparators[] = {kSeparator, '\0'};
+  return XML_ParserCreate_MM(nullptr, &kAllocator, kSeparators);
+}
 
 XmlName SplitName(const char* joined) {
   const std::string_view text = joined;
@@ -115,7 +135,7 @@ struct XmlDocument::Callbacks {
   }
 };
 
-XmlDocument::XmlDocument() : parser_(XML_ParserCreateNS(nullptr, kSeparator)) {
+XmlDocument::XmlDocument() : parser_(NewParser()) {
   QR_CHECK(parser_ != nullptr) << "no memory for an XML parser";
   XML_SetUserData(parser_, this);
   XML_SetReturnNSTriplet(parser_, 1);
@@ -159,7 +179,9 @@ bool XmlDocument::TagNamesUnknownEntity() const {
 
 Status XmlDocument::Parse(std::string_view bytes, bool final) {
   fed_bytes_ += bytes.size();
+  const size_t outer = std::exchange(allocation_left, kAllocatedBytesMax + kAllocatedPerByteMax * (hold_until_ + bytes.size()));
   const XML_Status parsed = XML_Parse(parser_, bytes.data(), static_cast<int>(bytes.size()), final);
+  allocation_left = outer;
   if (status_.ok() && parsed != XML_STATUS_OK) status_ = ParserError();
   if (!status_.ok() || final) return status_;
   const XML_Index at = XML_GetCurrentByteIndex(parser_);

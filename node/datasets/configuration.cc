@@ -122,8 +122,8 @@ Status ReadDocument(rdf::Syntax syntax, std::string_view body, DatasetConfigurat
     if (quad.predicate.value == StrCat(kFuseki, "name")) names.push_back(quad);
     return ReadStatement(quad, out);
   });
-  QR_RETURN_IF_ERROR(reader->Feed(body));
-  QR_RETURN_IF_ERROR(reader->Finish());
+  QR_RETURN_IF_ERROR(sparql::AsOwnLimit(reader->Feed(body)));
+  QR_RETURN_IF_ERROR(sparql::AsOwnLimit(reader->Finish()));
   for (const rdf::Quad& name : names) {
     if (services.contains(name.subject)) QR_RETURN_IF_ERROR(SetName(name.object.value, out));
   }

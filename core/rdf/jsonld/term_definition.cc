@@ -127,6 +127,7 @@ Status ContextProcessor::Define(Building* building, const std::string& term) {
   // A prefix may itself begin with a prefix, and so on: IRIs grow from term to term.
   const size_t bytes = definition->iri.value_or("").size() + definition->type.size();
   QR_RETURN_IF_ERROR(Charge(bytes / kContextBytesPerTerm));
+  if (definition->iri) definition->iri->shrink_to_fit();
   building->result->terms[term] = std::move(definition);
   return OkStatus();
 }
