@@ -99,9 +99,16 @@ Task<void> Workload::ChangeEntailment(Client& client) {
     co_await AsAdmin(client, "PUT", StrCat("/$/datasets/", admin.dataset, "?entailment=", regime),
                      "");
   }
-  // Another node may not have applied the change yet.
-  ++MemoryOf(client).node;
-  co_await Query(client, Begin(admin), QueryOfInstances(DrawGraph(client.random())), "",
+  // Some node may not have applied the change yet.
+  std::vector<Task<void>> queries;
+  for (size_t node = 0; node < addresses_.size(); ++node)
+    queries.push_back(QueryInstancesAt(client, admin, node));
+  co_await RunTogether(client, std::move(queries));
+}
+
+Task<void> Workload::QueryInstancesAt(Client& client, Caller caller, size_t node) {
+  MemoryOf(client).node = node;
+  co_await Query(client, Begin(std::move(caller)), QueryOfInstances(DrawGraph(client.random())), "",
                  Timestamp());
 }
 

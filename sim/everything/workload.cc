@@ -13,6 +13,11 @@ constexpr Duration kRequestTimeout = seconds(3);
 // A user logs in with one of so many newest tokens.
 constexpr size_t kRecentTokens = 3;
 
+Task<void> CountDown(Task<void> task, size_t* left) {
+  co_await std::move(task);
+  --*left;
+}
+
 }  // namespace
 
 Workload::Workload(WorkloadContext context, const WorkloadOptions& options)
@@ -62,7 +67,7 @@ Task<void> Workload::Operate(Client& client) {
       {kFeatureCount, 16, &Workload::ReadOnce},
       {kBursts, 4, &Workload::WriteBurst},
       {kTransactions, 8, &Workload::Transact},
-      {kSessions, 6, &Workload::RepeatCommit},
+      {kSessions, 6, &Workload::RepeatSomeCommit},
       {kShapes, 4, &Workload::ChangeShapes},
       {kSearch, 5, &Workload::Search},
       {kSearch, 1, &Workload::ChangeIndex},
@@ -108,12 +113,23 @@ Task<void> Workload::FinalReads(Client& client) {
     }
     Fail(done);
   }
+  std::vector<Task<void>> repeats;
+  for (size_t i = 0; i < repeatable_commits_.size(); ++i)
+    repeats.push_back(RepeatCommit(client, i));
+  co_await RunTogether(client, std::move(repeats));
 }
 
 std::string Workload::DrawDataset(Random& random) const {
   if (!Has(kDatasets) || random.OneIn(3)) return "ds";
   const std::string name(kFurtherDatasets[random.OneIn(4) ? 1 : 0]);
   return metadata_.now().datasets.contains(name) || random.OneIn(8) ? name : "ds";
+}
+
+Task<void> Workload::RunTogether(Client& client, std::vector<Task<void>> tasks) {
+  size_t left = tasks.size();
+  TaskScope scope;
+  for (Task<void>& task : tasks) scope.Spawn(CountDown(std::move(task), &left));
+  while (left > 0) co_await Sleep(client.env().executor(), milliseconds(10));
 }
 
 Outset Workload::Begin(Caller caller) const {

@@ -8,6 +8,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sim/everything/features.h"
@@ -46,9 +47,6 @@ class Workload : public ClientWorkload {
     size_t node = 0;
     std::string session;
     uint64_t sequence = 0;
-    // Its last commit in the session, which it may send again much later.
-    Write* committed = nullptr;
-    http::Request commit;
     // Its copy of what `follower` sees, as of `cursor`.
     Caller follower;
     std::string cursor;
@@ -62,6 +60,7 @@ class Workload : public ClientWorkload {
   bool Has(Feature feature) const { return options_.features[feature]; }
   Memory& MemoryOf(const Client& client) { return memories_[client.index()]; }
   std::string DrawDataset(Random& random) const;
+  static Task<void> RunTogether(Client& client, std::vector<Task<void>> tasks);
   Outset Begin(Caller caller) const;
   Outset DrawStart(Random& random) const;
   // `target` may have a query string.
@@ -84,7 +83,8 @@ class Workload : public ClientWorkload {
   Task<void> WriteBurst(Client& client);
   Task<void> ChangeShapes(Client& client);
   Task<void> Transact(Client& client);
-  Task<void> RepeatCommit(Client& client);
+  Task<void> RepeatSomeCommit(Client& client);
+  Task<void> RepeatCommit(Client& client, size_t index);
   std::string DrawWritableGraph(const Caller& caller, Random& random) const;
   Task<void> SendUpdate(Client& client, Outset start, Update update, bool may_use_session);
   // Adds the headers of the client's session, if it has one or can open one. Returns true if so.
@@ -110,6 +110,7 @@ class Workload : public ClientWorkload {
   Task<void> ChangeUser(Client& client);
   Task<void> ChangeDataset(Client& client);
   Task<void> ChangeEntailment(Client& client);
+  Task<void> QueryInstancesAt(Client& client, Caller caller, size_t node);
   Task<void> ChangeIndex(Client& client);
   Task<void> ChangeNamedFeed(Client& client);
   Task<void> Erase(Client& client);
@@ -136,6 +137,8 @@ class Workload : public ClientWorkload {
   // Without a login, a request in `ds` must see only the settings whose change was acknowledged.
   size_t acknowledged_settings_ = 0;
   std::vector<Timestamp> timestamps_;
+  // The acknowledged commits that were the last requests of their sessions.
+  std::vector<std::pair<const Write*, http::Request>> repeatable_commits_;
   // The acknowledged updates that have changed a graph of `ds`.
   std::map<std::string, uint64_t> changes_of_graph_;
   bool has_forced_erasure_ = false;

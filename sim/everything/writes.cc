@@ -10,11 +10,6 @@ namespace {
 // A write in a session is sent at most this often.
 constexpr int kCopiesMax = 4;
 
-Task<void> CountDown(Task<void> task, int64_t* left) {
-  co_await std::move(task);
-  --*left;
-}
-
 }  // namespace
 
 // Most draws find a graph that the caller may write now.
@@ -47,14 +42,12 @@ Task<void> Workload::WriteBurst(Client& client) {
   const Outset start = DrawStart(random);
   const std::string graph = DrawWritableGraph(start.caller, random);
   const bool counts = random.OneIn(2);
-  int64_t left = counts ? random.Between(3, 5) : random.Between(7, 11);
-  TaskScope tasks;
-  for (int64_t i = left; i > 0; --i) {
+  std::vector<Task<void>> updates;
+  for (int64_t i = counts ? random.Between(3, 5) : random.Between(7, 11); i > 0; --i) {
     Update update = counts ? Increment(graph) : DrawPlainData(graph, random);
-    tasks.Spawn(
-        CountDown(SendUpdate(client, start, std::move(update), /*may_use_session=*/false), &left));
+    updates.push_back(SendUpdate(client, start, std::move(update), /*may_use_session=*/false));
   }
-  while (left > 0) co_await Sleep(client.env().executor(), milliseconds(10));
+  return RunTogether(client, std::move(updates));
 }
 
 Task<void> Workload::SendUpdate(Client& client, Outset start, Update update, bool may_use_session) {
@@ -156,15 +149,19 @@ Task<void> Workload::Transact(Client& client) {
   const bool committed = co_await Commit(client, write, commit, in_session);
   if (committed) succeeded_.set(kTransactions);
   if (!committed || !in_session) co_return;
-  MemoryOf(client).committed = &write;
-  MemoryOf(client).commit = std::move(commit);
+  repeatable_commits_.emplace_back(&write, std::move(commit));
+  MemoryOf(client).session.clear();
+}
+
+Task<void> Workload::RepeatSomeCommit(Client& client) {
+  if (repeatable_commits_.empty()) return WriteOnce(client);
+  return RepeatCommit(client, client.random().Below(repeatable_commits_.size()));
 }
 
 // The transaction's node may have restarted since, so that only the session knows the outcome.
-Task<void> Workload::RepeatCommit(Client& client) {
-  const Write* const write = MemoryOf(client).committed;
-  if (write == nullptr) co_return co_await WriteOnce(client);
-  const Answer again = co_await Send(client, MemoryOf(client).commit);
+Task<void> Workload::RepeatCommit(Client& client, size_t index) {
+  const Write* const write = repeatable_commits_[index].first;
+  const Answer again = co_await Send(client, repeatable_commits_[index].second);
   if (again.ok()) co_return Fail(judge_.Acknowledge(*write, TimestampIn(again)));
   if (again.status == 409 || again.status == 422)
     Fail(Internal("session answers: a committed transaction is reported as refused: ", again.body));
