@@ -156,6 +156,13 @@ Status ReadRedacted(const json& flag, PartitionPlan* plan) {
   return OkStatus();
 }
 
+// A callback of the parser could do this too, but takes quadratic time for an array of objects.
+void KeepLevels(int levels, json* value) {
+  if (!value->is_structured()) return;
+  if (levels == 1) value->clear();
+  for (json& inner : *value) KeepLevels(levels - 1, &inner);
+}
+
 json JsonOfPlanText(std::string_view text) {
   uint64_t number = 0;
   const bool has_number = absl::SimpleAtoi(Absl(text.substr(text.find(':') + 1)), &number);
@@ -163,10 +170,9 @@ json JsonOfPlanText(std::string_view text) {
   if (text.starts_with("prefix:") && has_number) return {{"by", "prefix"}, {"segments", number}};
   if (text.starts_with("predicate:") && has_number)
     return {{"by", "predicate"}, {"families", number}};
-  const auto is_shallow = [](int depth, json::parse_event_t, json&) {
-    return depth < kPlanDepthMax;
-  };
-  return json::parse(text, is_shallow, /*allow_exceptions=*/false);
+  json fields = json::parse(text, nullptr, /*allow_exceptions=*/false);
+  KeepLevels(kPlanDepthMax, &fields);
+  return fields;
 }
 
 }  // namespace

@@ -3,8 +3,9 @@
 
     bodies_test.py QUADRAFT [--bytes N] [--late SECONDS] [--only TEXT] [--every N] [FLAG OF THE NODE...]
 
-The node may allocate 2 GB. It must answer every request without an internal error, and /livez after
-each. With --late, which needs an idle machine, an answer may come only so long after its deadline.
+The node may occupy 2 GB, as in a container of that size. It must answer every request without an
+internal error, and /livez after each. With --late, which needs an idle machine, an answer may come
+only so long after its deadline.
 """
 
 import argparse
@@ -22,7 +23,9 @@ import urllib.parse
 sys.path.append(str(pathlib.Path(__file__).parents[1] / "bench"))
 from real_cluster import HOST, UPDATE_HEADERS, Cluster, require, run_checks, say  # noqa: E402
 
-MEMORY_CAP = 2 << 30
+RESIDENT_CAP = 2 << 30
+# This limit protects the machine. It also counts the freed pages of every arena of the allocator.
+MAPPED_CAP = 6 << 30
 TIMEOUT_SECONDS = 1
 LONG = "urn:" + "x" * 100_000 + "/"
 RDF = 'xmlns:r="http://www.w3.org/1999/02/22-rdf-syntax-ns#"'
@@ -146,8 +149,15 @@ def send(cluster, method, target, media_type, body):
 def start(stack, options, flags):
     cluster = Cluster(stack, options.program, 1)
     cluster.found(1, "--query-memory-mb", "128", "--queries-memory-mb", "256", *flags)
-    resource.prlimit(cluster.processes[1].pid, resource.RLIMIT_DATA, (MEMORY_CAP, MEMORY_CAP))
+    resource.prlimit(cluster.processes[1].pid, resource.RLIMIT_DATA, (MAPPED_CAP, MAPPED_CAP))
     return cluster
+
+
+def check_memory(cluster):
+    status = pathlib.Path(f"/proc/{cluster.processes[1].pid}/status").read_text()
+    peak = int(re.search(r"VmHWM:\s*(\d+)", status)[1]) << 10
+    if peak > RESIDENT_CAP:
+        raise MemoryError(f"the node has occupied {peak >> 20} MB")
 
 
 def main():
@@ -175,9 +185,10 @@ def main():
                     status, text = send(cluster, method, target, media_type, body)
                     late = time.monotonic() - began - TIMEOUT_SECONDS
                     cluster.text(1, "GET", "/livez")
+                    check_memory(cluster)
                     if status < 300 or status == 504:
                         cluster.call(1, "POST", "/update", "DROP ALL", UPDATE_HEADERS)
-                except (OSError, http.client.HTTPException) as error:
+                except (OSError, MemoryError, http.client.HTTPException) as error:
                     status, text, late = 500, f"{error!r}; {cluster.log(1).read_text()[-100:]!r}", 0
                     cluster.kill(1)
                     cluster = start(stack, options, flags)
