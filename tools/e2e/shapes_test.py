@@ -188,6 +188,8 @@ def check_rights(cluster):
     as_root = {"Authorization": basic_login(f"root:{password.read_text()}")}
     must(cluster, "DROP GRAPH root:", as_root)
     must(cluster, f"INSERT DATA {{ {INVALID} GRAPH :shapes {{ {SHAPES} }} }}")
+    expect(update(cluster, "INSERT DATA { GRAPH root: { :own sh:shapesGraph :shapes } }").status, 403)
+    cluster.text(1, "POST", "/users/writer/grants", "allow manage graph urn:e:shapes", as_root)
     expect(update(cluster, "INSERT DATA { GRAPH root: { :other sh:shapesGraph :shapes } }").status, 403)
     must(cluster, "INSERT DATA { GRAPH root: { :own sh:shapesGraph :shapes } }")
     refused(update(cluster, f"INSERT DATA {{ GRAPH :own {{ {INVALID} }} }}"))
