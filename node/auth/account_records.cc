@@ -51,7 +51,7 @@ StatusOr<std::vector<txn::RecordChange>> AccountRecords::WriteBack(
   const txn::RecordTable& all = this->all();
   std::vector<txn::RecordChange> changes = {
       {record, after ? std::optional(after->Encode()) : std::nullopt, all.FingerprintOf(record)}};
-  // A token names its user, so it must not outlive that user. An earlier release, or a race with the
+  // A token names its user, so it must not outlive the user. An earlier release, or a race with the
   // removal, may have left one behind, which therefore also goes when the name is used again.
   if (record.starts_with(auth::kUserRecords) && before.has_value() != after.has_value() &&
       !QR_MUTANT("token-outlives-user")) {

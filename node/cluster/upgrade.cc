@@ -202,7 +202,9 @@ Task<Status> Upgrade::Finalize(MonotonicTime deadline) {
   std::vector<txn::RecordChange> changes = FinalizingChanges(env_, shard_.state());
   // With one shard, earlier releases gave each update its own index, and clients may rely on that.
   const std::string batching = StrCat(kSettingRecords, "batch-updates");
-  if (!shards_.stamped() && FormatsIn(shard_.state(), before_) < kFormatsWithApplications &&
+  const bool logs_all_updates = std::ranges::all_of(
+      shards_.all(), [this](const Shards::Part& part) { return part.shard.get() == &shard_; });
+  if (logs_all_updates && FormatsIn(shard_.state(), before_) < kFormatsWithApplications &&
       !IsEmpty() && shard_.state().records().Find(batching) == nullptr)
     changes.push_back({batching, EncodeSettingValue({"false"})});
   co_return co_await records_.Change(std::move(changes), deadline);

@@ -169,7 +169,7 @@ Task<Status> LiveQuery::Refresh() {
       writer_.notes().rows = answer_->rows.size();
       if (!begun()) {
         BeginEventStream();
-        // The id only makes a browser say that it reconnects. It goes before the event's empty line.
+        // The id only makes a browser say that it reconnects. It precedes the event's empty line.
         outcome->event.insert(outcome->event.size() - 1, "id: live\n");
       }
       // A delta also has the rows that went, which are older.

@@ -42,7 +42,7 @@ class LiveQuery : public Consumer {
 
   Task<Status> Run() override;
   void End(const Status& why) override;
-  // Returns true if the dataset was created anew, or the query's settings have changed, since Adopt.
+  // Returns true if the dataset was recreated, or the query's settings have changed, since Adopt.
   bool IsOutdated() const;
   // Subscribes to what the query reads in the present dataset, and moves to the present.
   Task<Status> Adopt();

@@ -49,7 +49,7 @@ bool IsCommitWith(bool OptimisticCommit::* flag, const PendingUpdate& update) {
   return optimistic != nullptr && optimistic->commit.*flag;
 }
 
-// Returns true if a write to the shapes graph does not turn shapes on. An upgraded cluster keeps the
+// Returns true if a write to the shapes graph does not enable shapes. An upgraded cluster keeps the
 // rules of its earlier release until the finalization. One that names no formats may be new.
 bool IsOrdinaryGraph(const SchemaCache::Parts& parts) {
   const Shard& system = parts.shards.system();

@@ -75,7 +75,7 @@ struct PendingUpdate {
     Timestamp aborted_at;
   } shapes = {};
 
-  // If this is set, the update must begin anew as this request, because the settings that it follows
+  // If this is set, the update must restart as this request, because the settings that it follows
   // are not those that its sender knew.
   std::shared_ptr<const proto::MutationRequest> restated = nullptr;
 

@@ -27,12 +27,12 @@ Status ExplainDialectRefusal(const proto::MutationRequest& request, NodeId leade
 // The higher bits have the values for which the request's dialect was made.
 inline constexpr uint32_t kDefaultRegime = 1, kDefaultUnion = 2;
 
-// Sets the parts of `dialect` that `defaults` names from the settings of the dataset of `by`, as this
+// Sets the parts of `dialect` that `defaults` names from the settings of `by`'s dataset, as this
 // node knows them now. Returns `defaults` with those values.
 uint32_t ApplyDefaults(uint32_t defaults, LiveSettings& settings, Access& access,
                        const PrincipalPtr& by, sparql::Dialect* dialect);
 
-// Returns `request` with the dialect that this node's settings give, or null if it has that already.
+// Returns `request` with the dialect that this node's settings give, or null if it is the same.
 // The node that received the update may be a witness, or may have been behind.
 std::shared_ptr<const proto::MutationRequest> WithPresentDefaults(
     const proto::MutationRequest& request, LiveSettings& settings, Access& access);

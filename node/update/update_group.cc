@@ -25,7 +25,7 @@ bool NeedsValidation(const txn::WriteSet& writes, const sparql::shacl::Schema* s
                            : schema->IsConcernedBy(writes, std::nullopt);
 }
 
-// `written` says of each quad whether the group inserts it. Returns false if `writes` contradict it.
+// `written` says of each quad whether the group inserts it. Returns false if `writes` disagree.
 bool AddUnlessUndoing(const txn::WriteSet& writes, std::map<rdf::Quad, bool>* written) {
   bool agrees = true;
   for (const rdf::Quad& quad : writes.inserts) agrees &= written->emplace(quad, true).first->second;

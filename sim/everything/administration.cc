@@ -101,6 +101,7 @@ Task<void> Workload::ChangeEntailment(Client& client) {
   }
   // Some node may not have applied the change yet.
   std::vector<Task<void>> queries;
+  queries.reserve(addresses_.size());
   for (size_t node = 0; node < addresses_.size(); ++node)
     queries.push_back(QueryInstancesAt(client, admin, node));
   co_await RunTogether(client, std::move(queries));

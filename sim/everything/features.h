@@ -1,4 +1,4 @@
-// The features that a run of `everything` can draw, and the count of the pairs that a swarm has seen
+// The features that a run of `everything` can draw, and the count of pairs that a swarm has seen
 // succeed in one run.
 #ifndef QUADRAFT_SIM_EVERYTHING_FEATURES_H_
 #define QUADRAFT_SIM_EVERYTHING_FEATURES_H_

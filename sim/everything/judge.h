@@ -3,7 +3,7 @@
 // A read is judged when it ends. The versions are judged after the run, in the order of their
 // timestamps, which is not always the order of their commits:
 //
-// 1. A version with marks equals its updates in some order, each with its own rights and counts. The
+// 1. A version with marks equals its updates in some order, each with its rights and counts. The
 //    reads of a transaction still hold just before it.
 // 2. No update undoes another in the same version while something follows the changes.
 // 3. Any other version is a step of a saga, an erasure, an expiry, or sweeps a dropped dataset.

@@ -52,7 +52,7 @@ class Standpoint {
   // Returns an empty text if `answer` is right, and otherwise what is wrong.
   std::string Contradiction(const Text& query, const oracle::Dataset& stored,
                             const oracle::Answer& answer) const;
-  // Returns all stored quads after the update, which writes only to graphs that the caller can read.
+  // Returns all stored quads after the update, which writes only graphs that the caller can read.
   oracle::Dataset After(const Text& update, oracle::Dataset stored) const;
 
  private:

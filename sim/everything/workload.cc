@@ -114,6 +114,7 @@ Task<void> Workload::FinalReads(Client& client) {
     Fail(done);
   }
   std::vector<Task<void>> repeats;
+  repeats.reserve(repeatable_commits_.size());
   for (size_t i = 0; i < repeatable_commits_.size(); ++i)
     repeats.push_back(RepeatCommit(client, i));
   co_await RunTogether(client, std::move(repeats));

@@ -1,4 +1,4 @@
-// The clients of `everything`. Each operation draws a user, a dataset and one of the run's features.
+// The clients of `everything`. Each operation draws a user, a dataset and a feature of the run.
 // workload.cc has the table of operations, and writes.cc, reads.cc and administration.cc have its
 // rows.
 #ifndef QUADRAFT_SIM_EVERYTHING_WORKLOAD_H_
