@@ -200,7 +200,12 @@ Status Run::FailoverRound(int round) {
                                              .first_value = round * WorkloadOptions::kValuesMax});
   workload.Start();
   std::this_thread::sleep_for(milliseconds(700));
-  const std::optional<int> leader = cluster_->Leader();
+  // A healthy group has no leader while it hands the leadership over, as it does after the faults
+  // to spread the leaders again. That must not take longer than a failover.
+  const auto led_by = RealClock::now() + options_.failover_max;
+  std::optional<int> leader = cluster_->Leader();
+  for (; !leader && RealClock::now() < led_by; leader = cluster_->Leader())
+    std::this_thread::sleep_for(kFailoverPoll);
   if (!leader) return DeadlineExceeded("no leader in a healthy cluster");
   cluster_->Kill(*leader);
   workload.ArmFirstAck();
