@@ -260,7 +260,10 @@ Timestamp Participant::Next(const TransactionTable& state, Timestamp grant) cons
   // order of the log decides between them.
   Timestamp given = std::max(state.summary().last,
                              QR_MUTANT("timestamp-ignores-proposals") ? Timestamp{} : given_);
-  if (QR_MUTANT("timestamp-above-the-last")) given = given.Next();
+  // An earlier write of the same quads has a timestamp of at most `grant`. The store keeps only the
+  // net effect of a timestamp, so sharing it would hide that write from feeds and triggers.
+  const bool steps_up = given == grant && !QR_MUTANT("rivals-share-timestamp");
+  if (steps_up || QR_MUTANT("timestamp-above-the-last")) given = given.Next();
   const Timestamp above_readers =
       QR_MUTANT("timestamp-at-read-floor") ? read_floor_ : read_floor_.Next();
   return std::max({grant, base_, above_readers, given});

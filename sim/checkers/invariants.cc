@@ -177,8 +177,9 @@ constexpr InvariantRow kRows[] = {
      "an update of a mergeable graph is done as its client was told, and writes no ordinary graph",
      "every transaction, in scenario sites", "sim/sites/site_life.cc"},
     {"shared commits",
-     "no update undoes another in the same commit while a trigger, a ledger or a named feed exists",
-     "at the end, in scenario everything", "sim/everything/judge.cc"},
+     "no commit undoes another with the same timestamp, and no update undoes another in the same "
+     "commit while a trigger, a ledger or a named feed exists",
+     "every commit, and at the end in scenario everything", "sim/everything/judge.cc"},
     {"audit records", "a report without gaps has every acknowledged change of its graph",
      "at the end, in scenario everything", "sim/everything/administration.cc"},
     {"progress",

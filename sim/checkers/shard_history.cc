@@ -227,6 +227,16 @@ Status ShardHistory::Commit(LogIndex place, const std::vector<std::string_view>&
   });
   Entry& done = versions_[place];
   Do(all, &done);
+  const LogIndex last = LastVersionAt(TimestampOf(place));
+  for (auto other = versions_.lower_bound(LogIndex(TimestampOf(place).value() << kPlaceBits));
+       other != versions_.end() && other->first <= last; ++other) {
+    const auto meet = [](const auto& a, const auto& b) {
+      return std::ranges::find_first_of(a, b) != a.end();
+    };
+    if (other->first != place &&
+        (meet(done.erased, other->second.inserted) || meet(done.inserted, other->second.erased)))
+      return Internal("shared commits: one commit undoes another at ", TimestampOf(place));
+  }
   // A version with exactly one mark is one update, whose answer must have its counts.
   if (shareable && done.marks.size() != 1)
     shareable_[place] = all.inserts.size() + all.deletes.size();
