@@ -1,13 +1,16 @@
 #include "node/compliance/reports.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
+#include "absl/strings/numbers.h"
 #include "core/audit/chain.h"
 #include "core/base/mutant.h"
 #include "node/base/parallel_steps.h"
 #include "node/base/service.h"
+#include "node/cluster/departures.h"
 #include "node/compliance/log_scan.h"
 
 namespace quadraft::node {
@@ -141,15 +144,24 @@ void AuditReports::AddFormerMembers(const std::vector<NodeId>& members, Survey& 
   const txn::RecordTable::Records& records = context_.records().records();
   const std::string oldest =
       audit::TimeText(WallTime{survey.question.since_us() - kUnsignedTail / microseconds(1)});
+  static_assert(kDepartureAgeMax < kUnsignedTail);
+  std::set<NodeId> former;
   for (auto record = records.lower_bound(kAuditHeadRecords);
        record != records.end() && record->first.starts_with(kAuditHeadRecords); ++record) {
-    const auto has_record = [&record](NodeId member) {
-      return record->first == StrCat(kAuditHeadRecords, member);
-    };
-    if (std::ranges::any_of(members, has_record)) continue;
     const StatusOr<audit::Head> head = audit::Head::Parse(record->second);
-    if (!head.ok() || head->time < oldest) continue;
-    survey.sum.AddGap(head->node,
+    if (head.ok() && head->time >= oldest) former.insert(head->node);
+  }
+  // A node has no recent head if it left within its first minute, or ran without an audit log.
+  for (auto record = records.lower_bound(kDepartureRecords);
+       record != records.end() && record->first.starts_with(kDepartureRecords); ++record) {
+    uint32_t node = 0;
+    if (record->second >= oldest &&
+        absl::SimpleAtoi(record->first.substr(kDepartureRecords.size()), &node))
+      former.insert(NodeId(node));
+  }
+  for (const NodeId member : members) former.erase(member);
+  for (const NodeId node : former) {
+    survey.sum.AddGap(node,
                       "it has left the cluster; `quadraft audit show` reads the log in its folder");
   }
 }

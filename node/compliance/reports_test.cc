@@ -4,6 +4,7 @@
 #include <map>
 
 #include "node/testing/compliance_bed.h"
+#include "node/testing/elastic_cluster.h"
 #include "node/testing/feed_clients.h"
 
 namespace quadraft::node {
@@ -104,6 +105,21 @@ TEST(AuditReportsTest, NamesThePeriodsInWhichANodeDidNotRecord) {
   EXPECT_EQ(ComplianceBed::GapsIn(bed.Report("urn:a", "&since=1970-01-02&only=changes")),
             off + off);
   EXPECT_EQ(ComplianceBed::GapsIn(bed.Report("urn:a", "&since=" + bed.In(0))), "");
+}
+
+TEST(AuditReportsTest, NamesANodeThatLeftBeforeItsFirstHead) {
+  ElasticCluster cluster(/*seed=*/4, {});
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  cluster.world().RunFor(seconds(2));
+  ASSERT_EQ(cluster.Ask(NodeId{2}, "POST", "/nodes/1/decommission").status, 200);
+  cluster.world().RunFor(seconds(30));
+  const auto gaps_since = [&cluster](const std::string& day) {
+    const http::Response report =
+        cluster.Ask(NodeId{2}, "GET", "/audit/report", "graph=urn:a&since=" + day);
+    return ComplianceBed::GapsIn(nlohmann::json::parse(report.body));
+  };
+  EXPECT_TRUE(gaps_since("1970-01-02").starts_with("1: it has left the cluster"));
+  EXPECT_FALSE(gaps_since("2100-01-01").starts_with("1:"));
 }
 
 TEST(AuditReportsTest, AnAlteredLogIsAGapAndRaisesItsGauge) {

@@ -5,8 +5,10 @@
 #include <iterator>
 #include <vector>
 
+#include "core/audit/record.h"
 #include "core/env/executor.h"
 #include "core/placement/hot_spots.h"
+#include "node/cluster/departures.h"
 #include "node/placement/retired_nodes.h"
 
 namespace quadraft::node {
@@ -40,6 +42,19 @@ void EncodeShardsHealth(const ShardsHealth& health, proto::PlacementTotals* tota
     if (totals->first_under_replicated_shards_size() == kUnderReplicatedNamedMax) break;
     totals->add_first_under_replicated_shards(shard.value());
   }
+}
+
+// Returns the records that are still to be written before `node` leaves the cluster.
+std::vector<txn::RecordChange> ChangesBeforeLeaving(const txn::RecordTable& records, NodeId node,
+                                                    WallTime now) {
+  std::vector<txn::RecordChange> changes;
+  if (!IsRetired(records, node)) changes.push_back(Retirement(records, node));
+  const std::string name = StrCat(kDepartureRecords, node);
+  const std::string* const left = records.Find(name);
+  const WallTime oldest{now.unix_us - kDepartureAgeMax / microseconds(1)};
+  if (left == nullptr || *left < audit::TimeText(oldest))
+    changes.push_back({name, audit::TimeText(now), std::nullopt});
+  return changes;
 }
 
 }  // namespace
@@ -262,8 +277,9 @@ Task<Status> Balancer::TendSystemGroup() {
   raft::ConfigurationChange change;
   if (const NodeId node = EmptiedNode(); node != NodeId()) {
     // The node may be recommissioned during this wait, so a later round removes it.
-    if (!IsRetired(context_.records(), node)) {
-      const std::vector<txn::RecordChange> retire(1, Retirement(context_.records(), node));
+    const std::vector<txn::RecordChange> retire =
+        ChangesBeforeLeaving(context_.records(), node, context_.env.clock().WallNow());
+    if (!retire.empty()) {
       const MonotonicTime deadline = context_.Now() + PlacementContext::kCallTimeout;
       co_return co_await context_.metadata.ChangeAsLeader(retire, deadline);
     }
