@@ -209,16 +209,17 @@ Task<Status> CreateAndFillDataset(Env& env, const store::GraphState& state,
   SelectDataset(options.new_name);
   DatasetFiller filler(env, request, options, outline, result);
   const Status filled = co_await filler.Run(state);
-  if (result->quads == 0) co_return filled;
+  // After a failure, parts may have been stored that were never acknowledged.
+  if (filled.ok() && result->quads == 0) co_return filled;
   // The erasure list belongs to no dataset.
   SelectDataset("");
   const Status current = co_await CheckNoErasureSince(env, request.target_erasures, options,
                                                       seconds(request.common.timeout_s));
   if (current.ok()) co_return filled;
   co_return Annotate(
-      current,
-      StrCat("the dataset ", options.new_name, " may hold erased data: run `quadraft dataset drop ",
-             options.new_name, " --yes` and `quadraft compact --erase`, and repeat the restore"));
+      current, StrCat(filled.ok() ? "" : Message(filled) + "; ", "the dataset ", options.new_name,
+                      " may hold erased data: run `quadraft dataset drop ", options.new_name,
+                      " --yes` and `quadraft compact --erase`, and repeat the restore"));
 }
 
 }  // namespace
