@@ -20,6 +20,7 @@ void Node::MakePrivacy() {
                            .holds = *holds_,
                            .compaction = *compaction_,
                            .sagas = *sagas_,
+                           .settings = *live_settings_,
                            .audit = audit_ == nullptr ? nullptr : &audit_->log()};
   privacy_ = AddService<Privacy>(parts);
   handlers_->Add<PrivacyHandler>(

@@ -6,11 +6,15 @@
 #include <set>
 #include <utility>
 
+#include "core/rdf/dataset_graph.h"
+
 namespace quadraft::privacy {
 namespace {
 
 constexpr std::array<std::string_view, 3> kErasureKindNames = {"subject", "graph", "expiry"};
-constexpr std::string_view kListHead = "quadraft erasures ", kListVersion = "1\n";
+constexpr std::string_view kListHead = "quadraft erasures ";
+// Release 0c236bb1 reads only the first of these.
+constexpr std::string_view kPlainVersion = "1\n", kVersionWithDatasets = "2\n";
 constexpr std::string_view kListEnd = "end ";
 constexpr size_t kHalfHashDigits = 16, kHashDigits = 2 * kHalfHashDigits;
 
@@ -35,7 +39,18 @@ crypto::Key LenientKey(std::string_view hex) {
   return crypto::Key::FromBytes(bytes).value_or(crypto::Key());
 }
 
+std::string_view VersionOf(const ErasureList& list) {
+  const auto is_limited = [](const Erasure& erasure) { return erasure.dataset.has_value(); };
+  return std::ranges::any_of(list, is_limited) ? kVersionWithDatasets : kPlainVersion;
+}
+
 }  // namespace
+
+DatasetLimit LimitOf(const Erasure& erasure) {
+  if (erasure.kind == ErasureKind::kExpiry || !erasure.only_in.empty())
+    return ErasedDataset{.name = std::string(rdf::kFirstDataset)};
+  return erasure.dataset;
+}
 
 std::string_view NameOf(ErasureKind kind) { return kErasureKindNames[static_cast<size_t>(kind)]; }
 
@@ -58,8 +73,10 @@ std::optional<Hash128> HashOfHex(std::string_view hex) {
 }
 
 std::string EncodeErasure(const Erasure& erasure) {
+  const std::string limit =
+      erasure.dataset ? StrCat("/", erasure.dataset->name, ":", erasure.dataset->id) : "";
   std::string line = StrCat(erasure.number, " ", erasure.id.ToHex(), " ", NameOf(erasure.kind),
-                            erasure.only_in.empty() ? "" : "@", erasure.only_in, " ",
+                            limit, erasure.only_in.empty() ? "" : "@", erasure.only_in, " ",
                             HexEncode(erasure.key.bytes()), " ", erasure.cluster, " ", erasure.at,
                             " ", erasure.unix_ms, " ", erasure.quads);
   for (const Hash128& term : erasure.terms) StrAppend(&line, " ", term.ToHex());
@@ -73,7 +90,10 @@ StatusOr<Erasure> DecodeErasure(std::string_view line) {
   erasure.number = LenientNumber(field());
   erasure.id = HashOfHex(field()).value_or(Hash128());
   std::string_view scope = field();
-  const auto kind = std::ranges::find(kErasureKindNames, TakeUpTo('@', &scope));
+  std::string_view limit = TakeUpTo('@', &scope);
+  const auto kind = std::ranges::find(kErasureKindNames, TakeUpTo('/', &limit));
+  if (const std::string_view name = TakeUpTo(':', &limit); !name.empty())
+    erasure.dataset = ErasedDataset{std::string(name), std::string(limit)};
   erasure.only_in = scope;
   if (kind != kErasureKindNames.end())
     erasure.kind = static_cast<ErasureKind>(kind - kErasureKindNames.begin());
@@ -90,7 +110,7 @@ StatusOr<Erasure> DecodeErasure(std::string_view line) {
 }
 
 std::string EncodeErasureList(const ErasureList& list) {
-  std::string text = StrCat(kListHead, kListVersion);
+  std::string text = StrCat(kListHead, VersionOf(list));
   for (const Erasure& erasure : list) StrAppend(&text, EncodeErasure(erasure), "\n");
   return StrCat(text, kListEnd, Fingerprint(text).ToHex(), "\n");
 }
@@ -102,13 +122,15 @@ StatusOr<ErasureList> DecodeErasureList(std::string_view text) {
       !rest.starts_with(kListHead) || !rest.ends_with('\n'))
     return DataLoss("the erasure list is cut short, or does not match its checksum");
   rest.remove_prefix(kListHead.size());
-  if (!rest.starts_with(kListVersion))
+  const std::string_view version = rest.substr(0, kPlainVersion.size());
+  if (version != kPlainVersion && version != kVersionWithDatasets)
     return Unimplemented("a later program has written the erasure list, so use that program");
-  rest.remove_prefix(kListVersion.size());
+  rest.remove_prefix(version.size());
   ErasureList list;
   while (!rest.empty()) {
     QR_ASSIGN_OR_RETURN(list.emplace_back(), DecodeErasure(TakeUpTo('\n', &rest)));
   }
+  if (version != VersionOf(list)) return DataLoss("the erasure list has the wrong version");
   return list;
 }
 

@@ -9,6 +9,9 @@
 //   end CHECKSUM
 //
 // KIND is followed by "@" and the id of a mergeable graph if the erasure concerns only that graph.
+// It is followed by "/NAME:ID" if the erasure is limited to that dataset, and a list with such an
+// entry has the version 2.
+//
 // A hash is the first 16 bytes of HMAC-SHA256 over the term's encoding. Each entry has its key, so
 // any two lists can be united, although all entries of a cluster normally share one key.
 #ifndef QUADRAFT_CORE_PRIVACY_ERASURE_LIST_H_
@@ -35,6 +38,17 @@ namespace quadraft::privacy {
 enum class ErasureKind : uint8_t { kSubject, kGraph, kExpiry };
 std::string_view NameOf(ErasureKind kind);
 
+// The dataset to which an erasure is limited. Its id is empty for `ds`.
+struct ErasedDataset {
+  std::string name, id;
+  friend auto operator<=>(const ErasedDataset&, const ErasedDataset&) = default;
+};
+// Without a value, an erasure covers all datasets.
+using DatasetLimit = std::optional<ErasedDataset>;
+
+// Only the first dataset has sagas, ledgers, expiry rules and mergeable graphs.
+inline bool CoversFirstDataset(const DatasetLimit& limit) { return !limit || limit->id.empty(); }
+
 struct Erasure {
   // This is the position in one cluster's list, from 1. A restore may give an entry another.
   uint64_t number = 0;
@@ -54,9 +68,13 @@ struct Erasure {
   // (core/merge/dot.h), and its hashes may be those of several IRIs. Other erasures leave this
   // empty.
   std::string only_in = {};
+  // The limit that the client has asked for. LimitOf also knows those that are implied.
+  DatasetLimit dataset = std::nullopt;
   friend bool operator==(const Erasure&, const Erasure&) = default;
 };
 using ErasureList = std::vector<Erasure>;
+
+DatasetLimit LimitOf(const Erasure& erasure);
 
 Hash128 KeyedHashOfTerm(const crypto::Key& key, const rdf::Term& term);
 // Reads the result of Hash128::ToHex.

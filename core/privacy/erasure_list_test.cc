@@ -35,8 +35,18 @@ TEST(ErasureListTest, ReadsBackAndNoticesEveryChangedOrMissingByte) {
   }
 }
 
+TEST(ErasureListTest, OnlyAListWithALimitedErasureHasTheSecondVersion) {
+  ErasureList list = {ErasureOfIri(1, "urn:alice", ErasureKind::kSubject)};
+  EXPECT_TRUE(EncodeErasureList(list).starts_with("quadraft erasures 1\n"));
+  for (const ErasedDataset& dataset : {ErasedDataset{"ds", ""}, {"books", "00112233445566ff"}}) {
+    list[0].dataset = dataset;
+    EXPECT_TRUE(EncodeErasureList(list).starts_with("quadraft erasures 2\n"));
+    EXPECT_EQ(DecodeErasureList(EncodeErasureList(list)).value_or(ErasureList()), list);
+  }
+}
+
 TEST(ErasureListTest, RefusesALaterVersion) {
-  const std::string head = "quadraft erasures 2\n";
+  const std::string head = "quadraft erasures 3\n";
   const std::string text = StrCat(head, "end ", Fingerprint(head).ToHex(), "\n");
   EXPECT_TRUE(absl::IsUnimplemented(DecodeErasureList(text).status()));
 }

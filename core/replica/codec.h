@@ -50,7 +50,8 @@ inline constexpr int kBatchMessagesMax = 1 << 20;
 //   13 long proposals whose place in the log comes after others that were proposed later (Place::kWhenReady),
 //   14 records that are no quads in the log (core/txn/records.h),
 //   15 elastic clusters: groups that come and go, more than 31 learners, compressed snapshot chunks,
-//   16 fragments that know numbers and years of any length, and redacted partition plans.
+//   16 fragments that know numbers and years of any length, and redacted partition plans,
+//   17 erasures that are limited to one dataset.
 // An entry whose payload is compressed has a kind that an older node does not know, and drops with
 // the message: a node that was set back to an older program is not harmed before it has said so.
 // A node may be held back to an older one until all are upgraded (Options::wire_version): it then
@@ -72,7 +73,8 @@ inline constexpr uint32_t kWireVersionRecords = 14;
 inline constexpr uint32_t kWireVersionElastic = 15;
 inline constexpr uint32_t kWireVersionWideNumbers = 16;
 inline constexpr uint32_t kWireVersionRedactedPlans = 16;
-inline constexpr uint32_t kWireVersion = 16;
+inline constexpr uint32_t kWireVersionDatasetErasures = 17;
+inline constexpr uint32_t kWireVersion = 17;
 // The version of the first release, whose formats a cluster writes until it is finalized.
 inline constexpr uint32_t kWireVersionReleased = 12;
 // Added to the kind of an entry whose payload is compressed.

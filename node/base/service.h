@@ -32,8 +32,9 @@ namespace quadraft::node {
 inline constexpr uint32_t kFormatsWithApplications = 16;
 
 // Returns FailedPrecondition if a cluster with `formats` cannot offer `feature` yet.
-inline Status CheckApplicationFormats(uint32_t formats, std::string_view feature) {
-  if (formats >= kFormatsWithApplications) return OkStatus();
+inline Status CheckApplicationFormats(uint32_t formats, std::string_view feature,
+                                      uint32_t needed = kFormatsWithApplications) {
+  if (formats >= needed) return OkStatus();
   return FailedPrecondition("nothing was done: this cluster offers ", feature,
                             " only after its upgrade has been finalized; run `quadraft upgrade "
                             "finalize` once every node runs this program");

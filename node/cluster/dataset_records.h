@@ -6,6 +6,7 @@
 #ifndef QUADRAFT_NODE_CLUSTER_DATASET_RECORDS_H_
 #define QUADRAFT_NODE_CLUSTER_DATASET_RECORDS_H_
 
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -58,6 +59,15 @@ void VisitRecords(const txn::RecordTable& records, std::string_view prefix, Visi
   const txn::RecordTable::Records& all = records.records();
   for (auto it = all.lower_bound(prefix); it != all.end() && it->first.starts_with(prefix); ++it)
     visit(std::string_view(it->first).substr(prefix.size()), it->second);
+}
+
+// Returns the name of each dataset by its id, including `ds`.
+inline std::map<std::string, std::string> DatasetNamesIn(const txn::RecordTable& records) {
+  std::map<std::string, std::string> names = {{"", std::string(rdf::kFirstDataset)}};
+  VisitRecords(records, kDatasetRecords, [&names](std::string_view name, const std::string& value) {
+    if (const auto record = DatasetRecord::Decode(value)) names[record->id] = name;
+  });
+  return names;
 }
 
 }  // namespace quadraft::node

@@ -14,13 +14,10 @@ namespace {
 
 // The stored name of a feed of a further dataset begins with the dataset's id.
 std::string ShownNameOfFeed(const txn::RecordTable& records, const std::string& stored) {
-  const std::string_view id = DatasetOfFeed(stored);
-  std::string shown = stored;
-  VisitRecords(records, kDatasetRecords, [&](std::string_view dataset, const std::string& value) {
-    if (!id.empty() && value.starts_with(id))
-      shown = StrCat(stored.substr(id.size() + 1), " in the dataset ", dataset);
-  });
-  return shown;
+  const std::string id(DatasetOfFeed(stored));
+  const auto names = DatasetNamesIn(records);
+  if (id.empty() || !names.contains(id)) return stored;
+  return StrCat(stored.substr(id.size() + 1), " in the dataset ", names.at(id));
 }
 
 Status FeedsHoldUpErasure(const txn::RecordTable& records, const std::vector<std::string>& names,

@@ -74,6 +74,12 @@ class PrivacyForm {
                            "as http://example.org/alice");
   }
 
+  // Returns an empty name for a request about all datasets.
+  StatusOr<std::string> Dataset() const {
+    if (!Has("dataset") || auth::CheckDatasetName(Text("dataset")).ok()) return Text("dataset");
+    return InvalidArgument("dataset must be the name of a dataset; leave it out if you mean all");
+  }
+
  private:
   std::map<std::string, std::string> fields_;
 };
@@ -83,8 +89,10 @@ http::Response PrivacyJson(std::string json) {
   return TextResponse(200, std::move(json), "application/json");
 }
 
-StatusOr<EraseRequest> DecodeEraseRequest(const http::Request& request) {
-  QR_ASSIGN_OR_RETURN(const auto query, PrivacyForm::Of(request.query, {"force", "dry-run"}));
+StatusOr<EraseRequest> DecodeEraseRequest(const http::Request& request, std::string* dataset) {
+  QR_ASSIGN_OR_RETURN(const auto query,
+                      PrivacyForm::Of(request.query, {"force", "dry-run", "dataset"}));
+  QR_ASSIGN_OR_RETURN(*dataset, query.Dataset());
   QR_ASSIGN_OR_RETURN(const auto form, PrivacyForm::Of(request.body, {"subject", "graph"}));
   if (form.Has("subject") == form.Has("graph"))
     return InvalidArgument("the body must be a form with either subject=IRI or graph=IRI");
@@ -96,8 +104,9 @@ StatusOr<EraseRequest> DecodeEraseRequest(const http::Request& request) {
   return erase;
 }
 
-StatusOr<std::string> DecodeExportedIri(const http::Request& request) {
-  QR_RETURN_IF_ERROR(PrivacyForm::Of(request.query, {}).status());
+StatusOr<std::string> DecodeExportedIri(const http::Request& request, std::string* dataset) {
+  QR_ASSIGN_OR_RETURN(const auto query, PrivacyForm::Of(request.query, {"dataset"}));
+  QR_ASSIGN_OR_RETURN(*dataset, query.Dataset());
   QR_ASSIGN_OR_RETURN(const auto form, PrivacyForm::Of(request.body, {"subject"}));
   return form.Iri("subject");
 }
@@ -172,8 +181,10 @@ Task<void> PrivacyHandler::Serve(Step step, http::Request request, http::Respons
 
 PrivacyHandler::Answer PrivacyHandler::Erase(const http::Request& request,
                                              http::ResponseWriter& writer) {
-  QR_CO_ASSIGN_OR_RETURN(EraseRequest erase, DecodeEraseRequest(request));
+  std::string dataset;
+  QR_CO_ASSIGN_OR_RETURN(EraseRequest erase, DecodeEraseRequest(request, &dataset));
   QR_CO_RETURN_IF_ERROR(parts_.access.Check(request.by, auth::kWriteData));
+  QR_CO_ASSIGN_OR_RETURN(erase.dataset, co_await parts_.privacy.store().LimitTo(dataset));
   erase.given_up = [&writer] { return writer.client_gone(); };
   const bool dry_run = erase.dry_run;
   QR_CO_ASSIGN_OR_RETURN(EraseOutcome outcome, co_await parts_.privacy.Erase(std::move(erase)));
@@ -185,8 +196,9 @@ PrivacyHandler::Answer PrivacyHandler::Erase(const http::Request& request,
     writer.notes().text = "dry run";
   } else {
     const privacy::Erasure& entry = outcome.entry;
-    writer.notes().text = StrCat("erasure ", entry.number, " of the ", privacy::NameOf(entry.kind),
-                                 " with the hash ", entry.terms.front().ToHex());
+    writer.notes().text =
+        StrCat("erasure ", entry.number, " of the ", privacy::NameOf(entry.kind), " with the hash ",
+               entry.terms.front().ToHex(), dataset.empty() ? "" : " in the dataset ", dataset);
     writer.notes().rows = outcome.quads;
     writer.notes().log_index = outcome.committed.value();
   }
@@ -209,26 +221,36 @@ PrivacyHandler::Answer PrivacyHandler::Export(const http::Request& request,
                                               http::ResponseWriter& writer) {
   // The audit log then records the request even if it records no other reads.
   writer.notes().changes = true;
-  QR_CO_ASSIGN_OR_RETURN(std::string iri, DecodeExportedIri(request));
+  std::string dataset;
+  QR_CO_ASSIGN_OR_RETURN(std::string iri, DecodeExportedIri(request, &dataset));
   QR_CO_RETURN_IF_ERROR(parts_.access.Check(request.by, auth::kReadData));
+  QR_CO_ASSIGN_OR_RETURN(const privacy::DatasetLimit limit,
+                         co_await parts_.privacy.store().LimitTo(dataset));
   // The record of the audit log says by a hash whose data was exported.
   QR_CO_RETURN_IF_ERROR(co_await parts_.privacy.store().Freshen("the export of a subject"));
   QR_CO_ASSIGN_OR_RETURN(const crypto::Key key, co_await parts_.privacy.store().EnsureKey());
   writer.notes().text = StrCat("export of the subject with the hash ",
-                               privacy::KeyedHashOfTerm(key, rdf::Term::Iri(iri)).ToHex());
+                               privacy::KeyedHashOfTerm(key, rdf::Term::Iri(iri)).ToHex(),
+                               limit ? " in the dataset " : "", dataset);
   std::function<bool()> gone = [&writer] { return writer.client_gone(); };
   Timestamp at;
-  QR_CO_ASSIGN_OR_RETURN(privacy::Selected selected,
-                         co_await parts_.privacy.Select(std::move(iri), std::move(gone), &at));
-  Access::RightsPtr rights;
-  if (request.by != nullptr) rights = parts_.access.RightsOf(*request.by);
+  QR_CO_ASSIGN_OR_RETURN(
+      privacy::Selected selected,
+      co_await parts_.privacy.Select(std::move(iri), std::move(gone), &at, limit));
+  // Each graph is judged by the grants and denials of its own dataset.
+  std::map<std::string, Access::RightsPtr, std::less<>> rights;
+  for (const auto& [id, name] : DatasetNamesIn(parts_.privacy.store().records())) {
+    if (request.by != nullptr) rights[id] = parts_.access.RightsOf(*InDataset(request.by, name));
+  }
   std::string text;
   for (rdf::Quad& quad : selected.quads) {
-    if (!MayReadGraph(rights.get(), quad.graph)) {
+    const auto held = rights.find(rdf::DatasetOfGraph(quad.graph));
+    if (held != rights.end() && !MayReadGraph(held->second.get(), rdf::OwnGraphName(quad.graph))) {
       co_return Status(absl::StatusCode::kPermissionDenied,
                        "some quads of that subject lie in graphs that this user may not read, so "
                        "the export would be incomplete");
     }
+    if (limit) quad.graph = rdf::OwnGraphName(quad.graph);
     for (rdf::Term* term : {&quad.subject, &quad.object, &quad.graph})
       rdf::MakeLabelsPortable(term);
     rdf::AppendNQuad(&text, quad);

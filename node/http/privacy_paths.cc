@@ -14,11 +14,12 @@ constexpr Path kPrivacyPaths[] = {
           .Returns("Erasures 400 412").See("privacy.md"),
       openapi::OnPost("Deletes the quads that name an IRI, and adds it to the erasure list. "
                       "POST /compact?erase=true then removes their traces.")
-          .With("force.erasure dry-run.erasure").Takes("ErasedIri")
-          .Returns("Erased 400 422 @commit").See("privacy.md")}},
+          .With("dataset.erasure force.erasure dry-run.erasure").Takes("ErasedIri")
+          .Returns("Erased 400 404 422 @commit").See("privacy.md")}},
     {"/export", "POST", auth::kAdmin, auth::kAdmin, Call<&PrivacyHandler::ExportPage>,
      "Returns the quads that the erasure of a subject would delete.", kPlain,
-     {openapi::OnPost().Takes("ExportedIri").Returns("SubjectQuads 400 412 422").See("privacy.md")}},
+     {openapi::OnPost().With("dataset.erasure").Takes("ExportedIri")
+          .Returns("SubjectQuads 400 404 412 422").See("privacy.md")}},
     {"/expiry", "GET, PUT, DELETE", auth::kAdmin, auth::kAdmin, Call<&PrivacyHandler::ExpiryPage>,
      "Keeps the rules by which graphs expire.", kPlain,
      {openapi::OnGet("Lists the rules in the order in which they are due.")
@@ -42,6 +43,8 @@ constexpr Path kPrivacyPaths[] = {
 // clang-format on
 
 constexpr openapi::Parameter kPrivacyParameters[] = {
+    {"dataset.erasure", "query", "string",
+     "Limits the request to this dataset. Without it, the request covers all."},
     {"force.erasure", "query", "boolean",
      "Erases even if unfinished sagas name the IRI, or shapes need its quads."},
     {"dry-run.erasure", "query", "boolean", "Only counts what would be deleted."},
@@ -87,7 +90,8 @@ constexpr openapi::Schema kPrivacySchemas[] = {
      "graph:string url?:string site?:string unconfirmed:integer"},
     {"Erasure", "One erasure, with the places that lack its entry and those that hold its text.",
      "number:integer kind:'subject'|'graph'|'expiry' hash:string time:string quads:integer "
-     "done:boolean nodes_done:boolean unconfirmed:string[] holding:string[] from_peer?:boolean"},
+     "done:boolean nodes_done:boolean unconfirmed:string[] holding:string[] from_peer?:boolean "
+     "dataset?:string"},
     {"BackupPlace", "A place, with the numbers of erasures that it lacks and whose text it holds.",
      "name:string foreign:boolean unconfirmed:integer holds:integer oldest_backup?:integer "
      "oldest_time?:string"},

@@ -55,7 +55,7 @@ privacy::ErasureList NextToPerform(const std::map<Hash128, privacy::Erasure>& pe
 StatusOr<privacy::Erasure> DecodeSentErasure(const std::string& line) {
   StatusOr<privacy::Erasure> entry = privacy::DecodeErasure(line);
   const bool valid = entry.ok() && entry->kind == privacy::ErasureKind::kSubject &&
-                     entry->only_in.empty() && entry->cluster == "-" &&
+                     entry->only_in.empty() && !entry->dataset && entry->cluster == "-" &&
                      entry->terms.size() <= ClusterQuads::kQuadsMax + 1;
   if (valid) return entry;
   return InvalidArgument("an erasure is malformed");

@@ -17,10 +17,10 @@ constexpr size_t kRecentTermsMax = 256;
 }  // namespace
 
 ClusterQuads::ClusterQuads(const PrivacyParts& parts, std::function<bool()> given_up,
-                           std::string_view only_in, bool only_first_dataset)
+                           std::string_view only_in, privacy::DatasetLimit limit)
     : parts_(parts),
       given_up_(std::move(given_up)),
-      copies_(parts.mutations.evaluation().dots().graphs().All(), only_in, only_first_dataset) {}
+      copies_(parts.mutations.evaluation().dots().graphs().All(), only_in, std::move(limit)) {}
 
 std::vector<rdf::Quad> ClusterQuads::Nested() const {
   std::vector<rdf::Quad> quads;
@@ -48,7 +48,8 @@ Task<Status> ClusterQuads::Visit(ChangesRequest request, std::function<Status(To
 
 Task<Status> ClusterQuads::FollowNested(ChangesRequest request) {
   std::function<Status(Toggle&)> follow = [this](Toggle& toggle) {
-    if (!privacy::NestsAny(toggle.quad, searched_) || !copies_.Translate(toggle.quad))
+    if (toggle.quad.graph == skipped_ || !privacy::NestsAny(toggle.quad, searched_) ||
+        !copies_.Translate(toggle.quad))
       return OkStatus();
     if (toggle.added) {
       nested_.insert(std::move(toggle.quad));

@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <optional>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -33,9 +34,11 @@ class ClusterQuads : public privacy::QuadSource {
   // The reads return Cancelled once `given_up` returns true. It may be null.
   // The last two arguments limit what the selection sees, as in MergeableCopies.
   ClusterQuads(const PrivacyParts& parts, std::function<bool()> given_up,
-               std::string_view only_in = {}, bool only_first_dataset = false);
+               std::string_view only_in = {}, privacy::DatasetLimit limit = std::nullopt);
 
   const MergeableCopies& copies() const { return copies_; }
+  // AddNested then keeps no quad of this graph, which the caller drops as a whole.
+  void Skip(std::optional<rdf::Term> graph) { skipped_ = std::move(graph); }
 
   // Later reads see the dataset at `at`. This must come before the first read.
   Task<Status> MoveTo(Timestamp at);
@@ -58,6 +61,7 @@ class ClusterQuads : public privacy::QuadSource {
   const PrivacyParts& parts_;
   const std::function<bool()> given_up_;
   const MergeableCopies copies_;
+  std::optional<rdf::Term> skipped_;
   Timestamp at_;
   privacy::TermSet searched_;
   // These are stored quads, among which there may be dots.

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/rdf/internal_graph.h"
+#include "node/base/service.h"
 #include "node/privacy/cluster_quads.h"
 #include "node/privacy/saga_copies.h"
 #include "node/privacy/shared_erasures.h"
@@ -32,10 +33,21 @@ std::string_view ScopeOf(const EraseRequest& request) {
   return request.repeats == nullptr ? std::string_view() : request.repeats->only_in;
 }
 
-// A repetition that finds only blank nodes drops no graph, but keeps the scope of its original.
-bool IsExpiry(const EraseRequest& request) {
-  return (request.repeats == nullptr ? request.kind : request.repeats->kind) ==
-         privacy::ErasureKind::kExpiry;
+// Returns an entry with the kind and the scope of the request. A repetition that finds only blank
+// nodes drops no graph, but keeps the scope of its original.
+privacy::Erasure OutlineOf(const EraseRequest& request) {
+  if (request.repeats == nullptr) return {.kind = request.kind, .dataset = request.dataset};
+  const privacy::Erasure& original = *request.repeats;
+  return {.kind = original.kind == privacy::ErasureKind::kExpiry ? original.kind : request.kind,
+          .only_in = original.only_in,
+          .dataset = original.dataset};
+}
+
+// Returns the stored name of the graph that the erasure drops without reading it.
+std::optional<rdf::Term> DroppedGraphOf(const EraseRequest& request) {
+  if (request.kind == privacy::ErasureKind::kSubject) return std::nullopt;
+  const privacy::DatasetLimit limit = OutlineOf(request).dataset;
+  return rdf::StoredGraph(limit ? limit->id : "", rdf::Term::Iri(request.iri));
 }
 
 }  // namespace
@@ -60,9 +72,9 @@ struct Eraser::Round {
 };
 
 Task<StatusOr<privacy::Selected>> Eraser::Select(std::string iri, std::function<bool()> given_up,
-                                                 Timestamp* at) {
+                                                 Timestamp* at, privacy::DatasetLimit limit) {
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen("the export of a subject"));
-  ClusterQuads source(store_.parts(), std::move(given_up));
+  ClusterQuads source(store_.parts(), std::move(given_up), {}, std::move(limit));
   privacy::Selected selected;
   std::function<Task<Status>(Timestamp)> select = [&](Timestamp now) -> Task<Status> {
     *at = now;
@@ -79,12 +91,21 @@ Task<StatusOr<privacy::Selected>> Eraser::Select(std::string iri, std::function<
 Task<StatusOr<EraseOutcome>> Eraser::Erase(EraseRequest request) {
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen("erasures of an IRI"));
   if (ScopeOf(request).empty()) QR_CO_RETURN_IF_ERROR(CheckNotMergeable(request.iri));
+  if (request.dataset) {
+    QR_CO_RETURN_IF_ERROR(CheckApplicationFormats(store_.parts().shards.system().formats(),
+                                                  "erasures in one dataset",
+                                                  replica::kWireVersionDatasetErasures));
+    if (request.iri.starts_with(rdf::kDatasetGraphPrefix))
+      co_return InvalidArgument("nothing was done: name the graph as its dataset does");
+  }
   EraseOutcome outcome;
   // The client's absence must not stop an erasure whose first transaction has committed.
   const auto given_up = [&] {
     return outcome.committed == Timestamp() && request.given_up != nullptr && request.given_up();
   };
-  ClusterQuads source(store_.parts(), given_up, ScopeOf(request), IsExpiry(request));
+  ClusterQuads source(store_.parts(), given_up, ScopeOf(request),
+                      privacy::LimitOf(OutlineOf(request)));
+  source.Skip(DroppedGraphOf(request));
   privacy::TermSet roots = std::move(request.found);
   if (!request.iri.empty()) roots.insert(rdf::Term::Iri(request.iri));
   for (int rounds = 0; rounds < kAttemptsMax; ++rounds) {
@@ -137,22 +158,22 @@ Task<Status> Eraser::RunRound(const EraseRequest& request, ClusterQuads& source,
 }
 
 Task<Status> Eraser::Attempt(const EraseRequest& request, ClusterQuads& source, Round* round) {
-  const bool drops = request.kind != privacy::ErasureKind::kSubject;
   OptimisticCommit commit;
   QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store_.Now());
-  const bool everywhere = ScopeOf(request).empty();
-  if (!request.iri.empty() && everywhere) QR_CO_RETURN_IF_ERROR(co_await AddRule(request, &commit));
+  const bool in_first = privacy::CoversFirstDataset(OutlineOf(request).dataset);
+  const bool in_all_of_first = in_first && ScopeOf(request).empty();
+  if (!request.iri.empty() && in_all_of_first)
+    QR_CO_RETURN_IF_ERROR(co_await AddRule(request, &commit));
 
   QR_CO_RETURN_IF_ERROR(co_await source.MoveTo(commit.snapshot));
-  std::optional<rdf::Term> dropped;
-  if (drops) dropped = rdf::Term::Iri(request.iri);
+  const std::optional<rdf::Term> dropped = DroppedGraphOf(request);
   privacy::Selection selection(round->roots, ClusterQuads::kQuadsMax, dropped);
   QR_CO_RETURN_IF_ERROR(co_await CompleteInCluster(source, &selection));
   round->selected = selection.Finish();
   const MonotonicTime until = store_.parts().env.clock().Now() + request.saga_wait;
   SagaCopies sagas(store_, round->selected.terms,
                    {.until = until, .force = request.force, .dry_run = request.dry_run});
-  if (everywhere) {
+  if (in_all_of_first) {
     QR_CO_ASSIGN_OR_RETURN(round->sagas, co_await sagas.Settle(&commit));
   }
   if (request.dry_run || request.force)
@@ -164,9 +185,9 @@ Task<Status> Eraser::Attempt(const EraseRequest& request, ClusterQuads& source, 
   commit.writes.deletes = round->selected.quads;
 
   QR_CO_RETURN_IF_ERROR(co_await AddEntry(request, round, &commit));
-  QR_CO_RETURN_IF_ERROR(co_await AddToMergeableGraphs(request, *round, &commit));
-  Task<StatusOr<Timestamp>> run = drops ? store_.CommitWithDrop(std::move(commit), request.iri)
-                                        : store_.Commit(std::move(commit));
+  if (in_first) QR_CO_RETURN_IF_ERROR(co_await AddToMergeableGraphs(request, *round, &commit));
+  Task<StatusOr<Timestamp>> run = dropped ? store_.CommitWithDrop(std::move(commit), dropped->value)
+                                          : store_.Commit(std::move(commit));
   QR_CO_ASSIGN_OR_RETURN(round->committed, co_await std::move(run));
   co_return OkStatus();
 }
@@ -177,14 +198,9 @@ Task<Status> Eraser::FindViolations(const EraseRequest& request, Round* round) {
   if (!shapes.enabled()) co_return OkStatus();
   Evaluated erasure;
   erasure.effect.writes.deletes = round->selected.quads;
-  if (request.kind != privacy::ErasureKind::kSubject)
-    erasure.clear = {.target = txn::GraphClear::Target::kGraph,
-                     .graph = rdf::Term::Iri(request.iri)};
-  std::map<std::string, std::string> names = {{"", std::string(rdf::kFirstDataset)}};
-  VisitRecords(store_.records(), kDatasetRecords,
-               [&names](std::string_view name, const std::string& value) {
-                 if (const auto record = DatasetRecord::Decode(value)) names[record->id] = name;
-               });
+  if (const std::optional<rdf::Term> dropped = DroppedGraphOf(request))
+    erasure.clear = {.target = txn::GraphClear::Target::kGraph, .graph = *dropped};
+  std::map<std::string, std::string> names = DatasetNamesIn(store_.records());
   const MonotonicTime deadline = store_.parts().env.clock().Now() + PrivacyStore::kCommitTimeout;
   for (const std::string& id : DatasetsWrittenBy(erasure)) {
     if (!names.contains(id)) continue;
@@ -206,26 +222,38 @@ Task<Status> Eraser::AddRule(const EraseRequest& request, OptimisticCommit* comm
   co_return OkStatus();
 }
 
+Task<StatusOr<Eraser::ListEnd>> Eraser::FindListEnd(Timestamp at) {
+  std::string epoch = store_.Epoch();
+  ListEnd end = known_end_;
+  for (int probe = 0; end.epoch == epoch && probe < kProbesMax; ++probe) {
+    QR_CO_ASSIGN_OR_RETURN(const std::vector<rdf::Quad> next,
+                           co_await store_.Read(PatternOfErasure(end.last_number + 1), at));
+    if (next.empty()) co_return end;
+    ++end.last_number;
+    ++end.entries;
+  }
+  QR_CO_ASSIGN_OR_RETURN(const StoredErasures stored, co_await store_.ReadErasures(at));
+  co_return ListEnd{std::move(epoch), stored.last_number(), stored.list.size()};
+}
+
 Task<Status> Eraser::AddEntry(const EraseRequest& request, Round* round, OptimisticCommit* commit) {
   privacy::Erasure& entry = round->entry;
+  entry = OutlineOf(request);
   QR_CO_ASSIGN_OR_RETURN(entry.key, co_await store_.EnsureKey());
-  QR_CO_ASSIGN_OR_RETURN(const StoredErasures stored,
-                         co_await store_.ReadErasures(commit->snapshot));
-  if (stored.list.size() >= kErasuresMax) {
+  QR_CO_ASSIGN_OR_RETURN(known_end_, co_await FindListEnd(commit->snapshot));
+  if (known_end_.entries >= kErasuresMax) {
     co_return FailedPrecondition("nothing was erased: the erasure list has its ", kErasuresMax,
                                  " entries; use an update and `quadraft compact --erase`");
   }
   Env& env = store_.parts().env;
-  entry.number = stored.last_number() + 1;
+  entry.number = known_end_.last_number + 1;
   entry.id = Fingerprint(env.Secret(sizeof(Hash128)));
-  entry.kind = IsExpiry(request) ? privacy::ErasureKind::kExpiry : request.kind;
   entry.cluster = store_.cluster_id();
   entry.at = commit->snapshot;
   entry.unix_ms = static_cast<uint64_t>(env.clock().WallNow().unix_us / 1000);
   entry.quads = round->selected.quads.size();
   if (request.repeats != nullptr) {
     entry.key = request.repeats->key;
-    entry.only_in = request.repeats->only_in;
     entry.terms = request.repeats->terms;
     if (entry.only_in.empty()) entry.terms.resize(1);
   } else {

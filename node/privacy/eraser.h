@@ -5,6 +5,8 @@
 // 3. It adds an entry to the erasure list. So a state has the entry exactly if it lacks the quads.
 // 4. It adds an entry to the erasures of each mergeable graph (shared_erasures.h).
 //
+// An erasure that is limited to a further dataset leaves out steps 2 and 4.
+//
 // The transaction reads the selection's patterns, and begins again if a match has changed. No
 // pattern covers the inside of triple terms, so the eraser afterwards reads the changes up to its
 // commit, and makes a further erasure if such a quad has slipped in.
@@ -50,6 +52,8 @@ struct EraseRequest {
   // If `repeats` concerns only a mergeable graph, the first transaction marks these pending entries
   // of that graph as performed. It fails with NotFound if another node was first.
   privacy::ErasureList performs = {};
+  // A repetition has the limit of its original instead.
+  privacy::DatasetLimit dataset = std::nullopt;
 };
 
 // The shapes of one dataset that an erasure violates.
@@ -84,20 +88,30 @@ class Eraser {
   Task<StatusOr<EraseOutcome>> Erase(EraseRequest request);
   // Returns what the erasure of a subject would delete now, and sets `at` to that timestamp.
   Task<StatusOr<privacy::Selected>> Select(std::string iri, std::function<bool()> given_up,
-                                           Timestamp* at);
+                                           Timestamp* at,
+                                           privacy::DatasetLimit limit = std::nullopt);
 
  private:
   struct Round;
+  // What this node last knew of the list, whose numbers have no new gaps within one epoch.
+  struct ListEnd {
+    std::string epoch;
+    uint64_t last_number = 0, entries = 0;
+  };
+  // The node reads this many newer entries singly before it reads the whole list.
+  static constexpr int kProbesMax = 16;
 
   Task<Status> RunRound(const EraseRequest& request, ClusterQuads& source, Round* round);
   Task<Status> Attempt(const EraseRequest& request, ClusterQuads& source, Round* round);
   Task<Status> FindViolations(const EraseRequest& request, Round* round);
   Task<Status> AddRule(const EraseRequest& request, OptimisticCommit* commit);
+  Task<StatusOr<ListEnd>> FindListEnd(Timestamp at);
   Task<Status> AddEntry(const EraseRequest& request, Round* round, OptimisticCommit* commit);
   Task<Status> AddToMergeableGraphs(const EraseRequest& request, const Round& round,
                                     OptimisticCommit* commit);
 
   PrivacyStore& store_;
+  ListEnd known_end_;
 };
 
 }  // namespace quadraft::node

@@ -12,8 +12,8 @@
 namespace quadraft::node {
 
 MergeableCopies::MergeableCopies(const MergeableGraphs::Map& graphs, std::string_view only_in,
-                                 bool only_first_dataset)
-    : graphs_(graphs), only_dots_(!only_in.empty()), only_first_dataset_(only_first_dataset) {
+                                 privacy::DatasetLimit limit)
+    : graphs_(graphs), only_dots_(!only_in.empty()), limit_(std::move(limit)) {
   for (const auto& [iri, graph] : graphs) {
     const bool hides = graph->definition.policies != merge::Policies();
     if (only_dots_ ? merge::GraphIdOf(iri) == only_in : hides) read_.push_back(graph);
@@ -32,7 +32,7 @@ std::vector<txn::ReadPattern> MergeableCopies::Widen(std::vector<txn::ReadPatter
 }
 
 std::optional<rdf::Quad> MergeableCopies::Translate(rdf::Quad quad) const {
-  if (only_first_dataset_ && !rdf::DatasetOfGraph(quad.graph).empty()) return std::nullopt;
+  if (limit_ && rdf::DatasetOfGraph(quad.graph) != limit_->id) return std::nullopt;
   if (!rdf::IsInternalGraph(quad.graph))
     return only_dots_ ? std::nullopt : std::optional(std::move(quad));
   for (const MergeableGraphs::Ptr& graph : read_) {

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/privacy/erasure_list.h"
 #include "core/txn/write_set.h"
 #include "node/update/mergeable_graphs.h"
 #include "store/read/read_view.h"
@@ -18,10 +19,10 @@ class MergeableCopies {
  public:
   // This object sees no mergeable graph.
   MergeableCopies() = default;
-  // If `only_in` is the id of a graph, the selection sees that graph and nothing else. With
-  // `only_first_dataset`, it sees no graph of a further dataset.
+  // If `only_in` is the id of a graph, the selection sees that graph and nothing else. With a
+  // `limit`, it sees only the graphs of that dataset.
   explicit MergeableCopies(const MergeableGraphs::Map& graphs, std::string_view only_in = {},
-                           bool only_first_dataset = false);
+                           privacy::DatasetLimit limit = std::nullopt);
 
   // Returns true if a selection must read dots.
   bool ReadsDots() const { return !read_.empty(); }
@@ -40,7 +41,7 @@ class MergeableCopies {
   // These are the graphs whose dots are read.
   std::vector<MergeableGraphs::Ptr> read_;
   bool only_dots_ = false;
-  bool only_first_dataset_ = false;
+  privacy::DatasetLimit limit_;
 };
 
 }  // namespace quadraft::node

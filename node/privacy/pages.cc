@@ -30,6 +30,7 @@ std::string ErasureJson(const privacy::Erasure& erasure, const ErasureProgress& 
   out.Add("number", erasure.number);
   out.Add("kind", privacy::NameOf(erasure.kind));
   if (!erasure.only_in.empty()) out.AddRaw("from_peer", "true");
+  if (erasure.dataset) out.Add("dataset", erasure.dataset->name);
   out.Add("hash", erasure.terms.front().ToHex());
   out.Add("time", ErasureTimeText(erasure.unix_ms));
   out.Add("quads", erasure.quads);

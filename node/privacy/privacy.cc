@@ -40,11 +40,11 @@ Task<StatusOr<EraseOutcome>> Privacy::Erase(EraseRequest request) {
 }
 
 Task<StatusOr<privacy::Selected>> Privacy::Select(std::string iri, std::function<bool()> given_up,
-                                                  Timestamp* at) {
+                                                  Timestamp* at, privacy::DatasetLimit limit) {
   QR_CO_RETURN_IF_ERROR(CheckMayRun());
   ++running_;
   const absl::Cleanup leave = [this] { --running_; };
-  co_return co_await eraser_.Select(std::move(iri), std::move(given_up), at);
+  co_return co_await eraser_.Select(std::move(iri), std::move(given_up), at, std::move(limit));
 }
 
 Task<StatusOr<StoredErasures>> Privacy::ReadErasures() {
@@ -95,7 +95,7 @@ Task<Status> Privacy::OnCompactionBegins() {
   compacting_.clear();
   if (!store_.used()) co_return OkStatus();
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen(kErasureListFeature));
-  compacting_in_ = undone_.Epoch();
+  compacting_in_ = store_.Epoch();
   QR_CO_RETURN_IF_ERROR(co_await undone_.Repeat());
   QR_CO_ASSIGN_OR_RETURN(const StoredErasures stored, co_await ReadErasures());
   for (const privacy::Erasure& erasure : stored.list) {
@@ -108,7 +108,7 @@ Task<Status> Privacy::OnCompactionSucceeded() {
   if (compacting_.empty()) co_return OkStatus();
   OptimisticCommit commit;
   QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store_.Now());
-  if (compacting_in_ != undone_.Epoch())
+  if (compacting_in_ != store_.Epoch())
     co_return Aborted("a recovery in the meantime may have undone erasures; compact again");
   for (const uint64_t number : compacting_)
     commit.internal_writes.inserts.push_back(CleanQuad(number, commit.snapshot));

@@ -33,7 +33,8 @@ class Privacy : public Service {
   // These call the eraser. They return ResourceExhausted while kRunningMax others run.
   Task<StatusOr<EraseOutcome>> Erase(EraseRequest request);
   Task<StatusOr<privacy::Selected>> Select(std::string iri, std::function<bool()> given_up,
-                                           Timestamp* at);
+                                           Timestamp* at,
+                                           privacy::DatasetLimit limit = std::nullopt);
 
   // Returns the whole list, which is empty in a cluster that has never had an erasure.
   Task<StatusOr<StoredErasures>> ReadErasures();

@@ -4,11 +4,13 @@
 #include <utility>
 
 #include "node/audit/audit_log.h"
+#include "node/auth/access.h"
 #include "node/backup/version_holds.h"
 #include "node/base/service.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/shard/shards.h"
 #include "node/txn/changes.h"
+#include "node/txn/oracle.h"
 #include "node/update/clear_update.h"
 #include "node/update/mutations.h"
 
@@ -31,6 +33,11 @@ std::string PrivacyStore::cluster_id() const {
   return id == nullptr ? std::string() : *id;
 }
 
+// The recovery of the system group or of a single survivor gives the cluster a new id.
+std::string PrivacyStore::Epoch() const {
+  return StrCat(cluster_id(), " ", LastRecoveryIn(records()));
+}
+
 Task<Status> PrivacyStore::Freshen(std::string_view feature) {
   Shard& system = parts_.shards.system();
   if (system.is_witness())
@@ -38,6 +45,14 @@ Task<Status> PrivacyStore::Freshen(std::string_view feature) {
   QR_CO_RETURN_IF_ERROR(co_await system.Freshen(Deadline()));
   QR_CO_RETURN_IF_ERROR(CheckApplicationFormats(system.formats(), feature));
   co_return parts_.shards.CheckServesData();
+}
+
+Task<StatusOr<privacy::DatasetLimit>> PrivacyStore::LimitTo(std::string dataset) {
+  if (dataset.empty()) co_return privacy::DatasetLimit();
+  QR_CO_RETURN_IF_ERROR(co_await Freshen("datasets"));
+  const std::optional<DatasetRecord> found = FindDataset(records(), dataset);
+  if (!found && dataset != rdf::kFirstDataset) co_return NoSuchDataset(dataset);
+  co_return privacy::DatasetLimit({std::move(dataset), found ? found->id : ""});
 }
 
 Task<Status> PrivacyStore::ChangeRecord(txn::RecordChange change) {

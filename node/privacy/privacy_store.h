@@ -27,6 +27,7 @@ class AuditLog;
 class Changes;
 class ClusterMetadata;
 class Compaction;
+class LiveSettings;
 class Mutations;
 class RpcEndpoint;
 class Sagas;
@@ -46,6 +47,7 @@ struct PrivacyParts {
   VersionHolds& holds;
   Compaction& compaction;
   Sagas& sagas;
+  LiveSettings& settings;
   // This is null if the node keeps no audit log.
   AuditLog* audit = nullptr;
 };
@@ -67,14 +69,18 @@ class PrivacyStore {
   const PrivacyParts& parts() const { return parts_; }
   MonotonicTime Deadline() const { return parts_.env.clock().Now() + kStepTimeout; }
 
-  // These three describe the records as far as this node has applied them.
+  // These describe the records as far as this node has applied them.
   const txn::RecordTable& records() const;
   bool used() const { return records().Find(kErasureKeyRecord) != nullptr; }
   std::string cluster_id() const;
+  // Returns a text that every recovery changes.
+  std::string Epoch() const;
 
   // Brings the records up to date. Returns Unavailable on a witness and during a restore, and
   // FailedPrecondition, which names `feature`, until the upgrade is finalized.
   Task<Status> Freshen(std::string_view feature);
+  // Returns no limit for an empty name, and NotFound if there is no such dataset.
+  Task<StatusOr<privacy::DatasetLimit>> LimitTo(std::string dataset);
   Task<Status> ChangeRecord(txn::RecordChange change);
   // Returns the key of the list's hashes, and makes one if there is none.
   Task<StatusOr<crypto::Key>> EnsureKey();

@@ -215,19 +215,44 @@ TEST_F(PrivacyTest, AnExpiryRuleCannotNameTheStoredGraphOfAnotherDataset) {
   EXPECT_EQ(Expire(StrCat("graph=", stored, "&after=1")), 400);
 }
 
-TEST_F(PrivacyTest, RequestsThatCoverAllDatasetsRefuseTheNameOfOne) {
-  ASSERT_EQ(bed_->Ask("POST", "/$/datasets?dbName=books").status, 200);
-  ASSERT_EQ(bed_->Insert("GRAPH :visits { :a :p 1 }"), 200);
-  for (const char* const dataset : {"books", "ds"}) {
+TEST_F(PrivacyTest, AnErasureStaysInTheDatasetThatItNames) {
+  const auto quads_in = [this](const char* dataset) {
     bed_->headers = {{"quadraft-dataset", dataset}};
-    for (const http::Response& refused :
-         {bed_->Erase("graph=urn:visits"), bed_->Ask("POST", "/export", "subject=urn:a"),
-          bed_->Ask("GET", "/backup"), bed_->Ask("POST", "/restore")}) {
-      EXPECT_EQ(refused.status, 400);
-      EXPECT_NE(refused.body.find("covers all datasets"), std::string::npos) << refused.body;
-    }
+    return bed_->Quads().size();
+  };
+  for (const std::string dataset : {"books", "films"})
+    ASSERT_EQ(bed_->Ask("POST", "/$/datasets?dbName=" + dataset).status, 200);
+  for (const char* const dataset : {"books", "films", "ds"}) {
+    ASSERT_EQ(quads_in(dataset), 0u);
+    ASSERT_EQ(bed_->Insert("GRAPH :visits { :b :p :c } :visits :p 1 . :a :home [ :p 2 ]"), 200);
   }
-  EXPECT_EQ(bed_->Quads().size(), 1u);
+  ASSERT_EQ(Expire("graph=urn:visits&after=600"), 200);
+  bed_->headers.clear();
+  EXPECT_EQ(bed_->Ask("POST", "/books/export", "subject=urn:b").body,
+            "<urn:b> <urn:p> <urn:c> <urn:visits> .\n");
+  EXPECT_EQ(bed_->Erase("subject=urn:a", "dataset=none").status, 404);
+  EXPECT_EQ(bed_->Erase("subject=urn:a", "dataset=").status, 400);
+  EXPECT_EQ(bed_->Ask("POST", "/books/erasures", "graph=urn:visits").status, 200);
+  EXPECT_NE(bed_->Ask("GET", "/expiry").body.find("urn:visits"), std::string::npos);
+  bed_->headers = {{"quadraft-dataset", "ds"}};
+  EXPECT_EQ(bed_->Erase("subject=urn:a", "dataset=films").status, 400);
+  const std::string stored = "graph=urn:quadraft:dataset:00112233445566ff:urn:visits";
+  EXPECT_EQ(bed_->Erase(stored).status, 400);
+  EXPECT_EQ(bed_->Erase("subject=urn:a").status, 200);
+  EXPECT_EQ(quads_in("books"), 2u);
+  EXPECT_EQ(quads_in("films"), 4u);
+  EXPECT_EQ(quads_in("ds"), 2u);
+  EXPECT_EQ(PrivacyBed::Field(bed_->Ask("GET", "/erasures"), "count"), "2");
+}
+
+TEST_F(PrivacyTest, NodesThatTakeTurnsNumberErasuresWithoutAGap) {
+  uint64_t number = 0;
+  // The long turn has more entries than the other node reads singly.
+  for (const int erasures : {2, 1, 20, 2}) {
+    bed_->node = bed_->node == NodeId{1} ? NodeId{2} : NodeId{1};
+    for (int i = 0; i < erasures; ++i)
+      ASSERT_EQ(PrivacyBed::Field(bed_->Erase("subject=urn:a"), "number"), StrCat(++number));
+  }
 }
 
 TEST_F(PrivacyTest, AnUnfinishedSagaHoldsUpTheErasureOfAnExpiredGraphButNotItsDrop) {

@@ -9,10 +9,12 @@
 #include "absl/strings/numbers.h"
 #include "core/base/mutant.h"
 #include "core/proto/feed.pb.h"
+#include "core/replica/codec.h"
 #include "core/txn/clear.h"
 #include "node/backup/portable_records.h"
 #include "node/base/service.h"
 #include "node/cluster/cluster_metadata.h"
+#include "node/cluster/dataset_records.h"
 #include "node/feed/named_feeds.h"
 #include "node/privacy/ledger_copies.h"
 #include "node/privacy/restored_quads.h"
@@ -67,11 +69,16 @@ std::string WithoutErasedFilterTerms(const std::string& record,
 }
 
 // The backup may be older than the upgrade that the list needs. The restore replaces the id.
-void AddFinalization(const txn::RecordTable& records, std::vector<txn::RecordChange>* changes) {
+void AddFinalization(const txn::RecordTable& records, const privacy::ErasureList& list,
+                     std::vector<txn::RecordChange>* changes) {
+  uint32_t needed = kFormatsWithApplications;
+  for (const privacy::Erasure& erasure : list) {
+    if (erasure.dataset) needed = replica::kWireVersionDatasetErasures;
+  }
   const std::string* const text = records.Find(kFormatsRecord);
   uint32_t formats = 0;
-  if (text == nullptr || !absl::SimpleAtoi(*text, &formats) || formats < kFormatsWithApplications)
-    changes->push_back({std::string(kFormatsRecord), StrCat(kFormatsWithApplications)});
+  if (text == nullptr || !absl::SimpleAtoi(*text, &formats) || formats < needed)
+    changes->push_back({std::string(kFormatsRecord), StrCat(needed)});
   if (records.Find(kClusterRecord) == nullptr)
     changes->push_back({std::string(kClusterRecord), "restored"});
 }
@@ -91,8 +98,15 @@ class RestoreEraser {
     privacy::ErasureList of_this_site;
     for (const privacy::Erasure& erasure :
          QR_MUTANT("later-quads-erased") ? options_.newest : later_) {
-      by_scope[{erasure.only_in, erasure.kind == privacy::ErasureKind::kExpiry}].push_back(erasure);
-      if (erasure.only_in.empty()) of_this_site.push_back(erasure);
+      privacy::DatasetLimit limit = privacy::LimitOf(erasure);
+      by_scope[{erasure.only_in, limit}].push_back(erasure);
+      if (erasure.only_in.empty() && privacy::CoversFirstDataset(limit))
+        of_this_site.push_back(erasure);
+      if (!limit) continue;
+      // A dataset that was dropped and restored has another id in its older backups.
+      const auto namesake = FindDataset(restore_.state().records(), limit->name);
+      if (namesake && std::exchange(limit->id, namesake->id) != namesake->id)
+        by_scope[{erasure.only_in, limit}].push_back(erasure);
     }
     const privacy::ErasedTerms erased(of_this_site);
     applied_.erasures = later_.size();
@@ -116,7 +130,7 @@ class RestoreEraser {
   // The quads that some erasures concern. MergeableCopies explains the fields.
   struct Scope {
     std::string only_in;
-    bool only_first_dataset = false;
+    privacy::DatasetLimit limit;
     auto operator<=>(const Scope&) const = default;
   };
 
@@ -143,12 +157,13 @@ class RestoreEraser {
   Task<Status> DeleteQuads(const privacy::ErasureList& erasures, const Scope& scope) {
     const privacy::ErasedTerms erased(erasures);
     const MergeableCopies copies(MergeableGraphs(restore_.state().records()).All(), scope.only_in,
-                                 scope.only_first_dataset);
+                                 scope.limit);
     if (!scope.only_in.empty() && !copies.ReadsDots()) co_return OkStatus();
     RestoredQuads quads(restore_.state(), copies);
     QR_CO_ASSIGN_OR_RETURN(privacy::TermSet left, quads.FindErased(erased));
     for (const rdf::Term& term : left) {
-      if (erased.IsDroppedGraph(term)) QR_CO_RETURN_IF_ERROR(Drop(term));
+      if (erased.IsDroppedGraph(term))
+        QR_CO_RETURN_IF_ERROR(Drop(rdf::StoredGraph(scope.limit ? scope.limit->id : "", term)));
     }
     while (!left.empty()) {
       privacy::TermSet roots;
@@ -159,7 +174,7 @@ class RestoreEraser {
       privacy::Selected selected = selection.Finish();
       QR_CO_ASSIGN_OR_RETURN(txn::WriteSet writes, copies.Deletion(std::move(selected.quads),
                                                                    *restore_.state().WholeView()));
-      selected_.merge(selected.terms);
+      if (privacy::CoversFirstDataset(scope.limit)) selected_.merge(selected.terms);
       QR_CO_RETURN_IF_ERROR(co_await Write(std::move(writes)));
     }
     co_return OkStatus();
@@ -194,6 +209,9 @@ class RestoreEraser {
     for (const privacy::Erasure& erasure : own_.list) {
       if (!own_.clean.contains(erasure.number)) unfinished.push_back(erasure);
     }
+    std::erase_if(unfinished, [](const privacy::Erasure& erasure) {
+      return !privacy::CoversFirstDataset(erasure.dataset);
+    });
     const privacy::ErasedTerms erased(unfinished);
     LedgerCopies copies(erased, selected_);
     txn::WriteSet writes;
@@ -251,7 +269,7 @@ class RestoreEraser {
     if (!own_.list.empty() && records.Find(kErasureKeyRecord) == nullptr)
       changes.push_back(
           {std::string(kErasureKeyRecord), std::string(own_.list.back().key.bytes())});
-    if (!later_.empty()) AddFinalization(records, &changes);
+    if (!own_.list.empty()) AddFinalization(records, own_.list, &changes);
     if (has_rules_) changes.push_back({std::string(kExpiryRecord), "restored"});
     if (!changes.empty()) QR_RETURN_IF_ERROR(restore_.Write(txn::EncodeRecordChanges(changes)));
     for (const store::SideTable* const table : restore_.state().tables().all()) {
@@ -268,7 +286,7 @@ class RestoreEraser {
   // The list of the restored state, and the erasures after its moment.
   StoredErasures own_;
   privacy::ErasureList later_;
-  // These are the terms whose quads have been deleted.
+  // These are the terms whose quads in the first dataset have been deleted.
   privacy::TermSet selected_;
   bool has_rules_ = false;
   ErasuresApplied applied_;

@@ -237,6 +237,23 @@ TEST_F(RestoredLeftoversTest, TheErasureOfAnExpiredGraphLeavesOtherDatasetsAlone
   for (const std::string& line : restored) EXPECT_NE(line.find("dataset:"), std::string::npos);
 }
 
+TEST_F(RestoredLeftoversTest, AnErasureInOneDatasetCoversOnlyThoseOfThatName) {
+  ASSERT_EQ(bed_.Ask("POST", "/$/datasets?dbName=books").status, 200);
+  bed_.headers = {{"quadraft-dataset", "books"}};
+  ASSERT_EQ(bed_.Insert("GRAPH :g { :b :p 'an erased text' } :a :home [ :p 'an erased text' ]"),
+            200);
+  bed_.headers.clear();
+  ASSERT_EQ(bed_.Insert("GRAPH :g { :b :p :c } :a :home :c"), 200);
+  ASSERT_EQ(ExtendChain(bed_, &chain_), OkStatus());
+  ASSERT_EQ(bed_.Erase("graph=urn:g", "dataset=books").status, 200);
+  ASSERT_EQ(bed_.Ask("DELETE", "/$/datasets/books").status, 200);
+  ASSERT_EQ(bed_.Ask("POST", "/$/datasets?dbName=books").status, 200);
+  ASSERT_EQ(bed_.Erase("subject=urn:a", "dataset=books").status, 200);
+  options_.newest = bed_.List();
+  EXPECT_EQ(RestoreWithout("an erased text").Lines(), bed_.Quads());
+  EXPECT_EQ(bed_.Quads().size(), 2u);
+}
+
 TEST_F(RestoredLeftoversTest, ExpiredGraphsAreLeftOutUnlessTheOperatorKeepsThem) {
   ASSERT_EQ(bed_.Insert("GRAPH :due { :a :p 'an expired text' } GRAPH :later { :a :p 1 }"), 200);
   ASSERT_EQ(bed_.Ask("PUT", "/expiry?graph=urn:due&after=1000").status, 200);

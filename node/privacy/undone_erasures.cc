@@ -19,13 +19,8 @@ UndoneErasures::UndoneErasures(PrivacyStore& store, Eraser& eraser)
   store.parts().shards.system().OnChange([this] { BeginIfLeading(); });
 }
 
-// The recovery of the system group or of a single survivor gives the cluster a new id.
-std::string UndoneErasures::Epoch() const {
-  return StrCat(store_.cluster_id(), " ", LastRecoveryIn(store_.records()));
-}
-
 void UndoneErasures::Review() {
-  if (store_.used()) epoch_ = Epoch();
+  if (store_.used()) epoch_ = store_.Epoch();
   BeginIfLeading();
 }
 
@@ -63,7 +58,7 @@ Task<void> UndoneErasures::Loop() {
 Task<Status> UndoneErasures::Repeat() {
   if (QR_MUTANT("recovery-undoes-erasure")) co_return OkStatus();
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen("the erasure list"));
-  const std::string epoch = Epoch(), cluster = store_.cluster_id();
+  const std::string epoch = store_.Epoch(), cluster = store_.cluster_id();
   const Timestamp recovered_at = LastRecoveryIn(store_.records());
   const std::string* const repeated = store_.records().Find(kRepeatedErasuresRecord);
   if (repeated != nullptr && *repeated == epoch) co_return OkStatus();
@@ -104,8 +99,7 @@ Task<Status> UndoneErasures::RepeatAll(privacy::ErasureList erasures) {
       if (term == by_hash.end()) continue;
       its.insert(term->second);
       // A later erasure of the same term is redundant only if this one covers all datasets.
-      if (erasure.only_in.empty() && erasure.kind != privacy::ErasureKind::kExpiry)
-        by_hash.erase(term);
+      if (!privacy::LimitOf(erasure)) by_hash.erase(term);
     }
     if (!its.empty()) QR_CO_RETURN_IF_ERROR(co_await RepeatOne(erasure, std::move(its)));
   }

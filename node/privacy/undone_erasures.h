@@ -33,8 +33,6 @@ class UndoneErasures {
   // The service calls this at the start, and whenever the records have changed.
   void Review();
 
-  // Returns a text that changes with each recovery of a shard, the system group or a survivor.
-  std::string Epoch() const;
   // Returns OK once no erasure is left that a recovery may have undone.
   Task<Status> Repeat();
 

@@ -167,11 +167,7 @@ void ShapeChecks::ForgetSchema() {
 std::shared_ptr<SchemaCache> ShapeChecks::CacheOf(const std::string& dataset_id) {
   // The schemas of dropped datasets go whenever the number of caches has doubled.
   if (caches_.size() > 2 * caches_kept_) {
-    std::set<std::string> present = {""};
-    VisitRecords(parts_.shards.system().state().records(), kDatasetRecords,
-                 [&present](std::string_view, const std::string& value) {
-                   present.insert(DatasetRecord::Decode(value).value_or(DatasetRecord()).id);
-                 });
+    const auto present = DatasetNamesIn(parts_.shards.system().state().records());
     std::erase_if(caches_, [&present](const auto& one) { return !present.contains(one.first); });
     caches_kept_ = caches_.size();
   }

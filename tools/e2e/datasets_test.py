@@ -83,7 +83,7 @@ def check_endpoint_paths(cluster):
     expect(command("/nosuch/update", "update", "DROP ALL").returncode, 1)
     expect(command("/a/b/c", "update", "DROP ALL").returncode, 2)
     expect(command("/films/update", "update", "--dataset", "ds", "DROP ALL").returncode, 2)
-    expect(command("/films", "erase", "--graph", "urn:e:g", "--yes").returncode, 2)
+    expect(command("/films", "erase", "--graph", "urn:e:g", "--dataset", "ds").returncode, 2)
     expect(command("", "erase", "--dataset", "", "--graph", "urn:e:g").returncode, 2)
     expect(cluster.call(1, "POST", "/compact?erase=true", headers={"Quadraft-Dataset": "films"}).status, 400)
     expect(command("/films/sparql", "status").returncode, 0)
@@ -176,6 +176,14 @@ def check_own_schemas(cluster):
 
 
 def check_erasure_and_backups(stack, cluster):
+    for dataset in ("books", "ds"):
+        must(cluster, dataset, "INSERT DATA { GRAPH :visits { :mallory :p :q } }")
+    expect(run(cluster, "export", "--subject", "urn:e:mallory", "--dataset", "books").strip(), "<urn:e:mallory> <urn:e:p> <urn:e:q> <urn:e:visits> .")
+    for dataset in ("ds", "books"):
+        visits = "SELECT ?p { GRAPH :visits { :mallory ?p ?o } }"
+        expect(len(rows(cluster, dataset, visits)), 1)
+        run(cluster, "erase", "--subject", "urn:e:mallory", "--dataset", dataset, "--no-compact")
+        expect(rows(cluster, dataset, visits), [])
     must(cluster, "books", "INSERT DATA { :eve :p 1 GRAPH :eve { :x :p 2 } }")
     backups = str(cluster.folder / "backups")
     run(cluster, "backup", "create", backups)

@@ -2,8 +2,8 @@
 # The nodes go from a released program to this one, back, and forward again, while clients write in
 # sessions. Each write is done once, and none fails.
 #   upgrade_test.sh QUADRAFT [--elastic-release | --older] [CLIENTS]
-# The cluster begins with the newest release, which has the formats of this program. With
-# --elastic-release it begins with 3195bf9c, and the upgrade needs a finalization. With --older it
+# The cluster begins with the newest release.
+# With --elastic-release it begins with 3195bf9c. With --older it
 # begins with cc73618, or with eacbf9c if it has several shards. Those have the bucketed layout, so the
 # test then also checks that the nodes convert their stores in turn after the finalization.
 set -euo pipefail
@@ -51,17 +51,24 @@ filters_wide_numbers() {
   [ "$found" = 100 ] || fail "a cluster of both programs finds $found of 100 wide numbers"
 }
 
-# The formats are the same, so each program opens the other's folders and needs no finalization.
+# Only the erasure in one dataset waits for the finalization.
 upgrade_from_newest() {
+  local erase=("$quadraft" erase --dataset ds --subject http://e/nobody --no-compact)
   roll_to "$quadraft" 1 2
   "$quadraft" upgrade status -e "$(url 1)" >"$folder/status"
-  grep -Eq 'another version runs on nodes? 3' "$folder/status" || fail "the status does not name node 3: $(cat "$folder/status")"
+  grep -Eq '^3 +16 ' "$folder/status" || fail "the status does not show the program of node 3: $(cat "$folder/status")"
+  for node in 3 1; do
+    if "${erase[@]}" -e "$(url "$node")" >"$folder/error" 2>&1; then fail "node $node has taken an erasure that the release cannot read"; fi
+  done
+  grep -q 'quadraft upgrade finalize' "$folder/error" || fail "the error should say what to do: $(cat "$folder/error")"
   "$quadraft" config set query-timeout 30 -e "$all" >/dev/null || fail "a cluster of both programs takes no setting"
   [ -z "$elastic" ] || "$quadraft" shard split 1 -e "$all" >/dev/null || fail "a cluster of both programs splits no shard"
   roll_to "$quadraft" "${nodes[@]:2}"
-  [ "$(finalized)" = True ] || fail "the upgrade asks for a finalization, although no format has changed"
+  [ "$(finalized)" = False ] || fail "the cluster has finalized the upgrade by itself"
   roll_to "$released" 1 2
   roll_to "$quadraft" 1 2
+  "$quadraft" upgrade finalize -e "$all" >/dev/null
+  "${erase[@]}" -e "$all" >/dev/null 2>"$folder/error" || fail "the finalized cluster refuses the erasure: $(cat "$folder/error")"
 }
 
 # A cluster of both programs can do everything that release 3195bf9c can.

@@ -61,10 +61,11 @@ Task<Status> CheckNoErasureSince(Env& env, const privacy::ErasureList& applied,
                                  const DatasetRestoreOptions& options, Duration timeout) {
   QR_CO_ASSIGN_OR_RETURN(const privacy::ErasureList now,
                          co_await ErasuresOfTarget(env, options, timeout));
-  const auto concerns_only_first_dataset = [](const privacy::Erasure& erasure) {
-    return erasure.kind == privacy::ErasureKind::kExpiry || !erasure.only_in.empty();
+  const auto concerns_others = [&options](const privacy::Erasure& erasure) {
+    if (!erasure.dataset) return privacy::LimitOf(erasure).has_value();
+    return erasure.dataset->name != options.name && erasure.dataset->name != options.new_name;
   };
-  if (std::ranges::all_of(privacy::MissingErasures(applied, now), concerns_only_first_dataset))
+  if (std::ranges::all_of(privacy::MissingErasures(applied, now), concerns_others))
     co_return OkStatus();
   co_return FailedPrecondition("the cluster has made an erasure during the restore");
 }

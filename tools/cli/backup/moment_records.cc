@@ -1,7 +1,6 @@
 #include "tools/cli/backup/moment_records.h"
 
 #include <algorithm>
-#include <map>
 
 #include "core/rdf/internal_graph.h"
 #include "node/cluster/cluster_metadata.h"
@@ -14,17 +13,6 @@ namespace quadraft::cli {
 namespace {
 
 constexpr std::string_view kMergeableRecords = "merge/graph/";
-
-// Returns the name of each dataset by its id.
-std::map<std::string, std::string> DatasetNamesIn(const txn::RecordTable& records) {
-  std::map<std::string, std::string> names;
-  node::VisitRecords(records, node::kDatasetRecords,
-                     [&names](std::string_view name, const std::string& value) {
-                       if (const auto record = node::DatasetRecord::Decode(value))
-                         names[record->id] = name;
-                     });
-  return names;
-}
 
 }  // namespace
 
@@ -59,7 +47,7 @@ bool MomentRecords::IsNeeded(std::string_view name, std::string_view value) cons
 }
 
 void MomentRecords::ChooseDatasets(const txn::RecordTable& earlier, const txn::RecordTable& later) {
-  const auto before = DatasetNamesIn(earlier), after = DatasetNamesIn(later);
+  const auto before = node::DatasetNamesIn(earlier), after = node::DatasetNamesIn(later);
   for (const std::string& id : datasets_) {
     const std::string dropped = StrCat(node::kDroppedDatasetRecords, id);
     if (before.contains(id) || earlier.Find(dropped) != nullptr) continue;

@@ -19,8 +19,9 @@ enum class Reach {
   kArgument,
   // It works only in ds, and refuses another dataset.
   kFirst,
-  // It erases or discloses the quads of all datasets, and refuses the name of one.
-  kAll,
+  // It erases or discloses the quads of all datasets, unless the flag or the path names one. It
+  // refuses the variable alone, which the user may have forgotten.
+  kAllOrOne,
   // No dataset makes a difference to it, and nobody would expect that.
   kNone,
   // It acts on the whole cluster. It ignores the variable, and refuses a path other than ds.
@@ -51,10 +52,12 @@ constexpr DatasetRule kDatasetRules[] = {
     {"dataset", Reach::kNone},
     {"diff", Reach::kChosen},
     {"doctor", Reach::kNone},
-    {"erase", Reach::kAll},
+    {"erase", Reach::kCluster, "forget"},
+    {"erase", Reach::kNone, "status"},
+    {"erase", Reach::kAllOrOne},
     {"events", Reach::kNone},
     {"export", Reach::kChosen, "--anonymize"},
-    {"export", Reach::kAll},
+    {"export", Reach::kAllOrOne},
     {"feed", Reach::kChosen},
     {"forecast", Reach::kNone},
     {"gen", Reach::kNone},
@@ -133,11 +136,9 @@ Status CheckAgreement(const NamedDataset& path, const NamedDataset& other) {
 
 // Returns InvalidArgument if a command that cannot be limited to `named` must not go on.
 Status CheckUnlimited(const CLI::App& command, Reach reach, const NamedDataset& named) {
-  if (named.name.empty() || (reach != Reach::kAll && named.name == rdf::kFirstDataset))
-    return OkStatus();
-  const std::string_view scope = reach == Reach::kAll     ? "works in all datasets at once"
-                                 : reach == Reach::kFirst ? "works only in the dataset ds"
-                                                          : "cannot be limited to one dataset";
+  if (named.name.empty() || named.name == rdf::kFirstDataset) return OkStatus();
+  const std::string_view scope =
+      reach == Reach::kFirst ? "works only in the dataset ds" : "cannot be limited to one dataset";
   return InvalidArgument("this form of `quadraft ", command.get_name(), "` ", scope, ", but ",
                          named.source, " names ", named.name, "; leave that out if you mean ",
                          reach == Reach::kFirst ? "ds" : "the whole cluster");
@@ -149,16 +150,22 @@ void AddDatasetFlags(CLI::App* app) {
   for (CLI::App* const command : app->get_subcommands([](CLI::App*) { return true; })) {
     if (command->get_name() == "erase") {
       command->add_option("--dataset")
-          ->description("This flag is refused, because an erasure covers all datasets")
+          ->description("Erase only in this dataset (default: in all)")
           ->type_name("TEXT");
     }
     const DatasetRule* const rule = RuleWithFlag(*command);
     if (rule == nullptr) continue;
     const std::string lead = rule->form.empty() ? "The" : StrCat(rule->form, ": the");
-    const std::string help =
-        StrCat(lead, " dataset to work in (default: ", kDatasetVariable, ", or else ds)");
+    const std::string help = StrCat(
+        lead, " dataset to work in (default: ", kDatasetVariable, ", or else ds)",
+        rule->command == "export" ? "; --subject: the only dataset to read (default: all)" : "");
     command->add_option("--dataset")->description(help)->type_name("TEXT");
   }
+}
+
+std::string DatasetArgumentOf(const CLI::App& command) {
+  const std::string flag = GivenValue(command, "--dataset");
+  return flag.empty() ? DatasetOfPath(command).value_or(NamedDataset()).name : flag;
 }
 
 StatusOr<std::string> ChosenDataset(const CLI::App& command, std::string_view variable) {
@@ -177,8 +184,14 @@ StatusOr<std::string> ChosenDataset(const CLI::App& command, std::string_view va
     case Reach::kArgument:
       QR_RETURN_IF_ERROR(CheckAgreement(path, named));
       break;
+    case Reach::kAllOrOne:
+      if (has_flag) QR_RETURN_IF_ERROR(Annotate(CheckDatasetArgument(named.name), named.source));
+      QR_RETURN_IF_ERROR(CheckAgreement(path, named));
+      if (named.name.empty() || !DatasetArgumentOf(command).empty()) break;
+      return InvalidArgument(kDatasetVariable, " does not limit this form of `quadraft ",
+                             command.get_name(), "`; give --dataset ", named.name,
+                             ", or unset the variable if you mean all datasets");
     case Reach::kFirst:
-    case Reach::kAll:
       if (has_flag) QR_RETURN_IF_ERROR(Annotate(CheckDatasetArgument(named.name), named.source));
       QR_RETURN_IF_ERROR(CheckUnlimited(command, reach, named));
       QR_RETURN_IF_ERROR(CheckUnlimited(command, reach, path));

@@ -25,6 +25,9 @@ void AddDatasetFlags(CLI::App* app);
 // or the variable, or that the command cannot honour the choice.
 StatusOr<std::string> ChosenDataset(const CLI::App& command, std::string_view variable);
 
+// Returns the dataset that the flag or the path names, or an empty name. ChosenDataset checks both.
+std::string DatasetArgumentOf(const CLI::App& command);
+
 // Returns what a user should know whose command goes on but reaches beyond the dataset `named`, or
 // an empty string.
 std::string_view DatasetWarning(const CLI::App& command, std::string_view named);

@@ -83,19 +83,18 @@ TEST(DatasetFlagTest, PathThatCannotBeObeyedIsRefused) {
         "/books --dataset films"})
     EXPECT_EQ(ChoiceOf("query -e http://h:1" + path), "refused") << path;
   EXPECT_EQ(ChoiceOf("query -e http://h:1/ds/sparql", "films"), "refused");
-  for (const std::string command : {"backup create", "saga", "audit show", "erase", "export"}) {
+  for (const std::string command : {"backup create", "saga", "audit show"}) {
     EXPECT_EQ(ChoiceOf(command + " -e http://h:1/books"), "refused") << command;
-    EXPECT_EQ(ChoiceOf(command + " -e http://h:1/ds/sparql"),
-              command.starts_with("e") ? "refused" : "")
-        << command;
+    EXPECT_EQ(ChoiceOf(command + " -e http://h:1/ds/sparql"), "") << command;
   }
 }
 
-TEST(DatasetFlagTest, ErasuresAndExportsOfASubjectRefuseEveryDataset) {
+TEST(DatasetFlagTest, TheVariableAloneLimitsNoErasureAndNoExportOfASubject) {
   for (const std::string command : {"erase", "export"}) {
     EXPECT_EQ(ChoiceOf(command), "") << command;
     EXPECT_EQ(ChoiceOf(command, "books"), "refused") << command;
-    EXPECT_EQ(ChoiceOf(command + " --dataset ds"), "refused") << command;
+    EXPECT_EQ(ChoiceOf(command + " --dataset ds", "books"), "") << command;
+    EXPECT_EQ(ChoiceOf(command + " --dataset ds -e http://h:1/books"), "refused") << command;
   }
 }
 

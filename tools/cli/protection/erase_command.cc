@@ -17,6 +17,7 @@
 #include "tools/cli/admin/compact.h"
 #include "tools/cli/applications/saga_client.h"
 #include "tools/cli/backup/erasure_place.h"
+#include "tools/cli/common/dataset_flag.h"
 #include "tools/cli/common/quantity.h"
 #include "tools/cli/common/table.h"
 #include "tools/cli/common/world.h"
@@ -35,6 +36,8 @@ struct EraseOptions {
   std::string verb, place;
   std::vector<std::string> subjects, graphs;
   std::string subjects_file;
+  // This is empty for all datasets.
+  std::string dataset;
   bool dry_run = false, no_compact = false, must_match = false;
   std::string output = "table";
 };
@@ -138,6 +141,8 @@ Task<StatusOr<nlohmann::json>> SendErasure(Env& env, const EraseOptions& options
                                            std::vector<std::string>* endpoints) {
   http::Request request = RequestWithIri("/erasures", target.kind, target.iri);
   request.query = StrCat("force=", options.compact.force, "&dry-run=", dry_run);
+  // Release 0c236bb1 refuses this parameter. It would ignore the header, and erase in all datasets.
+  if (!options.dataset.empty()) StrAppend(&request.query, "&dataset=", options.dataset);
   const Duration timeout = seconds(options.compact.wait.wait_s);
   EndpointFailures failures;
   for (size_t tried = 0; tried < endpoints->size(); ++tried) {
@@ -205,6 +210,7 @@ Task<int> SendErasures(Env& env, const EraseOptions& options,
                        std::vector<std::string>* endpoints) {
   const int checked = co_await CheckMatches(env, options, targets, endpoints);
   if (checked != 0) co_return checked;
+  if (!options.dataset.empty()) std::cout << "Only in the dataset " << options.dataset << ":\n";
   for (size_t done = 0; done < targets.size(); ++done) {
     const auto answer =
         co_await SendErasure(env, options, targets[done], options.dry_run, endpoints);
@@ -269,8 +275,10 @@ void PrintErasures(const nlohmann::json& report) {
   std::vector<std::vector<std::string>> rows = {{"ERASURE", "KIND", "HASH", "TIME", "STATE"}};
   for (const nlohmann::json& one : SagaArray(report, "erasures")) {
     const std::string time = SagaField(one, "time");
-    rows.push_back({SagaField(one, "number"), SagaField(one, "kind"), SagaField(one, "hash"),
-                    time.substr(0, time.find('.')) + "Z", ErasureStateText(one)});
+    const std::string limit = one.contains("dataset") ? "/" + SagaField(one, "dataset") : "";
+    rows.push_back({SagaField(one, "number"), SagaField(one, "kind") + limit,
+                    SagaField(one, "hash"), time.substr(0, time.find('.')) + "Z",
+                    ErasureStateText(one)});
   }
   PrintTable(std::cout, rows);
   std::vector<std::string> places;
@@ -381,7 +389,13 @@ void AddEraseCommand(CLI::App* app, const AddCommonOptions& common, CommandRunne
   erase->add_option("--output,-o", options->output, "status: table or json")
       ->capture_default_str()
       ->check(CLI::IsMember({"table", "json"}));
-  (*runners)["erase"] = [options] { return RunErase(*options); };
+  (*runners)["erase"] = [options, erase] {
+    if (!options->verb.empty() && erase->count("--dataset") > 0)
+      return ComplainOfPrivacyUse(
+          InvalidArgument("--dataset goes with --subject, --subjects or --graph"));
+    options->dataset = DatasetArgumentOf(*erase);
+    return RunErase(*options);
+  };
 }
 
 }  // namespace quadraft::cli

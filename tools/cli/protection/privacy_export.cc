@@ -13,6 +13,7 @@
 #include "core/privacy/anonymizer.h"
 #include "core/rdf/syntax.h"
 #include "tools/cli/common/cluster_client.h"
+#include "tools/cli/common/dataset_flag.h"
 #include "tools/cli/common/download.h"
 #include "tools/cli/common/quantity.h"
 #include "tools/cli/common/world.h"
@@ -26,7 +27,7 @@ constexpr size_t kPseudonymSecretBytesMin = 32;
 
 struct ExportOptions {
   ClientCommon common;
-  std::string subject, rules_file, key_file, scratch;
+  std::string subject, dataset, rules_file, key_file, scratch;
   uint32_t wait_s = WaitOptions().wait_s;
 };
 
@@ -38,6 +39,7 @@ Task<Status> ExportSubject(Env& env, std::vector<std::string> endpoints,
                            const ExportOptions& options, std::string iri) {
   ClusterClient client(env, std::move(endpoints));
   http::Request request = RequestWithIri("/export", "subject", iri);
+  if (!options.dataset.empty()) request.query = "dataset=" + options.dataset;
   QR_CO_ASSIGN_OR_RETURN(const http::Response response,
                          co_await client.Send(std::move(request), seconds(options.wait_s)));
   QR_CO_RETURN_IF_ERROR(ErrorOf(response));
@@ -177,7 +179,8 @@ void AddExportCommand(CLI::App* app, const AddCommonOptions& common, CommandRunn
       ->needs("--anonymize");
   command->add_option("--wait", options->wait_s, "Seconds to wait for the whole export")
       ->capture_default_str();
-  (*runners)["export"] = [options] {
+  (*runners)["export"] = [options, command] {
+    options->dataset = DatasetArgumentOf(*command);
     return RunFlow(options->common, [&](Env& env) { return RunExport(env, *options); });
   };
 }
