@@ -5,6 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "node/http/paths.h"
 #include "node/testing/burst.h"
 #include "node/testing/compliance_bed.h"
 #include "node/testing/elastic_cluster.h"
@@ -70,6 +73,35 @@ class FeaturePairsTest : public testing::Test {
   SimCluster cluster_{1};
   PrivacyBed bed_{&cluster_};
 };
+
+// The dataset is missing, so a request that stays in it can only get 404.
+TEST_F(FeaturePairsTest, EveryOperationStaysInTheNamedDatasetOrRefusesIt) {
+  Create("b");
+  bed_.headers = {{"quadraft-dataset", "missing"}};
+  std::set<std::string> ignoring;
+  for (const Path& path : Paths()) {
+    const std::string target =
+        absl::StrReplaceAll(Absl(path.pattern), {{"/repositories/ID", "/repositories/ds"}});
+    for (const std::string method : {"GET", "PUT", "POST", "PATCH", "DELETE"}) {
+      if (!Takes(path, method)) continue;
+      SCOPED_TRACE(StrCat(method, " ", target));
+      const DatasetScope scope = DatasetScopeOf(path, method);
+      if (scope == DatasetScope::kIgnored) {
+        if (method != "GET" || IsOnData(RightFor(path, method))) ignoring.emplace(path.pattern);
+        continue;
+      }
+      const http::Response answer =
+          bed_.Ask(method, target, method == "POST" ? "subject=urn:a" : "");
+      const bool stays = scope == DatasetScope::kOne || scope == DatasetScope::kAllOrOne;
+      EXPECT_TRUE(stays ? Says(answer, 404, "no dataset 'missing'")
+                        : Says(answer, 400, "Quadraft-Dataset"));
+    }
+  }
+  // No other path that changes something or reads quads may ignore the dataset.
+  EXPECT_EQ(absl::StrJoin(ignoring, " "),
+            "/$/datasets /$/datasets/NAME /login /logout /nodes/ID/queries/QUERY /queries/ID "
+            "/repositories/ID /rest/repositories /rest/repositories/ID /whoami/code");
+}
 
 TEST_F(FeaturePairsTest, CommitInAFurtherDatasetIsRepeatedAfterARestart) {
   Create("b");

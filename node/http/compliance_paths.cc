@@ -14,10 +14,11 @@ constexpr Path kCompliancePaths[] = {
     {"/logins/ID", "DELETE", auth::kSee, auth::kSee, Call<&ComplianceHandler::Page>,
      "Ends a browser login on all nodes.", kPlain,
      {openapi::OnDelete().Returns("LoginEnded 404 412 504").See("security.md")}},
-    {"/audit/report", "GET", auth::kAdmin, auth::kAdmin, Call<&ComplianceHandler::Page>,
+    InOneDataset({"/audit/report", "GET", auth::kAdmin, auth::kAdmin,
+     Call<&ComplianceHandler::Page>,
      "Reports who has read or changed a graph, from the audit logs of all nodes.", kPlain,
      {openapi::OnGet().With("graph.report since.report until.report only.report timeout.report")
-          .Returns("AuditReport 400 412 422").See("audit.md")}},
+          .Returns("AuditReport 400 412 422").See("audit.md")}}),
 };
 // clang-format on
 

@@ -6,35 +6,38 @@ namespace quadraft::node {
 namespace {
 
 constexpr Path kDatasetPaths[] = {
-    {"/$/datasets",
-     "GET, POST",
-     auth::kSee,
-     auth::kAdmin,
-     Call<&DatasetHandler::DatasetsPage>,
-     "Lists and creates datasets, as Fuseki does.",
-     kPlain,
-     {openapi::OnGet("Lists the datasets in which the caller has a right.")
-          .Returns("FusekiDatasets")
-          .See("datasets.md"),
-      openapi::OnPost("Creates a dataset.")
-          .Takes("DatasetConfiguration")
-          .Returns("DatasetChanged 400 422 @commit")
-          .See("datasets.md")}},
-    {"/$/datasets/NAME",
-     "GET, PUT, DELETE",
-     auth::kSee,
-     auth::kAdmin,
-     Call<&DatasetHandler::DatasetsPage>,
-     "Shows, changes or drops a dataset.",
-     kPlain,
-     {openapi::OnGet("Describes a dataset.").Returns("FusekiDataset 400 404").See("datasets.md"),
-      openapi::OnPut("Sets the entailment of a dataset.")
-          .Takes("DatasetConfiguration")
-          .Returns("DatasetChanged 400 404 @commit")
-          .See("datasets.md"),
-      openapi::OnDelete("Drops a dataset with all of its data.")
-          .Returns("DatasetChanged 400 404 @commit")
-          .See("datasets.md")}},
+    Scoped(DatasetScope::kIgnored,
+           {"/$/datasets",
+            "GET, POST",
+            auth::kSee,
+            auth::kAdmin,
+            Call<&DatasetHandler::DatasetsPage>,
+            "Lists and creates datasets, as Fuseki does.",
+            kPlain,
+            {openapi::OnGet("Lists the datasets in which the caller has a right.")
+                 .Returns("FusekiDatasets")
+                 .See("datasets.md"),
+             openapi::OnPost("Creates a dataset.")
+                 .Takes("DatasetConfiguration")
+                 .Returns("DatasetChanged 400 422 @commit")
+                 .See("datasets.md")}}),
+    Scoped(DatasetScope::kIgnored, {"/$/datasets/NAME",
+                                    "GET, PUT, DELETE",
+                                    auth::kSee,
+                                    auth::kAdmin,
+                                    Call<&DatasetHandler::DatasetsPage>,
+                                    "Shows, changes or drops a dataset.",
+                                    kPlain,
+                                    {openapi::OnGet("Describes a dataset.")
+                                         .Returns("FusekiDataset 400 404")
+                                         .See("datasets.md"),
+                                     openapi::OnPut("Sets the entailment of a dataset.")
+                                         .Takes("DatasetConfiguration")
+                                         .Returns("DatasetChanged 400 404 @commit")
+                                         .See("datasets.md"),
+                                     openapi::OnDelete("Drops a dataset with all of its data.")
+                                         .Returns("DatasetChanged 400 404 @commit")
+                                         .See("datasets.md")}}),
     {"/$/ping",
      "GET",
      auth::kOpen,
@@ -51,37 +54,38 @@ constexpr Path kDatasetPaths[] = {
      "Returns the node's version and the datasets, as Fuseki does.",
      kPlain,
      {openapi::OnGet().Returns("FusekiDatasets")}},
-    {"/rest/repositories",
-     "GET, POST",
-     auth::kSee,
-     auth::kAdmin,
-     Call<&DatasetHandler::DatasetsPage>,
-     "Lists and creates datasets, as GraphDB does.",
-     kPlain,
-     {openapi::OnGet("Lists the datasets in which the caller has a right.")
-          .Returns("GraphDbRepositories")
-          .See("datasets.md"),
-      openapi::OnPost("Creates a dataset.")
-          .Takes("DatasetConfiguration")
-          .Returns("DatasetCreated 400 422 @commit")
-          .See("datasets.md")}},
-    {"/rest/repositories/ID",
-     "GET, PUT, DELETE",
-     auth::kSee,
-     auth::kAdmin,
-     Call<&DatasetHandler::DatasetsPage>,
-     "Shows, creates or drops a dataset, as GraphDB does.",
-     kPlain,
-     {openapi::OnGet("Describes a dataset.")
-          .Returns("GraphDbRepository 400 404")
-          .See("datasets.md"),
-      openapi::OnPut("Creates a dataset.")
-          .Takes("DatasetConfiguration")
-          .Returns("DatasetCreated 400 422 @commit")
-          .See("datasets.md"),
-      openapi::OnDelete("Drops a dataset with all of its data.")
-          .Returns("DatasetChanged 400 404 @commit")
-          .See("datasets.md")}},
+    Scoped(DatasetScope::kIgnored,
+           {"/rest/repositories",
+            "GET, POST",
+            auth::kSee,
+            auth::kAdmin,
+            Call<&DatasetHandler::DatasetsPage>,
+            "Lists and creates datasets, as GraphDB does.",
+            kPlain,
+            {openapi::OnGet("Lists the datasets in which the caller has a right.")
+                 .Returns("GraphDbRepositories")
+                 .See("datasets.md"),
+             openapi::OnPost("Creates a dataset.")
+                 .Takes("DatasetConfiguration")
+                 .Returns("DatasetCreated 400 422 @commit")
+                 .See("datasets.md")}}),
+    Scoped(DatasetScope::kIgnored, {"/rest/repositories/ID",
+                                    "GET, PUT, DELETE",
+                                    auth::kSee,
+                                    auth::kAdmin,
+                                    Call<&DatasetHandler::DatasetsPage>,
+                                    "Shows, creates or drops a dataset, as GraphDB does.",
+                                    kPlain,
+                                    {openapi::OnGet("Describes a dataset.")
+                                         .Returns("GraphDbRepository 400 404")
+                                         .See("datasets.md"),
+                                     openapi::OnPut("Creates a dataset.")
+                                         .Takes("DatasetConfiguration")
+                                         .Returns("DatasetCreated 400 422 @commit")
+                                         .See("datasets.md"),
+                                     openapi::OnDelete("Drops a dataset with all of its data.")
+                                         .Returns("DatasetChanged 400 404 @commit")
+                                         .See("datasets.md")}}),
 };
 
 constexpr openapi::Parameter kDatasetParameters[] = {

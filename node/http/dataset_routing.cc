@@ -55,7 +55,8 @@ std::optional<DatasetInPath> FindDatasetInPath(const http::Request& request) {
     return DatasetInPath{std::string(name), StrCat("/", rdf::kFirstDataset, rest)};
   }
   const Path* const own = FindPath(rest).path;
-  if (own == nullptr || !IsOfOneDataset(*own) ||
+  if (own == nullptr ||
+      (!IsOfOneDataset(*own) && DatasetScopeOf(*own, request.method) != DatasetScope::kAllOrOne) ||
       IsAmong(FirstSegmentOf(rest), {rdf::kFirstDataset, "repositories"}))
     return std::nullopt;
   return DatasetInPath{std::string(name), std::string(rest)};
@@ -70,13 +71,7 @@ Status MoveDatasetToHeader(DatasetInPath found, http::Request* request) {
                          ", and Quadraft-Dataset names another one");
 }
 
-bool IsOfOneDataset(const Path& path) {
-  return path.pattern.starts_with(kRepositoryPaths) ||
-         IsAmong(path.pattern, {"/whoami", "/users/NAME/check", "/audit/report"}) ||
-         IsAmong(FirstSegmentOf(path.pattern),
-                 {rdf::kFirstDataset, "sparql", "query", "update", "store", "sessions",
-                  "transactions", "changes", "feeds", "diff", "indexes"});
-}
+bool IsOfOneDataset(const Path& path) { return path.writes_in == DatasetScope::kOne; }
 
 Status NormalizeDatasetHeader(const Path& path, http::Request* request) {
   const auto is_header = [](const auto& header) { return header.first == auth::kDatasetHeader; };
@@ -88,19 +83,32 @@ Status NormalizeDatasetHeader(const Path& path, http::Request* request) {
       Annotate(auth::CheckDatasetName(found->second), "nothing was done: Quadraft-Dataset"));
   const bool is_first = found->second == rdf::kFirstDataset;
   const std::string_view feature = FirstSegmentOf(path.pattern);
-  if (!is_first && IsAmong(feature, {"sagas", "triggers", "merges", "ledgers", "expiry"})) {
-    return InvalidArgument("nothing was done: only the dataset ds has /", feature,
-                           "; leave out Quadraft-Dataset");
+  switch (DatasetScopeOf(path, request->method)) {
+    case DatasetScope::kCluster:
+      if (is_first) break;
+      return InvalidArgument(
+          "nothing was done: this request changes the whole cluster, and cannot be limited to the "
+          "dataset ",
+          found->second, "; leave out Quadraft-Dataset");
+    case DatasetScope::kIgnored:
+      break;
+    case DatasetScope::kOne:
+      if (is_first) break;
+      return OkStatus();
+    case DatasetScope::kFirst:
+      if (is_first) break;
+      return InvalidArgument("nothing was done: only the dataset ds has /", feature,
+                             "; leave out Quadraft-Dataset");
+    case DatasetScope::kAll:
+      return InvalidArgument("nothing was done: /", feature,
+                             " covers all datasets, and Quadraft-Dataset names one; leave that "
+                             "header out if you mean all of them");
+    case DatasetScope::kAllOrOne:
+      // The handler refuses a parameter that comes twice.
+      StrAppend(&request->query, request->query.empty() ? "" : "&", "dataset=", found->second);
+      break;
   }
-  // These cannot be narrowed, and would erase or disclose the quads of other datasets.
-  if (IsAmong(feature, {"export", "backup", "restore"}) ||
-      (IsAmong(feature, {"erasures", "compact"}) && request->method == "POST")) {
-    return InvalidArgument("nothing was done: /", feature,
-                           " covers all datasets, and Quadraft-Dataset names one; leave that "
-                           "header out if you mean all of them");
-  }
-  if (is_first || !IsOfOneDataset(path) || IsCreationOrDrop(path, request->method))
-    request->headers.erase(found);
+  request->headers.erase(found);
   return OkStatus();
 }
 

@@ -35,8 +35,7 @@ Status MoveDatasetToHeader(DatasetInPath found, http::Request* request);
 bool IsOfOneDataset(const Path& path);
 
 // Leaves the header only if it names another dataset than `ds` and the path concerns one dataset.
-// Returns InvalidArgument for a malformed header, for a path that only `ds` has, and for one that
-// erases or copies the quads of all datasets.
+// Returns InvalidArgument for a malformed header, and for one that the DatasetScope refuses.
 Status NormalizeDatasetHeader(const Path& path, http::Request* request);
 
 // Returns the path at which a client reaches the request's path in the request's dataset.

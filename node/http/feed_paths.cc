@@ -7,52 +7,57 @@ namespace {
 
 // The handler checks the owner of a named feed, and that a user who acknowledges may read data.
 constexpr Path kFeedPaths[] = {
-    {"/changes",
-     "GET",
-     auth::kReadData,
-     auth::kReadData,
-     Call<&FeedHandler::ChangesPage>,
-     "Returns the committed changes after a cursor, as a page of RDF Patch or as server-sent "
-     "events.",
-     kPlain,
-     {openapi::OnGet()
-          .With("since.feed initial.feed feed.feed @feed-filter wait.feed limit.feed Last-Event-ID")
-          .Returns("FeedChanges 400 404 406 412 FeedReset")
-          .See("feeds.md")}},
-    {"/feeds",
-     "GET",
-     auth::kSee,
-     auth::kSee,
-     Call<&FeedHandler::FeedsPage>,
-     "Lists the caller's named feeds with their lag. Operators see all feeds.",
-     kPlain,
-     {openapi::OnGet().Returns("NamedFeeds 400 412").See("feeds.md")}},
-    {"/feeds/NAME",
-     "GET, PUT, DELETE",
-     auth::kSee,
-     auth::kReadData,
-     Call<&FeedHandler::FeedsPage>,
-     "Describes, creates or drops a named feed, whose cursor the cluster keeps.",
-     kPlain,
-     {openapi::OnGet("Describes a named feed.").Returns("NamedFeed 400 404 412").See("feeds.md"),
-      openapi::OnPut("Creates a named feed that belongs to the caller.")
-          .With("since.feed @feed-filter")
-          .Returns("NamedFeed NamedFeedCreated 400 409 FeedReset 412 422 504")
-          .See("feeds.md"),
-      openapi::OnDelete("Drops a named feed, and ends its hold.")
-          .Returns("Done 400 404 409 412 504")
-          .See("feeds.md")}},
-    {"/feeds/NAME/ack",
-     "POST",
-     auth::kSee,
-     auth::kSee,
-     Call<&FeedHandler::FeedsPage>,
-     "Stores the cursor up to which the consumer of a named feed has processed the changes.",
-     kPlain,
-     {openapi::OnPost()
-          .With("cursor.feed")
-          .Returns("Done 400 404 409 FeedReset 412 504")
-          .See("feeds.md")}},
+    InOneDataset(
+        {"/changes",
+         "GET",
+         auth::kReadData,
+         auth::kReadData,
+         Call<&FeedHandler::ChangesPage>,
+         "Returns the committed changes after a cursor, as a page of RDF Patch or as server-sent "
+         "events.",
+         kPlain,
+         {openapi::OnGet()
+              .With("since.feed initial.feed feed.feed @feed-filter wait.feed limit.feed "
+                    "Last-Event-ID")
+              .Returns("FeedChanges 400 404 406 412 FeedReset")
+              .See("feeds.md")}}),
+    InOneDataset({"/feeds",
+                  "GET",
+                  auth::kSee,
+                  auth::kSee,
+                  Call<&FeedHandler::FeedsPage>,
+                  "Lists the caller's named feeds with their lag. Operators see all feeds.",
+                  kPlain,
+                  {openapi::OnGet().Returns("NamedFeeds 400 412").See("feeds.md")}}),
+    InOneDataset({"/feeds/NAME",
+                  "GET, PUT, DELETE",
+                  auth::kSee,
+                  auth::kReadData,
+                  Call<&FeedHandler::FeedsPage>,
+                  "Describes, creates or drops a named feed, whose cursor the cluster keeps.",
+                  kPlain,
+                  {openapi::OnGet("Describes a named feed.")
+                       .Returns("NamedFeed 400 404 412")
+                       .See("feeds.md"),
+                   openapi::OnPut("Creates a named feed that belongs to the caller.")
+                       .With("since.feed @feed-filter")
+                       .Returns("NamedFeed NamedFeedCreated 400 409 FeedReset 412 422 504")
+                       .See("feeds.md"),
+                   openapi::OnDelete("Drops a named feed, and ends its hold.")
+                       .Returns("Done 400 404 409 412 504")
+                       .See("feeds.md")}}),
+    InOneDataset(
+        {"/feeds/NAME/ack",
+         "POST",
+         auth::kSee,
+         auth::kSee,
+         Call<&FeedHandler::FeedsPage>,
+         "Stores the cursor up to which the consumer of a named feed has processed the changes.",
+         kPlain,
+         {openapi::OnPost()
+              .With("cursor.feed")
+              .Returns("Done 400 404 409 FeedReset 412 504")
+              .See("feeds.md")}}),
 };
 
 constexpr openapi::Group kFeedGroups[] = {

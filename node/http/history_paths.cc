@@ -9,12 +9,12 @@ namespace {
 
 // clang-format off
 constexpr Path kHistoryPaths[] = {
-    {"/diff", "GET", auth::kReadData, auth::kReadData, Call<&HistoryHandler::Diff>,
+    InOneDataset({"/diff", "GET", auth::kReadData, auth::kReadData, Call<&HistoryHandler::Diff>,
      "Returns the net difference between two moments, as RDF Patch.", kPlain,
      {openapi::OnGet()
           .With("from.diff to.diff graph.diff default.diff subj.diff pred.diff obj.diff timeout "
                 "Accept-Encoding")
-          .Returns("Diff 400 410 412 422 504").See("history.md")}},
+          .Returns("Diff 400 410 412 422 504").See("history.md")}}),
 };
 // clang-format on
 

@@ -6,40 +6,42 @@ namespace quadraft::node {
 namespace {
 
 constexpr Path kIndexPaths[] = {
-    {"/indexes",
-     "GET",
-     auth::kSee,
-     auth::kSee,
-     Call<&IndexHandler::IndexesPage>,
-     "Lists the text, spatial and vector indexes for a caller who may query or operate.",
-     kPlain,
-     {openapi::OnGet().With("figures.index").Returns("Indexes 400 403").See("indexes.md")},
-     false,
-     {auth::kReadData | auth::kOperate, "read or operate"}},
-    {"/indexes/NAME",
-     "PUT, DELETE",
-     auth::kAdmin,
-     auth::kAdmin,
-     Call<&IndexHandler::IndexesPage>,
-     "Creates or drops an index.",
-     kPlain,
-     {openapi::OnPut("Creates an index, which the nodes then build in the background.")
-          .With("dry-run.change timeout.index")
-          .Takes("NewIndex")
-          .Returns("IndexExists IndexCreated 400 422 @commit")
-          .See("indexes.md"),
-      openapi::OnDelete("Drops an index.")
-          .With("dry-run.change")
-          .Returns("IndexDropped 400 404 @commit")
-          .See("indexes.md")}},
-    {"/indexes/NAME/verify",
-     "POST",
-     auth::kOperate,
-     auth::kOperate,
-     Call<&IndexHandler::IndexesPage>,
-     "Makes every node compare its part of an index with its data, and waits for the result.",
-     kPlain,
-     {openapi::OnPost().Returns("IndexVerified 400 404").See("indexes.md")}},
+    InOneDataset(
+        {"/indexes",
+         "GET",
+         auth::kSee,
+         auth::kSee,
+         Call<&IndexHandler::IndexesPage>,
+         "Lists the text, spatial and vector indexes for a caller who may query or operate.",
+         kPlain,
+         {openapi::OnGet().With("figures.index").Returns("Indexes 400 403").See("indexes.md")},
+         false,
+         {auth::kReadData | auth::kOperate, "read or operate"}}),
+    InOneDataset({"/indexes/NAME",
+                  "PUT, DELETE",
+                  auth::kAdmin,
+                  auth::kAdmin,
+                  Call<&IndexHandler::IndexesPage>,
+                  "Creates or drops an index.",
+                  kPlain,
+                  {openapi::OnPut("Creates an index, which the nodes then build in the background.")
+                       .With("dry-run.change timeout.index")
+                       .Takes("NewIndex")
+                       .Returns("IndexExists IndexCreated 400 422 @commit")
+                       .See("indexes.md"),
+                   openapi::OnDelete("Drops an index.")
+                       .With("dry-run.change")
+                       .Returns("IndexDropped 400 404 @commit")
+                       .See("indexes.md")}}),
+    InOneDataset(
+        {"/indexes/NAME/verify",
+         "POST",
+         auth::kOperate,
+         auth::kOperate,
+         Call<&IndexHandler::IndexesPage>,
+         "Makes every node compare its part of an index with its data, and waits for the result.",
+         kPlain,
+         {openapi::OnPost().Returns("IndexVerified 400 404").See("indexes.md")}}),
 };
 
 constexpr openapi::Parameter kIndexParameters[] = {

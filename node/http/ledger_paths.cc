@@ -10,36 +10,36 @@ constexpr auto kServeLedgers = Call<&LedgerHandler::LedgersPage>;
 // The formatter would put each field of a row on a line of its own.
 // clang-format off
 constexpr Path kLedgerPaths[] = {
-    {"/ledgers", "GET", auth::kSee, auth::kSee, kServeLedgers, "Lists the ledgers.", kPlain,
-     {openapi::OnGet().Returns("Ledgers 400 412").See("ledger.md")}},
-    {"/ledgers/NAME", "GET, PUT, DELETE", auth::kSee, auth::kAdmin, kServeLedgers,
+    OnlyInDs({"/ledgers", "GET", auth::kSee, auth::kSee, kServeLedgers, "Lists the ledgers.", kPlain,
+     {openapi::OnGet().Returns("Ledgers 400 412").See("ledger.md")}}),
+    OnlyInDs({"/ledgers/NAME", "GET, PUT, DELETE", auth::kSee, auth::kAdmin, kServeLedgers,
      "Describes, creates or drops a ledger.", kPlain,
      {openapi::OnGet("Describes a ledger, with its public key.")
           .Returns("Ledger 400 404 412").See("ledger.md"),
       openapi::OnPut("Creates a ledger, whose first leaf has the present quads of its graphs.")
           .Takes("LedgerScope").Returns("Ledger LedgerCreated 400 @commit").See("ledger.md"),
       openapi::OnDelete("Drops a ledger with its key, its trees and its salts.")
-          .Returns("Done LedgerDropping 400 404 @commit").See("ledger.md")}},
-    {"/ledgers/NAME/checkpoint", "GET", auth::kSee, auth::kSee, kServeLedgers,
+          .Returns("Done LedgerDropping 400 404 @commit").See("ledger.md")}}),
+    OnlyInDs({"/ledgers/NAME/checkpoint", "GET", auth::kSee, auth::kSee, kServeLedgers,
      "Returns a signed checkpoint of a ledger.", kPlain,
-     {openapi::OnGet().With("@checkpoint").Returns("Text 400 404 412").See("ledger.md")}},
-    {"/ledgers/NAME/extension", "GET", auth::kSee, auth::kSee, kServeLedgers,
+     {openapi::OnGet().With("@checkpoint").Returns("Text 400 404 412").See("ledger.md")}}),
+    OnlyInDs({"/ledgers/NAME/extension", "GET", auth::kSee, auth::kSee, kServeLedgers,
      "Returns a checkpoint with the proof that it extends an older one.", kPlain,
-     {openapi::OnGet().With("old.ledger @checkpoint").Returns("Text 400 404 412").See("ledger.md")}},
-    {"/ledgers/NAME/leaves", "GET", auth::kReadData, auth::kReadData, kServeLedgers,
+     {openapi::OnGet().With("old.ledger @checkpoint").Returns("Text 400 404 412").See("ledger.md")}}),
+    OnlyInDs({"/ledgers/NAME/leaves", "GET", auth::kReadData, auth::kReadData, kServeLedgers,
      "Returns up to 1,000 leaves, one on each line, to a caller who may read all graphs.", kPlain,
      {openapi::OnGet().With("from.ledger origin.ledger").Returns("Text 400 404 412")
-          .See("ledger.md")}},
-    {"/ledgers/NAME/proof", "GET, POST", auth::kReadData, auth::kReadData, kServeLedgers,
+          .See("ledger.md")}}),
+    OnlyInDs({"/ledgers/NAME/proof", "GET, POST", auth::kReadData, auth::kReadData, kServeLedgers,
      "Returns a proof that can be verified offline.", kPlain,
      {openapi::OnGet("Proves a leaf to a caller who may read all graphs.")
           .With("leaf.ledger @checkpoint").Returns("Text 400 404 412").See("ledger.md"),
       openapi::OnPost("Proves that a quad came or went, to a caller who may read its graph.")
           .With("at.ledger @checkpoint").Takes("ProvedQuad").Returns("Text 400 404 410 412")
-          .See("ledger.md")}},
-    {"/ledgers/NAME/cosigned", "POST", auth::kOperate, auth::kOperate, kServeLedgers,
+          .See("ledger.md")}}),
+    OnlyInDs({"/ledgers/NAME/cosigned", "POST", auth::kOperate, auth::kOperate, kServeLedgers,
      "Keeps a checkpoint that a peer has cosigned, for later proofs.", kPlain,
-     {openapi::OnPost().Takes("CosignedNote").Returns("Done 400 404 422 @commit").See("ledger.md")}},
+     {openapi::OnPost().Takes("CosignedNote").Returns("Done 400 404 422 @commit").See("ledger.md")}}),
     {"/cosigner", "GET", auth::kOperate, auth::kOperate, kServeLedgers,
      "Returns the public key with which this cluster cosigns, and what it has last signed.", kPlain,
      {openapi::OnGet().Returns("Cosigner 400 412").See("ledger.md")}},

@@ -8,7 +8,6 @@
 #include "core/base/build_info.h"
 #include "core/base/check.h"
 #include "core/base/strings.h"
-#include "node/http/dataset_routing.h"
 
 namespace quadraft::node::openapi {
 namespace {
@@ -171,7 +170,7 @@ Json OperationJson(const Path& path, const Operation& operation) {
   for (const std::string_view key : ParametersOf(operation))
     out["parameters"].push_back(Reference("parameters", key));
   if (IsOnData(right)) out["parameters"].push_back(Reference("parameters", "Quadraft-Purpose"));
-  if (IsOfOneDataset(path) && !IsCreationOrDrop(path, operation.method))
+  if (DatasetScopeOf(path, operation.method) == DatasetScope::kOne)
     out["parameters"].push_back(Reference("parameters", "Quadraft-Dataset"));
   if (!operation.body.empty()) out["requestBody"] = Reference("requestBodies", operation.body);
   for (const Response* response : ResponsesOf(path, operation))

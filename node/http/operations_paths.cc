@@ -18,9 +18,10 @@ constexpr Path kOperationsPaths[] = {
      "Returns the rates, sums and percentiles of metrics over all nodes, for charts.", kPlain,
      {openapi::OnGet().With("seconds names.charts node.charts by.charts")
           .Returns("ClusterHistory 400 404").See("metrics.md")}},
+    Scoped(DatasetScope::kIgnored,
     {"/nodes/ID/queries/QUERY", "DELETE", auth::kOperate, auth::kOperate, Call<&OperationsHandler::CancelQuery>,
      "Cancels a query that is running on a member.", kPlain,
-     {openapi::OnDelete().Returns("Done 400 404 412 504")}},
+     {openapi::OnDelete().Returns("Done 400 404 412 504")}}),
     {"/nodes/ID/drain", "GET, POST, DELETE", auth::kSee, auth::kOperate, Call<&OperationsHandler::DrainPage>,
      "Takes a member out of service, or puts it back.", kPlain,
      {openapi::OnGet("Reports whether a member is being drained.").Returns("Drain 400 404 412 504"),

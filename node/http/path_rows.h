@@ -20,6 +20,16 @@ void Call(Handlers& handlers, http::Request request, http::ResponseWriter writer
   (OwnerOf(kMethod, handlers).*kMethod)(std::move(request), std::move(writer));
 }
 
+// These return the row with its dataset scope: for GET and for the other methods, or for all.
+constexpr Path Scoped(DatasetScope reads_in, DatasetScope writes_in, Path row) {
+  row.reads_in = reads_in;
+  row.writes_in = writes_in;
+  return row;
+}
+constexpr Path Scoped(DatasetScope scope, const Path& row) { return Scoped(scope, scope, row); }
+constexpr Path InOneDataset(const Path& row) { return Scoped(DatasetScope::kOne, row); }
+constexpr Path OnlyInDs(const Path& row) { return Scoped(DatasetScope::kFirst, row); }
+
 // The values of Path::has_conditions.
 inline constexpr bool kConditional = true, kPlain = false;
 

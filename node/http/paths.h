@@ -34,6 +34,22 @@ struct FurtherRight {
   }
 };
 
+// What an operation does if its request names a dataset, by the path or by Quadraft-Dataset.
+enum class DatasetScope : uint8_t {
+  // It changes the whole cluster, and refuses any dataset but `ds`.
+  kCluster,
+  // No dataset makes a difference to it, or it names its object by other means.
+  kIgnored,
+  // It works in that dataset.
+  kOne,
+  // Only `ds` has this feature, so it refuses any other dataset.
+  kFirst,
+  // It copies or erases the quads of all datasets, and refuses the name of one.
+  kAll,
+  // It covers all datasets unless one is named. Its handler gets the parameter `dataset`.
+  kAllOrOne,
+};
+
 struct Path {
   // A segment in capitals stands for any text but '/'; "..." at the end for whatever follows, at
   // least a character.
@@ -52,6 +68,8 @@ struct Path {
   // PUT and DELETE create and drop a dataset here, which only an admin may do.
   bool creates_datasets = false;
   FurtherRight further = {};
+  // The scope of GET, and that of the other methods. Rows set these with Scoped (path_rows.h).
+  DatasetScope reads_in = DatasetScope::kIgnored, writes_in = DatasetScope::kCluster;
 };
 // The rows of all parts of the API (api_parts.h). The first row that fits a request counts.
 std::span<const Path> Paths();
@@ -70,6 +88,10 @@ FoundPath FindPath(std::string_view path);
 bool Takes(const Path& path, std::string_view method);
 inline bool IsCreationOrDrop(const Path& path, std::string_view method) {
   return path.creates_datasets && (method == "PUT" || method == "DELETE");
+}
+inline DatasetScope DatasetScopeOf(const Path& path, std::string_view method) {
+  if (IsCreationOrDrop(path, method)) return DatasetScope::kIgnored;
+  return method == "GET" || method == "HEAD" ? path.reads_in : path.writes_in;
 }
 auth::Right RightFor(const Path& path, std::string_view method);
 inline bool IsOnData(auth::Right right) {

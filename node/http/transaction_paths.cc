@@ -10,24 +10,26 @@ using openapi::OnDelete, openapi::OnGet, openapi::OnPost, openapi::OnPut;
 
 // clang-format off
 constexpr Path kTransactionPaths[] = {
-    {"/transactions", "GET, POST", kSee, kReadOrWrite, Call<&TransactionHandler::TransactionsPage>,
+    InOneDataset({"/transactions", "GET, POST", kSee, kReadOrWrite,
+     Call<&TransactionHandler::TransactionsPage>,
      "Lists and begins transactions over several requests.", kPlain,
      {OnGet("Lists the caller's open transactions on all nodes, or everybody's for an operator.")
           .Returns("OpenTransactions").See("transactions.md"),
       OnPost("Begins a transaction.").With("read-only at.transaction")
-          .Returns("TransactionBegun 400 410 412").See("transactions.md")}},
-    {"/transactions/ID", "DELETE", kSee, kSee, Call<&TransactionHandler::TransactionPage>,
+          .Returns("TransactionBegun 400 410 412").See("transactions.md")}}),
+    InOneDataset({"/transactions/ID", "DELETE", kSee, kSee,
+     Call<&TransactionHandler::TransactionPage>,
      "Rolls a transaction back.", kPlain,
-     {OnDelete().Returns("Done 400 404 410").See("transactions.md")}},
-    {"/transactions/ID/commit", "POST", kReadOrWrite, kReadOrWrite,
+     {OnDelete().Returns("Done 400 404 410").See("transactions.md")}}),
+    InOneDataset({"/transactions/ID/commit", "POST", kReadOrWrite, kReadOrWrite,
      Call<&TransactionHandler::TransactionPage>, "Commits a transaction.", kPlain,
-     {OnPost().With("timeout @session").Returns("UpdateResult @written").See("transactions.md")}},
-    {"/repositories/ID/transactions", "POST", kReadOrWrite, kReadOrWrite,
+     {OnPost().With("timeout @session").Returns("UpdateResult @written").See("transactions.md")}}),
+    InOneDataset({"/repositories/ID/transactions", "POST", kReadOrWrite, kReadOrWrite,
      Call<&TransactionHandler::Rdf4jBegin>, "Begins a transaction for RDF4J and GraphDB clients.",
      kPlain,
      {OnPost().With("isolation-level").Returns("TransactionBegun 400 404 412")
-          .See("transactions.md")}},
-    {"/repositories/ID/transactions/TRANSACTION", "PUT, POST, DELETE", kReadOrWrite, kReadOrWrite,
+          .See("transactions.md")}}),
+    InOneDataset({"/repositories/ID/transactions/TRANSACTION", "PUT, POST, DELETE", kReadOrWrite, kReadOrWrite,
      Call<&TransactionHandler::Rdf4jTransaction>,
      "Reads, writes, commits and rolls back in a transaction of RDF4J's protocol.", kPlain,
      {OnPut("Does what `action` says in the transaction.").With("action @pattern baseURI")
@@ -35,7 +37,7 @@ constexpr Path kTransactionPaths[] = {
       OnPost("Does the same as PUT.").With("action @pattern baseURI")
           .Returns("ActionDone 406 @written").See("transactions.md"),
       OnDelete("Rolls the transaction back, and succeeds even if it is not open.")
-          .Returns("Done 404").See("transactions.md")}},
+          .Returns("Done 404").See("transactions.md")}}),
 };
 
 constexpr openapi::Parameter kTransactionParameters[] = {

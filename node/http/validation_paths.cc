@@ -6,19 +6,19 @@ namespace quadraft::node {
 namespace {
 
 constexpr Path kValidationPaths[] = {
-    {"/ds/shacl",
-     "POST",
-     auth::kReadData,
-     auth::kReadData,
-     Call<&ValidationHandler::Validate>,
-     "Validates a graph against the SHACL shapes in the body, as Fuseki does.",
-     kPlain,
-     {openapi::OnPost()
-          .With("graph.shacl target union-default-graph explain @freshness timeout")
-          .With("Accept-Encoding Quadraft-Transaction")
-          .Takes("Shapes")
-          .Returns("ValidationReport 413 415 @read")
-          .See("shacl.md")}},
+    InOneDataset({"/ds/shacl",
+                  "POST",
+                  auth::kReadData,
+                  auth::kReadData,
+                  Call<&ValidationHandler::Validate>,
+                  "Validates a graph against the SHACL shapes in the body, as Fuseki does.",
+                  kPlain,
+                  {openapi::OnPost()
+                       .With("graph.shacl target union-default-graph explain @freshness timeout")
+                       .With("Accept-Encoding Quadraft-Transaction")
+                       .Takes("Shapes")
+                       .Returns("ValidationReport 413 415 @read")
+                       .See("shacl.md")}}),
 };
 
 constexpr openapi::Parameter kValidationParameters[] = {
