@@ -467,6 +467,13 @@ constexpr Setting kOtherServers[] = {
      .while_running = true,
      .says = "Origins whose pages may read answers in a browser, comma-separated. Use * to allow "
              "all origins, or none to allow no origin."},
+    {.name = "compact-after-peer-erasures",
+     .type = kSwitch,
+     .standard = "false",
+     .of_cluster = true,
+     .while_running = true,
+     .says = "An erasure from another site of a mergeable graph starts a compaction here, which "
+             "ends the history and the open transactions of all datasets."},
     {.name = "enforce-shapes",
      .type = kSwitch,
      .standard = "true",

@@ -254,8 +254,11 @@ TEST_F(MergesTest, AnErasureReachesAnOfflineSiteAndOnlyThatGraph) {
   EXPECT_EQ(ship_.Rows("SELECT * { ?s :of ?o }"), "alice-secret,ship ");
   EXPECT_EQ(hub_.Compact(), "done");
   for (const NodeId id : cluster_.all_nodes()) EXPECT_EQ(FilesWith(id, "secret"), 0u) << id;
-  // The other site removes its traces by itself.
+  // The other site keeps its history until its operator consents.
   cluster_.world().RunFor(seconds(180));
+  EXPECT_EQ(PrivacyBed::Field(ship_.Ask("GET", "/erasures"), "on_nodes"), "1");
+  ASSERT_EQ(ship_.Ask("PUT", "/settings/compact-after-peer-erasures", "true").status, 200);
+  cluster_.world().RunFor(seconds(330));
   EXPECT_EQ(FilesWith(ship_.node, "secret street"), 0u);
 
   // A site that joins later has nothing to erase, and newer data about the IRI stays.

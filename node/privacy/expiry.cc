@@ -11,6 +11,7 @@
 #include "node/base/parallel_steps.h"
 #include "node/base/rpc.h"
 #include "node/cluster/compaction.h"
+#include "node/cluster/live_settings.h"
 #include "node/shard/shards.h"
 #include "node/update/stored_names.h"
 
@@ -167,7 +168,7 @@ Task<void> Expiry::Loop() {
   co_await Sleep(parts.env.executor(), Duration(0));
   std::string logged;
   while (parts.shards.system().leads() &&
-         (stale_ || reread_at_ || wants_compaction_ || !rules_.empty())) {
+         (stale_ || reread_at_ || wants_compaction_ || awaits_consent_ || !rules_.empty())) {
     const StatusOr<Duration> pause = co_await Look();
     const std::string error = Message(pause.status());
     if (std::exchange(logged, error) != error && !pause.ok())
@@ -181,11 +182,21 @@ Task<void> Expiry::Loop() {
 Task<Status> Expiry::ReadRules() {
   QR_CO_ASSIGN_OR_RETURN(rules_, co_await List());
   QR_CO_ASSIGN_OR_RETURN(const StoredErasures stored, co_await store_.ReadErasuresNow());
-  wants_compaction_ = std::ranges::any_of(stored.list, [&](const privacy::Erasure& erasure) {
-    const bool unattended =
-        erasure.kind == privacy::ErasureKind::kExpiry || !erasure.only_in.empty();
-    return unattended && !stored.clean.contains(erasure.number);
-  });
+  bool of_expiry = false, of_peer = false;
+  for (const privacy::Erasure& erasure : stored.list) {
+    if (stored.clean.contains(erasure.number)) continue;
+    of_expiry |= erasure.kind == privacy::ErasureKind::kExpiry;
+    of_peer |= !erasure.only_in.empty();
+  }
+  const PrivacyParts& parts = store_.parts();
+  wants_compaction_ =
+      of_expiry || (of_peer && parts.settings.Switch("compact-after-peer-erasures"));
+  const bool had_warned = std::exchange(awaits_consent_, of_peer && !wants_compaction_);
+  if (awaits_consent_ && !had_warned) {
+    parts.env.Log(LogLevel::kWarning,
+                  "an erasure from another site has deleted quads, whose traces stay on the nodes "
+                  "until you run `quadraft compact --erase` or set compact-after-peer-erasures");
+  }
   co_return OkStatus();
 }
 
@@ -195,7 +206,7 @@ Task<StatusOr<Duration>> Expiry::Look() {
     reread_at_.reset();
     stale_ = true;
   }
-  if (std::exchange(stale_, false) || wants_compaction_) {
+  if (std::exchange(stale_, false) || wants_compaction_ || awaits_consent_) {
     const Status read = co_await ReadRules();
     stale_ |= !read.ok();
     QR_CO_RETURN_IF_ERROR(read);

@@ -90,6 +90,8 @@ class Expiry {
   // begin from that time on.
   bool wants_compaction_ = false;
   MonotonicTime compact_from_;
+  // Another site's erasure has left traces, and the settings allow no compaction for it.
+  bool awaits_consent_ = false;
   uint64_t expired_ = 0, overdue_ = 0;
 };
 
