@@ -103,6 +103,17 @@ TEST_F(FeaturePairsTest, EveryOperationStaysInTheNamedDatasetOrRefusesIt) {
             "/repositories/ID /rest/repositories /rest/repositories/ID /whoami/code");
 }
 
+TEST_F(FeaturePairsTest, ASettingLetsAStoredPredicateSearch) {
+  constexpr std::string_view kSearch = "<http://jena.apache.org/text#query> 'fox'";
+  ASSERT_EQ(bed_.Insert(StrCat(":story :title 'a fox' . :saved ", kSearch)), 200);
+  const auto count = [&] {
+    return cluster_.Select(NodeId{1}, StrCat("SELECT (COUNT(*) AS ?n) { ?s ", kSearch, " }"));
+  };
+  EXPECT_EQ(count(), "1\n");
+  ASSERT_TRUE(Says(bed_.Ask("PUT", "/settings/always-search", "true"), 200));
+  EXPECT_EQ(count(), "2\n");
+}
+
 TEST_F(FeaturePairsTest, CommitInAFurtherDatasetIsRepeatedAfterARestart) {
   Create("b");
   const std::string session = PrivacyBed::Field(bed_.Ask("POST", "/sessions"), "session");

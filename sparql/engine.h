@@ -111,6 +111,8 @@ struct QueryLimits {
   std::shared_ptr<const search::IndexCatalog> indexes;
   // Inference on demand keeps its compiled ontologies there. If it is null, each query compiles its own.
   std::shared_ptr<const OntologySource> ontologies;
+  // If this is true, a predicate such as text:query searches even if stored quads have it.
+  bool always_searches = false;
 };
 
 // One query under way. Used from one place at a time (loop or an Offload worker).

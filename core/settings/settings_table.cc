@@ -467,6 +467,13 @@ constexpr Setting kOtherServers[] = {
      .while_running = true,
      .says = "Origins whose pages may read answers in a browser, comma-separated. Use * to allow "
              "all origins, or none to allow no origin."},
+    {.name = "always-search",
+     .type = kSwitch,
+     .standard = "false",
+     .of_cluster = true,
+     .while_running = true,
+     .says = "A predicate such as text:query searches even if stored quads have it. Otherwise it "
+             "then matches those quads."},
     {.name = "compact-after-peer-erasures",
      .type = kSwitch,
      .standard = "false",

@@ -24,6 +24,7 @@ sparql::QueryLimits QueryResources::Limits(Env& env, MonotonicTime deadline) con
   limits.observe_operators = observe_operators;
   limits.indexes = indexes;
   limits.ontologies = ontologies;
+  limits.always_searches = rules->Switch("always-search");
   limits.now = env.clock().WallNow();
   return limits;
 }

@@ -94,6 +94,7 @@ Status CheckConstantVector(const SearchCall& call) {
 }  // namespace
 
 Status SearchRewriter::FindStoredPredicates(const Pattern& pattern) {
+  if (limits_.always_searches) return OkStatus();
   std::vector<ComputedPredicate> predicates;
   AnyPattern(pattern, [&predicates](const Pattern& part) {
     for (const TriplePattern& triple : part.triples)
