@@ -26,6 +26,28 @@ constexpr std::pair<std::string_view, std::string_view> kRuleSets[] = {
     {"rdfsplus", "owl2-rl"}, {"owl-horst", "owl2-rl"}, {"owl-max", "owl2-rl"},
     {"owl2-rl", "owl2-rl"}};
 
+// These options change answers or access, and no dataset has them. Each has its name in RDF and in
+// GraphDB's JSON, and a value that asks for nothing.
+struct UnsupportedOption {
+  std::string_view local_name, json_name, neutral, advice;
+};
+constexpr std::string_view kUseGrants = "use `quadraft grant --dataset`";
+constexpr std::string_view kUseLoad = "use `quadraft load --dataset`";
+constexpr UnsupportedOption kUnsupportedOptions[] = {
+    {"unionDefaultGraph", "", "false", "set union-default-graph for the whole cluster"},
+    {"allowedUsers", "", "*", kUseGrants},
+    {"registry", "", "", kUseGrants},
+    {"read-only", "readOnly", "false", kUseGrants},
+    {"data", "", "", kUseLoad},
+    {"externalContent", "", "", kUseLoad},
+    {"imports", "imports", "", kUseLoad}};
+
+Status CheckOption(const UnsupportedOption& option, std::string_view name, std::string_view value) {
+  if (value.empty() || value == option.neutral) return OkStatus();
+  return InvalidArgument("nothing was done: a dataset has no option ", name,
+                         "; remove it from the configuration, and ", option.advice);
+}
+
 Status SetRuleSet(std::string_view rule_set, DatasetConfiguration* out) {
   constexpr std::string_view kOptimized = "-optimized";
   std::string_view plain = rule_set;
@@ -79,6 +101,10 @@ Status ReadJson(std::string_view body, DatasetConfiguration* out) {
   QR_RETURN_IF_ERROR(SetName(TextOfMember(object, "id"), out));
   const auto parameters = object.find("params");
   if (parameters == object.end()) return OkStatus();
+  for (const UnsupportedOption& option : kUnsupportedOptions) {
+    const std::string name(option.json_name);
+    QR_RETURN_IF_ERROR(CheckOption(option, name, TextOfMember(*parameters, name.c_str())));
+  }
   out->text_index = TextOfMember(*parameters, "enableFtsIndex") == "true";
   const std::string rule_set = TextOfMember(*parameters, "ruleset");
   return rule_set.empty() ? OkStatus() : SetRuleSet(rule_set, out);
@@ -88,6 +114,9 @@ Status ReadJson(std::string_view body, DatasetConfiguration* out) {
 Status ReadStatement(const rdf::Quad& quad, DatasetConfiguration* out) {
   const std::string_view predicate = quad.predicate.value, value = quad.object.value;
   const std::string_view local = predicate.substr(predicate.find_last_of("#/") + 1);
+  for (const UnsupportedOption& option : kUnsupportedOptions) {
+    if (local == option.local_name) QR_RETURN_IF_ERROR(CheckOption(option, local, value));
+  }
   if (local == "repositoryID" || local == "rep.id") return SetName(value, out);
   if (local == "ruleset") return SetRuleSet(value, out);
   if (local == "enable-fts-index") out->text_index |= value == "true";
@@ -104,30 +133,62 @@ Status ReadStatement(const rdf::Quad& quad, DatasetConfiguration* out) {
   return OkStatus();
 }
 
+constexpr std::string_view kFuseki = "http://jena.apache.org/fuseki#";
+
+// Every dataset has the same endpoints, and they take updates. Fuseki's own templates also have
+// "upload" and "patch", which a client finds missing at its first request.
+Status ReadFusekiService(const std::vector<rdf::Quad>& quads, DatasetConfiguration* out) {
+  constexpr std::string_view kEndpoints[] = {"",    "sparql", "query",  "update", "data",
+                                             "get", "shacl",  "upload", "patch"};
+  constexpr std::string_view kWriters[] = {
+      "update", "gsp-rw",        "gsp_rw",        "upload",
+      "patch",  "serviceUpdate", "serviceUpload", "serviceReadWriteGraphStore"};
+  // Endpoints have names as well, but only a service has a dataset.
+  std::set<rdf::Term> services;
+  for (const rdf::Quad& quad : quads) {
+    if (quad.predicate.value.ends_with("#dataset")) services.insert(quad.subject);
+  }
+  bool has_operation = false, writes = false;
+  for (const rdf::Quad& quad : quads) {
+    const std::string_view local = std::string_view(quad.predicate.value).substr(kFuseki.size());
+    const std::string_view value = quad.object.value;
+    const bool is_old_endpoint = local.starts_with("service") && quad.object.is_literal();
+    if (local == "name" && services.contains(quad.subject)) {
+      QR_RETURN_IF_ERROR(SetName(value, out));
+    } else if ((local == "name" || is_old_endpoint) && std::ranges::count(kEndpoints, value) == 0) {
+      return InvalidArgument("nothing was done: a dataset has no endpoint ",
+                             rdf::DescribeText(value),
+                             "; name it sparql, query, update, data, get or shacl");
+    }
+    if (local != "operation" && !is_old_endpoint) continue;
+    has_operation = true;
+    writes |= std::ranges::count(kWriters,
+                                 is_old_endpoint ? local : value.substr(value.find('#') + 1)) > 0;
+  }
+  if (writes || !has_operation) return OkStatus();
+  return InvalidArgument(
+      "nothing was done: the service only reads, but every dataset takes updates; add an endpoint "
+      "for updates, and ",
+      kUseGrants);
+}
+
 // The event loop reads a configuration, so its quads may take only this many times its own size.
 constexpr size_t kConfigurationExpansionMax = 128;
 
 Status ReadDocument(rdf::Syntax syntax, std::string_view body, DatasetConfiguration* out) {
-  constexpr std::string_view kFuseki = "http://jena.apache.org/fuseki#";
-  // Fuseki's endpoints have names as well, but only a service has a dataset.
-  std::set<rdf::Term> services;
-  std::vector<rdf::Quad> names;
+  std::vector<rdf::Quad> of_fuseki;
   const auto reader = rdf::NewReader(syntax, {.base = "urn:quadraft:configuration"});
   rdf::ReadBudget budget(body.size(), {kConfigurationExpansionMax * body.size()});
   reader->OnQuad([&](rdf::Quad&& quad) {
     if (!budget.Keep(quad).ok())
       return sparql::OverOwnLimit("the configuration expands to more than ",
                                   kConfigurationExpansionMax, " times its size");
-    if (quad.predicate.value == StrCat(kFuseki, "dataset")) services.insert(quad.subject);
-    if (quad.predicate.value == StrCat(kFuseki, "name")) names.push_back(quad);
+    if (quad.predicate.value.starts_with(kFuseki)) of_fuseki.push_back(quad);
     return ReadStatement(quad, out);
   });
   QR_RETURN_IF_ERROR(sparql::AsOwnLimit(reader->Feed(body)));
   QR_RETURN_IF_ERROR(sparql::AsOwnLimit(reader->Finish()));
-  for (const rdf::Quad& name : names) {
-    if (services.contains(name.subject)) QR_RETURN_IF_ERROR(SetName(name.object.value, out));
-  }
-  return OkStatus();
+  return ReadFusekiService(of_fuseki, out);
 }
 
 Status ReadParts(std::string_view content_type, std::string_view body, DatasetConfiguration* out) {

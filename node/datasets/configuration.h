@@ -1,7 +1,7 @@
 // Reads what the clients of Fuseki, RDF4J and GraphDB send to create a dataset.
 //
 // Only the name, the rule set and the wish for a text index are used. File paths and class names
-// are never followed.
+// are never followed, and the known options that would change answers or access are refused.
 #ifndef QUADRAFT_NODE_DATASETS_CONFIGURATION_H_
 #define QUADRAFT_NODE_DATASETS_CONFIGURATION_H_
 

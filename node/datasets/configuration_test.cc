@@ -44,5 +44,31 @@ TEST(DatasetConfigurationTest, RefusesWhatItCannotFollow) {
     EXPECT_TRUE(absl::IsInvalidArgument(ParseDatasetConfiguration(type, body).status())) << body;
 }
 
+TEST(DatasetConfigurationTest, RefusesOptionsThatWouldChangeAnswersOrAccess) {
+  const auto error_with = [](std::string_view more) {
+    return Message(
+        ParseDatasetConfiguration(
+            "text/turtle",
+            StrCat("PREFIX : <http://jena.apache.org/fuseki#> [] :name 'b' ; :dataset [] ; ", more,
+                   " ."))
+            .status());
+  };
+  const std::pair<std::string_view, std::string_view> refusals[] = {
+      {":dataset [ <urn:tdb#unionDefaultGraph> true ]", "union-default-graph"},
+      {":allowedUsers ('ann')", "no option allowedUsers"},
+      {":dataset [ <urn:assembler#data> 'a.ttl' ]", "quadraft load"},
+      {":endpoint [ :operation :query ]", "only reads"},
+      {":serviceQuery 'sparql'", "only reads"},
+      {":endpoint [ :operation :update ; :name 'write' ]", "no endpoint"}};
+  for (const auto& [more, says] : refusals)
+    EXPECT_NE(error_with(more).find(says), std::string::npos) << more;
+  EXPECT_EQ(error_with(":serviceQuery 'sparql' ; :serviceUpdate 'update' ; :allowedUsers '*'"), "");
+  EXPECT_EQ(error_with(":endpoint [ :operation :query ], [ :operation :gsp-rw ; :name 'data' ]"),
+            "");
+  EXPECT_FALSE(ParseDatasetConfiguration(
+                   "application/json", R"({"id": "a", "params": {"readOnly": {"value": "true"}}})")
+                   .ok());
+}
+
 }  // namespace
 }  // namespace quadraft::node
