@@ -6,8 +6,8 @@
 #include <tuple>
 #include <utility>
 
+#include "node/privacy/moment_records.h"
 #include "store/backup/increment_maker.h"
-#include "tools/cli/backup/moment_records.h"
 
 namespace quadraft::cli {
 namespace {
@@ -229,7 +229,7 @@ Task<Status> ReadChain(BackupStore& store, const std::vector<Link>& links,
     QR_CO_RETURN_IF_ERROR(co_await std::move(read));
   }
   store::ChainReader reader(moment, copied);
-  MomentRecords records;
+  node::MomentRecords records;
   reader.Use(&records);
   const std::string first = reader.FirstChunk();
   QR_CO_RETURN_IF_ERROR(co_await sink.add(first));

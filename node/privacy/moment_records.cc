@@ -1,4 +1,4 @@
-#include "tools/cli/backup/moment_records.h"
+#include "node/privacy/moment_records.h"
 
 #include <algorithm>
 
@@ -9,7 +9,7 @@
 #include "node/privacy/stored_forms.h"
 #include "node/txn/schema_guard.h"
 
-namespace quadraft::cli {
+namespace quadraft::node {
 namespace {
 
 constexpr std::string_view kMergeableRecords = "merge/graph/";
@@ -35,38 +35,38 @@ bool MomentRecords::IsNeeded(std::string_view name, std::string_view value) cons
   const auto has_graph = [this](std::string_view graph) {
     return internal_names_.contains(rdf::InternalGraph(graph).value);
   };
-  if (name == node::kHasDatasetsRecord) return !datasets_.empty();
-  if (name == node::kShapesRecord) return has_graph("schema");
-  if (name == node::kErasureKeyRecord) return has_graph("erasures") || has_graph("expiry");
-  if (name == node::kExpiryRecord) return has_graph("expiry");
+  if (name == kHasDatasetsRecord) return !datasets_.empty();
+  if (name == kShapesRecord) return has_graph("schema");
+  if (name == kErasureKeyRecord) return has_graph("erasures") || has_graph("expiry");
+  if (name == kExpiryRecord) return has_graph("expiry");
   if (name.starts_with(kMergeableRecords))
     return HasInternalName(name.substr(kMergeableRecords.size()));
-  if (!name.starts_with(node::kLedgerRecords)) return false;
-  const auto ledger = node::LedgerRecord::Decode(name.substr(node::kLedgerRecords.size()), value);
+  if (!name.starts_with(kLedgerRecords)) return false;
+  const auto ledger = LedgerRecord::Decode(name.substr(kLedgerRecords.size()), value);
   return ledger.ok() && HasInternalName(ledger->id);
 }
 
 void MomentRecords::ChooseDatasets(const txn::RecordTable& earlier, const txn::RecordTable& later) {
-  const auto before = node::DatasetNamesIn(earlier), after = node::DatasetNamesIn(later);
+  const auto before = DatasetNamesIn(earlier), after = DatasetNamesIn(later);
   for (const std::string& id : datasets_) {
-    const std::string dropped = StrCat(node::kDroppedDatasetRecords, id);
+    const std::string dropped = StrCat(kDroppedDatasetRecords, id);
     if (before.contains(id) || earlier.Find(dropped) != nullptr) continue;
     // The cluster remembers the name of a dropped dataset for about an hour.
     std::string name = after.contains(id)               ? after.at(id)
                        : later.Find(dropped) != nullptr ? *later.Find(dropped)
                                                         : "";
-    const auto successor = node::FindDataset(later, name);
-    const bool is_taken = chosen_.contains(StrCat(node::kDatasetRecords, name)) ||
+    const auto successor = FindDataset(later, name);
+    const bool is_taken = chosen_.contains(StrCat(kDatasetRecords, name)) ||
                           (successor && successor->id != id && datasets_.contains(successor->id));
     if (name.empty() || is_taken) name = "restored-" + id;
-    chosen_[StrCat(node::kDatasetRecords, name)] =
-        after.contains(id) && successor ? successor->Encode() : node::DatasetRecord{id}.Encode();
+    chosen_[StrCat(kDatasetRecords, name)] =
+        after.contains(id) && successor ? successor->Encode() : DatasetRecord{id}.Encode();
     if (!after.contains(id)) uncertain_.insert("the dataset " + name);
-    if (const auto replaced = node::FindDataset(earlier, name))
-      chosen_[StrCat(node::kDroppedDatasetRecords, replaced->id)] = name;
-    for (const auto folder : {node::kDatasetPrefixRecords, node::kDatasetIndexRecords}) {
+    if (const auto replaced = FindDataset(earlier, name))
+      chosen_[StrCat(kDroppedDatasetRecords, replaced->id)] = name;
+    for (const auto folder : {kDatasetPrefixRecords, kDatasetIndexRecords}) {
       const std::string prefix = StrCat(folder, id, "/");
-      node::VisitRecords(later, prefix, [&](std::string_view rest, const std::string& value) {
+      VisitRecords(later, prefix, [&](std::string_view rest, const std::string& value) {
         chosen_[StrCat(prefix, rest)] = value;
       });
     }
@@ -81,7 +81,7 @@ std::vector<txn::RecordChange> MomentRecords::Choose(const txn::RecordTable& ear
     if (IsNeeded(name, value) && (old == nullptr || !IsNeeded(name, *old))) chosen_[name] = value;
   }
   // Those records need the formats of their features, and no later index may get their numbers.
-  for (const std::string_view name : {node::kFormatsRecord, std::string_view("index/last")}) {
+  for (const std::string_view name : {kFormatsRecord, std::string_view("index/last")}) {
     if (!chosen_.empty() && later.Find(name) != nullptr)
       chosen_[std::string(name)] = *later.Find(name);
   }
@@ -89,11 +89,11 @@ std::vector<txn::RecordChange> MomentRecords::Choose(const txn::RecordTable& ear
     for (const auto& [name, value] : records->records()) {
       if (chosen_.contains(name) || earlier.FingerprintOf(name) == later.FingerprintOf(name))
         continue;
-      if (name.starts_with(node::kDatasetRecords))
-        uncertain_.insert("the dataset " + name.substr(node::kDatasetRecords.size()));
+      if (name.starts_with(kDatasetRecords))
+        uncertain_.insert("the dataset " + name.substr(kDatasetRecords.size()));
       if (earlier.Find(name) != nullptr && later.Find(name) != nullptr) continue;
-      if (name.starts_with(node::kLedgerRecords))
-        uncertain_.insert("the ledger " + name.substr(node::kLedgerRecords.size()));
+      if (name.starts_with(kLedgerRecords))
+        uncertain_.insert("the ledger " + name.substr(kLedgerRecords.size()));
       if (name.starts_with(kMergeableRecords)) uncertain_.insert("a mergeable graph");
     }
   }
@@ -102,4 +102,4 @@ std::vector<txn::RecordChange> MomentRecords::Choose(const txn::RecordTable& ear
   return changes;
 }
 
-}  // namespace quadraft::cli
+}  // namespace quadraft::node

@@ -4,8 +4,8 @@
 // Such a record is written before the first of its quads. So if a quad exists at the moment, its
 // record did too, even if only the next increment has it. Nothing tells when a record without quads
 // came or went, so the moment then has the earlier state, and the operator gets a warning.
-#ifndef QUADRAFT_TOOLS_CLI_BACKUP_MOMENT_RECORDS_H_
-#define QUADRAFT_TOOLS_CLI_BACKUP_MOMENT_RECORDS_H_
+#ifndef QUADRAFT_NODE_PRIVACY_MOMENT_RECORDS_H_
+#define QUADRAFT_NODE_PRIVACY_MOMENT_RECORDS_H_
 
 #include <array>
 #include <set>
@@ -15,7 +15,7 @@
 
 #include "store/backup/chain_reader.h"
 
-namespace quadraft::cli {
+namespace quadraft::node {
 
 class MomentRecords : public store::ChainReader::RecordChooser {
  public:
@@ -40,6 +40,6 @@ class MomentRecords : public store::ChainReader::RecordChooser {
   std::set<std::string> uncertain_;
 };
 
-}  // namespace quadraft::cli
+}  // namespace quadraft::node
 
-#endif  // QUADRAFT_TOOLS_CLI_BACKUP_MOMENT_RECORDS_H_
+#endif  // QUADRAFT_NODE_PRIVACY_MOMENT_RECORDS_H_
