@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "node/base/service.h"
 
 namespace quadraft::cli {
 namespace {
@@ -44,13 +45,26 @@ http::Request ClusterTarget::RequestFor(std::string_view step, std::string body)
 }
 
 Task<StatusOr<std::string>> ClusterTarget::Call(std::string_view step, std::string body) {
+  return Call(RequestFor(step, std::move(body)));
+}
+
+Task<StatusOr<std::string>> ClusterTarget::Call(http::Request request) {
   const auto answer = std::make_shared<std::string>();
   RequestPool::OnSuccess keep = [answer](const http::Response& response, bool) {
     *answer = response.body;
   };
-  QR_CO_RETURN_IF_ERROR(co_await pool_.Send(RequestFor(step, std::move(body)), std::move(keep)));
+  QR_CO_RETURN_IF_ERROR(co_await pool_.Send(std::move(request), std::move(keep)));
   QR_CO_RETURN_IF_ERROR(co_await pool_.Finish());
   co_return std::move(*answer);
+}
+
+Task<Status> ClusterTarget::CheckFormats(uint32_t needed, std::string_view feature) {
+  http::Request request{.method = "GET", .path = "/upgrade"};
+  QR_CO_ASSIGN_OR_RETURN(const std::string body, co_await Call(std::move(request)));
+  const auto answer = nlohmann::json::parse(body, nullptr, /*allow_exceptions=*/false);
+  const bool known = answer.contains("formats") && answer["formats"].is_number_unsigned();
+  co_return node::CheckApplicationFormats(known ? answer["formats"].get<uint32_t>() : 0, feature,
+                                          needed);
 }
 
 Task<Status> ClusterTarget::Begin(node::RestoredContent content) {

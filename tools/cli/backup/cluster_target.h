@@ -33,7 +33,10 @@ class ClusterTarget {
   ClusterTarget(Env& env, const std::vector<std::string>& endpoints, Duration timeout,
                 bool shows_progress);
 
-  // The other methods may be called only after this one has succeeded.
+  // Returns FailedPrecondition unless the cluster writes at least those formats.
+  Task<Status> CheckFormats(uint32_t needed, std::string_view feature);
+
+  // The following methods may be called only after this one has succeeded.
   Task<Status> Begin(node::RestoredContent content);
   Task<Status> AddChunk(std::string_view chunk);
   // Returns once the cluster has written all quads so far.
@@ -48,6 +51,7 @@ class ClusterTarget {
   http::Request RequestFor(std::string_view step, std::string body) const;
   // Sends one request, and waits for it and for all earlier ones.
   Task<StatusOr<std::string>> Call(std::string_view step, std::string body);
+  Task<StatusOr<std::string>> Call(http::Request request);
   Task<Status> SendReady();
   void ShowProgress();
 

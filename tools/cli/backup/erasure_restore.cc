@@ -1,7 +1,9 @@
 #include "tools/cli/backup/erasure_restore.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "core/replica/codec.h"
 #include "tools/cli/backup/erasure_place.h"
 #include "tools/cli/common/quantity.h"
 
@@ -31,6 +33,11 @@ node::ChunkSink SinkOf(ClusterTarget& target) {
 Task<StatusOr<node::Restored>> StreamWithErasures(Env& scratch, node::RestoreOptions options,
                                                   const node::RestoreErasureOptions& erasures,
                                                   node::ChunkSource backup, ClusterTarget& target) {
+  const auto is_limited = [](const privacy::Erasure& one) { return one.dataset.has_value(); };
+  if (std::ranges::any_of(erasures.newest, is_limited)) {
+    QR_CO_RETURN_IF_ERROR(co_await target.CheckFormats(replica::kWireVersionDatasetErasures,
+                                                       "the restore of erasures in one dataset"));
+  }
   node::StreamedErasures streamed(scratch, erasures);
   QR_CO_ASSIGN_OR_RETURN(const node::Restored restored, co_await streamed.Prepare(options, backup));
   node::RestoredContent content{
