@@ -7,6 +7,10 @@
 #include <fstream>
 #include <vector>
 
+// The program links jemalloc, except under the sanitizers. Users of the library may not.
+// NOLINTNEXTLINE(readability-identifier-naming)
+extern "C" [[gnu::weak]] int mallctl(const char*, void*, size_t*, void*, size_t);
+
 namespace quadraft::cli {
 namespace {
 
@@ -41,7 +45,11 @@ void TuneAllocator() {
   mallopt(M_TRIM_THRESHOLD, 8 << 20);
 }
 
-void ReleaseFreeMemory() { malloc_trim(0); }
+void ReleaseFreeMemory() {
+  // By itself jemalloc keeps free pages for ten seconds. The number 4096 names all of its arenas.
+  if (mallctl != nullptr) mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0);
+  malloc_trim(0);
+}
 
 MemoryShares ShareMemory(uint64_t limit, uint64_t cache_wanted) {
   MemoryShares shares;
