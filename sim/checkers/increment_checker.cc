@@ -7,6 +7,7 @@
 #include "core/base/task.h"
 #include "net/http/client.h"
 #include "node/backup/restore.h"
+#include "node/privacy/moment_records.h"
 #include "sim/checkers/shard_history.h"
 #include "sim/world/scratch_env.h"
 
@@ -34,6 +35,20 @@ Status CompareWithHistory(const store::ContentSum& found, const oracle::Dataset&
   if (found.quads == expected.size() && found.digest == digest) return OkStatus();
   return Internal("it has ", found.quads, " quads with digest ", found.digest.ToHex(),
                   ", and the history has ", expected.size(), " with ", digest.ToHex());
+}
+
+Status CheckRestore(const History& history, const IncrementChecker::Moment& moment) {
+  ScratchEnv env(moment.at.value());
+  QR_ASSIGN_OR_RETURN(const auto restore,
+                      node::Restore::Begin(env, {.kv = store::KvOptions::Small()}));
+  const std::string stream = store::EncodeBackupStream({LogIndex(moment.at.value()), RaftTerm{1}});
+  QR_RETURN_IF_ERROR(restore->Add({store::BackupRecordKind::kStream, stream}));
+  for (const std::string& chunk : moment.chunks) {
+    if (!chunk.empty()) QR_RETURN_IF_ERROR(restore->Add({store::BackupRecordKind::kChunk, chunk}));
+  }
+  QR_ASSIGN_OR_RETURN(const node::Restored restored, restore->Result());
+  return CompareWithHistory({restored.digest, restored.quads},
+                            history.WholeDataAt(ShardHistory::LastVersionAt(moment.at)));
 }
 
 }  // namespace
@@ -156,7 +171,7 @@ Status IncrementChecker::CheckHeads(const History& history) const {
   return OkStatus();
 }
 
-Status IncrementChecker::CheckRestore(const History& history, size_t last, Timestamp at) const {
+StatusOr<IncrementChecker::Moment> IncrementChecker::ReadChain(size_t last, Timestamp at) const {
   store::BackupTime previous, wanted = store::MomentFinder::kNewest;
   if (last > 0) previous.index = links_[last - 1].progress.stream.index;
   wanted.index = LogIndex(at.value());
@@ -175,40 +190,45 @@ Status IncrementChecker::CheckRestore(const History& history, size_t last, Times
     QR_RETURN_IF_ERROR(ForEachRecord(links_[link].records, note));
   }
   store::ChainReader reader(moment, copied, options_.fingerprint);
-
-  ScratchEnv env(at.value());
-  QR_ASSIGN_OR_RETURN(const auto restore,
-                      node::Restore::Begin(env, {.kv = store::KvOptions::Small()}));
-  const auto install = [&restore](std::string_view chunk) {
-    return chunk.empty() ? OkStatus() : restore->Add({store::BackupRecordKind::kChunk, chunk});
-  };
-  const std::string stream = store::EncodeBackupStream({wanted.index, RaftTerm{1}});
-  QR_RETURN_IF_ERROR(restore->Add({store::BackupRecordKind::kStream, stream}));
-  QR_RETURN_IF_ERROR(install(reader.FirstChunk()));
+  node::MomentRecords records;
+  reader.Use(&records);
+  Moment read{at, {reader.FirstChunk()}};
   for (size_t link = 0; link <= last; ++link) {
-    QR_RETURN_IF_ERROR(ForEachRecord(links_[link].records, [&](const store::BackupRecord& record) {
-      const StatusOr<std::string> chunk = reader.Add(link, record);
-      return chunk.ok() ? install(*chunk) : chunk.status();
-    }));
+    const auto add = [&](const store::BackupRecord& record) -> Status {
+      if (record.kind == store::BackupRecordKind::kStream) read.chunks.emplace_back();
+      QR_ASSIGN_OR_RETURN(std::string chunk, reader.Add(link, record));
+      if (!chunk.empty()) read.chunks.push_back(std::move(chunk));
+      return OkStatus();
+    };
+    QR_RETURN_IF_ERROR(ForEachRecord(links_[link].records, add));
   }
   QR_ASSIGN_OR_RETURN(const std::vector<std::string> tables, reader.LastChunks());
-  for (const std::string& chunk : tables) QR_RETURN_IF_ERROR(install(chunk));
-  QR_ASSIGN_OR_RETURN(const node::Restored restored, restore->Result());
-  return CompareWithHistory({restored.digest, restored.quads},
-                            history.WholeDataAt(ShardHistory::LastVersionAt(at)));
+  read.chunks.insert(read.chunks.end(), tables.begin(), tables.end());
+  return read;
+}
+
+StatusOr<IncrementChecker::Moment> IncrementChecker::ReadMoment(Random& random, bool newest) const {
+  // A backup in the older format is restored only as the beginning of a chain.
+  const size_t first = !links_.empty() && !links_.front().progress.complete() ? 1 : 0;
+  if (first == links_.size()) return NotFound("there is no increment");
+  const size_t last = newest ? links_.size() - 1 : first + random.Below(links_.size() - first);
+  Timestamp at = links_[last].until();
+  if (!newest && last > 0 && !links_[last].progress.has_gap)
+    at = Timestamp(at.value() - random.Below(at.value() - links_[last - 1].until().value() + 1));
+  StatusOr<Moment> moment = ReadChain(last, at);
+  if (!moment.ok()) return Internal("the chain as of ", at, ": ", Message(moment.status()));
+  return moment;
 }
 
 Status IncrementChecker::Check(const History& history) const {
   Status status = violation_.ok() ? CheckHeads(history) : violation_;
-  // A backup in the older format is restored only as the beginning of a chain.
-  const size_t first = !links_.empty() && !links_.front().progress.complete() ? 1 : 0;
   Random random(world_.seed(), "sim/restored-moments");
-  for (int i = 0; status.ok() && i <= kDrawnRestores && first < links_.size(); ++i) {
-    const size_t last = i == 0 ? links_.size() - 1 : first + random.Below(links_.size() - first);
-    Timestamp at = links_[last].until();
-    if (i > 0 && last > 0 && !links_[last].progress.has_gap)
-      at = Timestamp(at.value() - random.Below(at.value() - links_[last - 1].until().value() + 1));
-    status = Annotate(CheckRestore(history, last, at), StrCat("the restore as of ", at));
+  for (int i = 0; status.ok() && i <= kDrawnRestores; ++i) {
+    const StatusOr<Moment> moment = ReadMoment(random, /*newest=*/i == 0);
+    if (absl::IsNotFound(moment.status())) break;
+    status = moment.ok() ? Annotate(CheckRestore(history, *moment),
+                                    StrCat("the restore as of ", moment->at))
+                         : moment.status();
   }
   return status.ok() ? status : Internal("increments: ", Message(status));
 }

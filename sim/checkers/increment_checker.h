@@ -48,6 +48,15 @@ class IncrementChecker {
   // `history` is a ShardHistory.
   Status Check(const History& history) const;
 
+  // The snapshot chunks of one moment. An empty chunk comes before those whose quads may replace
+  // earlier ones.
+  struct Moment {
+    Timestamp at;
+    std::vector<std::string> chunks;
+  };
+  // Returns a drawn moment or the newest one, and NotFound if there is none.
+  StatusOr<Moment> ReadMoment(Random& random, bool newest) const;
+
  private:
   class Client;
   struct Link {
@@ -58,8 +67,8 @@ class IncrementChecker {
   };
 
   Status CheckHeads(const History& history) const;
-  // Restores the links up to `last` as of `at`, and compares the result with `history`.
-  Status CheckRestore(const History& history, size_t last, Timestamp at) const;
+  // Reads the links up to `last` as of `at`.
+  StatusOr<Moment> ReadChain(size_t last, Timestamp at) const;
 
   World& world_;
   const Cluster& cluster_;

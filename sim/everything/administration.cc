@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/rdf/dataset_graph.h"
+#include "core/rdf/syntax.h"
 #include "net/http/percent.h"
 #include "sim/everything/workload.h"
 #include "sim/workloads/rights_workload.h"
@@ -15,8 +16,9 @@ Task<Workload::Answer> Workload::AsAdmin(Client& client, std::string method, std
   const Caller admin;
   const Answer answer =
       co_await Send(client, RequestOf(admin, std::move(method), target, std::move(body)));
+  const bool awaits_upgrade = Has(kUpgrade) && answer.status == 412;
   // Another client may have removed what this request is about.
-  if (!answer.ok() && answer.status != 404) CheckRefusal(Begin(admin), answer);
+  if (!answer.ok() && answer.status != 404 && !awaits_upgrade) CheckRefusal(Begin(admin), answer);
   co_return answer;
 }
 
@@ -65,8 +67,9 @@ Task<void> Workload::ChangeUser(Client& client) {
   }
   for (; grants > 0; --grants) {
     const std::string dataset = DrawDataset(random), graph = DrawGraph(random);
+    const std::string_view purpose = random.OneIn(5) ? " for billing" : "";
     const std::string grant = StrCat("allow ", random.OneIn(4) ? "read" : "read,insert,delete",
-                                     dataset == "ds" ? "" : " in " + dataset,
+                                     purpose, dataset == "ds" ? "" : " in " + dataset,
                                      graph.empty() ? " default" : " graph " + graph);
     co_await AsAdmin(client, "POST", path + "/grants", grant);
   }
@@ -128,26 +131,31 @@ Task<void> Workload::ChangeNamedFeed(Client& client) {
   co_await AsAdmin(client, method, path, "");
 }
 
-Task<void> Workload::Erase(Client& client) {
-  Random& random = client.random();
-  const bool of_graph = random.OneIn(3), forced = random.OneIn(4);
-  const std::string iri = of_graph ? DrawNamedGraph(random) : DrawSubject(random);
-  judge_.AllowErasure(iri, forced);
-  has_forced_erasure_ |= forced;
-  const std::string form = StrCat(of_graph ? "graph=" : "subject=", iri);
-  const Answer erased = co_await AsAdmin(client, "POST", StrCat("/erasures?force=", forced), form);
-  if (forced && erased.status == 409 && erased.body.find("violate the shapes") != std::string::npos)
-    Fail(Internal("conformance: the shapes have stopped a forced erasure: ", erased.body));
-  if (!erased.ok()) co_return;
-  succeeded_.set(kErasure);
-  Fail(judge_.CheckErased(iri, Timestamp(std::stoull(MemberIn(erased, "log_index")))));
+Task<void> Workload::Finalize(Client& client) {
+  const Answer finalized = co_await AsAdmin(client, "POST", "/upgrade", "");
+  if (finalized.ok()) succeeded_.set(kUpgrade);
 }
 
-Task<void> Workload::Expire(Client& client) {
-  const std::string graph = DrawNamedGraph(client.random());
-  judge_.AllowExpiry(graph);
-  const bool erases = Has(kErasure) && client.random().OneIn(2);
-  co_await AsAdmin(client, "PUT", StrCat("/expiry?after=1&graph=", graph, "&erase=", erases), "");
+Task<void> Workload::AskForProof(Client& client) {
+  Caller caller = DrawStart(client.random()).caller;
+  caller.dataset = "ds";
+  const Outset start = Begin(caller);
+  const rdf::Term graph = rdf::Term::Iri(kGraphs[1]);
+  if (!committed().data().Has(graph)) co_return;
+  const oracle::Triple& triple = *committed().data().graph(graph).begin();
+  std::string quad;
+  rdf::AppendNQuad(&quad, {triple.subject, triple.predicate, triple.object, graph});
+  const Answer proof =
+      co_await Send(client, RequestOf(caller, "POST", "/ledgers/books/proof", quad));
+  const auto contradiction = [&graph](const Standpoint& standpoint) -> std::string {
+    return standpoint.May(auth::kRead, graph.value) ? "" : "it proves a hidden quad";
+  };
+  if (proof.ok()) Fail(Annotate(judge_.CheckRead(start, contradiction), "rights"));
+}
+
+Task<void> Workload::AskForReport(Client& client) {
+  const Status checked = co_await CheckAuditLog(client);
+  if (!absl::IsUnavailable(checked)) Fail(checked);
 }
 
 Task<void> Workload::AuditLedger(Client& client) { (co_await ReadLedger(client)).IgnoreError(); }
@@ -157,6 +165,7 @@ Task<Status> Workload::ReadLedger(Client& client) {
   if (!answer.ok()) co_return Internal("proofs: there is no checkpoint: ", answer.body);
   QR_CO_ASSIGN_OR_RETURN(const ledger::Note note, ledger::Note::Parse(answer.body));
   const std::string& origin = note.checkpoint.origin;
+  kept_.ledger_origin = origin;
   while (auditor_.KnownLeaves(origin) < note.checkpoint.tree.size && violation().ok()) {
     const uint64_t from = auditor_.KnownLeaves(origin);
     const Answer leaves =
@@ -184,13 +193,14 @@ Task<Status> Workload::CheckSagas(Client& client) {
 // A report that admits a gap promises nothing.
 Task<Status> Workload::CheckAuditLog(Client& client) {
   const std::string graph = DrawNamedGraph(client.random());
+  const uint64_t changes = changes_of_graph_[graph];
   http::Request request = RequestOf(
       {}, "GET", "/audit/report?since=1970-01-02&only=changes&timeout=1000&graph=" + graph);
   // The report waits several seconds for a node that stays down.
   http::SendOptions options;
   options.timeout = seconds(15);
   const Answer answer = co_await Send(client, std::move(request), std::move(options));
-  if (!answer.ok()) co_return Internal("audit records: there is no report: ", answer.body);
+  if (!answer.ok()) co_return Unavailable("audit records: there is no report: ", answer.body);
   const nlohmann::json report = nlohmann::json::parse(answer.body);
   if (!report["gaps"].empty()) co_return OkStatus();
   uint64_t recorded = 0;
@@ -198,9 +208,9 @@ Task<Status> Workload::CheckAuditLog(Client& client) {
     if (use["action"] == "changed") recorded += use["requests"].get<uint64_t>();
   }
   if (recorded > 0) succeeded_.set(kAudit);
-  if (recorded >= changes_of_graph_[graph]) co_return OkStatus();
-  co_return Internal("audit records: ", graph, " has had ", changes_of_graph_[graph],
-                     " changes, but the report is ", answer.body);
+  if (recorded >= changes) co_return OkStatus();
+  co_return Internal("audit records: ", graph, " has had ", changes, " changes, but the report is ",
+                     answer.body);
 }
 
 Task<Status> Workload::CheckDatasets(Client& client) {
@@ -213,6 +223,8 @@ Task<Status> Workload::CheckDatasets(Client& client) {
     const auto read = co_await Query(client, Begin(admin), QueryOfAllQuads(), "", Timestamp());
     if (!read) co_return Internal("progress: the dataset ", admin.dataset, " cannot be read");
   }
+  const Answer page = co_await AsAdmin(client, "GET", "/changes", "");
+  kept_.cursor = http::Find(page.headers, "quadraft-cursor");
   co_return OkStatus();
 }
 

@@ -28,6 +28,10 @@ constexpr FeatureRow kFeatureRows[] = {
     {"with.expiry", "1: graphs expire"},
     {"with.audit", "1: the nodes record each change before they make it"},
     {"with.backups", "1: increments are taken, and restored at drawn moments"},
+    {"with.stale", "1: clients read with max-staleness, or from one replica"},
+    {"with.sagas", "1: sagas call a service that loses and repeats calls, and are cancelled"},
+    {"with.upgrade",
+     "1: the nodes write the formats of the last release until the admin finalizes"},
     {"with.encryption", ""},
     {"with.elastic", ""},
 };

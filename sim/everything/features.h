@@ -31,6 +31,9 @@ enum Feature : uint8_t {
   kExpiry,
   kAudit,
   kBackups,
+  kStaleReads,
+  kSagas,
+  kUpgrade,
   // The settings of every cluster scenario turn these on.
   kEncryption,
   kElastic,

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/rdf/dataset_graph.h"
+#include "core/rdf/internal_graph.h"
 #include "sim/checkers/shard_history.h"
 
 namespace quadraft::sim::everything {
@@ -46,11 +47,13 @@ std::string Write::Describe() const {
       StrCat("write ", id, " in ", start.caller.dataset, " by '", start.caller.token, "':");
   for (const auto& [query, answer] : reads) StrAppend(&text, " ", query.sent, " ;");
   for (const Update& update : updates) StrAppend(&text, " ", update.text.sent, " ;");
+  for (const auto& [query, answer] : late_reads) StrAppend(&text, " ", query.sent, " ;");
   return text;
 }
 
 // One version while it is judged.
 struct Judge::Step {
+  LogIndex version;
   const History::Entry& entry;
   size_t last_metadata = 0;
   oracle::Dataset after;
@@ -77,12 +80,70 @@ oracle::Dataset Judge::StoredAt(Timestamp at) const {
   return stored;
 }
 
+size_t Judge::MetadataBefore(Timestamp at) const {
+  size_t position = 0;
+  for (const Write& write : writes_) {
+    if (write.version && TimestampOf(*write.version) <= at)
+      position = std::max(position, write.start.metadata);
+  }
+  return position;
+}
+
+// A write may take a timestamp before the oracle has allocated it, so the next one proves nothing.
+size_t Judge::MetadataAfter(Timestamp at) const {
+  for (const auto& [version, position] : versions_) {
+    if (TimestampOf(version) > at.Next()) return position;
+  }
+  return metadata_.newest();
+}
+
+bool Judge::CommittedErasure::Covers(const rdf::Quad& stored) const {
+  const std::string id = entry.dataset ? entry.dataset->id : "";
+  return Names(stored, wish.iri) &&
+         (wish.dataset.empty() || rdf::DatasetOfGraph(stored.graph) == id);
+}
+
+privacy::ErasureList Judge::ErasureList() const {
+  privacy::ErasureList list;
+  for (const auto& [version, erasure] : erasures_) list.push_back(erasure.entry);
+  return list;
+}
+
+bool Judge::IsErasedAfter(Timestamp at, const rdf::Quad& stored, const std::string& dataset) const {
+  return std::ranges::any_of(erasures_, [&](const auto& one) {
+    const ErasureWish& wish = one.second.wish;
+    return TimestampOf(one.first) > at &&
+           (one.second.Covers(stored) || (wish.dataset == dataset && Names(stored, wish.iri)));
+  });
+}
+
+Status Judge::NoteErasure(LogIndex version, std::string_view line) {
+  QR_ASSIGN_OR_RETURN(const privacy::Erasure entry, privacy::DecodeErasure(line));
+  if (entry.number != erasures_.size() + 1)
+    return Internal("erase: the number ", entry.number, " follows ", erasures_.size());
+  const std::string dataset = entry.dataset                                 ? entry.dataset->name
+                              : entry.kind == privacy::ErasureKind::kExpiry ? "ds"
+                                                                            : "";
+  for (const auto& [wish, forced] : wishes_) {
+    if (wish.dataset != dataset ||
+        privacy::KeyedHashOfTerm(entry.key, rdf::Term::Iri(wish.iri)) != entry.terms.front())
+      continue;
+    erasures_[version] = {wish, entry};
+    return OkStatus();
+  }
+  return Internal("erase: no client has asked for the erasure ", entry.number);
+}
+
 Write& Judge::Add(Outset start, std::vector<Update> updates) {
   return writes_.emplace_back(Write{writes_.size(), std::move(start), std::move(updates)});
 }
 
 Status Judge::OnVersion(LogIndex version) {
   const History::Entry& entry = history_.at(version);
+  for (const rdf::Quad& quad : entry.internal_inserted) {
+    if (quad.graph == rdf::InternalGraph("erasures") && quad.predicate.value.ends_with("entry"))
+      QR_RETURN_IF_ERROR(NoteErasure(version, quad.object.value));
+  }
   if (entry.marks.empty() && entry.inserted.empty() && entry.erased.empty()) return OkStatus();
   versions_[version] = metadata_.newest();
   shared_versions_ += entry.marks.size() > 1;
@@ -100,6 +161,11 @@ Status Judge::OnVersion(LogIndex version) {
     if (write.refused) return Internal("refused write happened: ", write.Describe());
     if (TimestampOf(version) < write.start.acknowledged)
       return Internal("strict serializability: this precedes an earlier write: ", write.Describe());
+    const auto allows = [&write](const Metadata& one) {
+      return write.IsAllowed(Standpoint(one, write.start.caller));
+    };
+    if (!metadata_.Any({write.commit_metadata, metadata_.newest()}, allows))
+      return Internal("rights: its caller was not allowed to commit ", write.Describe());
     write.version = version;
   }
   return OkStatus();
@@ -150,16 +216,21 @@ Status Judge::CheckDenial(const Outset& start, const Write* write) const {
                   start.caller.dataset, " throughout the request");
 }
 
-Status Judge::CheckErased(const std::string& iri, Timestamp at) const {
-  const auto names_it = [&iri](const rdf::Quad& quad) { return Names(quad, iri); };
+Status Judge::CheckErased(const ErasureWish& wish, Timestamp at) const {
+  const auto done = std::ranges::find_if(erasures_, [&](const auto& one) {
+    return TimestampOf(one.first) == at && one.second.wish == wish;
+  });
+  if (done == erasures_.end()) return Internal("erase: the list has no entry at ", at);
   // A later update may have the same timestamp, and may name the IRI again.
   oracle::Dataset stored = StoredAt(at);
   for (const auto& [version, metadata] : versions_) {
     if (TimestampOf(version) != at) continue;
     for (const rdf::Quad& quad : history_.at(version).inserted) stored.Erase(quad);
   }
-  if (std::ranges::none_of(stored.Quads(), names_it)) return OkStatus();
-  return Internal("effects: a quad names ", iri, " after its erasure at ", at);
+  if (std::ranges::none_of(stored.Quads(),
+                           [&](const auto& quad) { return done->second.Covers(quad); }))
+    return OkStatus();
+  return Internal("effects: a quad names ", wish.iri, " after its erasure at ", at);
 }
 
 bool Judge::Explains(Step& step, const std::vector<const Write*>& members,
@@ -187,6 +258,11 @@ bool Judge::Explains(Step& step, const std::vector<const Write*>& members,
               return no("strict serializability: a read no longer holds: ", wrong);
           }
           const oracle::Dataset next = AfterAll(*write, standpoint, state);
+          for (const auto& [query, answer] : write->late_reads) {
+            const std::string wrong = standpoint.Contradiction(query, next, answer);
+            if (!wrong.empty())
+              return no("answers: a read after its own updates is wrong: ", wrong);
+          }
           const std::pair<uint64_t, uint64_t> counts(Without(next, state).size(),
                                                      Without(state, next).size());
           if (counts != write->counts.value_or(counts))
@@ -230,12 +306,10 @@ Status Judge::CheckBackgroundWork(const Step& step, const oracle::Dataset& befor
     return !metadata.HasDatasetWithId(rdf::DatasetOfGraph(quad.graph));
   };
   bool wanted = IsExpiry(entry) || std::ranges::all_of(entry.erased, is_dropped), forced = false;
-  for (const auto& erasure : erasures_) {
-    const auto names_it = [&erasure](const rdf::Quad& quad) { return Names(quad, erasure.first); };
-    // An erasure adds its entry to the erasure list.
-    if (entry.internal_inserted.empty() || !std::ranges::all_of(entry.erased, names_it)) continue;
-    wanted = true;
-    forced |= erasure.second;
+  if (const auto erasure = erasures_.find(step.version); erasure != erasures_.end()) {
+    wanted = std::ranges::all_of(entry.erased,
+                                 [&](const auto& quad) { return erasure->second.Covers(quad); });
+    forced = wishes_.at(erasure->second.wish);
   }
   if (!wanted || !entry.inserted.empty()) return Internal("effects: no client has asked for it");
   const std::string violation = forced ? "" : NewViolation(metadata, before, step.after);
@@ -259,7 +333,7 @@ Status Judge::CheckVersions() const {
   oracle::Dataset state;
   for (const auto& known : versions_) {
     const LogIndex version = known.first;
-    Step step{history_.at(version), known.second, state};
+    Step step{version, history_.at(version), known.second, state};
     for (const rdf::Quad& quad : step.entry.erased) step.after.Erase(quad);
     for (const rdf::Quad& quad : step.entry.inserted) step.after.Insert(quad);
     const Status right =

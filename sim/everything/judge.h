@@ -23,6 +23,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/privacy/erasure_list.h"
 #include "sim/checkers/history.h"
 #include "sim/everything/requests.h"
 
@@ -44,6 +45,10 @@ struct Write {
   std::vector<Update> updates;
   // The queries that a transaction has asked before its updates.
   std::vector<std::pair<Text, oracle::Answer>> reads = {};
+  // The queries that it has asked after them.
+  std::vector<std::pair<Text, oracle::Answer>> late_reads = {};
+  // The oldest state of the metadata that may decide on the right to commit.
+  size_t commit_metadata = start.metadata;
   // The client was told that nothing was done.
   bool refused = false;
   // If the shapes have refused it, these are the newest version and metadata at that time.
@@ -54,6 +59,13 @@ struct Write {
 
   bool IsAllowed(const Standpoint& standpoint) const;
   std::string Describe() const;
+};
+
+struct ErasureWish {
+  std::string iri;
+  // This is empty for all datasets.
+  std::string dataset;
+  auto operator<=>(const ErasureWish&) const = default;
 };
 
 class Judge {
@@ -67,7 +79,7 @@ class Judge {
   Status Acknowledge(const Write& write, Timestamp at);
   Status Refuse(Write& write, bool by_shapes);
   // The admin is about to ask for these.
-  void AllowErasure(const std::string& iri, bool forced) { erasures_[iri] |= forced; }
+  void AllowErasure(const ErasureWish& wish, bool forced) { wishes_[wish] |= forced; }
   void AllowExpiry(const std::string& graph) { expiring_.insert(graph); }
 
   // `contradiction` returns what is wrong with a read from that standpoint, or an empty text.
@@ -77,10 +89,16 @@ class Judge {
                      const oracle::Answer& answer) const;
   // A request got 401, 403 or 404. `write` is null for a read.
   Status CheckDenial(const Outset& start, const Write* write) const;
-  Status CheckErased(const std::string& iri, Timestamp at) const;
+  Status CheckErased(const ErasureWish& wish, Timestamp at) const;
   Status CheckVersions() const;
 
   oracle::Dataset StoredAt(Timestamp at) const;
+  // These return states of the metadata that are certainly no newer, and no older, than `at`.
+  size_t MetadataBefore(Timestamp at) const;
+  size_t MetadataAfter(Timestamp at) const;
+  privacy::ErasureList ErasureList() const;
+  // Returns true if a restore to `at` must leave out this quad of the dataset with that name.
+  bool IsErasedAfter(Timestamp at, const rdf::Quad& stored, const std::string& dataset) const;
   // These count the inserts that the trigger matches, and the steps of its sagas.
   uint64_t triggering_inserts() const { return triggering_inserts_; }
   uint64_t saga_steps() const { return saga_steps_; }
@@ -89,9 +107,16 @@ class Judge {
 
  private:
   struct Step;
+  struct CommittedErasure {
+    ErasureWish wish;
+    privacy::Erasure entry;
+
+    bool Covers(const rdf::Quad& stored) const;
+  };
 
   Timestamp TimestampOf(LogIndex version) const;
   Status OnVersion(LogIndex version);
+  Status NoteErasure(LogIndex version, std::string_view line);
   bool IsExpiry(const History::Entry& entry) const;
   // Returns true if the `members` lead from `state` to the step's result in some order. `changes`
   // counts the quads that earlier members have changed.
@@ -106,8 +131,9 @@ class Judge {
   std::deque<Write> writes_;
   // Each version with an effect or a mark, and the newest metadata when it was committed.
   std::map<LogIndex, size_t> versions_;
-  // The IRIs that may be erased, and whether by force.
-  std::map<std::string, bool> erasures_;
+  // What may be erased, and whether by force.
+  std::map<ErasureWish, bool> wishes_;
+  std::map<LogIndex, CommittedErasure> erasures_;
   std::set<std::string> expiring_;
   Timestamp acknowledged_;
   uint64_t triggering_inserts_ = 0, saga_steps_ = 0, shared_versions_ = 0, expired_graphs_ = 0;

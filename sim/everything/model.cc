@@ -19,7 +19,8 @@ Standpoint::Standpoint(const Metadata& metadata, const Caller& caller) {
   if (token == metadata.tokens.end() || !metadata.users.contains(token->second)) return;
   actions_.emplace();
   for (const auth::Grant& grant : metadata.users.at(token->second)) {
-    if ((grant.dataset.empty() ? "ds" : grant.dataset) == caller.dataset)
+    if ((grant.dataset.empty() ? "ds" : grant.dataset) == caller.dataset &&
+        (grant.purpose.empty() || grant.purpose == caller.purpose))
       (*actions_)[grant.iri] |= grant.actions;
   }
   admitted_ = !actions_->empty();

@@ -26,6 +26,8 @@ struct Caller {
   std::string dataset = "ds";
   // The name of a user's token. It is empty for the admin, and in a cluster without logins.
   std::string token;
+  // This is empty if the requests state none.
+  std::string purpose = {};
 };
 
 // A query or an update. The oracle knows neither inference nor searches, so it gets texts that say

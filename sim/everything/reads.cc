@@ -7,17 +7,11 @@
 #include "net/http/event_stream.h"
 #include "node/feed/cursor.h"
 #include "sim/everything/workload.h"
+#include "sparql/protocol/moment.h"
 #include "sparql/results/json_reader.h"
 
 namespace quadraft::sim::everything {
 namespace {
-
-StatusOr<oracle::Answer> AnswerOf(std::string_view json) {
-  StatusOr<sparql::JsonResults> results = sparql::ReadJsonResults(json);
-  QR_RETURN_IF_ERROR(Annotate(results.status(), "answers"));
-  return oracle::Answer{
-      results->boolean, std::move(results->variables), std::move(results->rows), {}};
-}
 
 // Every row must change `data`. Returns the patch's id.
 StatusOr<std::string> ApplyPatch(std::string_view patch, oracle::Dataset* data) {
@@ -51,6 +45,13 @@ Status ApplyLiveEvent(std::string_view type, nlohmann::json data, nlohmann::json
 }
 
 }  // namespace
+
+StatusOr<oracle::Answer> Workload::AnswerOf(std::string_view json) {
+  StatusOr<sparql::JsonResults> results = sparql::ReadJsonResults(json);
+  QR_RETURN_IF_ERROR(Annotate(results.status(), "answers"));
+  return oracle::Answer{
+      results->boolean, std::move(results->variables), std::move(results->rows), {}};
+}
 
 Task<std::optional<oracle::Answer>> Workload::Query(Client& client, Outset start, Text query,
                                                     std::string transaction, Timestamp at) {
@@ -110,13 +111,66 @@ Task<void> Workload::ReadPast(Client& client) {
                 StrCat("past: the diff from ", from, " to ", to)));
 }
 
-Task<void> Workload::FollowFeed(Client& client) {
+// Such a read may follow any earlier metadata, but its quads are those of one timestamp.
+Task<void> Workload::ReadStale(Client& client) {
+  Random& random = client.random();
+  Outset start = DrawStart(random);
+  start.metadata = 0;
+  const Timestamp wanted = start.acknowledged;
+  if (wanted == Timestamp()) co_return;
+  const Text query = DrawQuery(random);
+  http::Request request = SparqlRequest(start.caller, "query", StrCat(kPrologue, query.sent));
+  constexpr std::string_view kForms[] = {
+      "max-staleness=3000&after=", "consistency=local&after=", "consistency=local&at="};
+  request.query = StrCat(kForms[random.Below(std::size(kForms))], wanted);
+  const Answer answer = co_await Send(client, std::move(request));
+  if (!answer.ok()) co_return CheckRefusal(start, answer);
+  succeeded_.set(kStaleReads);
+  const Timestamp at = TimestampIn(answer);
+  if (at < wanted) Fail(Internal("past: a read after ", wanted, " has the timestamp ", at));
+  Fail(judge_.CheckAnswer(start, query, at, AnswerOf(answer.body).value()));
+}
+
+Task<void> Workload::ReadAtTime(Client& client) {
+  constexpr uint64_t kUnreached = uint64_t{1} << 40;
+  const bool in_future = client.random().OneIn(4);
+  const std::string time = sparql::FormatMomentTime(
+      {client.env().clock().WallNow().unix_us - 1000 * client.random().Between(0, 4000)});
+  const Outset start = DrawStart(client.random());
+  const Text query = DrawQuery(client.random());
+  http::Request request = SparqlRequest(start.caller, "query", StrCat(kPrologue, query.sent));
+  request.query = StrCat("at=", in_future ? StrCat(kUnreached) : time);
+  const Answer answer = co_await Send(client, std::move(request));
+  if (!answer.ok()) co_return;
+  const std::string_view mark = http::Find(answer.headers, "quadraft-mark");
+  if (in_future || mark > time)
+    Fail(Internal("past: a read at ", time, " shows a later moment ", mark));
+  Fail(judge_.CheckAnswer(start, query, TimestampIn(answer), AnswerOf(answer.body).value()));
+}
+
+Outset Workload::BeginFollowing(Client& client) {
   Memory& memory = MemoryOf(client);
   if (memory.cursor.empty()) {
     memory.follower = DrawStart(client.random()).caller;
     memory.mirror = {};
   }
-  const Outset start = Begin(memory.follower);
+  return Begin(memory.follower);
+}
+
+Status Workload::CheckMirror(Outset start, std::string_view cursor,
+                             const oracle::Dataset& mirror) const {
+  QR_ASSIGN_OR_RETURN(const node::Cursor parsed, node::Cursor::Parse(cursor));
+  // A stream must not pass on a write that began after its user had lost the right.
+  start.metadata = std::max(start.metadata, judge_.MetadataBefore(parsed.at));
+  const auto contradiction = [&](const Standpoint& standpoint) {
+    return Difference(standpoint.Visible(judge_.StoredAt(parsed.at)), mirror);
+  };
+  return Annotate(judge_.CheckRead(start, contradiction), StrCat("at ", cursor));
+}
+
+Task<void> Workload::FollowFeed(Client& client) {
+  const Outset start = BeginFollowing(client);
+  Memory& memory = MemoryOf(client);
   const std::string target =
       memory.cursor.empty() ? "/changes?initial=true"
                             : StrCat("/changes?limit=", client.random().OneIn(3) ? 5 : 1'000'000,
@@ -128,26 +182,12 @@ Task<void> Workload::FollowFeed(Client& client) {
   const StatusOr<node::Cursor> cursor = id.ok() ? node::Cursor::Parse(*id) : id.status();
   if (!cursor.ok()) co_return Fail(Annotate(cursor.status(), "feed"));
   if (!std::exchange(memory.cursor, cursor->Text()).empty()) succeeded_.set(kFeed);
-  const auto contradiction = [&](const Standpoint& standpoint) {
-    return Difference(standpoint.Visible(judge_.StoredAt(cursor->at)), memory.mirror);
-  };
-  Fail(Annotate(judge_.CheckRead(start, contradiction), "feed: at " + memory.cursor));
+  Fail(Annotate(CheckMirror(start, memory.cursor, memory.mirror), "feed"));
 }
 
-Task<void> Workload::FollowLiveQuery(Client& client) {
-  const Outset start = DrawStart(client.random());
-  const Text query = DrawQuery(client.random());
-  http::Request request = SparqlRequest(start.caller, "query", StrCat(kPrologue, query.sent));
+Task<Workload::Answer> Workload::Listen(Client& client, http::Request request,
+                                        std::function<Status(const http::ServerEvent&)> take) {
   request.headers.emplace_back("accept", http::kEventStreamType);
-  nlohmann::json answer;
-  const auto take = [&](const http::ServerEvent& event) -> Status {
-    if (event.type == "end") return OkStatus();
-    const nlohmann::json data = nlohmann::json::parse(event.data);
-    QR_RETURN_IF_ERROR(ApplyLiveEvent(event.type, data, &answer));
-    QR_ASSIGN_OR_RETURN(const oracle::Answer rows, AnswerOf(answer.dump()));
-    if (event.type == "delta") succeeded_.set(kLiveQueries);
-    return judge_.CheckAnswer(start, query, Timestamp(data.value("timestamp", uint64_t{0})), rows);
-  };
   Answer head;
   http::EventStreamParser parser;
   http::SendOptions options;
@@ -156,9 +196,53 @@ Task<void> Workload::FollowLiveQuery(Client& client) {
   options.on_body = [&](std::string_view piece) {
     if (head.status != 200) return StrAppend(&head.body, piece);
     const std::vector<http::ServerEvent> events = parser.Feed(piece).value();
-    for (const http::ServerEvent& event : events) Fail(Annotate(take(event), "feed: a live query"));
+    for (const http::ServerEvent& event : events)
+      Fail(Annotate(take(event), StrCat("feed: the event '", event.type, "'")));
   };
   co_await Send(client, std::move(request), std::move(options));
+  co_return head;
+}
+
+// The connection may break after any event, so the mirror must be right for each cursor.
+Task<void> Workload::FollowStream(Client& client) {
+  Memory& memory = MemoryOf(client);
+  if (client.random().OneIn(3)) memory.cursor.clear();
+  const Outset start = BeginFollowing(client);
+  std::function<Status(const http::ServerEvent&)> take =
+      [&](const http::ServerEvent& event) -> Status {
+    if (event.type == "reset") memory.cursor.clear();
+    std::string id = event.id.value_or("");
+    if (event.type == "change") {
+      QR_ASSIGN_OR_RETURN(id, ApplyPatch(event.data, &memory.mirror));
+    }
+    if (id.empty()) return OkStatus();
+    QR_ASSIGN_OR_RETURN(const node::Cursor cursor, node::Cursor::Parse(id));
+    if (std::exchange(memory.cursor, cursor.Text()) == cursor.Text()) return OkStatus();
+    return CheckMirror(start, memory.cursor, memory.mirror);
+  };
+  const std::string target =
+      memory.cursor.empty() ? "/changes?initial=true" : "/changes?since=" + memory.cursor;
+  const Answer head =
+      co_await Listen(client, RequestOf(start.caller, "GET", target), std::move(take));
+  if (head.status / 100 == 4) memory.cursor.clear();
+  if (head.status != 200) CheckRefusal(start, head);
+}
+
+Task<void> Workload::FollowLiveQuery(Client& client) {
+  const Outset start = DrawStart(client.random());
+  const Text query = DrawQuery(client.random());
+  http::Request request = SparqlRequest(start.caller, "query", StrCat(kPrologue, query.sent));
+  nlohmann::json answer;
+  std::function<Status(const http::ServerEvent&)> take =
+      [&](const http::ServerEvent& event) -> Status {
+    if (event.type == "end") return OkStatus();
+    const nlohmann::json data = nlohmann::json::parse(event.data);
+    QR_RETURN_IF_ERROR(ApplyLiveEvent(event.type, data, &answer));
+    QR_ASSIGN_OR_RETURN(const oracle::Answer rows, AnswerOf(answer.dump()));
+    if (event.type == "delta") succeeded_.set(kLiveQueries);
+    return judge_.CheckAnswer(start, query, Timestamp(data.value("timestamp", uint64_t{0})), rows);
+  };
+  const Answer head = co_await Listen(client, std::move(request), std::move(take));
   if (head.status != 200) CheckRefusal(start, head);
 }
 

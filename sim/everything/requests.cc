@@ -50,7 +50,10 @@ Update OfAdmin(std::string text) { return {{std::move(text)}, "", "urn:e:s0"}; }
 
 }  // namespace
 
-std::string DrawSubject(Random& random) { return StrCat("urn:e:s", random.Below(kSubjects)); }
+std::string DrawSubject(Random& random) {
+  const uint64_t number = random.Below(kSubjects);
+  return number == kSubjects - 1 ? std::string(kRareSubject) : StrCat("urn:e:s", number);
+}
 std::string DrawGraph(Random& random) {
   return std::string(kGraphs[random.Below(std::size(kGraphs))]);
 }
@@ -92,6 +95,8 @@ Update DrawUpdate(const std::string& graph, Random& random) {
     }
     case 8:
       return made({StrCat("INSERT DATA {", In(graph, ":doc :gone true"), "}")});
+    case 10:
+      return made({StrCat("DELETE DATA {", In(graph, ":doc a :Top"), "}")});
     case 9:
       if (!graph.empty() && random.OneIn(2))
         return made({StrCat("DROP SILENT GRAPH <", graph, ">")});
@@ -101,8 +106,10 @@ Update DrawUpdate(const std::string& graph, Random& random) {
   }
 }
 
-Update Increment(const std::string& graph) {
-  return {{IncrementText(graph, ":s0 :count", " . :s1 :seen 2 . :s2 :seen 2")}, graph, "urn:e:s0"};
+Update Increment(const std::string& graph, bool sets_value) {
+  const std::string more =
+      StrCat(" . :s1 :seen 2 . :s2 :seen 2", sets_value ? " ; :value ?m, 0" : "");
+  return {{IncrementText(graph, ":s0 :count", more)}, graph, "urn:e:s0"};
 }
 
 Update StoreShapes() {
@@ -116,7 +123,8 @@ Update StoreShapes() {
       ":Care sh:targetSubjectsOf :doctor ; sh:sparql :Gone . :Gone sh:select "
       "'SELECT $this ?failure { $this <urn:e:doctor> ?d . ?d <urn:e:gone> ?failure }'";
   return OfAdmin(StrCat(text, "INSERT DATA {", In(kShapesGraph, kShapesText),
-                        In("urn:e:hidden", ":secret :doctor :doc"), "}"));
+                        In("urn:e:hidden", ":secret :doctor :doc ; :link :doc"), ":doc a :Top",
+                        "}"));
 }
 
 Update DropShapes() { return OfAdmin(StrCat("DROP SILENT GRAPH <", kShapesGraph, ">")); }
@@ -146,7 +154,11 @@ Text QueryOfInstances(const std::string& graph) {
 
 Text DrawQuery(Random& random) {
   const std::string graph = DrawGraph(random);
-  switch (random.Below(6)) {
+  switch (random.Below(7)) {
+    case 6:
+      return {StrCat("SELECT * {",
+                     In(graph, StrCat("<", DrawSubject(random), "> :link ?t . ?t :value ?v")),
+                     "}")};
     case 0:
       return QueryOfAllQuads();
     case 1:

@@ -16,6 +16,9 @@ inline constexpr std::string_view kGraphs[] = {"", "urn:books:0", "urn:books:1",
 // A trigger watches the first of these predicates, and its sagas count themselves with the second.
 inline constexpr std::string_view kCount = "urn:e:count", kSagaTotal = "urn:e:total";
 
+// No compression hides the end of this subject, for which the disks are searched after its erasure.
+inline constexpr std::string_view kRareText = "Zq7xW9kPv3Lm", kRareSubject = "urn:e:Zq7xW9kPv3Lm";
+
 struct Update {
   Text text;
   // A user's update writes only to this graph. Its mark has this graph and this subject.
@@ -29,7 +32,8 @@ std::string DrawNamedGraph(Random& random);
 Update DrawPlainData(const std::string& graph, Random& random);
 Update DrawUpdate(const std::string& graph, Random& random);
 // Raises a counter, and writes subjects that mostly lie in other shards.
-Update Increment(const std::string& graph);
+// With `sets_value` it also adds a value, which the shapes may refuse.
+Update Increment(const std::string& graph, bool sets_value = false);
 // Only the admin sends these three. The first also deletes what would violate the shapes.
 Update StoreShapes();
 Update DropShapes();

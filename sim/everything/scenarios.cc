@@ -17,7 +17,9 @@ class EverythingScenario : public ClusterScenario {
     WorkloadOptions options;
     for (size_t i = 0; i < kEncryption; ++i)
       options.features[i] = settings()[RowOf(i).setting] != 0;
-    cluster().AdjustNodes([audits = options.features.test(kAudit)](node::NodeOptions* node) {
+    cluster().AdjustNodes([features = options.features](node::NodeOptions* node) {
+      const bool audits = features[kAudit];
+      if (features[kUpgrade]) node->formats_before_upgrade = node::kFormatsWithApplications;
       node->batches = {};
       if (audits) node->audit.of = node::AuditTrailOptions::Of::kChanges;
       node->audit.log.must = audits;
@@ -26,12 +28,8 @@ class EverythingScenario : public ClusterScenario {
     options.metadata = metadata.get();
     checkers().Add(std::move(metadata));
     if (options.features[kBackups]) TakeIncrements(seconds(2));
-    options.succeeded_elsewhere = [this] {
-      return Features()
-          .set(kBackups, HasIncrements())
-          .set(kEncryption, cluster().sealed())
-          .set(kElastic, cluster().elastic());
-    };
+    options.increments = increments();
+    options.cluster = &cluster();
     options.clients.clients = static_cast<int>(settings()["everything.clients"]);
     options.clients.think_max = milliseconds(settings()["everything.think-ms"]);
     Add<Workload>(options);

@@ -12,6 +12,7 @@ namespace {
 constexpr Duration kRequestTimeout = seconds(3);
 // A user logs in with one of so many newest tokens.
 constexpr size_t kRecentTokens = 3;
+constexpr int kTroubledCallsPercent = 30;
 
 Task<void> CountDown(Task<void> task, size_t* left) {
   co_await std::move(task);
@@ -26,7 +27,29 @@ Workload::Workload(WorkloadContext context, const WorkloadOptions& options)
       metadata_(*options.metadata),
       addresses_(context.addresses),
       judge_(*context.committed, metadata_, [this](const Status& wrong) { Fail(wrong); }),
-      auditor_(context.committed) {}
+      auditor_(context.committed),
+      service_(world(), kTroubledCallsPercent, [this](const Status& wrong) { Fail(wrong); }) {}
+
+void Workload::Start() {
+  service_.Start();
+  ClientWorkload::Start();
+}
+
+void Workload::MarkProgress() {
+  service_.SetHealthy(true);
+  ClientWorkload::MarkProgress();
+}
+
+Status Workload::CheckHistory() const {
+  QR_RETURN_IF_ERROR(judge_.CheckVersions());
+  if (options_.increments == nullptr) return OkStatus();
+  Random random(world()->seed(), "sim/restored-cluster");
+  const auto moment = options_.increments->ReadMoment(random, /*newest=*/false);
+  if (absl::IsNotFound(moment.status())) return OkStatus();
+  QR_RETURN_IF_ERROR(Annotate(moment.status(), "increments"));
+  return Annotate(CheckRestoreIntoCluster(*moment, judge_, metadata_, kept_),
+                  StrCat("new cluster: restored as of ", moment->at));
+}
 
 void Workload::AskOnly(const std::vector<std::string>& addresses) {
   ClientWorkload::AskOnly(addresses);
@@ -34,7 +57,10 @@ void Workload::AskOnly(const std::vector<std::string>& addresses) {
 }
 
 std::string Workload::Summary() const {
-  Features succeeded = succeeded_ | options_.succeeded_elsewhere();
+  Features succeeded = succeeded_;
+  succeeded[kBackups] = options_.increments != nullptr && options_.increments->has_links();
+  succeeded[kEncryption] = options_.cluster->sealed();
+  succeeded[kElastic] = options_.cluster->elastic();
   succeeded[kBursts] = judge_.shared_versions() > 0;
   succeeded[kTriggers] = judge_.saga_steps() > 0;
   succeeded[kExpiry] = judge_.expired_graphs() > 0;
@@ -45,6 +71,7 @@ std::string Workload::Summary() const {
 
 Task<void> Workload::Prepare(Client& client) {
   if (Has(kLogins)) co_await CreateAdmin(client);
+  if (Has(kSagas)) co_await DefineOrders(client);
   if (Has(kTriggers)) {
     co_await Establish(client, "/sagas/count", CountingSaga());
     co_await Establish(client, "/triggers/count",
@@ -81,6 +108,14 @@ Task<void> Workload::Operate(Client& client) {
       {kErasure, 2, &Workload::Erase},
       {kExpiry, 1, &Workload::Expire},
       {kLedger, 1, &Workload::AuditLedger},
+      {kLedger, 1, &Workload::AskForProof},
+      {kAudit, 1, &Workload::AskForReport},
+      {kDatasets, 1, &Workload::WriteToStoredName},
+      {kFeed, 3, &Workload::FollowStream},
+      {kPast, 2, &Workload::ReadAtTime},
+      {kStaleReads, 10, &Workload::ReadStale},
+      {kSagas, 3, &Workload::PlaceOrder},
+      {kUpgrade, 1, &Workload::Finalize},
   };
   Random& random = client.random();
   if (random.OneIn(4)) MemoryOf(client).node = random.Below(addresses_.size());
@@ -104,6 +139,8 @@ Task<void> Workload::FinalReads(Client& client) {
   if (Has(kTriggers)) checks.push_back(&Workload::CheckSagas);
   if (Has(kLedger)) checks.push_back(&Workload::ReadLedger);
   if (Has(kAudit)) checks.push_back(&Workload::CheckAuditLog);
+  if (Has(kSagas)) checks.push_back(&Workload::CheckOrders);
+  if (Has(kErasure)) checks.push_back(&Workload::CheckLastErasure);
   checks.push_back(&Workload::CheckDatasets);
   for (const auto check : checks) {
     Status done = co_await (this->*check)(client);
@@ -148,6 +185,7 @@ Outset Workload::DrawStart(Random& random) const {
   if (!tokens_.empty() && !random.OneIn(3)) {
     caller.token =
         tokens_[tokens_.size() - 1 - random.Below(std::min(kRecentTokens, tokens_.size()))];
+    if (random.OneIn(2)) caller.purpose = "billing";
     if (!Standpoint(metadata_.now(), caller).IsAdmitted() && random.OneIn(2)) caller.token.clear();
   }
   return Begin(std::move(caller));
@@ -161,6 +199,7 @@ http::Request Workload::RequestOf(const Caller& caller, std::string method, std:
                         .query = std::string(target.substr(std::min(mark + 1, target.size()))),
                         .body = std::move(body)};
   if (Has(kLogins)) request.headers.emplace_back("authorization", logins_.at(caller.token));
+  if (!caller.purpose.empty()) request.headers.emplace_back(auth::kPurposeHeader, caller.purpose);
   if (caller.dataset != "ds") request.headers.emplace_back(auth::kDatasetHeader, caller.dataset);
   return request;
 }

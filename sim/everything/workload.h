@@ -1,6 +1,5 @@
 // The clients of `everything`. Each operation draws a user, a dataset and a feature of the run.
-// workload.cc has the table of operations, and writes.cc, reads.cc and administration.cc have its
-// rows.
+// workload.cc has the table of operations, and the other sources have its rows.
 #ifndef QUADRAFT_SIM_EVERYTHING_WORKLOAD_H_
 #define QUADRAFT_SIM_EVERYTHING_WORKLOAD_H_
 
@@ -11,8 +10,11 @@
 #include <utility>
 #include <vector>
 
+#include "net/http/event_stream.h"
+#include "sim/applications/saga_service.h"
 #include "sim/everything/features.h"
 #include "sim/everything/judge.h"
+#include "sim/everything/restore.h"
 #include "sim/protection/ledger_auditor.h"
 #include "sim/workloads/client_workload.h"
 
@@ -22,8 +24,9 @@ struct WorkloadOptions {
   ClientOptions clients{.operations_full_speed = 400};
   Features features;
   const MetadataLog* metadata = nullptr;
-  // Returns the features that have succeeded outside the workload.
-  std::function<Features()> succeeded_elsewhere;
+  const Cluster* cluster = nullptr;
+  // This is null in a run without increments.
+  const IncrementChecker* increments = nullptr;
 };
 
 class Workload : public ClientWorkload {
@@ -31,7 +34,9 @@ class Workload : public ClientWorkload {
   Workload(WorkloadContext context, const WorkloadOptions& options);
 
   void AskOnly(const std::vector<std::string>& addresses) override;
-  Status CheckHistory() const override { return judge_.CheckVersions(); }
+  void Start() override;
+  void MarkProgress() override;
+  Status CheckHistory() const override;
   std::string Summary() const override;
   std::string_view history_model() const override { return ""; }
 
@@ -82,7 +87,11 @@ class Workload : public ClientWorkload {
   Task<void> WriteOnce(Client& client);
   Task<void> WriteBurst(Client& client);
   Task<void> ChangeShapes(Client& client);
+  Task<void> WriteToStoredName(Client& client);
   Task<void> Transact(Client& client);
+  // Sends the write's updates and reads. Returns false if the transaction cannot go on.
+  Task<bool> FillTransaction(Client& client, Write& write, std::string id);
+  Task<void> Intrude(Client& client, Caller owner, std::string transaction);
   Task<void> RepeatSomeCommit(Client& client);
   Task<void> RepeatCommit(Client& client, size_t index);
   std::string DrawWritableGraph(const Caller& caller, Random& random) const;
@@ -97,7 +106,17 @@ class Workload : public ClientWorkload {
   Task<void> ReadOnce(Client& client);
   Task<void> Search(Client& client);
   Task<void> ReadPast(Client& client);
+  Task<void> ReadStale(Client& client);
+  Task<void> ReadAtTime(Client& client);
   Task<void> FollowFeed(Client& client);
+  Task<void> FollowStream(Client& client);
+  // Returns the start of a request of the client's follower, who is new if it has no cursor.
+  Outset BeginFollowing(Client& client);
+  Status CheckMirror(Outset start, std::string_view cursor, const oracle::Dataset& mirror) const;
+  // Gives `take` the events that arrive within a drawn time. The answer has a body only on failure.
+  Task<Answer> Listen(Client& client, http::Request request,
+                      std::function<Status(const http::ServerEvent&)> take);
+  static StatusOr<oracle::Answer> AnswerOf(std::string_view json);
   Task<void> FollowLiveQuery(Client& client);
   // Returns the judged answer. `transaction` and `at` may be empty and zero.
   Task<std::optional<oracle::Answer>> Query(Client& client, Outset start, Text query,
@@ -113,8 +132,9 @@ class Workload : public ClientWorkload {
   Task<void> QueryInstancesAt(Client& client, Caller caller, size_t node);
   Task<void> ChangeIndex(Client& client);
   Task<void> ChangeNamedFeed(Client& client);
-  Task<void> Erase(Client& client);
-  Task<void> Expire(Client& client);
+  Task<void> Finalize(Client& client);
+  Task<void> AskForProof(Client& client);
+  Task<void> AskForReport(Client& client);
   Task<void> AuditLedger(Client& client);
   // These return an error for as long as the cluster has not caught up.
   Task<Status> ReadLedger(Client& client);
@@ -122,11 +142,28 @@ class Workload : public ClientWorkload {
   Task<Status> CheckAuditLog(Client& client);
   Task<Status> CheckDatasets(Client& client);
 
+  // erasures.cc
+  Task<void> Erase(Client& client);
+  Task<Answer> SendErasure(Client& client, ErasureWish wish, bool of_graph, bool forced);
+  Task<void> Expire(Client& client);
+  // Returns true if a compaction that erases has succeeded.
+  Task<bool> Compact(Client& client, bool forced);
+  Task<Status> CheckLastErasure(Client& client);
+
+  // sagas.cc
+  Task<void> DefineOrders(Client& client);
+  Task<void> PlaceOrder(Client& client);
+  Task<Status> CheckOrders(Client& client);
+
   const WorkloadOptions options_;
   const MetadataLog& metadata_;
   std::vector<std::string> addresses_;
   Judge judge_;
   LedgerAuditor auditor_;
+  SagaService service_;
+  // Whether the cancellation of each order has been acknowledged.
+  std::vector<bool> cancelled_orders_;
+  Keepsakes kept_;
   Features succeeded_;
   std::map<int, Memory> memories_;
   // The `Authorization` by the name of the token. The admin's has the empty name.
@@ -137,7 +174,7 @@ class Workload : public ClientWorkload {
   // Without a login, a request in `ds` must see only the settings whose change was acknowledged.
   size_t acknowledged_settings_ = 0;
   std::vector<Timestamp> timestamps_;
-  // The acknowledged commits that were the last requests of their sessions.
+  // The acknowledged commits. Each that has a session was its last request.
   std::vector<std::pair<const Write*, http::Request>> repeatable_commits_;
   // The acknowledged updates that have changed a graph of `ds`.
   std::map<std::string, uint64_t> changes_of_graph_;

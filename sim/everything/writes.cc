@@ -1,6 +1,7 @@
 // The updates and transactions of `everything`.
 #include <utility>
 
+#include "core/rdf/dataset_graph.h"
 #include "sim/everything/workload.h"
 #include "sparql/protocol/shape_refusal.h"
 
@@ -44,8 +45,9 @@ Task<void> Workload::WriteBurst(Client& client) {
   const bool counts = random.OneIn(2);
   std::vector<Task<void>> updates;
   for (int64_t i = counts ? random.Between(3, 5) : random.Between(7, 11); i > 0; --i) {
-    Update update = counts ? Increment(graph) : DrawPlainData(graph, random);
-    updates.push_back(SendUpdate(client, start, std::move(update), /*may_use_session=*/false));
+    Update update = counts ? Increment(graph, random.OneIn(6)) : DrawPlainData(graph, random);
+    updates.push_back(SendUpdate(client, random.OneIn(6) ? DrawStart(random) : start,
+                                 std::move(update), /*may_use_session=*/false));
   }
   return RunTogether(client, std::move(updates));
 }
@@ -113,6 +115,57 @@ void Workload::TakeAcknowledgement(Write& write, const Answer& answer) {
     ++changes_of_graph_[write.updates.back().graph];
 }
 
+Task<void> Workload::WriteToStoredName(Client& client) {
+  const auto other = metadata_.now().datasets.find("a");
+  if (other == metadata_.now().datasets.end()) co_return;
+  const std::string text = StrCat(kPrologue, "INSERT DATA { GRAPH <",
+                                  rdf::StoredGraphPrefix(other->second.id), "> { :s0 :seen 3 } }");
+  const Caller admin;
+  const Answer answer = co_await Send(client, SparqlRequest(admin, "update", text));
+  if (answer.ok()) Fail(Internal("effects: an update in ds has written to another dataset"));
+}
+
+Task<void> Workload::Intrude(Client& client, Caller owner, std::string transaction) {
+  const Caller admin{.dataset = std::move(owner.dataset)};
+  http::Request request = SparqlRequest(admin, "query", "ASK {}");
+  request.headers.emplace_back("quadraft-transaction", std::move(transaction));
+  const Answer answer = co_await Send(client, std::move(request));
+  if (answer.ok())
+    Fail(Internal("rights: the admin has used the transaction of '", owner.token, "'"));
+}
+
+Task<bool> Workload::FillTransaction(Client& client, Write& write, std::string id) {
+  Random& random = client.random();
+  const Outset& start = write.start;
+  const Text query = DrawQuery(random);
+  const std::optional<oracle::Answer> read = co_await Query(client, start, query, id, Timestamp());
+  if (!read) co_return false;
+  write.reads.emplace_back(query, *read);
+  if (!start.caller.token.empty() && random.OneIn(4)) co_await Intrude(client, start.caller, id);
+  const Text late = DrawQuery(random);
+  const size_t updates = write.updates.size(), requests = updates + random.Below(2);
+  for (size_t i = 0; i < requests; ++i) {
+    if (random.OneIn(2)) ++MemoryOf(client).node;
+    // Every update needs the right to write its graph, even if it matches nothing.
+    http::Request request =
+        i == updates
+            ? SparqlRequest(start.caller, "query", StrCat(kPrologue, late.sent))
+            : SparqlRequest(start.caller, "update",
+                            WithMark(write.updates[i], i + 1 == updates ? write.id : kNoMark));
+    request.headers.emplace_back("quadraft-transaction", id);
+    const Answer answer = co_await Send(client, std::move(request));
+    if (!answer.ok()) {
+      CheckRefusal(start, answer, &write);
+      co_return false;
+    }
+    if (i == updates) write.late_reads.emplace_back(late, AnswerOf(answer.body).value());
+  }
+  // Others change data and rights meanwhile.
+  if (random.OneIn(3))
+    co_await Sleep(client.env().executor(), milliseconds(random.Between(0, 600)));
+  co_return true;
+}
+
 Task<void> Workload::Transact(Client& client) {
   Random& random = client.random();
   const Outset start = DrawStart(random);
@@ -123,22 +176,7 @@ Task<void> Workload::Transact(Client& client) {
   for (int64_t i = random.Between(1, 2); i > 0; --i)
     updates.push_back(DrawUpdate(DrawWritableGraph(start.caller, random), random));
   Write& write = judge_.Add(start, std::move(updates));
-  const Text query = DrawQuery(random);
-  const std::optional<oracle::Answer> read = co_await Query(client, start, query, id, Timestamp());
-  if (read) write.reads.emplace_back(query, *read);
-  bool open = read.has_value();
-  for (size_t i = 0; open && i < write.updates.size(); ++i) {
-    if (random.OneIn(2)) ++MemoryOf(client).node;
-    const Update& update = write.updates[i];
-    const bool is_last = i + 1 == write.updates.size();
-    // Every update needs the right to write its graph, even if it matches nothing.
-    http::Request request =
-        SparqlRequest(start.caller, "update", WithMark(update, is_last ? write.id : kNoMark));
-    request.headers.emplace_back("quadraft-transaction", id);
-    const Answer added = co_await Send(client, std::move(request));
-    open = added.ok();
-    if (!open) CheckRefusal(start, added, &write);
-  }
+  const bool open = co_await FillTransaction(client, write, id);
   if (!open) {
     Fail(judge_.Refuse(write, /*by_shapes=*/false));
     co_await Send(client, RequestOf(start.caller, "DELETE", "/transactions/" + id));
@@ -146,9 +184,10 @@ Task<void> Workload::Transact(Client& client) {
   }
   http::Request commit = RequestOf(start.caller, "POST", StrCat("/transactions/", id, "/commit"));
   const bool in_session = co_await JoinSession(client, &commit);
+  write.commit_metadata = metadata_.newest();
   const bool committed = co_await Commit(client, write, commit, in_session);
-  if (committed) succeeded_.set(kTransactions);
-  if (!committed || !in_session) co_return;
+  if (!committed) co_return;
+  succeeded_.set(kTransactions);
   repeatable_commits_.emplace_back(&write, std::move(commit));
   MemoryOf(client).session.clear();
 }

@@ -97,7 +97,8 @@ class ClusterScenario : public Scenario {
   // Increments are taken throughout the run, at most `pause_max` apart. The cluster must be stamped,
   // or be grown.
   void TakeIncrements(Duration pause_max);
-  bool HasIncrements() const { return increments_ != nullptr && increments_->has_links(); }
+  // This is null unless increments are taken.
+  const IncrementChecker* increments() const { return increments_.get(); }
 
  private:
   // `founder` is null at the start of the run. Otherwise it is the only node of a new cluster, at
