@@ -71,21 +71,22 @@ class Proxy:
                         target.sendall(data)
 
 
-def found(stack: contextlib.ExitStack, cluster: Cluster) -> dict[tuple[int, int], Proxy]:
+def found(
+    stack: contextlib.ExitStack, cluster: Cluster, nodes: range, *flags: str
+) -> dict[tuple[int, int], Proxy]:
     """Starts the nodes, and returns the proxy from each node to each other one."""
-    links = [(node, peer) for node in NODES for peer in NODES if peer != node]
+    links = [(node, peer) for node in nodes for peer in nodes if peer != node]
     taken = {*cluster.http_ports.values(), *cluster.peer_ports.values()}
     free = (port for port in free_ports(len(links) + len(taken)) if port not in taken)
     ports = dict(zip(links, free))
     proxies = {link: Proxy(stack, ports[link], cluster.peer_ports[link[1]]) for link in links}
-    for node in NODES:
+    for node in nodes:
         own = cluster.peer_ports[node]
-        peers = ",".join(f"{peer}={HOST}:{ports.get((node, peer), own)}" for peer in NODES)
-        cluster.flags[node] = ["--peers", peers, "--pin-peers", "--replicas", "3"]
-        cluster.flags[node] += ["--shards", str(SHARDS)]
+        peers = ",".join(f"{peer}={HOST}:{ports.get((node, peer), own)}" for peer in nodes)
+        cluster.flags[node] = ["--peers", peers, "--pin-peers", "--replicas", "3", *flags]
         cluster.start(node)
     cluster.wait_until_ready()
-    cluster.wait_until_balanced(len(NODES))
+    cluster.wait_until_balanced(len(nodes))
     return proxies
 
 
@@ -123,7 +124,7 @@ def seconds_until_served(cluster: Cluster, paths: list[WritePath], value: str) -
 def check(arguments: argparse.Namespace) -> None:
     with contextlib.ExitStack() as stack:
         cluster = Cluster(stack, arguments.quadraft, len(NODES))
-        proxies = found(stack, cluster)
+        proxies = found(stack, cluster, NODES, "--shards", str(SHARDS))
         paths = list(itertools.product(NODES, subject_of_each_shard(cluster)))
         say(f"no link is cut: {seconds_until_served(cluster, paths, 'whole'):.2f} s")
         links = list(itertools.combinations(NODES, 2))[: arguments.links]

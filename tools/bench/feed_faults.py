@@ -23,10 +23,10 @@ import sys
 import threading
 import time
 
-from broken_links import Proxy
+from broken_links import Proxy, found
 from lib.digests import digest_of, exported_digest
-from real_cluster import CONNECTION_ERRORS, HOST, UPDATE_HEADERS, Cluster, Json
-from real_cluster import free_ports, require, run_checks, say, write_random_texts
+from real_cluster import CONNECTION_ERRORS, UPDATE_HEADERS, Cluster, Json
+from real_cluster import require, run_checks, say, write_random_texts
 
 NODES = range(1, 7)
 SUBJECTS = 300
@@ -44,20 +44,6 @@ def find_eventsource() -> pathlib.Path | None:
     roots = [pathlib.Path(os.environ.get("QUADRAFT_SERVERS", "/usr/bin")), pathlib.Path("/usr/bin")]
     folders = (root.parent / "share/nodejs/eventsource" for root in roots)
     return next((folder for folder in folders if folder.is_dir()), None)
-
-
-def found(stack: contextlib.ExitStack, cluster: Cluster) -> Links:
-    links = [(node, peer) for node in NODES for peer in NODES if peer != node]
-    ports = dict(zip(links, free_ports(len(links))))
-    proxies = {link: Proxy(stack, ports[link], cluster.peer_ports[link[1]]) for link in links}
-    for node in NODES:
-        own = cluster.peer_ports[node]
-        peers = ",".join(f"{peer}={HOST}:{ports.get((node, peer), own)}" for peer in NODES)
-        cluster.flags[node] = ["--peers", peers, "--pin-peers", "--replicas", "3", "--shards", "3"]
-        cluster.start(node)
-    cluster.wait_until_ready()
-    cluster.wait_until_balanced(len(NODES))
-    return proxies
 
 
 class EventSourceMirror:
@@ -171,7 +157,7 @@ def check_forced_erasure(cluster: Cluster) -> None:
 def check(arguments: argparse.Namespace, module: pathlib.Path) -> None:
     with contextlib.ExitStack() as stack:
         cluster = Cluster(stack, arguments.quadraft)
-        links = found(stack, cluster)
+        links = found(stack, cluster, NODES, "--shards", "3")
         cluster.run("balance", "pause", "-e", cluster.endpoints())
         write_random_texts(cluster.folder / "initial.nt", INITIAL_QUADS, INITIAL_LITERAL_BYTES)
         cluster.load(cluster.folder / "initial.nt")

@@ -1,0 +1,229 @@
+"""The clients of everything_faults.py. Each dataset has a bank, whose tenant has its own token.
+
+A transfer moves money and leaves a receipt. Shapes forbid a negative balance, so the cluster
+refuses some transfers. Every write is sent in a session until its outcome is known.
+"""
+
+import collections
+import contextlib
+import csv
+import dataclasses
+import http.client
+import itertools
+import json
+import random
+import ssl
+import time
+from collections.abc import Iterator
+
+from real_cluster import CONNECTION_ERRORS, HOST, QUERY_HEADERS, UPDATE_HEADERS, WAIT_SECONDS
+from real_cluster import Failure, Headers, require
+
+ACCOUNTS, OPENING_BALANCE = 8, 100
+ATTEMPT_SECONDS, RETRY_SECONDS = 4, 0.1
+PROLOGUE = """PREFIX : <urn:e:> PREFIX sh: <http://www.w3.org/ns/shacl#>
+PREFIX rdfs: <http://www.w3.org/2000/01/rdf-schema#> PREFIX text: <http://jena.apache.org/text#>
+"""
+# No tenant may read this text, and no file may have it.
+SECRET = "Zq7xW9kPv3Lm"
+OPENING = f"""INSERT DATA {{
+  GRAPH :bank {{ :Payment rdfs:subClassOf :Entry .
+    {" ".join(f":a{number} :balance {OPENING_BALANCE} ." for number in range(ACCOUNTS))} }}
+  GRAPH :hidden {{ :vault :balance 1 ; :label "paid {SECRET}" }}
+  GRAPH <http://rdf4j.org/schema/rdf4j#SHACLShapeGraph> {{
+    :Balance sh:targetSubjectsOf :balance ; sh:path :balance ; sh:maxCount 1 ; sh:minInclusive 0 }} }}"""
+# A plain pattern, inference and a search must all find the same receipts.
+RECEIPT_PATTERNS = ("?s :amount []", "?s a :Entry", "?s text:query (:label 'paid' 1000000)")
+
+
+@dataclasses.dataclass
+class Reply:
+    # This is 0 if no answer came.
+    status: int
+    text: str
+    headers: Headers
+
+    def is_transient(self) -> bool:
+        return self.status in (0, 429, 502, 503, 504)
+
+    def rows(self) -> list[list[str]]:
+        require(self.status == 200, f"a query gets {self.status} {self.text}")
+        return list(csv.reader(self.text.splitlines()))[1:]
+
+
+@dataclasses.dataclass
+class Client:
+    """Sends the requests of one login in one dataset to the proxy."""
+
+    port: int
+    tls: ssl.SSLContext
+    token: str
+    dataset: str = ""
+
+    @contextlib.contextmanager
+    def open(
+        self, method: str, path: str, body: str, headers: Headers
+    ) -> Iterator[http.client.HTTPResponse]:
+        sent = {"Authorization": f"Bearer {self.token}"} | headers
+        prefix = f"/{self.dataset}" if self.dataset else ""
+        link = http.client.HTTPSConnection(HOST, self.port, timeout=ATTEMPT_SECONDS, context=self.tls)
+        with contextlib.closing(link):
+            link.request(method, prefix + path, body.encode(), sent)
+            yield link.getresponse()
+
+    def send(self, method: str, path: str, body: str = "", headers: Headers | None = None) -> Reply:
+        try:
+            with self.open(method, path, body, headers or {}) as response:
+                received = {name.lower(): value for name, value in response.getheaders()}
+                return Reply(response.status, response.read().decode(), received)
+        except CONNECTION_ERRORS as error:
+            return Reply(0, repr(error), {})
+
+    def insist(self, method: str, path: str, body: str = "", headers: Headers | None = None) -> Reply:
+        deadline = time.monotonic() + WAIT_SECONDS
+        while (reply := self.send(method, path, body, headers)).is_transient():
+            require(time.monotonic() < deadline, f"{method} {path} keeps getting {reply}")
+            time.sleep(RETRY_SECONDS)
+        return reply
+
+    def must(self, method: str, path: str, body: str = "", headers: Headers | None = None) -> Reply:
+        reply = self.insist(method, path, body, headers)
+        require(reply.status // 100 == 2, f"{method} {path} {body:.200} gets {reply}")
+        return reply
+
+    def select(self, query: str, parameters: str = "") -> Reply:
+        return self.must("POST", f"/sparql?{parameters}", PROLOGUE + query, QUERY_HEADERS)
+
+    def export(self) -> set[str]:
+        quads = self.must("GET", "/store?all", "", {"Accept": "application/n-quads"})
+        return set(quads.text.splitlines())
+
+
+class Session:
+    def __init__(self, client: Client) -> None:
+        self.client = client
+        self.name = json.loads(client.must("POST", "/sessions").text)["session"]
+        self.sequence = 0
+
+    def write(self, path: str, body: str = "") -> Reply:
+        """Returns the outcome that the session keeps."""
+        self.sequence += 1
+        headers = {"Quadraft-Session": self.name, "Quadraft-Sequence": str(self.sequence)}
+        deadline = time.monotonic() + WAIT_SECONDS
+        while True:
+            reply = self.client.insist("POST", path, body, headers | (UPDATE_HEADERS if body else {}))
+            # An update that has lost a conflict is sent again, and a transaction is not.
+            if not body or reply.status != 409 or reply.headers["quadraft-outcome"] != "none":
+                return reply
+            require(time.monotonic() < deadline, f"{body} keeps getting {reply}")
+
+    def update(self, text: str) -> None:
+        reply = self.write("/update", PROLOGUE + text)
+        require(reply.status == 200, f"{text} gets {reply}")
+
+
+class Bank:
+    """The model of one dataset. Each method does one operation, and returns what has succeeded."""
+
+    def __init__(self, tenant: Client) -> None:
+        self.tenant = tenant
+        self.numbers = itertools.count()
+        # The payer, the payee and the amount of each receipt that was ever sent.
+        self.sent: dict[str, tuple[str, str, int]] = {}
+        self.committed: dict[str, int] = {}
+        self.refused: set[str] = set()
+        self.mirror: set[str] = set()
+        self.cursor = ""
+
+    def transfer(self, session: Session, draw: random.Random) -> str:
+        payer, payee = (f"urn:e:a{number}" for number in draw.sample(range(ACCOUNTS), 2))
+        receipt, amount = f"urn:e:t{next(self.numbers)}", draw.randint(1, OPENING_BALANCE)
+        self.sent[receipt] = (payer, payee, amount)
+        balances = f"<{payer}> :balance ?a . <{payee}> :balance ?b"
+        change = f"""{PROLOGUE} WITH :bank DELETE {{ {balances} }}
+            INSERT {{ <{payer}> :balance ?c . <{payee}> :balance ?d .
+              <{receipt}> a :Payment ; :amount {amount} ; :label "paid" }}
+            WHERE {{ READ BIND(?a - {amount} AS ?c) BIND(?b + {amount} AS ?d) }}"""
+        kind = draw.choice(("sessions", "transactions"))
+        if kind == "sessions":
+            reply = session.write("/update", change.replace("READ", balances))
+        else:
+            reply = self.transact(session, balances, change)
+        if reply.status == 200:
+            self.committed[receipt] = json.loads(reply.text)["log_index"]
+            return kind
+        require(reply.status in (409, 410) or reply.is_transient(), f"{receipt} gets {reply}")
+        self.refused.add(receipt)
+        return "shapes" if "violate the shapes" in reply.text else ""
+
+    def transact(self, session: Session, balances: str, change: str) -> Reply:
+        """The client itself carries the balances from its read to its write."""
+        name = json.loads(self.tenant.must("POST", "/transactions").text)["transaction"]
+        inside = {"Quadraft-Transaction": name}
+        query = f"{PROLOGUE} SELECT ?a ?b {{ GRAPH :bank {{ {balances} }} }}"
+        reply = self.tenant.send("POST", "/sparql", query, QUERY_HEADERS | inside)
+        if reply.status == 200:
+            text = change.replace("READ", f"VALUES (?a ?b) {{ ({' '.join(reply.rows()[0])}) }}")
+            reply = self.tenant.send("POST", "/update", text, UPDATE_HEADERS | inside)
+        if reply.status // 100 == 2:
+            return session.write(f"/transactions/{name}/commit")
+        self.tenant.send("DELETE", f"/transactions/{name}")
+        return reply
+
+    def check_state(self, rows: list[list[str]], certain: set[str]) -> set[str]:
+        """The balances must follow from the receipts, which are returned."""
+        receipts = {subject for subject, balance in rows if not balance}
+        require(certain <= receipts, f"acknowledged receipts are missing: {certain - receipts}")
+        wrong = (receipts - set(self.sent)) | (receipts & self.refused)
+        require(not wrong, f"these were refused or never sent: {wrong}")
+        expected = collections.Counter({f"urn:e:a{n}": OPENING_BALANCE for n in range(ACCOUNTS)})
+        for payer, payee, amount in map(self.sent.__getitem__, receipts):
+            expected.update({payer: -amount, payee: amount})
+        found = sorted((subject, int(balance)) for subject, balance in rows if balance)
+        require(found == sorted(expected.items()), f"the balances are {found}, not {expected}")
+        require(min(expected.values()) >= 0, f"the shapes have allowed {expected}")
+        return receipts
+
+    def read(self, draw: random.Random) -> str:
+        committed = dict(self.committed)
+        kind = draw.choice(("queries", "inference", "search", "past", "stale"))
+        pattern = RECEIPT_PATTERNS[{"inference": 1, "search": 2}.get(kind, 0)]
+        at = max(committed.values(), default=0)
+        parameters = ""
+        if kind == "past" and committed:
+            at = draw.choice(list(committed.values())[-20:])
+            parameters = f"at={at}"
+        if kind == "stale" and committed:
+            parameters = f"max-staleness=2000&after={at}"
+        regime = "ENTAILMENT <http://www.w3.org/ns/entailment/RDFS>" if kind == "inference" else ""
+        query = f"{regime} SELECT ?s ?b {{ GRAPH ?g {{ {{ ?s :balance ?b }} UNION {{ {pattern} }} }} }}"
+        earlier = {receipt for receipt, timestamp in committed.items() if timestamp <= at}
+        receipts = self.check_state(self.tenant.select(query, parameters).rows(), earlier)
+        require(receipts & set(committed) == earlier, f"a read at {at} has later receipts")
+        return kind
+
+    def follow_feed(self) -> str:
+        start = f"since={self.cursor}" if self.cursor else "initial=true"
+        page = self.tenant.must("GET", f"/changes?{start}")
+        for line in page.text.splitlines():
+            if line.startswith(("A ", "D ")):
+                require((line[2:] in self.mirror) == (line[0] == "D"), f"this changes nothing: {line}")
+                self.mirror ^= {line[2:]}
+            if line.startswith("TC"):
+                total = sum(int(quad.split('"')[1]) for quad in self.mirror if ":balance>" in quad)
+                require(total == ACCOUNTS * OPENING_BALANCE, f"the feed leads to the total {total}")
+        self.cursor = page.headers["quadraft-cursor"]
+        return "feed"
+
+    def follow_live_query(self) -> str:
+        query = PROLOGUE + "SELECT (SUM(?b) AS ?sum) (SUM(?b * ?b) AS ?x) { GRAPH ?g { ?s :balance ?b } }"
+        headers = QUERY_HEADERS | {"Accept": "text/event-stream"}
+        with contextlib.suppress(*CONNECTION_ERRORS):
+            with self.tenant.open("POST", "/sparql", query, headers) as stream:
+                for line in stream:
+                    if line.startswith(b"data:") and b'"added"' in line:
+                        totals = [int(row["sum"]["value"]) for row in json.loads(line[5:])["added"]]
+                        if totals != [ACCOUNTS * OPENING_BALANCE]:
+                            raise Failure(f"a live query has the totals {totals}")
+                        return "live"
+        return ""
