@@ -1,6 +1,7 @@
 #include "core/geo/geos.h"
 
 #include <array>
+#include <exception>
 #include <utility>
 
 #include "core/base/check.h"
@@ -20,8 +21,9 @@ constexpr size_t kWorkPerCallback = 16U << 10;
 // Members with more pairs are united half by half, which removes the edges inside each half.
 constexpr EdgePairs kPairsUnitedAtOnce = {.near = 10'000'000, .crossing = 10'000};
 
-// GEOS retries after a std::exception, whereas only its C interface catches this one.
-struct Interruption {};
+// GEOS frees its noded edges only for a std::exception. After a std::runtime_error it would retry
+// with snapping, which takes long between two callbacks.
+struct Interruption : std::exception {};
 
 // GEOS_interruptRequest would stop the calls of all threads, so the callback throws by itself.
 void RegisterInterruption() {
