@@ -158,7 +158,7 @@ TEST_IN(kOneShardVariant, LimitedGrantsUpgradeTest, NothingNewIsStoredBeforeItIs
   EXPECT_EQ(bed.Ask(bed.root, "GET", "/logins").status, 412);
 
   bed.cluster.world().RunFor(seconds(1));
-  program = kFormatsWithApplications;
+  program = replica::kWireVersion;
   for (const NodeId node : bed.cluster.all_nodes()) {
     bed.cluster.process(node).Crash();
     bed.cluster.process(node).Start();

@@ -180,7 +180,7 @@ def check_erasure_and_backups(stack, cluster):
         must(cluster, dataset, "INSERT DATA { GRAPH :visits { :mallory :p :q } }")
     expect(run(cluster, "export", "--subject", "urn:e:mallory", "--dataset", "books").strip(), "<urn:e:mallory> <urn:e:p> <urn:e:q> <urn:e:visits> .")
     for dataset in ("ds", "books"):
-        visits = "SELECT ?p { GRAPH :visits { :mallory ?p ?o } }"
+        visits = "SELECT ?o { GRAPH :visits { :mallory :p ?o } }"
         expect(len(rows(cluster, dataset, visits)), 1)
         run(cluster, "erase", "--subject", "urn:e:mallory", "--dataset", dataset, "--no-compact")
         expect(rows(cluster, dataset, visits), [])

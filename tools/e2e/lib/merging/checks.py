@@ -192,6 +192,8 @@ def erase_while_a_site_is_offline(world):
     ship.update(f"INSERT DATA {{ {person} {TAG} 'ordinary' }}")
     ship.run("compact")
     require(all(has_text(ship, mark) for mark in marks), "the search misses text that is there")
+    for site in (ship, shop):
+        site.run("config", "set", "compact-after-peer-erasures", "true")
     ship.stop(1)
     hub.run("erase", "--subject", person)
     hub.expect(1, "has not confirmed 1 of the erasures", "erase", "status")
