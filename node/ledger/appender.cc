@@ -43,6 +43,8 @@ struct LeafJob {
 }  // namespace
 
 Task<Status> LedgerAppender::Round() {
+  const Hash128 request = store_.records().FingerprintOf(kLedgerRenewalRecord);
+  if (std::exchange(renewal_request_, request) != request) renew_at_ = store_.Now();
   QR_CO_ASSIGN_OR_RETURN(LedgerView view, co_await store_.Load(name_));
   if (view.record.id != view_.record.id || view.epoch != view_.epoch) {
     position_ = Timestamp();

@@ -76,6 +76,8 @@ class LedgerAppender {
   bool history_gone_ = false;
   int losses_ = 0;
   MonotonicTime renew_at_ = MonotonicTime::min();
+  // The fingerprint of kLedgerRenewalRecord in the last round.
+  Hash128 renewal_request_;
 };
 
 }  // namespace quadraft::node

@@ -170,6 +170,7 @@ Task<StatusOr<LedgerView>> LedgerStore::AwaitLeaves(std::string name,
                                                     MonotonicTime deadline, bool* covered) {
   std::string epoch;
   Timestamp until, awaited;
+  bool has_asked = false;
   while (true) {
     QR_CO_ASSIGN_OR_RETURN(LedgerView view, co_await Load(name));
     if (std::exchange(epoch, view.epoch) != view.epoch) {
@@ -179,10 +180,17 @@ Task<StatusOr<LedgerView>> LedgerStore::AwaitLeaves(std::string name,
     *covered = view.follows() && view.position() >= until;
     if (!*covered && view.follows() && view.position() >= awaited) {
       const auto change = co_await FindChange(view.record.scope, view.position(), until);
-      // If the history is gone, the driver will log a gap.
       if (!OldestLeft(change.status())) QR_CO_RETURN_IF_ERROR(change.status());
       *covered = change.ok() && !*change;
       if (change.ok()) awaited = change->value_or(awaited);
+      // The history is gone. Only the driver knows whether it has read it, or must log a gap.
+      if (!change.ok() && !has_asked) {
+        ValueEdit ask = [&view](std::optional<std::string>* value) {
+          *value = StrCat(view.epoch, " ", view.at);
+          return OkStatus();
+        };
+        has_asked = (co_await ChangeRecord(std::string(kLedgerRenewalRecord), std::move(ask))).ok();
+      }
     }
     if (*covered || view.dropped() || Now() >= deadline) co_return view;
     co_await Sleep(parts_.env.executor(), kPollInterval);

@@ -166,6 +166,22 @@ TEST_F(LedgersTest, LostHistoryBecomesAGapAndAState) {
   EXPECT_EQ(FilesWith("secret"), 0u);
 }
 
+TEST_F(LedgersTest, HistoryThatTheDriverHasReadDelaysNoCheckpointOnceItIsGone) {
+  ASSERT_EQ(bed_.Create(), 201);
+  bed_.Book(":bob :p 1");
+  const ledger::Checkpoint before = bed_.Checkpoint();
+  bed_.Insert(":uncovered :p 1");
+  cluster_.world().RunFor(seconds(3));
+  bed_.NearlyFillDisks();
+  ASSERT_EQ(bed_.Update("DELETE DATA { <urn:uncovered> <urn:p> 1 }").status, 200);
+  cluster_.world().RunFor(seconds(10));
+  cluster_.FreeAllDisks();
+  cluster_.world().RunFor(seconds(5));
+  const Duration asked = cluster_.world().now();
+  EXPECT_EQ(bed_.Extends(before), OkStatus());
+  EXPECT_LT(cluster_.world().now() - asked, seconds(3));
+}
+
 TEST_F(LedgersTest, ADropLeavesOnlyTheHeadAndFreesTheName) {
   ASSERT_EQ(bed_.Create(), 201);
   bed_.Book(LedgerBed::Numbered(100));

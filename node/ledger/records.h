@@ -17,6 +17,8 @@
 namespace quadraft::node {
 
 inline constexpr std::string_view kLedgerRecords = "ledger/";
+// Any change of this record asks the drivers to store their positions at once.
+inline constexpr std::string_view kLedgerRenewalRecord = "ledger-renewal";
 inline constexpr size_t kLedgersMax = 64, kLedgerNameBytesMax = 64;
 inline constexpr size_t kLedgerPrefixesMax = 32, kLedgerPrefixBytesMax = 1024;
 inline constexpr size_t kLedgerCosignersMax = 8;
