@@ -15,6 +15,7 @@
 #include "node/base/errors.h"
 #include "node/cluster/cluster_identity.h"
 #include "node/cluster/compaction.h"
+#include "node/cluster/departures.h"
 #include "node/cluster/joining.h"
 #include "node/cluster/members.h"
 #include "node/cluster/newcomers.h"
@@ -100,9 +101,15 @@ http::Response AnswerWithoutKey(const http::Request& request) {
   return ErrorResponse(Unavailable("nothing was done: ", why), http::Find(request.headers, "accept"));
 }
 
-Task<Status> CheckNewMembers(Newcomers& newcomers, Keys& keys, const MembersRequest& request) {
+Task<Status> PrepareMemberChange(Newcomers& newcomers, Keys& keys, const replica::ReplicaHost& replicas, Shard& system, Clock& clock,
+                                 const MembersRequest& request) {
   QR_CO_RETURN_IF_ERROR(co_await newcomers.Check(request));
-  co_return co_await keys.CheckNewMembers(request.added);
+  QR_CO_RETURN_IF_ERROR(co_await keys.CheckNewMembers(request.added));
+  for (const auto& [kind, node] : request.change.changes) {
+    if (kind == raft::ChangeKind::kRemove && replicas.raft(kSystemGroup).configuration().IsMember(node))
+      ProposeDeparture(system, node, clock.WallNow());
+  }
+  co_return OkStatus();
 }
 
 Status CheckHasMasterKey(const SettingsInForce& settings, const NodeOptions& options) {
@@ -375,7 +382,9 @@ void Node::MakeServices() {
                                                             .metadata = metadata_.get()});
   members_ = std::make_unique<Members>(env_, options_.id, kSystemGroup, *replicas_, same_members_.get(), options_.peer_address);
   newcomers_ = std::make_unique<Newcomers>(env_, options_.id, options_.replica.wire_version, *replicas_, *identity_, *rpc_, tasks_);
-  members_->CheckWith([this](const MembersRequest& request) { return CheckNewMembers(*newcomers_, *keys_, request); });
+  members_->CheckWith([this](const MembersRequest& request) {
+    return PrepareMemberChange(*newcomers_, *keys_, *replicas_, shards_->system(), env_.clock(), request);
+  });
   placement_->TakeOver(*members_);
 }
 

@@ -1,12 +1,14 @@
-// The records that say when nodes have left an elastic cluster. A node takes its audit log with it,
-// so a report about an earlier time is incomplete.
+// The records that say when nodes have left the cluster. A node takes its audit log with it, so a
+// report about an earlier time is incomplete.
 #ifndef QUADRAFT_NODE_CLUSTER_DEPARTURES_H_
 #define QUADRAFT_NODE_CLUSTER_DEPARTURES_H_
 
 #include <chrono>
+#include <optional>
 #include <string_view>
 
 #include "core/env/time.h"
+#include "node/shard/shard.h"
 
 namespace quadraft::node {
 
@@ -14,6 +16,14 @@ namespace quadraft::node {
 inline constexpr std::string_view kDepartureRecords = "audit/left/";
 // The leader removes a node only while its record is at most this old.
 inline constexpr Duration kDepartureAgeMax = std::chrono::minutes(1);
+
+// Returns the change that must precede the removal of `node`, unless its record is recent enough.
+std::optional<txn::RecordChange> DepartureOf(const txn::RecordTable& records, NodeId node,
+                                             WallTime now);
+
+// The leader calls this in the turn in which it proposes the removal, so that the record comes
+// first in the log. The record of a node that remains a member has no effect.
+void ProposeDeparture(Shard& system, NodeId node, WallTime now);
 
 }  // namespace quadraft::node
 

@@ -10,6 +10,7 @@
 #include "core/base/mutant.h"
 #include "node/base/parallel_steps.h"
 #include "node/base/service.h"
+#include "node/cluster/dataset_records.h"
 #include "node/cluster/departures.h"
 #include "node/compliance/log_scan.h"
 
@@ -141,24 +142,20 @@ Task<StatusOr<std::string>> AuditReports::Serve(proto::ComplianceCall call) {
 
 // The cluster keeps the newest head of a node after that node has left.
 void AuditReports::AddFormerMembers(const std::vector<NodeId>& members, Survey& survey) const {
-  const txn::RecordTable::Records& records = context_.records().records();
+  const txn::RecordTable& records = context_.records();
   const std::string oldest =
       audit::TimeText(WallTime{survey.question.since_us() - kUnsignedTail / microseconds(1)});
   static_assert(kDepartureAgeMax < kUnsignedTail);
   std::set<NodeId> former;
-  for (auto record = records.lower_bound(kAuditHeadRecords);
-       record != records.end() && record->first.starts_with(kAuditHeadRecords); ++record) {
-    const StatusOr<audit::Head> head = audit::Head::Parse(record->second);
+  VisitRecords(records, kAuditHeadRecords, [&](std::string_view, const std::string& text) {
+    const StatusOr<audit::Head> head = audit::Head::Parse(text);
     if (head.ok() && head->time >= oldest) former.insert(head->node);
-  }
+  });
   // A node has no recent head if it left within its first minute, or ran without an audit log.
-  for (auto record = records.lower_bound(kDepartureRecords);
-       record != records.end() && record->first.starts_with(kDepartureRecords); ++record) {
-    uint32_t node = 0;
-    if (record->second >= oldest &&
-        absl::SimpleAtoi(record->first.substr(kDepartureRecords.size()), &node))
-      former.insert(NodeId(node));
-  }
+  VisitRecords(records, kDepartureRecords, [&](std::string_view number, const std::string& time) {
+    uint64_t node = 0;
+    if (time >= oldest && absl::SimpleAtoi(std::string(number), &node)) former.insert(NodeId(node));
+  });
   for (const NodeId member : members) former.erase(member);
   for (const NodeId node : former) {
     survey.sum.AddGap(node,

@@ -122,6 +122,26 @@ TEST(AuditReportsTest, NamesANodeThatLeftBeforeItsFirstHead) {
   EXPECT_FALSE(gaps_since("2100-01-01").starts_with("1:"));
 }
 
+TEST(AuditReportsTest, NamesALeaderThatRemovedItself) {
+  SimCluster cluster(/*seed=*/1);
+  ASSERT_TRUE(cluster.WaitForLeader());
+  cluster.world().RunFor(seconds(2));
+  const NodeId leader = *cluster.node(NodeId{1})->shards().system().leader();
+  const http::Response removed =
+      cluster
+          .Call(leader, {.method = "POST", .path = "/members", .query = StrCat("remove=", leader)})
+          .value();
+  ASSERT_EQ(removed.status, 200) << removed.body;
+  cluster.world().RunFor(seconds(30));
+  const http::Response report =
+      cluster
+          .Call(NodeId{leader.value() % 3 + 1},
+                {.method = "GET", .path = "/audit/report", .query = "graph=urn:a&since=1970-01-02"})
+          .value();
+  const std::string gaps = ComplianceBed::GapsIn(nlohmann::json::parse(report.body));
+  EXPECT_NE(gaps.find(StrCat(leader, ": it has left the cluster")), gaps.npos) << gaps;
+}
+
 TEST(AuditReportsTest, AnAlteredLogIsAGapAndRaisesItsGauge) {
   ComplianceBed bed;
   EXPECT_EQ(ComplianceBed::GapsIn(bed.Report("urn:a")), "");

@@ -5,7 +5,6 @@
 #include <iterator>
 #include <vector>
 
-#include "core/audit/record.h"
 #include "core/env/executor.h"
 #include "core/placement/hot_spots.h"
 #include "node/cluster/departures.h"
@@ -49,11 +48,7 @@ std::vector<txn::RecordChange> ChangesBeforeLeaving(const txn::RecordTable& reco
                                                     WallTime now) {
   std::vector<txn::RecordChange> changes;
   if (!IsRetired(records, node)) changes.push_back(Retirement(records, node));
-  const std::string name = StrCat(kDepartureRecords, node);
-  const std::string* const left = records.Find(name);
-  const WallTime oldest{now.unix_us - kDepartureAgeMax / microseconds(1)};
-  if (left == nullptr || *left < audit::TimeText(oldest))
-    changes.push_back({name, audit::TimeText(now), std::nullopt});
+  if (const auto departure = DepartureOf(records, node, now)) changes.push_back(*departure);
   return changes;
 }
 
