@@ -356,6 +356,23 @@ TEST(FeaturePairsOfRights, ShapesStayWithinTheRightsOfTheWriter) {
   }
 }
 
+TEST(FeaturePairsOfRights, ExportOfASubjectObeysDenialsInFurtherAndDroppedDatasets) {
+  ComplianceBed bed;
+  bed.Must("POST", "/$/datasets?dbName=b");
+  http::Headers in_b = bed.root;
+  in_b.emplace_back("quadraft-dataset", "b");
+  ASSERT_EQ(bed.Update(in_b, InsertionOf("GRAPH :hidden { :s :p :secret }")), 200);
+  const http::Headers kim = bed.AddUser("kim", "admin");
+  const auto exported = [&] { return bed.Ask(kim, "POST", "/export", "subject=urn:s"); };
+  EXPECT_TRUE(Says(exported(), 200, "secret"));
+  bed.Grant("kim", "deny read in b graph urn:hidden");
+  EXPECT_TRUE(Says(exported(), 403, "incomplete"));
+  bed.Must("DELETE", "/$/datasets/b");
+  const http::Response after_drop = exported();
+  EXPECT_TRUE(Says(after_drop, 200, "<urn:a>"));
+  EXPECT_FALSE(Says(after_drop, 200, "secret"));
+}
+
 TEST(FeaturePairsOfRights, AuditHasReadsUnderInference) {
   ComplianceBed bed;
   bed.Select(bed.AddUser("kim", "reader"),

@@ -240,12 +240,17 @@ PrivacyHandler::Answer PrivacyHandler::Export(const http::Request& request,
   // Each graph is judged by the grants and denials of its own dataset.
   std::map<std::string, Access::RightsPtr, std::less<>> rights;
   for (const auto& [id, name] : DatasetNamesIn(parts_.privacy.store().records())) {
-    if (request.by != nullptr) rights[id] = parts_.access.RightsOf(*InDataset(request.by, name));
+    Access::RightsPtr& held = rights[id];
+    if (request.by != nullptr) held = parts_.access.RightsOf(*InDataset(request.by, name));
   }
+  // Nobody may read a dropped dataset, whose quads are deleted in the background.
+  std::erase_if(selected.quads, [&rights](const rdf::Quad& quad) {
+    return !rights.contains(rdf::DatasetOfGraph(quad.graph));
+  });
   std::string text;
   for (rdf::Quad& quad : selected.quads) {
     const auto held = rights.find(rdf::DatasetOfGraph(quad.graph));
-    if (held != rights.end() && !MayReadGraph(held->second.get(), rdf::OwnGraphName(quad.graph))) {
+    if (!MayReadGraph(held->second.get(), rdf::OwnGraphName(quad.graph))) {
       co_return Status(absl::StatusCode::kPermissionDenied,
                        "some quads of that subject lie in graphs that this user may not read, so "
                        "the export would be incomplete");
