@@ -57,8 +57,10 @@ ClusterMetadata::ClusterMetadata(Env& env, NodeId self, Shard& shard,
 
 Status ClusterMetadata::MayWrite(const std::vector<txn::RecordChange>& changes) const {
   constexpr uint32_t kNeeded = replica::kWireVersionRecords;
-  const bool says_formats = std::any_of(changes.begin(), changes.end(), [](const auto& change) {
-    return change.name == kFormatsRecord;
+  // A repeated finalization changes nothing, so it succeeds even while a member is down.
+  const std::string* const formats = shard_.state().records().Find(kFormatsRecord);
+  const bool says_formats = std::ranges::any_of(changes, [formats](const auto& change) {
+    return change.name == kFormatsRecord && (formats == nullptr || change.value != *formats);
   });
   // Once there are records the log holds what no older program reads. That a member is down, and
   // has said nothing to a new leader, is no reason then: somebody's rights may have to be taken

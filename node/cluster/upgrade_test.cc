@@ -59,6 +59,16 @@ TEST_F(UpgradeTest, ClusterFoundedWithAnOlderProgramWaitsForTheOperator) {
   EXPECT_FALSE(FinalizedAfter(seconds(10)));
 }
 
+TEST_F(UpgradeTest, FinalizationCanBeRepeatedWhileAMemberIsDown) {
+  Found(3);
+  ASSERT_TRUE(FinalizedAfter(seconds(3)));
+  for (const NodeId id : cluster_->all_nodes()) cluster_->process(id).Crash();
+  cluster_->world().RunFor(seconds(1));
+  for (const NodeId id : {NodeId{1}, NodeId{2}}) cluster_->process(id).Start();
+  Write();
+  EXPECT_EQ(cluster_->Call(NodeId{1}, {.method = "POST", .path = "/upgrade"}).value().status, 200);
+}
+
 TEST_F(UpgradeTest, NewNodeIsReadyOnlyOnceItIsFinalized) {
   Found(1, {.disk = {.sync_latency = milliseconds(20)}});
   const http::Request ready{.method = "GET", .path = "/readyz"};
