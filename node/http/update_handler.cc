@@ -134,6 +134,7 @@ Task<void> UpdateHandler::Update(sparql::ProtocolRequest decoded, http::Request 
   text->defaults =
       ApplyDefaults(left_open, parts_.settings, parts_.access, request.by, &decoded.dialect);
   text->request = std::move(decoded);
+  text->memory_bytes_max = parts_.settings.Now().query_memory_bytes_max;
   text->url = sparql::RequestUrl(request);
   text->blank_prefix = parts_.mutations.FreshBlankPrefix();
   text->view = parts_.system.state().LatestView();

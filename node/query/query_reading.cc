@@ -34,6 +34,7 @@ bool QueryReading::IsOutdated() const {
 
 StatusOr<sparql::Query> QueryReading::Parse(std::string_view text) {
   options_.entailment = PresentRegime();
+  options_.memory_bytes_max = settings_.Now().query_memory_bytes_max;
   dialect_.union_default_graph = PresentUnion();
   StatusOr<sparql::Query> query = lookups_.Parse(text, options_);
   const Status read =

@@ -33,6 +33,8 @@ bool AsksOthers(const sparql::Update& update) {
 
 StatusOr<sparql::Update> ParseRequest(const proto::MutationRequest& request) {
   sparql::ParseOptions options;
+  // The node that received the text has applied its limit.
+  options.memory_bytes_max = SIZE_MAX;
   options.base = request.base();
   options.dataset.set = request.has_using();
   for (const std::string& graph : request.using_graphs()) {
@@ -88,8 +90,9 @@ void UpdateText::Read() {
   if (ReadPlainData()) return;
   sparql::ParseOptions options;
   options.dataset = request.dataset;
+  options.memory_bytes_max = memory_bytes_max;
   auto parsed = sparql::ParseUpdate(request.text, options);
-  if (!parsed.ok()) {
+  if (!parsed.ok() && !absl::IsResourceExhausted(parsed.status())) {
     options.base = base = url;
     parsed = sparql::ParseUpdate(request.text, options);
   }

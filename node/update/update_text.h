@@ -39,6 +39,7 @@ struct UpdateText {
   std::shared_ptr<const store::ReadView> view;
   WallTime now;
   bool wants_graphs = false;
+  size_t memory_bytes_max = size_t{1} << 30;
 
   void Read();
   // Does all of Read for the texts that sparql/parser/plain_data.h accepts. Returns false for others.

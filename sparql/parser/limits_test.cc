@@ -76,5 +76,20 @@ TEST(ParserBytesTest, AreBounded) {
   EXPECT_EQ(by_list.code(), absl::StatusCode::kResourceExhausted) << ToString(by_list);
 }
 
+// One byte of these texts stands for a hundred bytes of algebra or more.
+TEST(ParserBytesTest, IncludeTheNodesOfTheAlgebra) {
+  constexpr int kMany = 2'000'000;
+  const ParseOptions small{.memory_bytes_max = 0};
+  for (const Status& status : {ParseQuery("ASK { ?s ?p (" + Repeat("1 ", kMany) + ") }", small).status(),
+                               ParseQuery("ASK { {}" + Repeat("UNION{}", kMany) + "}", small).status(),
+                               ParseUpdate("INSERT DATA { <a:> <a:> " + Repeat("[],", kMany) + "1 }", small).status()}) {
+    EXPECT_TRUE(absl::IsResourceExhausted(status)) << ToString(status);
+    EXPECT_NE(Message(status).find("more than 256 MB"), std::string::npos) << ToString(status);
+  }
+  const std::string operations = Repeat("CLEAR ALL;", 700'000);
+  EXPECT_TRUE(absl::IsResourceExhausted(ParseUpdate(operations, small).status()));
+  EXPECT_TRUE(ParseUpdate(operations, {}).ok());
+}
+
 }  // namespace
 }  // namespace quadraft::sparql

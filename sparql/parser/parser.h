@@ -8,6 +8,7 @@
 #ifndef QUADRAFT_SPARQL_PARSER_PARSER_H_
 #define QUADRAFT_SPARQL_PARSER_PARSER_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -26,7 +27,10 @@ struct ParseOptions {
   Dataset dataset;        // The protocol's default-graph-uri and named-graph-uri; wins over FROM.
   SparqlVersion version = SparqlVersion::k12;
   Entailment entailment = Entailment::kSimple;  // Of queries.
+  // A text whose algebra needs more than this and than kAlgebraBytesMin gets ResourceExhausted.
+  size_t memory_bytes_max = size_t{1} << 30;
 };
+inline constexpr size_t kAlgebraBytesMin = 256u << 20;
 inline constexpr int kNestingMax = 500;
 // Joined patterns, OPTIONALs, BINDs, SELECT expressions and summands one behind the other: each makes the tree that is evaluated
 // deeper by one, and what walks it needs stack for that.

@@ -1,5 +1,7 @@
 #include "sparql/parser/parser_impl.h"
 
+#include <algorithm>
+
 #include "core/base/check.h"
 #include "core/rdf/iri.h"
 #include "core/rdf/text.h"
@@ -7,6 +9,16 @@
 #include "sparql/parser/graph_services.h"
 
 namespace quadraft::sparql {
+namespace {
+
+// A token adds about one node to the algebra, unless it only separates or closes something.
+size_t BytesBuiltFor(const Token& token) {
+  if (token.kind != TokenKind::kPunctuation) return sizeof(Expression);
+  if (token.text == "{") return sizeof(Pattern);
+  return std::string_view(",;.()}]").find(token.text[0]) == std::string_view::npos ? sizeof(Expression) : 0;
+}
+
+}  // namespace
 
 PatternPtr MakePattern(PatternKind kind, PatternPtr first, PatternPtr second) {
   auto pattern = std::make_unique<Pattern>();
@@ -68,11 +80,23 @@ Status Parser::Spend(size_t bytes) {
                              " times its length: shorten the prefixes or send it in parts");
   }
   term_bytes_left_ -= bytes;
-  return OkStatus();
+  held_bytes_ += bytes;
+  return CheckMemory();
+}
+
+Status Parser::CheckMemory() const {
+  const size_t bytes_max = std::max(options_.memory_bytes_max, kAlgebraBytesMin);
+  if (held_bytes_ <= bytes_max) return OkStatus();
+  return ResourceExhausted(source_->Where(token_.begin), ": this text needs more than ", bytes_max >> 20,
+                           " MB of memory to be read; send it in parts, or raise query-memory-mb");
 }
 
 void Parser::Advance() {
-  if (next_.has_value()) {
+  if (!in_data_) held_bytes_ += BytesBuiltFor(token_);
+  if (held_bytes_ > kAlgebraBytesMin && held_bytes_ > options_.memory_bytes_max) {
+    token_.kind = TokenKind::kError;
+    next_.reset();
+  } else if (next_.has_value()) {
     token_ = *std::move(next_);
     next_.reset();
   } else if (token_.kind != TokenKind::kError) {
@@ -134,6 +158,7 @@ Status Parser::Unexpected(std::string_view expected) const {
 }
 
 Status Parser::ErrorAt(size_t offset, std::string_view text) const {
+  QR_RETURN_IF_ERROR(CheckMemory());
   return InvalidArgument(source_->Where(offset), ": ", text);
 }
 

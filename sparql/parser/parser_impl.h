@@ -107,6 +107,8 @@ class Parser {
   // Accounts for bytes of terms, which prefixes and object lists multiply; ResourceExhausted past
   // the bound.
   Status Spend(size_t bytes);
+  // Returns ResourceExhausted once the algebra is too large. Advance then yields an error token.
+  Status CheckMemory() const;
 
   // parser_impl.cc
   void Advance();
@@ -279,6 +281,9 @@ class Parser {
   bool in_service_ = false;  // The endpoint reads what is inside; a SERVICE there is its own affair.
   bool has_procedures_ = false;  // The query or the operation calls a graph service.
   size_t term_bytes_left_;
+  // An estimate of the algebra's size. In data, only the quads count, and elsewhere the tokens too.
+  size_t held_bytes_ = 0;
+  bool in_data_ = false;
 
   std::vector<std::string> variables_;
   std::map<std::string, Var> names_;  // Of the innermost SELECT.

@@ -258,6 +258,7 @@ StatusOr<PatternPtr> Parser::ParseValues() {
   QR_RETURN_IF_ERROR(ExpectPunctuation("{"));
   while (!AcceptPunctuation("}")) {
     auto& row = pattern->value_rows.emplace_back();
+    held_bytes_ += sizeof(row);
     if (one) {
       QR_ASSIGN_OR_RETURN(row.emplace_back(), ParseDataValue());
       continue;

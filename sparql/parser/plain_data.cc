@@ -16,8 +16,10 @@
 namespace quadraft::sparql {
 namespace {
 
-// The quads may expand to this many bytes, which is far below the limits of the general path.
-constexpr size_t kExpandedBytesMax = 8u << 20;
+// The quads may expand to this many bytes, and kExpansionMax more for each byte of the text.
+constexpr size_t kExpandedBytesMax = 8u << 20, kExpansionMax = 8;
+// The general path takes about as many with the default of query-memory-mb.
+constexpr size_t kPlainQuadsMax = 2'000'000;
 
 // Each method returns false to decline the whole text.
 class PlainDataReader {
@@ -73,7 +75,7 @@ class PlainDataReader {
   }
   bool Spend(size_t bytes) {
     expanded_bytes_ += bytes;
-    return expanded_bytes_ <= kExpandedBytesMax;
+    return expanded_bytes_ <= kExpandedBytesMax + kExpansionMax * text_.size();
   }
 
   bool ReadPrefix() {
@@ -189,7 +191,7 @@ class PlainDataReader {
       written.quad[position++] = *place->number;
       bytes += terms_.term(*place->number).size();
     }
-    return Spend(bytes);
+    return quads_.size() <= kPlainQuadsMax && Spend(bytes);
   }
 
   bool NamesAQuadTwice() const {

@@ -112,6 +112,7 @@ Status Parser::ParseObjectList(const VarOrTerm& subject, TriplePattern* verb, Tr
   const size_t bytes = BytesOf(subject) + BytesOf(verb->predicate) +
                        (verb->path == nullptr ? 0 : BytesOf(*verb->path));
   do {
+    held_bytes_ += sizeof(rdf::Quad);
     QR_RETURN_IF_ERROR(Spend(bytes));
     NodeParts parts;
     // The triples of a nested node come after the one that mentions it, as they are written.
@@ -190,6 +191,7 @@ StatusOr<VarOrTerm> Parser::ParseCollection(TripleContext context,
   const VarOrTerm head = FreshBlank(context);
   VarOrTerm cell = head;
   while (true) {
+    held_bytes_ += 2 * (sizeof(rdf::Quad) + kRdf.size());
     NodeParts parts;
     const size_t at = out->size();
     out->push_back(MakeTriple(cell, RdfIri("first"), Var{}));

@@ -108,7 +108,9 @@ StatusOr<UpdateOperation> Parser::ParseData(UpdateKind kind, TripleContext conte
   Advance();
   QR_RETURN_IF_ERROR(ExpectWord("DATA"));
   std::vector<QuadTemplate> quads;
+  in_data_ = true;
   QR_RETURN_IF_ERROR(ParseQuads(context, &quads));
+  in_data_ = false;
   operation.quads.reserve(quads.size());
   for (QuadTemplate& quad : quads) {
     // The context let no variables through.
