@@ -8,6 +8,7 @@
 
 #include "core/rdf/internal_graph.h"
 #include "node/base/service.h"
+#include "node/cluster/dataset_records.h"
 #include "node/privacy/cluster_quads.h"
 #include "node/privacy/saga_copies.h"
 #include "node/privacy/shared_erasures.h"
@@ -31,6 +32,11 @@ Task<Status> CompleteInCluster(ClusterQuads& source, privacy::Selection* selecti
 
 std::string_view ScopeOf(const EraseRequest& request) {
   return request.repeats == nullptr ? std::string_view() : request.repeats->only_in;
+}
+
+Status CheckListTakesLimits(PrivacyStore& store) {
+  return CheckApplicationFormats(store.parts().shards.system().formats(), "erasures in one dataset",
+                                 replica::kWireVersionDatasetErasures);
 }
 
 // Returns an entry with the kind and the scope of the request. A repetition that finds only blank
@@ -92,9 +98,8 @@ Task<StatusOr<EraseOutcome>> Eraser::Erase(EraseRequest request) {
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen("erasures of an IRI"));
   if (ScopeOf(request).empty()) QR_CO_RETURN_IF_ERROR(CheckNotMergeable(request.iri));
   if (request.dataset) {
-    QR_CO_RETURN_IF_ERROR(CheckApplicationFormats(store_.parts().shards.system().formats(),
-                                                  "erasures in one dataset",
-                                                  replica::kWireVersionDatasetErasures));
+    if (store_.records().Find(kHasDatasetsRecord) != nullptr)
+      QR_CO_RETURN_IF_ERROR(CheckListTakesLimits(store_));
     if (request.iri.starts_with(rdf::kDatasetGraphPrefix))
       co_return InvalidArgument("nothing was done: name the graph as its dataset does");
   }
@@ -239,6 +244,8 @@ Task<StatusOr<Eraser::ListEnd>> Eraser::FindListEnd(Timestamp at) {
 Task<Status> Eraser::AddEntry(const EraseRequest& request, Round* round, OptimisticCommit* commit) {
   privacy::Erasure& entry = round->entry;
   entry = OutlineOf(request);
+  // Erase has made sure that no earlier backup has another dataset, which the entry would cover.
+  if (request.dataset && !CheckListTakesLimits(store_).ok()) entry.dataset.reset();
   QR_CO_ASSIGN_OR_RETURN(entry.key, co_await store_.EnsureKey());
   QR_CO_ASSIGN_OR_RETURN(known_end_, co_await FindListEnd(commit->snapshot));
   if (known_end_.entries >= kErasuresMax) {

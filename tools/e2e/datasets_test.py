@@ -86,6 +86,9 @@ def check_endpoint_paths(cluster):
     expect(command("/films", "erase", "--graph", "urn:e:g", "--dataset", "ds").returncode, 2)
     expect(command("", "erase", "--dataset", "", "--graph", "urn:e:g").returncode, 2)
     expect(cluster.call(1, "POST", "/compact?erase=true", headers={"Quadraft-Dataset": "films"}).status, 400)
+    for dataset in ("ds", "films"):
+        preview = command(f"/{dataset}/sparql", "erase", "--graph", "urn:e:g", "--dry-run")
+        require(f"Only in the dataset {dataset}:" in preview.stdout, preview.stdout + preview.stderr)
     expect(command("/films/sparql", "status").returncode, 0)
     expect(command("", "group", "add", "critics").returncode, 0)
     granted = command("/films/sparql", "grant", "critics", "read", "--all", "--to", "group")

@@ -57,6 +57,9 @@ upgrade_from_newest() {
   roll_to "$quadraft" 1 2
   "$quadraft" upgrade status -e "$(url 1)" >"$folder/status"
   grep -Eq '^3 +16 ' "$folder/status" || fail "the status does not show the program of node 3: $(cat "$folder/status")"
+  "$quadraft" erase --subject http://e/nobody --no-compact -e "$(url 1)/ds/sparql" >/dev/null 2>"$folder/error" ||
+    fail "an erasure at the path of the only dataset is refused: $(cat "$folder/error")"
+  "$quadraft" dataset create further -e "$all" >/dev/null
   for node in 3 1; do
     if "${erase[@]}" -e "$(url "$node")" >"$folder/error" 2>&1; then fail "node $node has taken an erasure that the release cannot read"; fi
   done
