@@ -6,6 +6,7 @@
 
 #include "absl/strings/cord.h"
 #include "core/base/check.h"
+#include "core/txn/write_set_builder.h"
 #include "node/txn/read_snapshots.h"
 #include "node/update/prepared_commit.h"
 #include "node/update/update_text.h"
@@ -107,22 +108,27 @@ TouchedParts PartsWithCounts(const Evaluated& evaluated, const ShardMap& shards,
   out.inserted = counts.inserted;
   out.deleted = counts.deleted;
   out.unchanged = std::move(counts.unchanged);
-  std::map<size_t, txn::WriteSet> writes;
+  std::map<size_t, txn::WriteSetBuilder> writes;
   const rdf::Quad* last = nullptr;
-  size_t shard = 0;
-  for (auto txn::WriteSet::* const quads : {&txn::WriteSet::deletes, &txn::WriteSet::inserts}) {
-    for (const rdf::Quad& quad : evaluated.effect.writes.*quads) {
-      if (last == nullptr || !shards.partitioner().KeepsTogether(*last, quad))
-        shard = shards.Of(quad);
-      last = &quad;
-      (writes[shard].*quads).push_back(quad);
-    }
+  txn::WriteSetBuilder* part = nullptr;
+  const auto move_to = [&](const rdf::Quad& quad) {
+    if (last == nullptr || !shards.partitioner().KeepsTogether(*last, quad))
+      part = &writes[shards.Of(quad)];
+    last = &quad;
+  };
+  for (const rdf::Quad& quad : evaluated.effect.writes.deletes) {
+    move_to(quad);
+    part->Delete(part->AddTerms(quad));
   }
   for (size_t i = 0; evaluated.claim.changes && i < shards.size(); ++i)
-    writes[i].deletes.push_back(SchemaFence());
+    writes[i].Delete(writes[i].AddTerms(SchemaFence()));
+  for (const rdf::Quad& quad : evaluated.effect.writes.inserts) {
+    move_to(quad);
+    part->Insert(part->AddTerms(quad));
+  }
   for (size_t i = 0; evaluated.clear && i < shards.size(); ++i) writes.try_emplace(i);
   for (const auto& [i, written] : writes) {
-    out.parts[i].writes = txn::EncodeWriteSet(written);
+    out.parts[i].writes = written.Encode();
     if (evaluated.clear)
       out.parts[i].writes = txn::EncodeClear(*evaluated.clear, out.parts[i].writes);
   }

@@ -1,11 +1,11 @@
 #!/usr/bin/python3
 """Sends expanding, deep and repetitive bodies to every operation of /openapi.json that takes one.
 
-    bodies_test.py QUADRAFT [--bytes N] [--late SECONDS] [--only TEXT] [--every N] [FLAG OF THE NODE...]
+    bodies_test.py QUADRAFT [--bytes N] [--late SECONDS] [--only TEXT] [--every N] [--ordinary] [FLAG OF THE NODE...]
 
 The node may occupy 2 GB, as in a container of that size. It must answer every request without an
 internal error, and /livez after each. With --late, which needs an idle machine, an answer may come
-only so long after its deadline.
+only so long after its deadline. With --ordinary, the node must instead store ordinary data.
 """
 
 import argparse
@@ -63,6 +63,7 @@ def in_frame(frame, size):
 def queries(size):
     return in_frame("ASK { %s }", size) | {
         "deep groups": "ASK " + repeat("{", size),
+        "unions": "ASK { {}" + repeat("UNION{}", size) + "}",
         "values": "ASK { VALUES ?a { " + repeat("1 ", size) + "} }",
         "sum": "ASK { FILTER(" + repeat("1+", size) + "1) }",
         "arguments": "ASK { FILTER(0 IN (" + repeat("1,", size) + "1)) }",
@@ -158,6 +159,23 @@ def check_memory(cluster):
     peak = int(re.search(r"VmHWM:\s*(\d+)", status)[1]) << 10
     if peak > RESIDENT_CAP:
         raise MemoryError(f"the node has occupied {peak >> 20} MB")
+    return peak
+
+
+def check_ordinary_bodies(stack, options, flags):
+    student = 'e:student{0:07} a e:GraduateStudent ; e:name "Graduate student {0:07}" ; e:advisor e:professor{1:03} ; e:email "student{0:07}@example.org" .\n'
+    prefix = "PREFIX e: <http://example.org/university/department/>\n"
+    students = (options.bytes - len(prefix + "INSERT DATA {}")) // len(student.format(0, 0))
+    data = "".join(student.format(i, i % 999) for i in range(students))
+    for target, media_type, frame in (("/store?default", "text/turtle", "%s"), ("/update", "application/sparql-update", "INSERT DATA {%s}")):
+        cluster = Cluster(stack, options.program, 1)
+        cluster.found(1, *flags)
+        status, text = send(cluster, "POST", target, media_type, prefix + frame % data)
+        require(status < 300, f"{status}: {text}")
+        count = cluster.text(1, "GET", "/repositories/ds/size")
+        require(int(count) == 4 * students, f"the node has {count} of {4 * students} triples")
+        say(f"{len(data)} bytes of {media_type} have taken {check_memory(cluster) >> 20} MB: ok")
+        cluster.kill(1)
 
 
 def main():
@@ -167,9 +185,13 @@ def main():
     parser.add_argument("--late", type=float)
     parser.add_argument("--only", default="", help="a regular expression for the cases to send")
     parser.add_argument("--every", type=int, default=1, help="sends only every Nth case")
+    parser.add_argument("--ordinary", action="store_true")
     options, flags = parser.parse_known_args()
     faults, cases = [], 0
     with contextlib.ExitStack() as stack:
+        if options.ordinary:
+            check_ordinary_bodies(stack, options, flags)
+            return
         cluster = start(stack, options, flags)
         operations = sorted(operations_of(json.loads(cluster.text(1, "GET", "/openapi.json"))))
         for media_type, group in itertools.groupby(operations, lambda one: one[0]):
