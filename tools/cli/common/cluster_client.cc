@@ -110,11 +110,18 @@ bool HasRefusalReport(const http::Response& response) {
   return http::Find(response.headers, "content-type").starts_with(sparql::kRefusalReportType);
 }
 
+// A node sends no HTML to a command.
+bool IsGatewayPage(const http::Response& response) {
+  return response.status >= 502 && response.status <= 504 && http::Find(response.headers, "content-type").starts_with("text/html");
+}
+
 }  // namespace
 
 Failure FailureOf(const http::Response& response) {
   std::string_view body = response.body;
   while (body.ends_with('\n')) body.remove_suffix(1);
+  if (IsGatewayPage(response))
+    return {StrCat("a proxy got no answer from a node (HTTP ", response.status, ")"), "Check the nodes and the log of the proxy."};
   if (HasRefusalReport(response)) return {std::string(sparql::MessageInRefusalBody(body)), {}};
   if (http::Find(response.headers, "content-type").starts_with("application/problem+json")) {
     const auto problem = nlohmann::json::parse(body, nullptr, /*allow_exceptions=*/false);
@@ -163,6 +170,9 @@ Status ErrorWithCodeOf(const http::Response& response) {
       return Aborted(text);
     case 501:
       return Unimplemented(text);
+    case 502:
+      // The node may have taken the request before the proxy lost its connection.
+      return IsGatewayPage(response) ? DeadlineExceeded(text) : Internal(text);
     case 503:
       return Unavailable(text);
     case 504:
