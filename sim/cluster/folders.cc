@@ -11,34 +11,15 @@
 #include "node/recovery/quorum_loss_recovery.h"
 #include "node/shard/storage.h"
 #include "sim/cluster/cluster_keys.h"
+#include "sim/cluster/run_on_scratch.h"
 #include "sim/cluster/server_set.h"
-#include "sim/world/scratch_env.h"
 #include "store/backup/record.h"
 #include "store/state/snapshot_chunk.h"
 
 namespace quadraft::sim {
 namespace {
 
-constexpr int kScratchStepsMax = 1'000'000;
 constexpr RaftTerm kAgedTerm{1};
-
-template <typename Result>
-Task<void> KeepResult(Task<Result> task, std::optional<Result>* result) {
-  *result = co_await std::move(task);
-}
-
-// `Result` is a Status or a StatusOr.
-template <typename Result>
-Result RunOnScratch(ScratchEnv& env, Task<Result> task) {
-  std::optional<Result> result;
-  TaskScope scope;
-  scope.Spawn(KeepResult(std::move(task), &result));
-  for (int step = 0; !result && step < kScratchStepsMax; ++step) {
-    if (!env.RunOne()) break;
-  }
-  if (!result) return Internal("the command does not end within ", kScratchStepsMax, " steps");
-  return *std::move(result);
-}
 
 Task<Status> SyncLogOf(node::Storage* storage) {
   co_return co_await Callback<Status>([&](auto done) { storage->log().Sync(std::move(done)); });

@@ -1,22 +1,24 @@
 // What the admin of `everything` does, and the checks at the end of a run. The model learns the
 // effects from the log, so these operations need not know their outcomes.
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <utility>
 
 #include "core/rdf/dataset_graph.h"
 #include "core/rdf/syntax.h"
 #include "net/http/percent.h"
+#include "node/cluster/cluster_metadata.h"
 #include "sim/everything/workload.h"
 #include "sim/workloads/rights_workload.h"
 
 namespace quadraft::sim::everything {
 
 Task<Workload::Answer> Workload::AsAdmin(Client& client, std::string method, std::string target,
-                                         std::string body) {
+                                         std::string body, bool may_await_upgrade) {
   const Caller admin;
   const Answer answer =
       co_await Send(client, RequestOf(admin, std::move(method), target, std::move(body)));
-  const bool awaits_upgrade = Has(kUpgrade) && answer.status == 412;
+  const bool awaits_upgrade = may_await_upgrade && answer.status == 412;
   // Another client may have removed what this request is about.
   if (!answer.ok() && answer.status != 404 && !awaits_upgrade) CheckRefusal(Begin(admin), answer);
   co_return answer;
@@ -131,9 +133,41 @@ Task<void> Workload::ChangeNamedFeed(Client& client) {
   co_await AsAdmin(client, method, path, "");
 }
 
+// A node that is held back does not finalize a new cluster, so this writes what the release would.
+Task<void> Workload::FoundAsLastRelease(Client& client) {
+  const Cluster& cluster = *options_.cluster;
+  const std::string records = txn::EncodeRecordChanges(
+      {{std::string(node::kFormatsRecord), StrCat(kLastReleasedVersion), Fingerprint("")},
+       {std::string(node::kClusterRecord), node::NewClusterId(client.env())}});
+  while (true) {
+    if (const NodeId leader = cluster.Leader(); leader != NodeId{}) {
+      if (cluster.node(leader)->state().records().Find(node::kClusterRecord) != nullptr) co_return;
+      world()->Schedule({}, EventKind::kPost, world()->index_of(leader), 0,
+                        [&cluster, leader, records] {
+                          if (node::Node* const node = cluster.node(leader))
+                            node->shards().system().Propose(records, [](const auto&) {});
+                        });
+    }
+    co_await Sleep(client.env().executor(), milliseconds(20));
+  }
+}
+
 Task<void> Workload::Finalize(Client& client) {
-  const Answer finalized = co_await AsAdmin(client, "POST", "/upgrade", "");
-  if (finalized.ok()) succeeded_.set(kUpgrade);
+  const Cluster& cluster = *options_.cluster;
+  const bool may_await_upgrade = std::ranges::any_of(cluster.ids(), [&cluster](NodeId id) {
+    const node::Node* const node = cluster.node(id);
+    return node == nullptr || node->replicas().formats() < replica::kWireVersion;
+  });
+  const Answer finalized = co_await AsAdmin(client, "POST", "/upgrade", "", may_await_upgrade);
+  if (!finalized.ok()) co_return;
+  succeeded_.set(kUpgrade);
+  const raft::Raft* const leader = cluster.RaftOf(cluster.Leader(), node::kSystemGroup);
+  if (leader == nullptr) co_return;
+  for (const NodeId id : leader->configuration().voters()) {
+    const node::Node* const node = cluster.node(id);
+    if (node != nullptr && node->replicas().wire_version() < replica::kWireVersion)
+      Fail(Internal("upgrade: it is finalized while node ", id, " runs the older program"));
+  }
 }
 
 Task<void> Workload::AskForProof(Client& client) {

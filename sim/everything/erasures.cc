@@ -2,23 +2,22 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/env/framed_disk.h"
 #include "core/rdf/syntax.h"
+#include "node/keys/sealed_env.h"
 #include "sim/everything/workload.h"
+#include "store/testing/file_search.h"
 
 namespace quadraft::sim::everything {
 namespace {
 
-// Returns the path of a file with that text, or an empty path.
-std::string FileWith(Disk& disk, std::string_view text, const std::string& path = "") {
-  const StatusOr<std::vector<std::string>> names = disk.List(path);
-  if (!names.ok())
-    return ReadForRecovery(disk, path).value().find(text) == std::string::npos ? "" : path;
-  for (const std::string& name : *names) {
-    std::string found = FileWith(disk, text, path.empty() ? name : StrCat(path, "/", name));
-    if (!found.empty()) return found;
-  }
-  return "";
+// Only the running node has the key of its temporary files.
+Status CheckLacksRareText(const Cluster& cluster, NodeId id) {
+  node::SealedEnv* const sealed = cluster.node(id)->sealed_env();
+  Disk& plain = cluster.process(id).disk();
+  QR_ASSIGN_OR_RETURN(const auto found,
+                      store::SearchFiles(sealed == nullptr ? plain : sealed->disk(), kRareText));
+  if (found.empty()) return OkStatus();
+  return Internal("it keeps an erased IRI in ", found[0].path, " (", found[0].form, ")");
 }
 
 }  // namespace
@@ -34,11 +33,18 @@ Task<void> Workload::Erase(Client& client) {
 Task<Workload::Answer> Workload::SendErasure(Client& client, ErasureWish wish, bool of_graph,
                                              bool forced) {
   judge_.AllowErasure(wish, forced);
+  const bool is_upgrading = Has(kUpgrade) && !succeeded_[kUpgrade];
+  const bool had_datasets = metadata_.Any(
+      {0, metadata_.newest()}, [](const Metadata& one) { return one.datasets.size() > 1; });
+  // The list of the last release cannot say that an erasure was limited to the only dataset.
+  if (wish.dataset == "ds" && is_upgrading && !had_datasets)
+    judge_.AllowErasure({.iri = wish.iri}, forced);
   has_forced_erasure_ |= forced;
   const std::string form = StrCat(of_graph ? "graph=" : "subject=", wish.iri);
   const std::string target =
       StrCat("/erasures?force=", forced, wish.dataset.empty() ? "" : "&dataset=", wish.dataset);
-  const Answer erased = co_await AsAdmin(client, "POST", target, form);
+  const bool may_await_upgrade = !wish.dataset.empty() && Has(kDatasets) && is_upgrading;
+  const Answer erased = co_await AsAdmin(client, "POST", target, form, may_await_upgrade);
   if (forced && erased.status == 409 && erased.body.find("violate the shapes") != std::string::npos)
     Fail(Internal("conformance: the shapes have stopped a forced erasure: ", erased.body));
   if (!erased.ok()) co_return erased;
@@ -55,19 +61,18 @@ Task<void> Workload::Expire(Client& client) {
   co_await AsAdmin(client, "PUT", StrCat("/expiry?after=1&graph=", graph, "&erase=", erases), "");
 }
 
-Task<bool> Workload::Compact(Client& client, bool forced) {
+Task<Status> Workload::Compact(Client& client, bool forced) {
   Answer report = co_await AsAdmin(
       client, "POST", StrCat("/compact?erase=true&blocked-timeout=1&force=", forced), "");
   for (int looks = 0; MemberIn(report, "state") == "running" && looks < kFinalTries; ++looks) {
     co_await Sleep(client.env().executor(), kRetryPause);
     report = co_await AsAdmin(client, "GET", "/compact", "");
   }
-  co_return MemberIn(report, "state") == "done";
+  if (MemberIn(report, "state") == "done") co_return OkStatus();
+  co_return Internal("progress: a compaction fails: ", report.body);
 }
 
-// A compaction needs every member, and one that fails promises nothing.
 Task<Status> Workload::CheckLastErasure(Client& client) {
-  if (addresses_.size() < options_.cluster->ids().size()) co_return OkStatus();
   const Answer place = co_await AsAdmin(
       client, "PUT",
       StrCat("/backup/place?name=/tape&oldest-backup=1&oldest-time=1&oldest-index=1&last=",
@@ -85,15 +90,12 @@ Task<Status> Workload::CheckLastErasure(Client& client) {
       co_await SendErasure(client, std::move(wish), /*of_graph=*/false, /*forced=*/true);
   if (!erased.ok()) co_return Internal("progress: the last erasure fails: ", erased.body);
   if (feed_has_deletion) {
-    const bool hasty = co_await Compact(client, /*forced=*/false);
-    if (hasty) Fail(Internal("erase: a compaction has not waited for a named feed"));
+    const Status hasty = co_await Compact(client, /*forced=*/false);
+    if (hasty.ok()) Fail(Internal("erase: a compaction has not waited for a named feed"));
   }
-  const bool compacted = co_await Compact(client, /*forced=*/true);
-  if (!compacted) co_return OkStatus();
-  for (const NodeId id : options_.cluster->ids()) {
-    const std::string file = FileWith(options_.cluster->process(id).disk(), kRareText);
-    if (!file.empty()) Fail(Internal("erase: node ", id, " keeps an erased IRI in ", file));
-  }
+  QR_CO_RETURN_IF_ERROR(co_await Compact(client, /*forced=*/true));
+  for (const NodeId id : options_.cluster->ids())
+    Fail(Annotate(CheckLacksRareText(*options_.cluster, id), StrCat("erase: node ", id)));
   const Answer list = co_await AsAdmin(client, "GET", "/erasures", "");
   if (place.ok() && MemberIn(list, "unfinished") != MemberIn(list, "count"))
     Fail(Internal("erase: an erasure is done although a place lacks it: ", list.body));
@@ -106,6 +108,7 @@ Task<Status> Workload::CheckLastErasure(Client& client) {
     const Answer proof = co_await AsAdmin(client, "POST", "/ledgers/books/proof", line);
     if (proof.ok()) Fail(Internal("erase: a ledger still proves ", line));
   }
+  succeeded_.set(kPurge);
   co_return OkStatus();
 }
 

@@ -31,7 +31,8 @@ constexpr FeatureRow kFeatureRows[] = {
     {"with.stale", "1: clients read with max-staleness, or from one replica"},
     {"with.sagas", "1: sagas call a service that loses and repeats calls, and are cancelled"},
     {"with.upgrade",
-     "1: the nodes write the formats of the last release until the admin finalizes"},
+     "1: the nodes speak the last release's protocol until a rolling upgrade, which is finalized"},
+    {"with.purge", "1: no node stays broken, and a last erasure must leave no trace on any disk"},
     {"with.encryption", ""},
     {"with.elastic", ""},
 };

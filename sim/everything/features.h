@@ -34,6 +34,7 @@ enum Feature : uint8_t {
   kStaleReads,
   kSagas,
   kUpgrade,
+  kPurge,
   // The settings of every cluster scenario turn these on.
   kEncryption,
   kElastic,

@@ -218,7 +218,9 @@ Status Judge::CheckDenial(const Outset& start, const Write* write) const {
 
 Status Judge::CheckErased(const ErasureWish& wish, Timestamp at) const {
   const auto done = std::ranges::find_if(erasures_, [&](const auto& one) {
-    return TimestampOf(one.first) == at && one.second.wish == wish;
+    const ErasureWish& listed = one.second.wish;
+    return TimestampOf(one.first) == at && listed.iri == wish.iri &&
+           (listed.dataset == wish.dataset || (listed.dataset.empty() && wish.dataset == "ds"));
   });
   if (done == erasures_.end()) return Internal("erase: the list has no entry at ", at);
   // A later update may have the same timestamp, and may name the IRI again.

@@ -141,7 +141,11 @@ Task<void> Workload::ReadAtTime(Client& client) {
   http::Request request = SparqlRequest(start.caller, "query", StrCat(kPrologue, query.sent));
   request.query = StrCat("at=", in_future ? StrCat(kUnreached) : time);
   const Answer answer = co_await Send(client, std::move(request));
-  if (!answer.ok()) co_return;
+  if (!answer.ok()) {
+    // The node's clock may be behind the client's, so either moment may lie in its future.
+    if (answer.status != 400) CheckRefusal(start, answer);
+    co_return;
+  }
   const std::string_view mark = http::Find(answer.headers, "quadraft-mark");
   if (in_future || mark > time)
     Fail(Internal("past: a read at ", time, " shows a later moment ", mark));

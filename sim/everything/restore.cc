@@ -11,7 +11,7 @@
 #include "node/privacy/streamed_erasures.h"
 #include "node/testing/elastic_cluster.h"
 #include "node/testing/privacy_bed.h"
-#include "sim/world/scratch_env.h"
+#include "sim/cluster/run_on_scratch.h"
 
 namespace quadraft::sim::everything {
 namespace {
@@ -27,19 +27,6 @@ Task<Status> PassChunks(const std::vector<std::string>& chunks, node::ChunkSink 
     QR_CO_RETURN_IF_ERROR(co_await std::move(step));
   }
   co_return OkStatus();
-}
-
-template <typename T>
-Task<void> Keep(Task<T> task, std::optional<T>* result) {
-  *result = co_await std::move(task);
-}
-
-template <typename T>
-T RunToEnd(ScratchEnv& env, Task<T> task) {
-  std::optional<T> result;
-  Spawn(Keep(std::move(task), &result));
-  while (!result && env.RunOne()) continue;
-  return std::move(result).value_or(T(Internal("the task has not ended")));
 }
 
 class RestoredCluster {
@@ -60,14 +47,14 @@ class RestoredCluster {
     };
     QR_ASSIGN_OR_RETURN(
         const node::Restored restored,
-        RunToEnd(scratch, streamed.Prepare({.kv = store::KvOptions::Small()}, backup)));
+        RunOnScratch(scratch, streamed.Prepare({.kv = store::KvOptions::Small()}, backup)));
     node::RestoreBatches batches(std::vector<uint32_t>{0});
     const auto add = [&batches](std::string_view chunk) { return Ready(batches.Add(chunk)); };
     const auto flush = [&batches] {
       batches.EndStream();
       return Ready(OkStatus());
     };
-    QR_RETURN_IF_ERROR(RunToEnd(scratch, streamed.Send(backup, {add, flush})));
+    QR_RETURN_IF_ERROR(RunOnScratch(scratch, streamed.Send(backup, {add, flush})));
     const std::optional<node::RestoreBatches::Tables> tables = batches.tables();
     if (!tables) return Internal("the backup has no tables");
     batches.EndStream();

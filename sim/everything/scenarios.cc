@@ -1,7 +1,9 @@
 #include "sim/everything/scenarios.h"
 
 #include <memory>
+#include <set>
 
+#include "node/cluster/departures.h"
 #include "sim/everything/workload.h"
 #include "sim/explore/cluster_scenario.h"
 #include "sim/workloads/rights_workload.h"
@@ -10,6 +12,9 @@ namespace quadraft::sim {
 namespace everything {
 namespace {
 
+constexpr Duration kUpgradeStep = milliseconds(400), kUpgradeDowntime = milliseconds(50);
+constexpr Duration kAbandonedWorkMax = seconds(60);
+
 class EverythingScenario : public ClusterScenario {
  public:
   explicit EverythingScenario(const ScenarioContext& context)
@@ -17,9 +22,12 @@ class EverythingScenario : public ClusterScenario {
     WorkloadOptions options;
     for (size_t i = 0; i < kEncryption; ++i)
       options.features[i] = settings()[RowOf(i).setting] != 0;
-    cluster().AdjustNodes([features = options.features](node::NodeOptions* node) {
+    cluster().AdjustNodes([this, features = options.features](node::NodeOptions* node) {
       const bool audits = features[kAudit];
-      if (features[kUpgrade]) node->formats_before_upgrade = node::kFormatsWithApplications;
+      if (features[kUpgrade]) node->formats_before_upgrade = kLastReleasedVersion;
+      if (older_.contains(node->id)) node->replica.wire_version = kLastReleasedVersion;
+      // A store in the older layout refuses a compaction.
+      if (features[kPurge]) node->state.dictionary.dense_if_empty = node->conversion.enabled = true;
       node->batches = {};
       if (audits) node->audit.of = node::AuditTrailOptions::Of::kChanges;
       node->audit.log.must = audits;
@@ -33,6 +41,9 @@ class EverythingScenario : public ClusterScenario {
     options.clients.clients = static_cast<int>(settings()["everything.clients"]);
     options.clients.think_max = milliseconds(settings()["everything.think-ms"]);
     Add<Workload>(options);
+    if (!options.features[kUpgrade]) return;
+    older_.insert(cluster().ids().begin(), cluster().ids().end());
+    world().After(milliseconds(settings()["everything.upgrade-ms"]), [this] { UpgradeNextNode(); });
   }
 
   // No older program can run in a cluster with these features.
@@ -41,6 +52,53 @@ class EverythingScenario : public ClusterScenario {
     current.older_version = false;
     ClusterScenario::Configure(node, current);
   }
+
+  // A compaction needs every member.
+  size_t broken_max() const override {
+    return settings()["with.purge"] != 0 ? 0 : ClusterScenario::broken_max();
+  }
+
+  // The remote reads of a node that has crashed or left delay a compaction until they expire.
+  Duration final_reads_allowance() const override {
+    return settings()["with.purge"] != 0 ? kAbandonedWorkMax : Duration(0);
+  }
+
+  Status FinishOperatorWork(RunClock& clock) override {
+    QR_RETURN_IF_ERROR(
+        clock.Await(kProgressBound, "the upgrade does not end", [this] { return older_.empty(); }));
+    return ClusterScenario::FinishOperatorWork(clock);
+  }
+
+  bool ChangeMembers(NodeId leader, Random& random, MemberStep step) override {
+    for (const NodeId id : cluster().ids()) ProposeDeparture(leader, id);
+    return ClusterScenario::ChangeMembers(leader, random, step);
+  }
+
+  bool Replace(NodeId leader, NodeId lost, NodeId spare) override {
+    if (!cluster().elastic()) ProposeDeparture(leader, lost);
+    return ClusterScenario::Replace(leader, lost, spare);
+  }
+
+ private:
+  // The nemesis changes the members directly in Raft, so this takes the first step of /members.
+  void ProposeDeparture(NodeId leader, NodeId member) {
+    node::Node* const node = cluster().node(leader);
+    if (node == nullptr) return;
+    node::ProposeDeparture(node->shards().system(), member,
+                           cluster().process(leader).env()->clock().WallNow());
+  }
+
+  void UpgradeNextNode() {
+    const NodeId id = older_.extract(older_.begin()).value();
+    if (Process& process = cluster().process(id); process.running()) {
+      process.Crash(CrashKind::kKill);
+      cluster().Restart(id, kUpgradeDowntime);
+    }
+    if (!older_.empty()) world().After(kUpgradeStep, [this] { UpgradeNextNode(); });
+  }
+
+  // These nodes are held back to the protocol of the last release.
+  std::set<NodeId> older_;
 };
 
 SettingTable MakeSettings() {
@@ -48,6 +106,8 @@ SettingTable MakeSettings() {
       {"everything.clients", "clients", 1, 100, 4, [](Random& r) { return r.Between(4, 7); }},
       {"everything.think-ms", "between two operations of a client, at most", 1, 10'000, 100,
        [](Random& r) { return r.Between(40, 160); }},
+      {"everything.upgrade-ms", "the rolling upgrade begins at this time", 0, 20'000, 2000,
+       [](Random& r) { return r.Between(1500, 4000); }},
   });
   for (SettingRow& row : rows) {
     if (row.name == "replicas") row.draw = [](Random& r) { return int64_t{r.OneIn(3) ? 0 : 3}; };

@@ -70,6 +70,7 @@ std::string Workload::Summary() const {
 }
 
 Task<void> Workload::Prepare(Client& client) {
+  if (Has(kUpgrade)) co_await FoundAsLastRelease(client);
   if (Has(kLogins)) co_await CreateAdmin(client);
   if (Has(kSagas)) co_await DefineOrders(client);
   if (Has(kTriggers)) {
@@ -115,7 +116,7 @@ Task<void> Workload::Operate(Client& client) {
       {kPast, 2, &Workload::ReadAtTime},
       {kStaleReads, 10, &Workload::ReadStale},
       {kSagas, 3, &Workload::PlaceOrder},
-      {kUpgrade, 1, &Workload::Finalize},
+      {kUpgrade, 3, &Workload::Finalize},
   };
   Random& random = client.random();
   if (random.OneIn(4)) MemoryOf(client).node = random.Below(addresses_.size());
@@ -140,7 +141,7 @@ Task<void> Workload::FinalReads(Client& client) {
   if (Has(kLedger)) checks.push_back(&Workload::ReadLedger);
   if (Has(kAudit)) checks.push_back(&Workload::CheckAuditLog);
   if (Has(kSagas)) checks.push_back(&Workload::CheckOrders);
-  if (Has(kErasure)) checks.push_back(&Workload::CheckLastErasure);
+  if (Has(kPurge)) checks.push_back(&Workload::CheckLastErasure);
   checks.push_back(&Workload::CheckDatasets);
   for (const auto check : checks) {
     Status done = co_await (this->*check)(client);

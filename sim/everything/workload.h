@@ -20,6 +20,8 @@
 
 namespace quadraft::sim::everything {
 
+inline constexpr uint32_t kLastReleasedVersion = node::kFormatsWithApplications;
+
 struct WorkloadOptions {
   ClientOptions clients{.operations_full_speed = 400};
   Features features;
@@ -123,7 +125,8 @@ class Workload : public ClientWorkload {
                                             std::string transaction, Timestamp at);
 
   // administration.cc
-  Task<Answer> AsAdmin(Client& client, std::string method, std::string target, std::string body);
+  Task<Answer> AsAdmin(Client& client, std::string method, std::string target, std::string body,
+                       bool may_await_upgrade = false);
   Task<void> Establish(Client& client, std::string path, std::string body);
   Task<void> CreateAdmin(Client& client);
   Task<void> ChangeUser(Client& client);
@@ -132,6 +135,7 @@ class Workload : public ClientWorkload {
   Task<void> QueryInstancesAt(Client& client, Caller caller, size_t node);
   Task<void> ChangeIndex(Client& client);
   Task<void> ChangeNamedFeed(Client& client);
+  Task<void> FoundAsLastRelease(Client& client);
   Task<void> Finalize(Client& client);
   Task<void> AskForProof(Client& client);
   Task<void> AskForReport(Client& client);
@@ -146,8 +150,8 @@ class Workload : public ClientWorkload {
   Task<void> Erase(Client& client);
   Task<Answer> SendErasure(Client& client, ErasureWish wish, bool of_graph, bool forced);
   Task<void> Expire(Client& client);
-  // Returns true if a compaction that erases has succeeded.
-  Task<bool> Compact(Client& client, bool forced);
+  // Runs a compaction that erases.
+  Task<Status> Compact(Client& client, bool forced);
   Task<Status> CheckLastErasure(Client& client);
 
   // sagas.cc

@@ -343,7 +343,8 @@ Status PhasedRun::Rest() {
   EnterPhase("final reads");
   scenario_->BeginFinalReads();
   QR_RETURN_IF_ERROR(
-      Await(kRestBound, "the final reads do not end", [&] { return scenario_->FinalReadsDone(); }));
+      Await(kRestBound + scenario_->final_reads_allowance(), "the final reads do not end",
+            [&] { return scenario_->FinalReadsDone(); }));
   return checkers_.AtEnd();
 }
 

@@ -89,6 +89,8 @@ class Scenario {
   virtual bool Settled() const = 0;  // All of the core runs and holds the same.
   virtual void BeginFinalReads() = 0;
   virtual bool FinalReadsDone() const = 0;
+  // The final reads may take this much longer than in other scenarios.
+  virtual Duration final_reads_allowance() const { return Duration(0); }
   // After the final reads a run may go on with a restored or recovered cluster. When the move has
   // succeeded, servers() are its founder, which runs, and the servers that are to join it, and the
   // clients are at work again.

@@ -7,6 +7,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/compress.h"
+#include "core/env/framed_disk.h"
 #include "core/rdf/term.h"
 #include "store/companions/companion_format.h"
 #include "store/dictionary/packed_terms.h"
@@ -160,7 +161,9 @@ class FileSearch {
 
 Status SearchFile(Disk& disk, const std::string& path, FileSearch& search,
                   std::vector<Occurrence>* found) {
-  QR_ASSIGN_OR_RETURN(const auto file, disk.Open(path, OpenMode::kRead));
+  // Nothing syncs or repairs the remains of torn audit records, so a crash may have torn them too.
+  QR_ASSIGN_OR_RETURN(const auto file, path.ends_with(".torn") ? OpenForRecovery(disk, path)
+                                                               : disk.Open(path, OpenMode::kRead));
   QR_ASSIGN_OR_RETURN(const std::string bytes, file->Read(0, file->size()));
   const StatusOr<std::set<std::string>> forms = search.Search(path, bytes);
   if (!forms.ok()) return Annotate(forms.status(), path);
