@@ -361,7 +361,10 @@ TEST(FeaturePairsOfRights, ExportOfASubjectObeysDenialsInFurtherAndDroppedDatase
   bed.Must("POST", "/$/datasets?dbName=b");
   http::Headers in_b = bed.root;
   in_b.emplace_back("quadraft-dataset", "b");
-  ASSERT_EQ(bed.Update(in_b, InsertionOf("GRAPH :hidden { :s :p :secret }")), 200);
+  // The sweep of so many graphs outlasts the last export.
+  std::string graphs = "GRAPH :hidden { :s :p :secret }";
+  for (int i = 0; i < 100; ++i) StrAppend(&graphs, " GRAPH :g", i, " { :s :p :secret }");
+  ASSERT_EQ(bed.Update(in_b, InsertionOf(graphs)), 200);
   const http::Headers kim = bed.AddUser("kim", "admin");
   const auto exported = [&] { return bed.Ask(kim, "POST", "/export", "subject=urn:s"); };
   EXPECT_TRUE(Says(exported(), 200, "secret"));

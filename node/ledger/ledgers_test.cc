@@ -168,15 +168,18 @@ TEST_F(LedgersTest, LostHistoryBecomesAGapAndAState) {
 
 TEST_F(LedgersTest, HistoryThatTheDriverHasReadDelaysNoCheckpointOnceItIsGone) {
   ASSERT_EQ(bed_.Create(), 201);
-  bed_.Book(":bob :p 1");
+  const std::string first = bed_.Book(":bob :p 1");
   const ledger::Checkpoint before = bed_.Checkpoint();
-  bed_.Insert(":uncovered :p 1");
+  ASSERT_EQ(bed_.Insert(LedgerBed::Numbered(100)), 200);
   cluster_.world().RunFor(seconds(3));
   bed_.NearlyFillDisks();
-  ASSERT_EQ(bed_.Update("DELETE DATA { <urn:uncovered> <urn:p> 1 }").status, 200);
-  cluster_.world().RunFor(seconds(10));
+  ASSERT_EQ(bed_.Update("DELETE WHERE { ?s ?p ?o }").status, 200);
+  cluster_.world().RunFor(seconds(3));
+  bed_.Ask("POST", "/compact");
+  cluster_.world().RunFor(seconds(20));
   cluster_.FreeAllDisks();
   cluster_.world().RunFor(seconds(5));
+  ASSERT_EQ(bed_.Ask("GET", "/sparql?query=ASK%7B?s?p?o%7D&at=" + first).status, 410);
   const Duration asked = cluster_.world().now();
   EXPECT_EQ(bed_.Extends(before), OkStatus());
   EXPECT_LT(cluster_.world().now() - asked, seconds(3));
