@@ -52,8 +52,9 @@ await_ready() { # ORDINAL...
   done
 }
 await_deletion() { await_field "pod/quadraft-$1" .metadata.deletionTimestamp; }
+# The kubelet sends SIGTERM after the hook, so a leader hands over before it ends.
 remove_pod() { # ORDINAL
-  stop_node "$1" KILL
+  stop_node "$1" TERM
   kube delete pod "quadraft-$1" --force --wait=false >/dev/null
 }
 terminate_pod() { # ORDINAL
