@@ -10,6 +10,7 @@ only so long after its deadline. With --ordinary, the node must instead store or
 
 import argparse
 import contextlib
+import functools
 import http.client
 import itertools
 import json
@@ -172,7 +173,8 @@ def check_ordinary_bodies(stack, options, flags):
         cluster.found(1, *flags)
         status, text = send(cluster, "POST", target, media_type, prefix + frame % data)
         require(status < 300, f"{status}: {text}")
-        count = cluster.text(1, "GET", "/repositories/ds/size")
+        # A read gets 503 if applying the commit and splitting its shard outlast its barrier.
+        count = cluster.wait_for("the triples can be counted", functools.partial(cluster.text, 1, "GET", "/repositories/ds/size"))
         require(int(count) == 4 * students, f"the node has {count} of {4 * students} triples")
         say(f"{len(data)} bytes of {media_type} have taken {check_memory(cluster) >> 20} MB: ok")
         cluster.kill(1)
