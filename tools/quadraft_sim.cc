@@ -73,7 +73,7 @@ constexpr std::string_view kUsage = R"(usage: quadraft-sim COMMAND [FLAGS]
   serve    serves a web page that controls a small cluster: run, kill nodes, cut links, query, undo steps, share the run
            --port N (8090)   --seed N (1)   --nodes N (3)   --mutant NAME ...
   list     lists the scenarios, faults, invariants, planted bugs, and the points and marks in the code
-of all: --scenario NAME (default: register for run, each bug's own for mutants, otherwise any: log for even seeds, and all others in turn for odd ones)   --seed N   --nodes N
+of all: --scenario NAME (default: register for run, each bug's own for mutants, otherwise any: everything for even seeds, and all others in turn for odd ones)   --seed N   --nodes N
         --seconds S (how long faults are injected)   --mutant NAME ...   --fault NAME ...   --set SETTING=NUMBER ...: overrides the random choice
         --short: generates a short run from the seed, as explore does
 exit: 0 success, 1 a violation (or a planted bug that survives), 2 bad usage

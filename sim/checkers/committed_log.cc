@@ -1,5 +1,6 @@
 #include "sim/checkers/committed_log.h"
 
+#include "core/txn/commit_placeholder.h"
 #include "core/txn/records.h"
 
 namespace quadraft::sim {
@@ -48,9 +49,10 @@ Status CommittedLog::Append(const raft::Entry& entry) {
     QR_ASSIGN_OR_RETURN(done.records, txn::DecodeRecordChanges(*payload));
   }
   std::optional<txn::SessionCommand> command;  // Of an update that is done.
-  const auto writes = WritesOf(entry.index, *payload, &command);
+  auto writes = WritesOf(entry.index, *payload, &command);
   if (!writes.ok())
     return Internal("entry ", entry.index, " is nothing that can be applied: ", Message(writes.status()));
+  txn::FillCommitPlaceholders(Timestamp(entry.index.value()), &*writes);
   Do(*writes, &done);
   for (const rdf::Quad& quad : done.erased) digest_.Subtract(rdf::QuadFingerprint(quad));
   for (const rdf::Quad& quad : done.inserted) digest_.Add(rdf::QuadFingerprint(quad));

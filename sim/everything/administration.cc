@@ -24,9 +24,10 @@ Task<Workload::Answer> Workload::AsAdmin(Client& client, std::string method, std
   co_return answer;
 }
 
-Task<void> Workload::Establish(Client& client, std::string path, std::string body) {
+Task<void> Workload::Establish(Client& client, std::string path, std::string body,
+                               std::string method) {
   while (true) {
-    const Answer answer = co_await AsAdmin(client, "PUT", path, body);
+    const Answer answer = co_await AsAdmin(client, method, path, body);
     if (answer.ok()) co_return;
     co_await Sleep(client.env().executor(), kRetryPause);
   }
@@ -68,7 +69,9 @@ Task<void> Workload::ChangeUser(Client& client) {
     co_return;
   }
   for (; grants > 0; --grants) {
-    const std::string dataset = DrawDataset(random), graph = DrawGraph(random);
+    const std::string dataset = DrawDataset(random);
+    const bool merges = Has(kMergeable) && dataset == "ds" && random.OneIn(4);
+    const std::string graph = merges ? std::string(kMergeableGraph) : DrawGraph(random);
     const std::string_view purpose = random.OneIn(5) ? " for billing" : "";
     const std::string grant = StrCat("allow ", random.OneIn(4) ? "read" : "read,insert,delete",
                                      purpose, dataset == "ds" ? "" : " in " + dataset,

@@ -33,6 +33,8 @@ constexpr FeatureRow kFeatureRows[] = {
     {"with.upgrade",
      "1: the nodes speak the last release's protocol until a rolling upgrade, which is finalized"},
     {"with.purge", "1: no node stays broken, and a last erasure must leave no trace on any disk"},
+    {"with.mergeable", "1: clients also write a mergeable graph"},
+    {"with.recovery", "1: the restored cluster loses a shard's majority just after an erasure"},
     {"with.encryption", ""},
     {"with.elastic", ""},
 };

@@ -35,6 +35,8 @@ enum Feature : uint8_t {
   kSagas,
   kUpgrade,
   kPurge,
+  kMergeable,
+  kRecovery,
   // The settings of every cluster scenario turn these on.
   kEncryption,
   kElastic,

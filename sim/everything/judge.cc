@@ -29,6 +29,14 @@ std::string NewViolation(const Metadata& metadata, const oracle::Dataset& before
   return "";
 }
 
+std::vector<uint64_t> MarksOf(const History::Entry& entry) {
+  std::vector<uint64_t> marks = entry.marks;
+  for (const rdf::Quad& quad : entry.inserted) {
+    if (quad.predicate.value == kInsertedMark) marks.push_back(std::stoull(quad.object.value));
+  }
+  return marks;
+}
+
 oracle::Dataset AfterAll(const Write& write, const Standpoint& standpoint, oracle::Dataset state) {
   for (const Update& update : write.updates)
     state = standpoint.After(update.text, std::move(state));
@@ -155,7 +163,7 @@ Status Judge::OnVersion(LogIndex version) {
   }
   if (saga_steps_ > triggering_inserts_)
     return Internal("saga: there are more steps than inserts that the trigger matches");
-  for (const uint64_t mark : entry.marks) {
+  for (const uint64_t mark : MarksOf(entry)) {
     Write& write = writes_.at(mark);
     if (write.version) return Internal("done twice: ", write.Describe());
     if (write.refused) return Internal("refused write happened: ", write.Describe());
@@ -282,7 +290,7 @@ bool Judge::Explains(Step& step, const std::vector<const Write*>& members,
 Status Judge::CheckUpdates(Step& step, const oracle::Dataset& before) const {
   std::vector<const Write*> members;
   Span all{step.last_metadata, step.last_metadata};
-  for (const uint64_t mark : step.entry.marks)
+  for (const uint64_t mark : MarksOf(step.entry))
     all.first = std::min(all.first, members.emplace_back(&writes_[mark])->start.metadata);
   step.is_followed = !metadata_.Any(all, [](const Metadata& one) { return !one.follows_changes; });
   if (Explains(step, members, before, 0)) return OkStatus();
@@ -339,7 +347,7 @@ Status Judge::CheckVersions() const {
     for (const rdf::Quad& quad : step.entry.erased) step.after.Erase(quad);
     for (const rdf::Quad& quad : step.entry.inserted) step.after.Insert(quad);
     const Status right =
-        step.entry.marks.empty() ? CheckBackgroundWork(step, state) : CheckUpdates(step, state);
+        MarksOf(step.entry).empty() ? CheckBackgroundWork(step, state) : CheckUpdates(step, state);
     if (!right.ok())
       return Internal(right.message(), "; the version at ", TimestampOf(version), " does ",
                       DescribeChange(state, step.after));

@@ -74,6 +74,7 @@ class Judge {
   Judge(History& history, const MetadataLog& metadata, std::function<void(const Status&)> fail);
 
   Timestamp acknowledged() const { return acknowledged_; }
+  uint64_t next_id() const { return writes_.size(); }
   // The reference stays valid.
   Write& Add(Outset start, std::vector<Update> updates);
   Status Acknowledge(const Write& write, Timestamp at);

@@ -46,6 +46,12 @@ std::string IncrementText(std::string_view graph, std::string_view counter, std:
                 In(graph, StrCat(counter, " ?n")), "} BIND(COALESCE(?n, 0) + 1 AS ?m) }");
 }
 
+std::string DeletionInOrdinaryGraphs(std::string_view predicate) {
+  const std::string quads = StrCat("GRAPH ?g { ?s ", predicate, " ?o }");
+  return StrCat("DELETE { ", quads, " } WHERE { ", quads, " FILTER(?g != <", kMergeableGraph,
+                ">) }");
+}
+
 Update OfAdmin(std::string text) { return {{std::move(text)}, "", "urn:e:s0"}; }
 
 }  // namespace
@@ -106,6 +112,15 @@ Update DrawUpdate(const std::string& graph, Random& random) {
   }
 }
 
+Update DrawMergeableUpdate(uint64_t mark, Random& random) {
+  Update update = DrawUpdate(std::string(kMergeableGraph), random);
+  const std::string insertion = StrCat(
+      " ; INSERT DATA {", In(update.graph, StrCat("<", update.subject, "> :mark ", mark)), "}");
+  update.text.sent += insertion;
+  if (!update.text.inferred.empty()) update.text.inferred += insertion;
+  return update;
+}
+
 Update Increment(const std::string& graph, bool sets_value) {
   const std::string more =
       StrCat(" . :s1 :seen 2 . :s2 :seen 2", sets_value ? " ; :value ?m, 0" : "");
@@ -115,8 +130,8 @@ Update Increment(const std::string& graph, bool sets_value) {
 Update StoreShapes() {
   std::string text;
   for (const char* predicate : {":value", ":link", ":gone"})
-    StrAppend(&text, "DELETE WHERE { ?s ", predicate, " ?o } ; DELETE WHERE { GRAPH ?g { ?s ",
-              predicate, " ?o } } ; ");
+    StrAppend(&text, "DELETE WHERE { ?s ", predicate, " ?o } ; ",
+              DeletionInOrdinaryGraphs(predicate), " ; ");
   constexpr std::string_view kShapesText =
       ":Values sh:targetSubjectsOf :value ; sh:path :value ; sh:maxCount 1 . "
       ":Links sh:targetSubjectsOf :link ; sh:path :link ; sh:class :Top . "
@@ -128,7 +143,11 @@ Update StoreShapes() {
 }
 
 Update DropShapes() { return OfAdmin(StrCat("DROP SILENT GRAPH <", kShapesGraph, ">")); }
-Update DropAll() { return OfAdmin("DROP ALL"); }
+Update DropAll() {
+  Update update = OfAdmin("DROP ALL");
+  update.text.plain = "CLEAR DEFAULT ; " + DeletionInOrdinaryGraphs("?p");
+  return update;
+}
 
 std::string WithMark(const Update& update, uint64_t id) {
   const std::string mark = StrCat("<", update.subject, id == kNoMark ? "> :unused" : "> <urn:mark>",

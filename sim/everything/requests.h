@@ -13,6 +13,10 @@ namespace quadraft::sim::everything {
 
 // The first is the default graph, and a ledger covers the next two.
 inline constexpr std::string_view kGraphs[] = {"", "urn:books:0", "urn:books:1", "urn:e:notes"};
+inline constexpr std::string_view kMergeableGraph = "urn:quadraft:merge:stock";
+// A mergeable graph drops the deletion of a missing quad, so an update of it inserts its mark, with
+// this predicate.
+inline constexpr std::string_view kInsertedMark = "urn:e:mark";
 // A trigger watches the first of these predicates, and its sagas count themselves with the second.
 inline constexpr std::string_view kCount = "urn:e:count", kSagaTotal = "urn:e:total";
 
@@ -31,6 +35,7 @@ std::string DrawNamedGraph(Random& random);
 
 Update DrawPlainData(const std::string& graph, Random& random);
 Update DrawUpdate(const std::string& graph, Random& random);
+Update DrawMergeableUpdate(uint64_t mark, Random& random);
 // Raises a counter, and writes subjects that mostly lie in other shards.
 // With `sets_value` it also adds a value, which the shapes may refuse.
 Update Increment(const std::string& graph, bool sets_value = false);

@@ -1,16 +1,13 @@
-// Restores a moment of a run into a new elastic cluster, as `quadraft backup restore --into` does,
-// and holds that cluster against the model:
-//
-// 1. Each dataset has its quads of that moment, without those of the later erasures.
-// 2. Its shapes are enforced.
-// 3. Sagas are paused, a ledger has a new origin, and a cursor of the old cluster is refused.
-//
-// The new cluster runs in a world of its own, without faults.
+// A new elastic cluster in a world of its own, into which a moment of the run is restored.
+// restore.cc judges the restore, and recovery.cc the loss of a shard afterwards.
 #ifndef QUADRAFT_SIM_EVERYTHING_RESTORE_H_
 #define QUADRAFT_SIM_EVERYTHING_RESTORE_H_
 
+#include <map>
 #include <string>
 
+#include "node/testing/elastic_cluster.h"
+#include "node/testing/privacy_bed.h"
 #include "sim/checkers/increment_checker.h"
 #include "sim/everything/judge.h"
 
@@ -21,8 +18,34 @@ struct Keepsakes {
   std::string cursor, ledger_origin;
 };
 
-Status CheckRestoreIntoCluster(const IncrementChecker::Moment& moment, const Judge& judge,
-                               const MetadataLog& metadata, const Keepsakes& kept);
+class RestoredCluster {
+ public:
+  // The system group of a `replicated` cluster outlives the majority of a shard.
+  RestoredCluster(uint64_t seed, bool replicated)
+      : cluster_(seed,
+                 {.nodes = replicated ? 5 : 2, .shards = 2, .replicas = replicated ? 3u : 1u}) {}
+
+  Status CheckRestore(const IncrementChecker::Moment& moment, const Judge& judge,
+                      const MetadataLog& metadata, const Keepsakes& kept);
+  // Erases a subject while one replica of its shard is down, loses the other two, and recovers the
+  // shard from the replica that has missed the erasure. This follows CheckRestore.
+  Status CheckRecovery(Random& random);
+
+ private:
+  Status Fill(const IncrementChecker::Moment& moment, privacy::ErasureList erasures);
+  Status CheckDatasets();
+  Status CheckIsNew(const Keepsakes& kept);
+  Status RecoverShards();
+  // Lets time pass until `step` succeeds, and otherwise returns its last error.
+  Status Eventually(Status (RestoredCluster::*step)());
+  http::Response Ask(const std::string& method, const std::string& target,
+                     const std::string& body = {});
+
+  node::ElasticCluster cluster_;
+  node::PrivacyBed bed_{&cluster_};
+  // The quads of each dataset, by its name.
+  std::map<std::string, oracle::Dataset> expected_;
+};
 
 }  // namespace quadraft::sim::everything
 

@@ -47,8 +47,13 @@ Status Workload::CheckHistory() const {
   const auto moment = options_.increments->ReadMoment(random, /*newest=*/false);
   if (absl::IsNotFound(moment.status())) return OkStatus();
   QR_RETURN_IF_ERROR(Annotate(moment.status(), "increments"));
-  return Annotate(CheckRestoreIntoCluster(*moment, judge_, metadata_, kept_),
-                  StrCat("new cluster: restored as of ", moment->at));
+  RestoredCluster restored(moment->at.value(), /*replicated=*/Has(kRecovery));
+  QR_RETURN_IF_ERROR(Annotate(restored.CheckRestore(*moment, judge_, metadata_, kept_),
+                              StrCat("new cluster: restored as of ", moment->at)));
+  if (!Has(kRecovery)) return OkStatus();
+  QR_RETURN_IF_ERROR(Annotate(restored.CheckRecovery(random), "new cluster: after a recovery"));
+  succeeded_.set(kRecovery);
+  return OkStatus();
 }
 
 void Workload::AskOnly(const std::vector<std::string>& addresses) {
@@ -72,6 +77,9 @@ std::string Workload::Summary() const {
 Task<void> Workload::Prepare(Client& client) {
   if (Has(kUpgrade)) co_await FoundAsLastRelease(client);
   if (Has(kLogins)) co_await CreateAdmin(client);
+  if (Has(kMergeable))
+    co_await Establish(client, "/merges/create", StrCat(R"({"graph": ")", kMergeableGraph, "\"}"),
+                       "POST");
   if (Has(kSagas)) co_await DefineOrders(client);
   if (Has(kTriggers)) {
     co_await Establish(client, "/sagas/count", CountingSaga());
@@ -116,6 +124,7 @@ Task<void> Workload::Operate(Client& client) {
       {kPast, 2, &Workload::ReadAtTime},
       {kStaleReads, 10, &Workload::ReadStale},
       {kSagas, 3, &Workload::PlaceOrder},
+      {kMergeable, 6, &Workload::WriteMergeable},
       {kUpgrade, 3, &Workload::Finalize},
   };
   Random& random = client.random();

@@ -88,6 +88,7 @@ class Workload : public ClientWorkload {
   // writes.cc
   Task<void> WriteOnce(Client& client);
   Task<void> WriteBurst(Client& client);
+  Task<void> WriteMergeable(Client& client);
   Task<void> ChangeShapes(Client& client);
   Task<void> WriteToStoredName(Client& client);
   Task<void> Transact(Client& client);
@@ -127,7 +128,8 @@ class Workload : public ClientWorkload {
   // administration.cc
   Task<Answer> AsAdmin(Client& client, std::string method, std::string target, std::string body,
                        bool may_await_upgrade = false);
-  Task<void> Establish(Client& client, std::string path, std::string body);
+  Task<void> Establish(Client& client, std::string path, std::string body,
+                       std::string method = "PUT");
   Task<void> CreateAdmin(Client& client);
   Task<void> ChangeUser(Client& client);
   Task<void> ChangeDataset(Client& client);
@@ -168,7 +170,8 @@ class Workload : public ClientWorkload {
   // Whether the cancellation of each order has been acknowledged.
   std::vector<bool> cancelled_orders_;
   Keepsakes kept_;
-  Features succeeded_;
+  // CheckHistory adds the recovery.
+  mutable Features succeeded_;
   std::map<int, Memory> memories_;
   // The `Authorization` by the name of the token. The admin's has the empty name.
   std::map<std::string, std::string> logins_;

@@ -30,6 +30,14 @@ Task<void> Workload::WriteOnce(Client& client) {
   return SendUpdate(client, std::move(start), std::move(update), /*may_use_session=*/true);
 }
 
+Task<void> Workload::WriteMergeable(Client& client) {
+  Caller caller = DrawStart(client.random()).caller;
+  caller.dataset = "ds";
+  return SendUpdate(client, Begin(std::move(caller)),
+                    DrawMergeableUpdate(judge_.next_id(), client.random()),
+                    /*may_use_session=*/true);
+}
+
 Task<void> Workload::ChangeShapes(Client& client) {
   Outset start = Begin({.dataset = DrawDataset(client.random())});
   return SendUpdate(client, std::move(start),
@@ -107,6 +115,7 @@ void Workload::TakeAcknowledgement(Write& write, const Answer& answer) {
   timestamps_.push_back(TimestampIn(answer));
   Fail(judge_.Acknowledge(write, timestamps_.back()));
   NoteSuccess(write.start.caller);
+  if (write.updates.back().graph == kMergeableGraph) succeeded_.set(kMergeable);
   if (MemberIn(answer, "inserted").empty()) return;
   const uint64_t inserted = std::stoull(MemberIn(answer, "inserted")),
                  deleted = std::stoull(MemberIn(answer, "deleted"));

@@ -194,10 +194,11 @@ OtherScenario OtherScenarioNamed(std::string_view scenario) {
 
 // The options that set sizes, settings or faults do not fit every scenario.
 std::string_view DefaultScenarioOf(const RunOptions& options) {
-  if (options.seed % 2 == 0) return "log";
-  if (options.overrides()) return "register";
+  const bool even = options.seed % 2 == 0;
+  if (options.overrides()) return even ? "log" : "register";
+  if (even) return "everything";
   std::vector<ScenarioName> others = ScenarioNames();
-  std::erase_if(others, [](const ScenarioName& row) { return row.name == "log"; });
+  std::erase_if(others, [](const ScenarioName& row) { return row.name == "everything"; });
   return others[options.seed / 2 % others.size()].name;
 }
 

@@ -84,8 +84,8 @@ struct ScenarioName {
 // Returns every scenario that a run can name, except kAnyScenario. All swarms derive from this list.
 std::vector<ScenarioName> ScenarioNames();
 
-// Even seeds run the quick scenario "log", and odd ones take all other scenarios in turn. If the
-// options set sizes, settings or faults, the odd ones run "register".
+// Even seeds run "everything", and odd ones take all other scenarios in turn. If the options set
+// sizes, settings or faults, the even ones run "log", and the odd ones "register".
 inline constexpr std::string_view kAnyScenario = "any";
 // Every seed runs an elastic cluster with splits, merges and moves among its faults. The seeds take
 // the workloads in turn.

@@ -20,6 +20,7 @@ TEST(DefaultSwarmTest, RunsEveryScenarioAndElasticClusters) {
   for (uint64_t seed = 1; seed <= 2 * ScenarioNames().size(); ++seed) {
     const RunOptions run = ForSeed({.scenario = std::string(kAnyScenario)}, seed);
     EXPECT_EQ(CheckOptions(run), OkStatus()) << run.scenario;
+    EXPECT_EQ(run.scenario == "everything", seed % 2 == 0) << seed;
     ran.insert(run.scenario);
     elastic += HasTape(run.scenario) && DrawTape(run).settings.IsElastic();
   }

@@ -15,4 +15,7 @@ failed=0
 # Every second seed of the default swarm takes the next scenario.
 "$sim" swarm --first="$first" --seeds=330 --jobs=2 --check-traces || failed=1
 "$sim" swarm --first="$first" --seeds=660 --jobs=2 --short || failed=1
+# The runs of `log` are cheap, and their traces are held against the specification of Raft.
+"$sim" swarm --scenario=log --first="$first" --seeds=165 --jobs=2 --check-traces || failed=1
+"$sim" swarm --scenario=log --first="$first" --seeds=330 --jobs=2 --short || failed=1
 exit "$failed"

@@ -1,0 +1,87 @@
+// The recovery of a shard in the cluster that holds the restored state of all features.
+#include <algorithm>
+#include <iterator>
+#include <vector>
+
+#include "sim/everything/restore.h"
+
+namespace quadraft::sim::everything {
+namespace {
+
+constexpr Duration kRecoveryStepMax = seconds(60);
+// The background work of a restored cluster has ended after this time.
+constexpr Duration kSettlingTime = seconds(3);
+
+void EraseIn(oracle::Dataset* data, const std::string& iri) {
+  for (const rdf::Quad& quad : data->Quads()) {
+    if (quad.subject.value == iri || quad.object.value == iri) data->Erase(quad);
+  }
+}
+
+}  // namespace
+
+Status RestoredCluster::Eventually(Status (RestoredCluster::*step)()) {
+  const Duration end = cluster_.world().now() + kRecoveryStepMax;
+  while (true) {
+    Status done = (this->*step)();
+    if (done.ok() || cluster_.world().now() >= end) return done;
+    cluster_.world().RunFor(seconds(1));
+  }
+}
+
+Status RestoredCluster::RecoverShards() {
+  const placement::Directory directory = cluster_.node(bed_.node)->shards().directory();
+  Status recovered;
+  for (const placement::ShardRow& row : directory.shards) {
+    const auto runs = [this](NodeId id) { return cluster_.node(id) != nullptr; };
+    if (2 * std::ranges::count_if(row.voters, runs) > std::ssize(row.voters)) continue;
+    const http::Response answer = Ask("POST", StrCat("/shards/", row.id, "/recover"));
+    if (answer.status != 200) recovered = Internal("shard ", row.id, " stays lost: ", answer.body);
+  }
+  return recovered;
+}
+
+Status RestoredCluster::CheckRecovery(Random& random) {
+  cluster_.world().RunFor(kSettlingTime);
+  if (!cluster_.WaitUntilSettled()) return Internal("the cluster does not settle");
+  const std::string subject = DrawSubject(random);
+  const node::Shards& shards = cluster_.node(bed_.node)->shards();
+  std::vector<NodeId> voters =
+      shards.directory().shards[shards.map().Of(rdf::Term::Iri(subject))].voters;
+  while (std::ranges::count(voters, bed_.node) > 0) bed_.node = bed_.node.Next();
+  const NodeId survivor = voters[random.Below(voters.size())];
+  std::erase(voters, survivor);
+
+  const http::Response checkpoint = Ask("GET", "/ledgers/books/checkpoint");
+  const Keepsakes kept{
+      std::string(http::Find(Ask("GET", "/changes").headers, "quadraft-cursor")),
+      checkpoint.status == 200 ? checkpoint.body.substr(0, checkpoint.body.find('\n')) : ""};
+  std::string limit;
+  if (random.OneIn(2))
+    limit = std::next(expected_.begin(), random.Between(0, std::ssize(expected_) - 1))->first;
+  for (auto& [name, data] : expected_) {
+    if (limit.empty() || name == limit) EraseIn(&data, subject);
+  }
+  const auto erase = [&]() -> Status {
+    const http::Response answer =
+        Ask("POST", StrCat("/erasures?force=true", limit.empty() ? "" : "&dataset=", limit),
+            "subject=" + subject);
+    return answer.status == 200 ? OkStatus() : Internal("the erasure fails: ", answer.body);
+  };
+  const auto listed = [this] { return node::PrivacyBed::Field(Ask("GET", "/erasures"), "count"); };
+  const std::string listed_before = listed();
+
+  cluster_.process(survivor).Crash(CrashKind::kKill);
+  QR_RETURN_IF_ERROR(erase());
+  if (random.OneIn(2)) cluster_.world().RunFor(seconds(1));
+  for (const NodeId lost : voters) cluster_.process(lost).Crash(CrashKind::kPower);
+  cluster_.process(survivor).Start();
+  QR_RETURN_IF_ERROR(Eventually(&RestoredCluster::RecoverShards));
+  // The cluster repeats the erasure by itself, unless the entry is lost too.
+  if (listed() == listed_before) QR_RETURN_IF_ERROR(erase());
+  QR_RETURN_IF_ERROR(Annotate(Eventually(&RestoredCluster::CheckDatasets),
+                              StrCat("the erasure of ", subject, " in '", limit, "'")));
+  return CheckIsNew(kept);
+}
+
+}  // namespace quadraft::sim::everything
