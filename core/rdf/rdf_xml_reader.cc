@@ -25,6 +25,7 @@ std::string Quoted(std::string_view iri) { return StrCat("<", iri, ">"); }
 RdfXmlReader::RdfXmlReader(const ReaderOptions& options)
     : graph_(options.graph), blanks_(options.blank_prefix), frames_(1) {
   top().base = options.base;
+  InterruptWith(options.check_interrupted);
 }
 
 Status RdfXmlReader::OnStart(const XmlElement& element) {

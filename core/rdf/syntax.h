@@ -23,6 +23,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "core/base/status.h"
+#include "core/rdf/interrupt_check.h"
 #include "core/rdf/term.h"
 
 namespace quadraft::rdf {
@@ -59,6 +60,8 @@ struct ReaderOptions {
   // JSON-LD's algorithm silently drops what is not RDF. With this option Finish fails when it has
   // dropped a triple, or when none of the document's keys is an IRI.
   bool refuse_losses = false;
+  // The readers of JSON-LD and RDF/XML call this, because they can work for long without a quad.
+  InterruptCheck::Function check_interrupted = nullptr;
 };
 inline constexpr size_t kStatementBytesMax = 64u << 20;  // Of an N-Triples line, a Turtle token.
 inline constexpr size_t kJsonLdBytesMax = 64u << 20;  // Of a JSON-LD document, which is held whole.

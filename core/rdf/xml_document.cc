@@ -26,12 +26,16 @@ constexpr size_t kHoldFromBytes = 16u << 10;
 // expat copies a namespace into the name of each attribute before it reports the tag, so only its
 // allocator can stop that. One piece may allocate this much, and so much for each of its bytes.
 constexpr size_t kAllocatedBytesMax = 128u << 20, kAllocatedPerByteMax = 16;
+struct Allowance {
+  size_t bytes = SIZE_MAX;
+  InterruptCheck* interrupt = nullptr;
+};
 // The allocator has no context. Parse sets this for the duration of one call of expat.
-thread_local size_t allocation_left = SIZE_MAX;  // lint: allow determinism: it is set for one call
+thread_local Allowance allowance;  // lint: allow determinism: it is set for one call
 
 void* Reallocate(void* old, size_t bytes) {
-  if (bytes > allocation_left) return nullptr;
-  allocation_left -= bytes;
+  if (bytes > allowance.bytes || (allowance.interrupt != nullptr && !allowance.interrupt->Step(bytes))) return nullptr;
+  allowance.bytes -= bytes;
   return std::realloc(old, bytes);
 }
 
@@ -82,6 +86,7 @@ struct XmlDocument::Callbacks {
     }
     XmlElement& element = document.element_;
     element.name = SplitName(name);
+    if (!document.interrupt_.Step(element.name.space.size())) return document.Take(document.interrupt_.status());
     element.attributes.clear();
     for (; *attributes != nullptr; attributes += 2) {
       element.attributes.push_back({SplitName(attributes[0]), attributes[1]});
@@ -179,9 +184,10 @@ bool XmlDocument::TagNamesUnknownEntity() const {
 
 Status XmlDocument::Parse(std::string_view bytes, bool final) {
   fed_bytes_ += bytes.size();
-  const size_t outer = std::exchange(allocation_left, kAllocatedBytesMax + kAllocatedPerByteMax * (hold_until_ + bytes.size()));
+  const Allowance outer = std::exchange(allowance, {kAllocatedBytesMax + kAllocatedPerByteMax * (hold_until_ + bytes.size()), &interrupt_});
   const XML_Status parsed = XML_Parse(parser_, bytes.data(), static_cast<int>(bytes.size()), final);
-  allocation_left = outer;
+  allowance = outer;
+  if (status_.ok() && !interrupt_.Step(bytes.size())) status_ = interrupt_.status();
   if (status_.ok() && parsed != XML_STATUS_OK) status_ = ParserError();
   if (!status_.ok() || final) return status_;
   const XML_Index at = XML_GetCurrentByteIndex(parser_);

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "core/base/status.h"
+#include "core/rdf/interrupt_check.h"
 
 struct XML_ParserStruct;
 
@@ -48,6 +49,7 @@ class XmlDocument {
   XmlDocument(const XmlDocument&) = delete;
   XmlDocument& operator=(const XmlDocument&) = delete;
 
+  void InterruptWith(const InterruptCheck::Function& check) { interrupt_ = InterruptCheck(check); }
   Status Feed(std::string_view bytes);
   Status Finish();
 
@@ -76,6 +78,7 @@ class XmlDocument {
   bool TagNamesUnknownEntity() const;
 
   XML_ParserStruct* const parser_;
+  InterruptCheck interrupt_;
   Status status_;
   bool finished_ = false;
   uint64_t fed_bytes_ = 0;  // Given to expat.

@@ -194,6 +194,11 @@ std::string_view PrefixOfIri(std::string_view iri, uint32_t segments) {
 }
 
 StatusOr<PartitionPlan> ParsePartitionPlan(std::string_view text) {
+  // The library cannot be interrupted, and the largest plan has far fewer values.
+  const auto values =
+      std::ranges::count_if(text, [](char c) { return c == ',' || c == '[' || c == '{'; });
+  if (static_cast<size_t>(values) > rdf::jsonld::kJsonValuesMax)
+    return InvalidArgument("expected a plan with at most ", rdf::jsonld::kJsonValuesMax, " values");
   json fields = JsonOfPlanText(text);
   // Only this second parser says where the syntax error is.
   if (fields.is_discarded() && text.find('{') != std::string_view::npos)

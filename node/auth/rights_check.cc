@@ -124,7 +124,7 @@ std::string Needs::Judged(const auth::GraphRights& rights) const {
 StatusOr<std::string> CheckText(std::string_view text, const auth::Rights& rights) {
   sparql::ParseOptions options;
   options.base = kBase;
-  options.memory_bytes_max = sparql::kAlgebraBytesMin;
+  options.memory_bytes_max = 0;
   Needs needs;
   const auto query = sparql::ParseQuery(text, options);
   if (query.ok()) {

@@ -23,7 +23,8 @@ StatusOr<std::string> EncodedWritesOfPatch(std::string_view patch, const rdf::Re
     if (row.kind == Kind::kAbort) rows.resize(before_transaction);
     if (row.kind != Kind::kAdd && row.kind != Kind::kDelete) return OkStatus();
     rows.emplace_back(terms.AddTerms(row.quad), row.kind == Kind::kAdd);
-    return budget.Count(row.quad, terms.memory_bytes() + rows.capacity() * sizeof(rows.front()));
+    return budget.CountWritten(row.quad, rows.size(), terms.term_count(),
+                               terms.memory_bytes() + rows.capacity() * sizeof(rows.front()));
   });
   QR_RETURN_IF_ERROR(reader.Feed(patch));
   QR_RETURN_IF_ERROR(reader.Finish());

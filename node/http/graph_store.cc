@@ -76,6 +76,7 @@ StatusOr<ParsedBody> ParseBody(const sparql::GraphStoreRequest& request, const s
   if (request.graph.is_iri()) options.base = request.graph.value;
   if (!request.rules.base.empty()) options.base = request.rules.base;
   options.refuse_losses = true;
+  options.check_interrupted = limits.check_interrupted;
   const bool puts = request.method == sparql::GraphStoreRequest::Method::kPut;
   txn::WriteSetBuilder writes;
   absl::flat_hash_set<txn::WriteSetBuilder::Numbers> different;
@@ -87,7 +88,7 @@ StatusOr<ParsedBody> ParseBody(const sparql::GraphStoreRequest& request, const s
       writes.Insert(numbers);
       if (puts) tag.Add(quad, rdf::QuadFingerprint(quad));
     }
-    return budget.Count(quad, writes.memory_bytes() + different.capacity() * sizeof(numbers));
+    return budget.CountWritten(quad, different.size(), writes.term_count(), writes.memory_bytes() + different.capacity() * sizeof(numbers));
   };
   for (size_t i = 0; i < documents.size(); ++i) {
     // Labels of two documents are never the same node.

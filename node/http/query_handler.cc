@@ -35,10 +35,29 @@ void QueryHandler::Query(sparql::ProtocolRequest request, std::string base, bool
   TraceText(writer, "query", request.text);
   auto reading = std::make_shared<QueryReading>(parts_.settings, parts_.access, lookups_, &request,
                                                 std::move(base));
+  if (request.text.size() > UpdateText::kLongBytes)
+    return parts_.tasks.Spawn(
+        LongQuery(std::move(request), head_only, std::move(writer), std::move(reading)));
   const MonotonicTime began = parts_.env.clock().Now();
   StatusOr<sparql::Query> query = reading->Parse(request.text);
   parts_.queries.metrics().SecondsOf(QueryPhase::kParse).Observe(parts_.env.clock().Now() - began);
   if (!query.ok()) return RespondError(writer, query.status(), request.accept);
+  Answer(*std::move(query), std::move(request), head_only, std::move(writer), /*preamble=*/{},
+         std::move(reading));
+}
+
+Task<void> QueryHandler::LongQuery(sparql::ProtocolRequest request, bool head_only,
+                                   http::ResponseWriter writer,
+                                   std::shared_ptr<QueryReading> reading) {
+  const Clock& clock = parts_.env.clock();
+  const MonotonicTime began = clock.Now();
+  const MonotonicTime deadline =
+      DeadlineOf(clock, request.options, parts_.settings.Now().query_timeout);
+  StatusOr<sparql::Query> query =
+      co_await reading->ParseOnWorker(parts_.env, request.text, deadline);
+  parts_.queries.metrics().SecondsOf(QueryPhase::kParse).Observe(clock.Now() - began);
+  if (!query.ok()) co_return RespondError(writer, query.status(), request.accept);
+  DeductFromTimeout(clock.Now() - began, &request.options);
   Answer(*std::move(query), std::move(request), head_only, std::move(writer), /*preamble=*/{},
          std::move(reading));
 }

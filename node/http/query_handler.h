@@ -50,6 +50,8 @@ class QueryHandler {
   void QueriesPage(http::Request request, http::ResponseWriter writer);
 
  private:
+  Task<void> LongQuery(sparql::ProtocolRequest request, bool head_only, http::ResponseWriter writer,
+                       std::shared_ptr<QueryReading> reading);
   Task<void> ServeAboutCluster(sparql::Query query, QueryRequest request,
                                http::ResponseWriter writer);
 

@@ -2,6 +2,7 @@
 #ifndef QUADRAFT_NODE_HTTP_RESPONSES_H_
 #define QUADRAFT_NODE_HTTP_RESPONSES_H_
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "core/rdf/read_budget.h"
 #include "net/http/server.h"
 #include "node/cluster/live_settings.h"
+#include "node/update/update_text.h"
 #include "sparql/protocol/protocol.h"
 
 namespace quadraft::node {
@@ -44,14 +46,16 @@ inline MonotonicTime DeadlineOf(const Clock& clock, const sparql::RequestOptions
          (options.timeout_ms ? Duration(milliseconds(*options.timeout_ms)) : otherwise);
 }
 
+// Takes the time that the reading of a long text has taken off the request's `timeout`.
+inline void DeductFromTimeout(Duration spent, sparql::RequestOptions* options) {
+  auto& left = options->timeout_ms;
+  if (left) *left -= std::min<int64_t>(spent / milliseconds(1), *left - 1);
+}
+
 // Returns the limits for reading the body of a request on a worker.
 inline rdf::ReadLimits BodyLimits(const Clock& clock, LiveSettings& settings,
                                   MonotonicTime deadline) {
-  const auto check = [&clock, deadline]() -> Status {
-    if (clock.Now() < deadline) return OkStatus();
-    // DeadlineExceeded would say that the outcome is unknown.
-    return Aborted("nothing was done: the body was not read in time; raise `timeout`");
-  };
+  const auto check = [&clock, deadline] { return CheckReadInTime(clock, deadline); };
   return {settings.Now().query_memory_bytes_max, check};
 }
 

@@ -134,7 +134,6 @@ Task<void> UpdateHandler::Update(sparql::ProtocolRequest decoded, http::Request 
   text->defaults =
       ApplyDefaults(left_open, parts_.settings, parts_.access, request.by, &decoded.dialect);
   text->request = std::move(decoded);
-  text->memory_bytes_max = parts_.settings.Now().query_memory_bytes_max;
   text->url = sparql::RequestUrl(request);
   text->blank_prefix = parts_.mutations.FreshBlankPrefix();
   text->view = parts_.system.state().LatestView();
@@ -143,8 +142,14 @@ Task<void> UpdateHandler::Update(sparql::ProtocolRequest decoded, http::Request 
   if (text->request.text.size() <= UpdateText::kLongBytes) {
     text->Read();
   } else {
+    const Clock& clock = parts_.env.clock();
+    const MonotonicTime began = clock.Now();
+    const UpdateTime time =
+        TimeOf(text->request.options, text->request.text.size(), /*evaluated=*/true);
+    text->limits = BodyLimits(clock, parts_.settings, time.deadline);
     Closure read = [text] { text->Read(); };
     co_await RunOffloaded(parts_.env.executor(), std::move(read));
+    DeductFromTimeout(clock.Now() - began, &text->request.options);
   }
   Submit(*text, request, std::move(writer));
 }

@@ -104,11 +104,13 @@ StatusOr<ValidationRequest> DecodeValidation(const http::Request& request) {
 
 StatusOr<ShapesPtr> ReadShapesDocument(rdf::Syntax syntax, std::string base, std::string_view text,
                                        const sparql::QueryLimits& limits) {
-  rdf::ReadBudget budget(text.size(), {limits.memory_bytes_max,
-                                       [&limits] { return sparql::CheckInterrupted(limits); }});
+  const auto check = [&limits] { return sparql::CheckInterrupted(limits); };
+  rdf::ReadBudget budget(text.size(), {limits.memory_bytes_max, check});
   std::vector<rdf::Quad> triples;
-  const auto reader = rdf::NewReader(
-      syntax, {.base = std::move(base), .blank_prefix = "shapes_", .refuse_losses = true});
+  const auto reader = rdf::NewReader(syntax, {.base = std::move(base),
+                                              .blank_prefix = "shapes_",
+                                              .refuse_losses = true,
+                                              .check_interrupted = check});
   reader->OnQuad([&](rdf::Quad&& quad) {
     if (triples.size() == kShapeTriplesMax)
       return ResourceExhausted("the shapes have more than ", kShapeTriplesMax, " triples");

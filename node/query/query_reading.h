@@ -23,10 +23,13 @@ class QueryReading {
 
   // Uses the settings as this node knows them now. The error is meant for the client.
   StatusOr<sparql::Query> Parse(std::string_view text);
+  // Does the same for a long text, without holding up the event loop.
+  Task<StatusOr<sparql::Query>> ParseOnWorker(Env& env, std::string text, MonotonicTime deadline);
   // Returns true if the settings have changed since Parse, and the request follows them.
   bool IsOutdated() const;
 
  private:
+  void TakeSettings();
   sparql::Entailment PresentRegime() const;
   bool PresentUnion() const;
 

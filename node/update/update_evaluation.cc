@@ -103,6 +103,17 @@ Status CheckNotInternal(const txn::WriteSet& writes) {
   return OkStatus();
 }
 
+Task<StatusOr<sparql::Update>> ParseOnWorker(Env& env,
+                                             std::shared_ptr<const proto::MutationRequest> request,
+                                             MonotonicTime deadline) {
+  const auto parsed = std::make_shared<StatusOr<sparql::Update>>();
+  Closure parse = [parsed, request, &clock = env.clock(), deadline] {
+    *parsed = ParseRequest(*request, [&] { return CheckReadInTime(clock, deadline); });
+  };
+  co_await RunOffloaded(env.executor(), std::move(parse));
+  co_return std::move(*parsed);
+}
+
 }  // namespace
 
 StatusOr<txn::WriteSet> DecodeWithin(std::string_view encoded, size_t memory_bytes_max) {
@@ -213,7 +224,11 @@ Task<StatusOr<std::shared_ptr<Change>>> UpdateEvaluation::PrepareStep(
     std::shared_ptr<const proto::MutationRequest> request, MonotonicTime deadline) {
   const std::shared_ptr<Change> change = NewChange(request);
   if (request->update().empty()) co_return change;
-  QR_CO_ASSIGN_OR_RETURN(change->update, ParseRequest(*request));
+  if (request->update().size() <= UpdateText::kLongBytes) {
+    QR_CO_ASSIGN_OR_RETURN(change->update, ParseRequest(*request));
+  } else {
+    QR_CO_ASSIGN_OR_RETURN(change->update, co_await ParseOnWorker(env_, request, deadline));
+  }
   for (const sparql::UpdateOperation& operation : change->update.operations) {
     if (sparql::NamesGraph(operation.where.get(), operation.dataset, kSystemGraph))
       co_return SystemGraphInUpdate();

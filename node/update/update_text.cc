@@ -5,6 +5,7 @@
 #include "core/txn/write_set.h"
 #include "node/auth/rights_check.h"
 #include "node/query/system_graph_name.h"
+#include "node/update/data_writes.h"
 #include "node/update/optimistic_commit.h"
 #include "node/update/update_dialect.h"
 #include "sparql/engine.h"
@@ -14,6 +15,20 @@
 #include "sparql/parser/plain_data.h"
 
 namespace quadraft::node {
+namespace {
+
+std::vector<std::string> GraphsOfWriteSet(std::string_view write_set) {
+  txn::WriteSet few = *txn::RepresentativeQuads(*txn::ParseWriteSet(write_set));
+  sparql::Update one_of_each;
+  for (std::vector<rdf::Quad>* quads : {&few.deletes, &few.inserts}) {
+    sparql::UpdateOperation& operation = one_of_each.operations.emplace_back();
+    operation.kind = quads == &few.inserts ? sparql::UpdateKind::kInsertData : sparql::UpdateKind::kDeleteData;
+    operation.quads = std::move(*quads);
+  }
+  return GraphsIn(one_of_each);
+}
+
+}  // namespace
 
 bool IsData(const sparql::UpdateOperation& operation) {
   return operation.kind == sparql::UpdateKind::kInsertData || operation.kind == sparql::UpdateKind::kDeleteData;
@@ -31,8 +46,9 @@ bool AsksOthers(const sparql::Update& update) {
                      });
 }
 
-StatusOr<sparql::Update> ParseRequest(const proto::MutationRequest& request) {
+StatusOr<sparql::Update> ParseRequest(const proto::MutationRequest& request, const rdf::InterruptCheck::Function& check_interrupted) {
   sparql::ParseOptions options;
+  options.check_interrupted = check_interrupted;
   // The node that received the text has applied its limit.
   options.memory_bytes_max = SIZE_MAX;
   options.base = request.base();
@@ -71,46 +87,57 @@ bool UpdateText::ReadPlainData() {
       dialect.window != sparql::ResultWindow() || request.dataset.set) {
     return false;
   }
-  std::optional<std::string> encoded = sparql::WriteSetOfPlainData(request.text);
+  std::optional<std::string> encoded = sparql::WriteSetOfPlainData(request.text, limits.check_interrupted);
   if (!encoded || encoded->find(kSystemGraph) != encoded->npos) return false;
   write_set = *std::move(encoded);
-  if (!wants_graphs) return true;
-  txn::WriteSet few = *txn::RepresentativeQuads(*txn::ParseWriteSet(write_set));
-  sparql::Update one_of_each;
-  for (std::vector<rdf::Quad>* quads : {&few.deletes, &few.inserts}) {
-    sparql::UpdateOperation& operation = one_of_each.operations.emplace_back();
-    operation.kind = quads == &few.inserts ? sparql::UpdateKind::kInsertData : sparql::UpdateKind::kDeleteData;
-    operation.quads = std::move(*quads);
-  }
-  graphs = GraphsIn(one_of_each);
+  if (wants_graphs) graphs = GraphsOfWriteSet(write_set);
   return true;
 }
 
-void UpdateText::Read() {
-  if (ReadPlainData()) return;
-  sparql::ParseOptions options;
-  options.dataset = request.dataset;
-  options.memory_bytes_max = memory_bytes_max;
-  auto parsed = sparql::ParseUpdate(request.text, options);
-  if (!parsed.ok() && !absl::IsResourceExhausted(parsed.status())) {
-    options.base = base = url;
-    parsed = sparql::ParseUpdate(request.text, options);
-  }
-  const StatusOr<bool> changed = parsed.ok() ? sparql::ApplyDialect(request.dialect, &*parsed) : sparql::AsOwnLimit(parsed.status());
-  status = changed.status();
-  if (!status.ok()) return;
-  needs_dialect = *changed;
-  matches_only_default_graph = std::any_of(parsed->operations.begin(), parsed->operations.end(), sparql::MatchesOnlyDefaultGraph);
-  if (std::ranges::none_of(parsed->operations, [](const auto& operation) { return operation.where != nullptr; })) defaults = 0;
-  if (wants_graphs) graphs = GraphsIn(*parsed);
-  if (!IsDataOnly(*parsed)) return;
-  sparql::QueryLimits limits;
-  limits.now = now;
-  const auto effect = sparql::EvaluateUpdate(*parsed, view, blank_prefix, limits);
-  if (!effect.ok() || !effect->reads.empty()) return;
+StatusOr<std::optional<txn::WriteSet>> UpdateText::Examine(sparql::Update* update) {
+  QR_ASSIGN_OR_RETURN(needs_dialect, sparql::ApplyDialect(request.dialect, update));
+  if (!IsDataOnly(*update)) return std::nullopt;
+  sparql::QueryLimits evaluation;
+  evaluation.now = now;
+  auto effect = sparql::EvaluateUpdate(*update, view, blank_prefix, evaluation);
+  if (!effect.ok() || !effect->reads.empty()) return std::nullopt;
   // Such an update goes on as text, and its evaluation refuses it.
   const auto is_refused = [](const rdf::Quad& quad) { return quad.graph.value == kSystemGraph; };
-  if (std::ranges::none_of(effect->writes.inserts, is_refused)) write_set = txn::EncodeWriteSet(effect->writes);
+  if (std::ranges::any_of(effect->writes.inserts, is_refused)) return std::nullopt;
+  return std::move(effect->writes);
+}
+
+Status UpdateText::Parse(bool in_parts) {
+  sparql::ParseOptions options{.base = base, .dataset = request.dataset, .memory_bytes_max = limits.memory_bytes_max, .check_interrupted = limits.check_interrupted};
+  std::optional<DataWrites> parts;
+  bool is_plain = true;
+  const auto take = [&](sparql::Update part) -> Status {
+    QR_ASSIGN_OR_RETURN(const auto writes, Examine(&part));
+    is_plain = writes.has_value();
+    if (!writes) return Cancelled("the text is not plain data");
+    if (!parts) parts.emplace(request.text.size(), limits);
+    return parts->Add(*writes);
+  };
+  if (in_parts) options.take_data = std::cref(take);
+  auto parsed = sparql::ParseUpdate(request.text, options);
+  Status read = parsed.status();
+  if (read.ok() && parts) read = take(std::exchange(*parsed, {}));
+  if (!is_plain || (absl::IsInvalidArgument(read) && base != url)) {
+    if (is_plain) base = url;
+    parts.reset();
+    return Parse(in_parts && is_plain);
+  }
+  QR_RETURN_IF_ERROR(sparql::AsOwnLimit(read));
+  QR_ASSIGN_OR_RETURN(const auto writes, Examine(&*parsed));
+  if (writes) write_set = parts ? std::move(*parts).Encode() : txn::EncodeWriteSet(*writes);
+  matches_only_default_graph = std::any_of(parsed->operations.begin(), parsed->operations.end(), sparql::MatchesOnlyDefaultGraph);
+  if (std::ranges::none_of(parsed->operations, [](const auto& operation) { return operation.where != nullptr; })) defaults = 0;
+  if (wants_graphs) graphs = parts ? GraphsOfWriteSet(write_set) : GraphsIn(*parsed);
+  return OkStatus();
+}
+
+void UpdateText::Read() {
+  if (!ReadPlainData()) status = Parse(/*in_parts=*/true);
 }
 
 }  // namespace quadraft::node

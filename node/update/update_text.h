@@ -7,12 +7,15 @@
 #define QUADRAFT_NODE_UPDATE_UPDATE_TEXT_H_
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "core/base/status.h"
-#include "core/env/time.h"
+#include "core/env/env.h"
 #include "core/proto/rpc.pb.h"
+#include "core/rdf/read_budget.h"
+#include "core/txn/write_set.h"
 #include "sparql/algebra/algebra.h"
 #include "sparql/protocol/protocol.h"
 #include "store/read/read_view.h"
@@ -24,11 +27,16 @@ bool IsData(const sparql::UpdateOperation& operation);  // INSERT DATA, DELETE D
 bool IsDataOnly(const sparql::Update& update);
 
 // The update of a request that came as a MutationRequest; its errors are those of the text.
-StatusOr<sparql::Update> ParseRequest(const proto::MutationRequest& request);
+StatusOr<sparql::Update> ParseRequest(const proto::MutationRequest& request, const rdf::InterruptCheck::Function& check_interrupted = nullptr);
 // It needs documents or answers of other servers.
 bool AsksOthers(const sparql::Update& update);
 // An answer to an update for good; other errors are about one try of it.
 bool IsOutcome(const Status& status);
+
+// Returns Aborted after the deadline, because DeadlineExceeded would say that the outcome is unknown.
+inline Status CheckReadInTime(const Clock& clock, MonotonicTime deadline) {
+  return clock.Now() < deadline ? OkStatus() : Aborted("nothing was done: the body was not read in time; raise `timeout`");
+}
 
 struct UpdateText {
   static constexpr size_t kLongBytes = 64u << 10;
@@ -39,11 +47,15 @@ struct UpdateText {
   std::shared_ptr<const store::ReadView> view;
   WallTime now;
   bool wants_graphs = false;
-  size_t memory_bytes_max = size_t{1} << 30;
+  rdf::ReadLimits limits;
 
   void Read();
   // Does all of Read for the texts that sparql/parser/plain_data.h accepts. Returns false for others.
   bool ReadPlainData();
+  // Parses the text. `in_parts` saves memory, but only if the text turns out to be plain data.
+  Status Parse(bool in_parts);
+  // Returns the effect of some operations, or nullopt if the leader has to evaluate them.
+  StatusOr<std::optional<txn::WriteSet>> Examine(sparql::Update* update);
   Status status = OkStatus();
   std::string base;       // The URL when the text needs it, which few do.
   std::vector<std::string> graphs;  // Where it is wanted: as GraphsIn has them (rights_check.h).

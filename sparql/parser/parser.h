@@ -10,10 +10,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 
 #include "core/base/status.h"
+#include "core/rdf/interrupt_check.h"
 #include "sparql/algebra/algebra.h"
 
 namespace quadraft::sparql {
@@ -28,7 +30,12 @@ struct ParseOptions {
   SparqlVersion version = SparqlVersion::k12;
   Entailment entailment = Entailment::kSimple;  // Of queries.
   // A text whose algebra needs more than this and than kAlgebraBytesMin gets ResourceExhausted.
+  // Zero says that no setting raises the limit.
   size_t memory_bytes_max = size_t{1} << 30;
+  rdf::InterruptCheck::Function check_interrupted = nullptr;
+  // While an update has only INSERT DATA and DELETE DATA, this gets them in parts of some thousand
+  // quads, which then take no memory. ParseUpdate returns what follows the last part.
+  std::function<Status(Update)> take_data = nullptr;
 };
 inline constexpr size_t kAlgebraBytesMin = 256u << 20;
 inline constexpr int kNestingMax = 500;

@@ -81,19 +81,21 @@ Status Parser::Spend(size_t bytes) {
   }
   term_bytes_left_ -= bytes;
   held_bytes_ += bytes;
+  interrupt_.Step(bytes);
   return CheckMemory();
 }
 
 Status Parser::CheckMemory() const {
   const size_t bytes_max = std::max(options_.memory_bytes_max, kAlgebraBytesMin);
-  if (held_bytes_ <= bytes_max) return OkStatus();
+  if (held_bytes_ <= bytes_max) return interrupt_.status();
   return ResourceExhausted(source_->Where(token_.begin), ": this text needs more than ", bytes_max >> 20,
-                           " MB of memory to be read; send it in parts, or raise query-memory-mb");
+                           " MB of memory to be read; send it in parts",
+                           options_.memory_bytes_max == 0 ? "" : ", or raise query-memory-mb");
 }
 
 void Parser::Advance() {
-  if (!in_data_) held_bytes_ += BytesBuiltFor(token_);
-  if (held_bytes_ > kAlgebraBytesMin && held_bytes_ > options_.memory_bytes_max) {
+  if (data_ == nullptr) held_bytes_ += BytesBuiltFor(token_);
+  if ((held_bytes_ > kAlgebraBytesMin && held_bytes_ > options_.memory_bytes_max) || !interrupt_.Step(0)) {
     token_.kind = TokenKind::kError;
     next_.reset();
   } else if (next_.has_value()) {
@@ -245,7 +247,6 @@ StatusOr<Query> Parser::ParseQueryUnit() {
 }
 
 StatusOr<Update> Parser::ParseUpdateUnit() {
-  Update update;
   QR_RETURN_IF_ERROR(ParsePrologue());
   while (token_.kind != TokenKind::kEnd) {
     ResetNames();
@@ -253,15 +254,16 @@ StatusOr<Update> Parser::ParseUpdateUnit() {
     QR_ASSIGN_OR_RETURN(UpdateOperation operation, ParseOperation());
     if (std::exchange(has_procedures_, false)) QR_RETURN_IF_ERROR(BindProcedureArguments(&operation.where));
     operation.variables = std::move(variables_);
-    update.operations.push_back(std::move(operation));
-    used_data_labels_.insert(data_labels_.begin(), data_labels_.end());
+    has_only_data_ &= operation.kind == UpdateKind::kInsertData || operation.kind == UpdateKind::kDeleteData;
+    update_.operations.push_back(std::move(operation));
+    used_data_labels_.merge(data_labels_);
     if (!AcceptPunctuation(";")) break;
     QR_RETURN_IF_ERROR(ParsePrologue());
   }
   if (token_.kind != TokenKind::kEnd) return Unexpected("';' or the end of the update");
   if (entailment_ != Entailment::kSimple) return ErrorAt(0, "found ENTAILMENT in an update, expected it in queries only");
-  update.triple_terms = triple_terms_;
-  return update;
+  update_.triple_terms = triple_terms_;
+  return std::move(update_);
 }
 
 StatusOr<Query> ParseQuery(std::string_view text, const ParseOptions& options) {

@@ -265,6 +265,8 @@ class Parser {
   Status ParseQuads(TripleContext context, std::vector<QuadTemplate>* out);  // With its braces.
   StatusOr<rdf::Term> ParseGraphOrDefault();
   StatusOr<rdf::Term> ParseGraphRef();
+  // Moves complete triples into the data block.
+  Status KeepData(std::vector<TriplePattern>* triples);
   Status ParseUsing(Dataset* dataset, bool* any);
 
   const Source* const source_;
@@ -280,10 +282,25 @@ class Parser {
   bool stored_ = false;        // What is being read goes into the store: terms that are no RDF are errors.
   bool in_service_ = false;  // The endpoint reads what is inside; a SERVICE there is its own affair.
   bool has_procedures_ = false;  // The query or the operation calls a graph service.
+  // A triple exists twice while its vector grows, and while it is evaluated.
+  static constexpr size_t kTripleBytes = 2 * sizeof(rdf::Quad);
   size_t term_bytes_left_;
   // An estimate of the algebra's size. In data, only the quads count, and elsewhere the tokens too.
   size_t held_bytes_ = 0;
-  bool in_data_ = false;
+  rdf::InterruptCheck interrupt_{options_.check_interrupted};
+  Update update_;
+  // The INSERT DATA or DELETE DATA that is being read.
+  struct DataBlock {
+    UpdateOperation* operation = nullptr;
+    size_t begin = 0;
+    rdf::Term graph;
+    // This is `held_bytes_` without the quads that were read since the last KeepData.
+    size_t held_bytes = 0;
+  };
+  DataBlock* data_ = nullptr;
+  // These describe the next part for ParseOptions::take_data.
+  bool has_only_data_ = true;
+  size_t part_quads_ = 0, part_bytes_ = 0;
 
   std::vector<std::string> variables_;
   std::map<std::string, Var> names_;  // Of the innermost SELECT.

@@ -24,7 +24,8 @@ constexpr size_t kPlainQuadsMax = 2'000'000;
 // Each method returns false to decline the whole text.
 class PlainDataReader {
  public:
-  explicit PlainDataReader(std::string_view text) : text_(text), tokens_(text, /*version12=*/true) {
+  PlainDataReader(std::string_view text, const rdf::InterruptCheck::Function& check)
+      : text_(text), tokens_(text, /*version12=*/true), interrupt_(check) {
     Advance();
   }
 
@@ -75,7 +76,8 @@ class PlainDataReader {
   }
   bool Spend(size_t bytes) {
     expanded_bytes_ += bytes;
-    return expanded_bytes_ <= kExpandedBytesMax + kExpansionMax * text_.size();
+    return expanded_bytes_ <= kExpandedBytesMax + kExpansionMax * text_.size() &&
+           interrupt_.Step(bytes);
   }
 
   bool ReadPrefix() {
@@ -104,6 +106,7 @@ class PlainDataReader {
   }
 
   bool ReadOperation() {
+    if (!Spend(0)) return false;
     inserts_ = AcceptWord("INSERT");
     if (!(inserts_ || AcceptWord("DELETE")) || !AcceptWord("DATA") || !Accept('{')) return false;
     while (true) {
@@ -224,6 +227,7 @@ class PlainDataReader {
 
   const std::string_view text_;
   Tokenizer tokens_;
+  rdf::InterruptCheck interrupt_;
   Token token_;
   absl::flat_hash_map<std::string, std::string> prefixes_;
   bool inserts_ = false;
@@ -236,8 +240,9 @@ class PlainDataReader {
 
 }  // namespace
 
-std::optional<std::string> WriteSetOfPlainData(std::string_view text) {
-  std::optional<std::string> write_set = PlainDataReader(text).Read();
+std::optional<std::string> WriteSetOfPlainData(
+    std::string_view text, const rdf::InterruptCheck::Function& check_interrupted) {
+  std::optional<std::string> write_set = PlainDataReader(text, check_interrupted).Read();
   if (write_set && !rdf::CheckUtf8(text).ok()) return std::nullopt;
   return write_set;
 }

@@ -10,12 +10,15 @@
 #include <string>
 #include <string_view>
 
+#include "core/rdf/interrupt_check.h"
+
 namespace quadraft::sparql {
 
 // Returns the same bytes as txn::EncodeWriteSet gives for the evaluated update. Returns nullopt for
 // an update without quads, and for one with blank nodes, triple terms, relative IRIs, another
-// operation or a quad that it names twice.
-std::optional<std::string> WriteSetOfPlainData(std::string_view text);
+// operation or a quad that it names twice. It also declines when it is interrupted.
+std::optional<std::string> WriteSetOfPlainData(
+    std::string_view text, const rdf::InterruptCheck::Function& check_interrupted = nullptr);
 
 }  // namespace quadraft::sparql
 

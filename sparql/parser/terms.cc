@@ -108,7 +108,10 @@ StatusOr<VarOrTerm> Parser::BlankNode(const std::string& label, size_t offset,
                        StrCat("found the blank node _:", label, ", which an earlier INSERT DATA ",
                               "used, expected another label"));
       }
-      data_labels_.insert(label);
+      if (data_labels_.insert(label).second) {
+        // The label outlives its quads.
+        for (size_t* bytes : {&held_bytes_, &data_->held_bytes}) *bytes += sizeof(rdf::Term) + label.size();
+      }
       return VarOrTerm(rdf::Term::Blank(label));
     case TripleContext::kTemplate:
       return VarOrTerm(rdf::Term::Blank(label));

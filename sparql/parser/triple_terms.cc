@@ -114,7 +114,7 @@ StatusOr<VarOrTerm> Parser::ParseReifiedTriple(TripleContext context,
   QR_RETURN_IF_ERROR(Deepen());
   QR_RETURN_IF_ERROR(ExpectPunctuation("<<"));
   const size_t at = out->size();
-  held_bytes_ += sizeof(rdf::Quad);
+  held_bytes_ += kTripleBytes;
   out->emplace_back();  // Before those of the parts, as it is written.
   TriplePattern triple;
   TermPatterns inner;
@@ -172,7 +172,7 @@ Status Parser::ParseAnnotations(const TriplePattern& triple, TripleContext conte
         reifies.terms = annotated.terms;
       }
       QR_ASSIGN_OR_RETURN(reifies.object, MakeTripleTerm(annotated, context, begin, &reifies.terms));
-      held_bytes_ += sizeof(rdf::Quad);
+      held_bytes_ += kTripleBytes;
       out->push_back(std::move(reifies));
     }
     if (named) continue;

@@ -60,9 +60,10 @@ bool Parser::AtVerb() const {
 Status Parser::ParseTriplesSameSubject(TripleContext context, std::vector<TriplePattern>* out) {
   NodeParts parts;
   QR_ASSIGN_OR_RETURN(const VarOrTerm subject, ParseGraphNode(context, out, &parts));
-  if (parts.has_triples && !AtVerb()) return OkStatus();
+  if (parts.has_triples && !AtVerb()) return IsData(context) ? KeepData(out) : OkStatus();
   const size_t first = out->size();
   QR_RETURN_IF_ERROR(ParsePropertyList(subject, context, out));
+  if (IsData(context)) return OkStatus();
   // One of the triples says what the variable is, which they share.
   TermPatterns& terms = (*out)[first].terms;
   terms.insert(terms.begin(), parts.terms.begin(), parts.terms.end());
@@ -112,7 +113,7 @@ Status Parser::ParseObjectList(const VarOrTerm& subject, TriplePattern* verb, Tr
   const size_t bytes = BytesOf(subject) + BytesOf(verb->predicate) +
                        (verb->path == nullptr ? 0 : BytesOf(*verb->path));
   do {
-    held_bytes_ += sizeof(rdf::Quad);
+    held_bytes_ += kTripleBytes;
     QR_RETURN_IF_ERROR(Spend(bytes));
     NodeParts parts;
     // The triples of a nested node come after the one that mentions it, as they are written.
@@ -127,6 +128,7 @@ Status Parser::ParseObjectList(const VarOrTerm& subject, TriplePattern* verb, Tr
     if (AtPunctuation("~") || AtPunctuation("{|")) {
       QR_RETURN_IF_ERROR(ParseAnnotations((*out)[at], context, out));
     }
+    if (IsData(context) && depth_ == 0) QR_RETURN_IF_ERROR(KeepData(out));
   } while (AcceptPunctuation(","));
   return OkStatus();
 }
@@ -191,7 +193,7 @@ StatusOr<VarOrTerm> Parser::ParseCollection(TripleContext context,
   const VarOrTerm head = FreshBlank(context);
   VarOrTerm cell = head;
   while (true) {
-    held_bytes_ += 2 * (sizeof(rdf::Quad) + kRdf.size());
+    held_bytes_ += 2 * (kTripleBytes + kRdf.size());
     NodeParts parts;
     const size_t at = out->size();
     out->push_back(MakeTriple(cell, RdfIri("first"), Var{}));

@@ -104,27 +104,45 @@ StatusOr<UpdateOperation> Parser::ParseOperation() {
 StatusOr<UpdateOperation> Parser::ParseData(UpdateKind kind, TripleContext context) {
   UpdateOperation operation;
   operation.kind = kind;
-  const size_t begin = token_.begin;
+  DataBlock block{&operation, token_.begin, rdf::Term::DefaultGraph()};
   Advance();
   QR_RETURN_IF_ERROR(ExpectWord("DATA"));
-  std::vector<QuadTemplate> quads;
-  in_data_ = true;
-  QR_RETURN_IF_ERROR(ParseQuads(context, &quads));
-  in_data_ = false;
-  operation.quads.reserve(quads.size());
-  for (QuadTemplate& quad : quads) {
+  block.held_bytes = held_bytes_;
+  data_ = &block;
+  const Status read = ParseQuads(context, nullptr);
+  data_ = nullptr;
+  QR_RETURN_IF_ERROR(read);
+  return operation;
+}
+
+Status Parser::KeepData(std::vector<TriplePattern>* triples) {
+  constexpr size_t kPartQuads = 4096, kPartBytes = 8u << 20;
+  QR_RETURN_IF_ERROR(Spend(data_->graph.value.size() * triples->size()));
+  part_bytes_ += held_bytes_ - data_->held_bytes;
+  std::vector<rdf::Quad>& quads = data_->operation->quads;
+  for (TriplePattern& triple : *triples) {
     // The context let no variables through.
-    operation.quads.push_back({std::get<rdf::Term>(std::move(quad.subject)),
-                               std::get<rdf::Term>(std::move(quad.predicate)),
-                               std::get<rdf::Term>(std::move(quad.object)),
-                               std::get<rdf::Term>(std::move(quad.graph))});
-    const rdf::Term& subject = operation.quads.back().subject;
+    quads.push_back({std::get<rdf::Term>(std::move(triple.subject)),
+                     std::get<rdf::Term>(std::move(triple.predicate)),
+                     std::get<rdf::Term>(std::move(triple.object)), data_->graph});
+    const rdf::Term& subject = quads.back().subject;
     if (!subject.is_iri() && !subject.is_blank()) {
       const std::string found = subject.is_triple() ? "a triple term" : StrCat("the literal \"", subject.value, "\"");
-      return ErrorAt(begin, StrCat("found ", found, " as a subject in data, expected an IRI or a blank node"));
+      return ErrorAt(data_->begin, StrCat("found ", found, " as a subject in data, expected an IRI or a blank node"));
     }
+    const bool is_full = ++part_quads_ >= kPartQuads || part_bytes_ >= kPartBytes;
+    if (!is_full || !has_only_data_ || options_.take_data == nullptr) continue;
+    UpdateOperation& last = update_.operations.emplace_back();
+    last.kind = data_->operation->kind;
+    last.quads = std::exchange(quads, {});
+    update_.triple_terms = triple_terms_;
+    QR_RETURN_IF_ERROR(options_.take_data(std::exchange(update_, {})));
+    part_quads_ = 0;
+    held_bytes_ -= std::exchange(part_bytes_, 0);
   }
-  return operation;
+  triples->clear();
+  data_->held_bytes = held_bytes_;
+  return OkStatus();
 }
 
 StatusOr<UpdateOperation> Parser::ParseDeleteWhere() {
@@ -187,6 +205,7 @@ Status Parser::ParseUsing(Dataset* dataset, bool* any) {
   return OkStatus();
 }
 
+// KeepData takes the triples of a data block, which therefore needs no `out`.
 Status Parser::ParseQuads(TripleContext context, std::vector<QuadTemplate>* out) {
   QR_RETURN_IF_ERROR(ExpectPunctuation("{"));
   stored_ = context == TripleContext::kData || context == TripleContext::kTemplate;
@@ -210,12 +229,14 @@ Status Parser::ParseQuads(TripleContext context, std::vector<QuadTemplate>* out)
     const bool is_data = context == TripleContext::kData || context == TripleContext::kGroundData;
     if (is_data && !AtIri()) return Unexpected("an IRI after GRAPH: data holds no variables");
     QR_ASSIGN_OR_RETURN(const VarOrTerm graph, ParseVarOrIri());
+    if (is_data) data_->graph = std::get<rdf::Term>(graph);
     QR_RETURN_IF_ERROR(ExpectPunctuation("{"));
     QR_RETURN_IF_ERROR(ParseTriplesTemplate(context, &triples));
     if (!AcceptPunctuation("}")) return Unexpected("'}', '.' or a triple");
     const auto* iri = std::get_if<rdf::Term>(&graph);
     QR_RETURN_IF_ERROR(Spend(iri == nullptr ? 0 : iri->value.size() * triples.size()));
     append(std::move(triples), graph);
+    if (is_data) data_->graph = rdf::Term::DefaultGraph();
     AcceptPunctuation(".");
     after_triples = false;
   }

@@ -10,6 +10,7 @@
 #include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/rdf/internal_graph.h"
+#include "core/rdf/interrupt_check.h"
 #include "sparql/engine.h"
 #include "sparql/entailment/inferred_view.h"
 #include "sparql/exec/fetching_view.h"
@@ -127,6 +128,7 @@ class Evaluation {
 
   Status InsertData(const UpdateOperation& operation) {
     for (const rdf::Quad& quad : operation.quads) {
+      if (!interrupt_.Step(0)) return interrupt_.status();
       QR_RETURN_IF_ERROR(writes_.Insert(
           {Renamed(quad.subject), quad.predicate, Renamed(quad.object), Renamed(quad.graph)}));
     }
@@ -134,7 +136,10 @@ class Evaluation {
   }
 
   Status DeleteData(const UpdateOperation& operation) {
-    for (const rdf::Quad& quad : operation.quads) QR_RETURN_IF_ERROR(writes_.Delete(quad));
+    for (const rdf::Quad& quad : operation.quads) {
+      if (!interrupt_.Step(0)) return interrupt_.status();
+      QR_RETURN_IF_ERROR(writes_.Delete(quad));
+    }
     return OkStatus();
   }
 
@@ -160,6 +165,7 @@ class Evaluation {
       QR_ASSIGN_OR_RETURN(const size_t rows, solutions->Next(&batch));
       if (rows == 0) break;
       for (size_t row = 0; row < rows; ++row) {
+        if (!interrupt_.Step(sizeof(rdf::Quad) * (operation.deletes.size() + operation.inserts.size()))) return interrupt_.status();
         solution.MoveTo(row);
         QR_RETURN_IF_ERROR(deletes.Instantiate(solution, [&](rdf::Quad quad) {
           return DeleteInstance(std::move(quad), *view, &reads_, &writes_);
@@ -306,6 +312,7 @@ class Evaluation {
   OverlayTerms terms_;
   const std::string blank_prefix_;
   const QueryLimits limits_;
+  rdf::InterruptCheck interrupt_{[this] { return CheckInterrupted(); }};
   NetWrites writes_;
   ReadPatterns reads_;
   std::shared_ptr<OverlayView> overlay_;

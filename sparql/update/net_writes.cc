@@ -1,5 +1,6 @@
 #include "sparql/update/net_writes.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "sparql/own_limit.h"
@@ -48,6 +49,9 @@ std::vector<const NetWrites::Entry*> NetWrites::TakeChanged() {
 
 txn::WriteSet NetWrites::Take() {
   txn::WriteSet writes;
+  const auto inserts = static_cast<size_t>(std::ranges::count(entries_, true, &Entry::inserted));
+  writes.inserts.reserve(inserts);
+  writes.deletes.reserve(entries_.size() - inserts);
   for (Entry& entry : entries_) {
     (entry.inserted ? writes.inserts : writes.deletes).push_back(std::move(entry.quad));
   }

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Sends expanding, deep and repetitive bodies to every operation of /openapi.json that takes one.
 
-    bodies_test.py QUADRAFT [--bytes N] [--late SECONDS] [--only TEXT] [--every N] [--ordinary] [FLAG OF THE NODE...]
+    bodies_test.py QUADRAFT [--bytes N] [--timeout SECONDS] [--late SECONDS] [--only TEXT] [--every N] [--ordinary] [FLAG OF THE NODE...]
 
 The node may occupy 2 GB, as in a container of that size. It must answer every request without an
 internal error, and /livez after each. With --late, which needs an idle machine, an answer may come
@@ -10,7 +10,6 @@ only so long after its deadline. With --ordinary, the node must instead store or
 
 import argparse
 import contextlib
-import functools
 import http.client
 import itertools
 import json
@@ -27,7 +26,7 @@ from real_cluster import HOST, UPDATE_HEADERS, Cluster, require, run_checks, say
 RESIDENT_CAP = 2 << 30
 # This limit protects the machine. It also counts the freed pages of every arena of the allocator.
 MAPPED_CAP = 6 << 30
-TIMEOUT_SECONDS = 1
+COUNTS_MAX = 12
 LONG = "urn:" + "x" * 100_000 + "/"
 RDF = 'xmlns:r="http://www.w3.org/1999/02/22-rdf-syntax-ns#"'
 
@@ -72,7 +71,12 @@ def queries(size):
 
 
 def updates(size):
-    return in_frame("INSERT DATA { %s }", size) | {"operations": repeat("CLEAR ALL;", size)}
+    return in_frame("INSERT DATA { %s }", size) | {
+        "operations": repeat("CLEAR ALL;", size),
+        "data operations": repeat("INSERT DATA{_:# a []};", size),
+        "data after a clear": "CLEAR ALL; INSERT DATA { <a:> a " + repeat("[],", size) + "1 }",
+        "template": "INSERT { <a:> a " + repeat("[],", size) + "1 } WHERE {}",
+    }
 
 
 def xml(size):
@@ -122,7 +126,7 @@ def bodies_of(media_type, size):
     return makers.get(media_type, lambda size: {"lines": repeat("_:a <a:> _:a .\n", size), "empty lines": repeat("\n", size)})(size)
 
 
-def operations_of(api):
+def operations_of(api, timeout):
     """Yields the media type, the method and the target of each way to send a body."""
     def resolved(part, kind):
         return api["components"][kind][part["$ref"].rsplit("/", 1)[1]] if "$ref" in part else part
@@ -134,7 +138,7 @@ def operations_of(api):
             names = [resolved(one, "parameters")["name"] for one in operation.get("parameters", [])]
             query = ["default"] if "default" in names and method != "patch" else []
             if "timeout" in names:
-                query.append(f"timeout={TIMEOUT_SECONDS * (1 if path.startswith('/repositories') else 1000)}")
+                query.append(f"timeout={timeout * (1 if path.startswith('/repositories') else 1000)}")
             for media_type in resolved(operation["requestBody"], "requestBodies")["content"]:
                 yield media_type, method.upper(), re.sub(r"\{\w+\}", "ds", path) + "?" + "&".join(query)
 
@@ -150,7 +154,7 @@ def send(cluster, method, target, media_type, body):
 
 def start(stack, options, flags):
     cluster = Cluster(stack, options.program, 1)
-    cluster.found(1, "--query-memory-mb", "128", "--queries-memory-mb", "256", *flags)
+    cluster.found(1, *flags)
     resource.prlimit(cluster.processes[1].pid, resource.RLIMIT_DATA, (MAPPED_CAP, MAPPED_CAP))
     return cluster
 
@@ -168,15 +172,23 @@ def check_ordinary_bodies(stack, options, flags):
     prefix = "PREFIX e: <http://example.org/university/department/>\n"
     students = (options.bytes - len(prefix + "INSERT DATA {}")) // len(student.format(0, 0))
     data = "".join(student.format(i, i % 999) for i in range(students))
-    for target, media_type, frame in (("/store?default", "text/turtle", "%s"), ("/update", "application/sparql-update", "INSERT DATA {%s}")):
+    for dataset, target, media_type, body in (
+        ("ds", "/store?default", "text/turtle", data),
+        ("ds", "/update", "application/sparql-update", "INSERT DATA {%s}" % data),
+        ("books", "/books/update", "application/sparql-update", "INSERT DATA {%s}" % data.replace("e:student", "_:student")),
+    ):
         cluster = Cluster(stack, options.program, 1)
         cluster.found(1, *flags)
-        status, text = send(cluster, "POST", target, media_type, prefix + frame % data)
+        if dataset != "ds":
+            cluster.text(1, "POST", f"/$/datasets?dbName={dataset}")
+        status, text = send(cluster, "POST", target, media_type, prefix + body)
         require(status < 300, f"{status}: {text}")
         # A read gets 503 if applying the commit and splitting its shard outlast its barrier.
-        count = cluster.wait_for("the triples can be counted", functools.partial(cluster.text, 1, "GET", "/repositories/ds/size"))
+        answers = (send(cluster, "GET", f"/repositories/{dataset}/size", "text/plain", "") for _ in range(COUNTS_MAX))
+        status, count = next((answer for answer in answers if answer[0] != 503), (503, b""))
+        require(status == 200, f"the triples cannot be counted: {status} {count}")
         require(int(count) == 4 * students, f"the node has {count} of {4 * students} triples")
-        say(f"{len(data)} bytes of {media_type} have taken {check_memory(cluster) >> 20} MB: ok")
+        say(f"{len(data)} bytes of {media_type} in {dataset} have taken {check_memory(cluster) >> 20} MB: ok")
         cluster.kill(1)
 
 
@@ -184,6 +196,7 @@ def main():
     parser = argparse.ArgumentParser(allow_abbrev=False)
     parser.add_argument("program")
     parser.add_argument("--bytes", type=int, default=250_000)
+    parser.add_argument("--timeout", type=int, default=1)
     parser.add_argument("--late", type=float)
     parser.add_argument("--only", default="", help="a regular expression for the cases to send")
     parser.add_argument("--every", type=int, default=1, help="sends only every Nth case")
@@ -195,7 +208,7 @@ def main():
             check_ordinary_bodies(stack, options, flags)
             return
         cluster = start(stack, options, flags)
-        operations = sorted(operations_of(json.loads(cluster.text(1, "GET", "/openapi.json"))))
+        operations = sorted(operations_of(json.loads(cluster.text(1, "GET", "/openapi.json")), options.timeout))
         for media_type, group in itertools.groupby(operations, lambda one: one[0]):
             for (_, method, target), (name, body) in itertools.product(group, bodies_of(media_type, options.bytes).items()):
                 case = f"{method} {target} {media_type} ({name})"
@@ -207,7 +220,7 @@ def main():
                 began = time.monotonic()
                 try:
                     status, text = send(cluster, method, target, media_type, body)
-                    late = time.monotonic() - began - TIMEOUT_SECONDS
+                    late = time.monotonic() - began - options.timeout
                     cluster.text(1, "GET", "/livez")
                     check_memory(cluster)
                     if status < 300 or status == 504:

@@ -80,6 +80,7 @@ ContextPtr ContextProcessor::Initial() const {
 }
 
 Status ContextProcessor::Charge(size_t terms) {
+  if (!interrupt_.Step(terms * kContextBytesPerTerm)) return interrupt_.status();
   terms_ += terms;
   if (terms_ <= kContextTermsMax) return OkStatus();
   return ResourceExhausted("the document's contexts define more than ", kContextTermsMax,

@@ -103,6 +103,7 @@ class ContextProcessor {
   // use the same ones over and over.
   StatusOr<ContextPtr> ProcessScoped(const ContextPtr& active, const TermDefinition& definition,
                                      Scope scope);
+  InterruptCheck& interrupt() { return interrupt_; }
 
  private:
   struct Building;  // One local context on its way.
@@ -150,6 +151,7 @@ class ContextProcessor {
     bool override_protected, propagate;
   };
   std::deque<Remembered> remembered_;
+  InterruptCheck interrupt_;
 };
 
 }  // namespace quadraft::rdf::jsonld

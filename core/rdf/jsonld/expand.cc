@@ -57,6 +57,7 @@ StatusOr<Json> Expander::Run(const Json& document) {
 }
 
 Status Expander::Charge(size_t bytes) {
+  if (!contexts_.interrupt().Step(bytes)) return contexts_.interrupt().status();
   bytes_ += bytes;
   if (bytes_ <= kExpandedBytesMax) return OkStatus();
   return ResourceExhausted("the document's terms and IRIs amount to more than ",

@@ -24,8 +24,11 @@ StatusOr<Json> Expand(const Json& document, const std::string& base, const Conte
 // Internal from here: one expansion under way.
 class Expander {
  public:
-  Expander(const std::string& base, const ContextSource* contexts)
-      : base_(base), contexts_(contexts, base) {}
+  Expander(const std::string& base, const ContextSource* contexts,
+           InterruptCheck::Function check = nullptr)
+      : base_(base), contexts_(contexts, base) {
+    contexts_.interrupt() = InterruptCheck(std::move(check));
+  }
   StatusOr<Json> Run(const Json& document);
   // After Run: whether it dropped keys or bare values and found no property, as in plain JSON.
   bool found_only_plain_json() const { return dropped_ && !has_property_; }

@@ -13,7 +13,8 @@ namespace {
 // Builds the value from the parser's events. Each returns whether to go on.
 class Builder : public nlohmann::json_sax<Json> {
  public:
-  explicit Builder(std::string_view text) : text_(text) {}
+  Builder(std::string_view text, InterruptCheck::Function check)
+      : text_(text), interrupt_(std::move(check)) {}
 
   bool null() override { return Put(nullptr) != nullptr; }
   bool boolean(bool value) override { return Put(value) != nullptr; }
@@ -53,6 +54,10 @@ class Builder : public nlohmann::json_sax<Json> {
                                   " JSON values: send the document in parts, or as N-Quads");
       return nullptr;
     }
+    if (!interrupt_.Step(0)) {
+      status_ = interrupt_.status();
+      return nullptr;
+    }
     if (open_.empty()) {
       root_ = std::move(value);
       return &root_;
@@ -80,6 +85,7 @@ class Builder : public nlohmann::json_sax<Json> {
   }
 
   const std::string_view text_;
+  InterruptCheck interrupt_;
   Json root_;
   std::vector<Json*>
       open_;              // Nothing is added beside one while it is open, so it stays where it is.
@@ -131,10 +137,12 @@ void AppendCanonical(std::string* out, const Json& json) {
 
 }  // namespace
 
-StatusOr<Json> ParseJson(std::string_view text) {
+StatusOr<Json> ParseJson(std::string_view text) { return ParseJson(text, nullptr); }
+
+StatusOr<Json> ParseJson(std::string_view text, InterruptCheck::Function check_interrupted) {
   text = WithoutByteOrderMark(text);
   QR_RETURN_IF_ERROR(CheckUtf8(text));
-  Builder builder(text);
+  Builder builder(text, std::move(check_interrupted));
   if (!Json::sax_parse(text.begin(), text.end(), &builder)) {
     return builder.status().ok() ? InvalidArgument("not JSON") : builder.status();
   }

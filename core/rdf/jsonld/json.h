@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "core/base/status.h"
+#include "core/rdf/interrupt_check.h"
 
 namespace quadraft::rdf::jsonld {
 
@@ -24,6 +25,7 @@ inline constexpr size_t kJsonValuesMax =
 // that an object has twice, which JSON-LD forbids (JSON-LD 1.1, section 9). ResourceExhausted
 // beyond the limits above.
 StatusOr<Json> ParseJson(std::string_view text);
+StatusOr<Json> ParseJson(std::string_view text, InterruptCheck::Function check_interrupted);
 
 std::string CanonicalJson(const Json& json);
 void AppendJsonString(std::string* out,

@@ -39,10 +39,10 @@ std::string JsonLdReader::DescribeLosses() const {
 }
 
 Status JsonLdReader::Read() {
-  QR_ASSIGN_OR_RETURN(const Json document, ParseJson(text_));
+  QR_ASSIGN_OR_RETURN(const Json document, ParseJson(text_, options_.check_interrupted));
   text_ = {};
   try {
-    Expander expander(options_.base, options_.contexts);
+    Expander expander(options_.base, options_.contexts, options_.check_interrupted);
     QR_ASSIGN_OR_RETURN(const Json expanded, expander.Run(document));
     is_plain_json_ = expander.found_only_plain_json();
     QuadMaker maker(options_, &handler_);
