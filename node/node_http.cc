@@ -1,6 +1,7 @@
 // The part of Node that wires its HTTP handlers and its monitoring.
 #include <memory>
 
+#include "node/backup/increments.h"
 #include "node/base/detours.h"
 #include "node/cluster/members.h"
 #include "node/cluster/strict_profile.h"
@@ -10,6 +11,7 @@
 #include "node/monitor/cluster_view.h"
 #include "node/monitor/monitoring.h"
 #include "node/node.h"
+#include "node/privacy/record_versions.h"
 #include "node/update/dot_writes.h"
 
 namespace quadraft::node {
@@ -84,7 +86,15 @@ void Node::MakeRoutes() {
   MakeOperations();
   MakeDatasets(MakeIndexes());
   MakeMerges();
-  if (!storage_->is_witness()) ConfigureStates();
+  if (!storage_->is_witness()) {
+    const auto increments =
+        std::make_shared<Increments>(Increments::Parts{*ranges_, *oracle_, *holds_});
+    backups_->Use(increments);
+    // This comes last, because the other services change records before an erasure.
+    AddService<RecordVersions>(
+        RecordVersions::Parts{env_, *shards_, *metadata_, *oracle_, *backups_, *increments});
+    ConfigureStates();
+  }
   routes_ = std::make_unique<Routes>(Routes::Parts{
       .env = env_,
       .tasks = tasks_,

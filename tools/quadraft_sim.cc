@@ -319,7 +319,7 @@ int SwarmCommand(const Flags& flags) {
                              .judge = flags.check_traces ? RunWithBothChecks : RunScenario};
   everything::PairTally pairs;
   const SwarmResult total = RunSwarm(options, [&](const SeedResult& result) {
-    pairs.Add(result.report.operations);
+    if (flags.run.scenario != "datasets") pairs.Add(result.report.operations);
     if (result.report.violation.empty()) return;
     const RunOptions run = ForSeed(flags.run, result.seed);
     std::cout << "seed=" << result.seed << ' ';

@@ -76,6 +76,8 @@ class Backups {
   void Use(RangeService& ranges) { ranges_ = &ranges; }
   // Without this call the node sends no increments.
   void Use(std::shared_ptr<Increments> increments) { increments_ = std::move(increments); }
+  // Returns Unimplemented unless the cluster is stamped and its upgrade is finalized.
+  Status CheckHasIncrements() const;
   // Returns the lowest timestamp whose versions this node's replicas must keep for backups.
   std::optional<Timestamp> HeldFrom() const;
 
@@ -123,8 +125,6 @@ class Backups {
   class Place;
   using Source = std::shared_ptr<BackupSource>;
   Status CheckRoom() const;
-  // Returns Unimplemented unless the cluster is stamped and its upgrade is finalized.
-  Status CheckHasIncrements() const;
   // Begins the response with the records `head`, and sends the chunks of `source`. Returns its
   // error, or Cancelled if the client has gone. The caller ends the response.
   Task<Status> SendChunks(std::string head, Source source, bool compresses, Place& place,

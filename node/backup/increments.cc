@@ -125,13 +125,20 @@ Task<StatusOr<store::BackupTime>> Increments::CloseTimestamp(MonotonicTime deadl
   }
 }
 
-Task<StatusOr<store::SideTables>> Increments::PortableTables() {
+Task<StatusOr<store::SideTables>> Increments::PortableTables(Timestamp since) {
   QR_CO_RETURN_IF_ERROR(co_await shards_.system().Freshen(env_.clock().Now() + kShardTimeout));
   store::SideTables tables = shards_.system().state().tables().OwnedBy(store::TableOwner::kGroup);
   txn::RecordTable& records = tables.records();
   QR_CO_RETURN_IF_ERROR(CheckNotRestoring(records));
-  if (const auto removals = RemovalsOfUnportable(records); !removals.empty())
-    QR_CO_RETURN_IF_ERROR(records.Apply(removals));
+  std::vector<txn::RecordChange> changes = RemovalsOfUnportable(records);
+  std::erase_if(changes, [since](const txn::RecordChange& removal) {
+    return since != Timestamp() && removal.name.starts_with(kRecordVersions) &&
+           removal.name >= RecordVersionName(since, "");
+  });
+  // This tells a restore that every later change of the records leaves a version or a gap.
+  if (shards_.system().formats() >= kFormatsWithRecordVersions)
+    changes.push_back({RecordVersionName(Timestamp(), ""), ""});
+  if (!changes.empty()) QR_CO_RETURN_IF_ERROR(records.Apply(changes));
   co_return tables;
 }
 
@@ -139,7 +146,7 @@ Task<StatusOr<Increments::Stream>> Increments::Open(Request request) {
   QR_CO_ASSIGN_OR_RETURN(const store::BackupTime time,
                          co_await CloseTimestamp(env_.clock().Now() + kShardTimeout));
   const Timestamp now(time.index.value());
-  QR_CO_ASSIGN_OR_RETURN(const store::SideTables tables, co_await PortableTables());
+  QR_CO_ASSIGN_OR_RETURN(const store::SideTables tables, co_await PortableTables(request.since));
   // Closing a timestamp that the oracle has not given yet would hide later writes from reads.
   if (request.until > now)
     co_return InvalidArgument("until: the cluster has not reached timestamp ", request.until);

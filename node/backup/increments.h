@@ -71,7 +71,7 @@ class Increments {
  private:
   class Reader;
 
-  Task<StatusOr<store::SideTables>> PortableTables();
+  Task<StatusOr<store::SideTables>> PortableTables(Timestamp since);
 
   Env& env_;
   Shards& shards_;

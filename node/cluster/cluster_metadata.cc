@@ -13,8 +13,8 @@ namespace {
 // Updates wait for a change that may affect rights, and these records never do.
 bool MayChangeRights(const txn::RecordChange& change) {
   constexpr std::string_view kHarmless[] = {
-      "audit/",        "alert/",       "backup/hold/",           "feed/",      "history/",
-      "saga/trigger/", kPrefixRecords, placement::kRecordPrefix, kIndexRecords};
+      "audit/",        "alert/",       "backup/hold/",           "feed/",       "history/",
+      "saga/trigger/", kPrefixRecords, placement::kRecordPrefix, kIndexRecords, "record-version/"};
   return std::ranges::none_of(
       kHarmless, [&](std::string_view prefix) { return change.name.starts_with(prefix); });
 }
@@ -94,13 +94,14 @@ Task<Status> ClusterMetadata::Propose(std::string payload, MonotonicTime deadlin
   auto changes = txn::DecodeRecordChanges(payload);
   if (!changes.ok()) co_return changes.status();
   QR_CO_RETURN_IF_ERROR(co_await shard_.WaitUntilReady(deadline));
+  if (amend_ != nullptr) QR_CO_RETURN_IF_ERROR(co_await amend_(&*changes, deadline));
   // A repeated finalization must not replace the cluster's id, which nodes may have adopted.
   const auto sets_id = [](const auto& change) { return change.name == kClusterRecord; };
   if (std::ranges::any_of(*changes, sets_id)) {
     QR_CO_RETURN_IF_ERROR(co_await shard_.WaitForRecords(deadline));
     if (shard_.state().records().Find(kClusterRecord) != nullptr) std::erase_if(*changes, sets_id);
-    payload = txn::EncodeRecordChanges(*changes);
   }
+  payload = txn::EncodeRecordChanges(*changes);
   QR_CO_RETURN_IF_ERROR(MayWrite(*changes));
   const bool of_rights = std::ranges::any_of(*changes, MayChangeRights);
   std::optional<Shard::RecordChange> under_way;

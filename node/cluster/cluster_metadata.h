@@ -5,7 +5,9 @@
 #ifndef QUADRAFT_NODE_CLUSTER_CLUSTER_METADATA_H_
 #define QUADRAFT_NODE_CLUSTER_CLUSTER_METADATA_H_
 
+#include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/base/task.h"
@@ -54,6 +56,10 @@ class ClusterMetadata {
     return Propose(txn::EncodeRecordChanges(changes), deadline);
   }
 
+  // The leader calls `amend` just before it logs changes. It may add further ones.
+  using Amend = std::function<Task<Status>(std::vector<txn::RecordChange>*, MonotonicTime)>;
+  void AmendWith(Amend amend) { amend_ = std::move(amend); }
+
  private:
   // Makes a change that another node has forwarded.
   Task<Status> Serve(std::string payload, MonotonicTime deadline);
@@ -68,6 +74,7 @@ class ClusterMetadata {
   TaskScope& tasks_;
   LeaderCalls calls_;
   MetadataBatch audit_heads_;
+  Amend amend_;
 };
 
 }  // namespace quadraft::node

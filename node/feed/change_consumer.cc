@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/rdf/patch.h"
 #include "node/auth/readable_graphs.h"
@@ -88,6 +89,7 @@ const rdf::Quad* ChangeConsumer::Wanted(const rdf::Quad& stored, rdf::Quad* rena
 
 StatusOr<bool> ChangeConsumer::Give(Timestamp at, Timestamp known, std::string_view row) {
   if (open_change_ != at) {
+    QR_CHECK(open_change_ < at) << "a feed would send its changes out of order";
     FinishChange();
     if (!BeginChange(at, known)) return false;
     open_change_ = at;

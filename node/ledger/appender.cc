@@ -4,6 +4,7 @@
 #include <memory>
 #include <set>
 
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "node/cluster/live_settings.h"
 
@@ -187,6 +188,9 @@ Task<Status> LedgerAppender::DropLogged(std::vector<Toggle>* toggles) {
 
 Task<Status> LedgerAppender::Commit(LedgerStep step) {
   const uint64_t before = step.head.epoch == view_.head.epoch ? view_.head.leaves.size() : 0;
+  QR_CHECK(step.head.leaves.size() >= before) << "a ledger would lose leaves";
+  QR_CHECK(step.head.epoch != view_.head.epoch || step.head.cursor >= view_.head.cursor)
+      << "a ledger's cursor would go back";
   QR_CO_RETURN_IF_ERROR(co_await store_.Commit(&view_, std::move(step), options_.urgent));
   counts_.leaves += view_.head.leaves.size() - before;
   position_ = std::max(position_, view_.head.cursor);

@@ -189,7 +189,12 @@ Task<StatusOr<LedgerView>> LedgerStore::AwaitLeaves(std::string name,
           *value = StrCat(view.epoch, " ", view.at);
           return OkStatus();
         };
-        has_asked = (co_await ChangeRecord(std::string(kLedgerRenewalRecord), std::move(ask))).ok();
+        const Status asked =
+            co_await ChangeRecord(std::string(kLedgerRenewalRecord), std::move(ask));
+        has_asked = asked.ok();
+        if (!has_asked && Now() >= deadline)
+          parts_.env.Log(LogLevel::kWarning,
+                         StrCat("no ledger can be asked to catch up: ", Message(asked)));
       }
     }
     if (*covered || view.dropped() || Now() >= deadline) co_return view;

@@ -1,11 +1,13 @@
 #include "node/privacy/moment_records.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/rdf/internal_graph.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/cluster/dataset_records.h"
 #include "node/ledger/records.h"
+#include "node/privacy/record_versions.h"
 #include "node/privacy/stored_forms.h"
 #include "node/txn/schema_guard.h"
 
@@ -75,6 +77,10 @@ void MomentRecords::ChooseDatasets(const txn::RecordTable& earlier, const txn::R
 
 std::vector<txn::RecordChange> MomentRecords::Choose(const txn::RecordTable& earlier,
                                                      const txn::RecordTable& later) {
+  if (auto changes = ChangesUpTo(at_, earlier, later)) {
+    exact_ = true;
+    return *std::move(changes);
+  }
   ChooseDatasets(earlier, later);
   for (const auto& [name, value] : later.records()) {
     const std::string* const old = earlier.Find(name);

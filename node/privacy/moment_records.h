@@ -1,9 +1,10 @@
 // Gives a restored moment the records that its quads need: those of datasets, shapes, ledgers,
 // mergeable graphs, erasures and expiry rules.
 //
-// Such a record is written before the first of its quads. So if a quad exists at the moment, its
-// record did too, even if only the next increment has it. Nothing tells when a record without quads
-// came or went, so the moment then has the earlier state, and the operator gets a warning.
+// The next increment usually has their versions (record_versions.h). In a gap of those, or in an
+// older backup, the quads decide: a record is written before the first of its quads, so it existed
+// if one of them does. Nothing then tells when a record without quads came or went, so the moment
+// has the earlier state, and the operator gets a warning.
 #ifndef QUADRAFT_NODE_PRIVACY_MOMENT_RECORDS_H_
 #define QUADRAFT_NODE_PRIVACY_MOMENT_RECORDS_H_
 
@@ -19,10 +20,14 @@ namespace quadraft::node {
 
 class MomentRecords : public store::ChainReader::RecordChooser {
  public:
+  explicit MomentRecords(Timestamp at) : at_(at) {}
+
   void NoteQuad(const std::array<std::string_view, 4>& terms) override;
   std::vector<txn::RecordChange> Choose(const txn::RecordTable& earlier,
                                         const txn::RecordTable& later) override;
 
+  // Returns true if Choose has found the versions of the moment.
+  bool exact() const { return exact_; }
   // After Choose, this names each dataset, ledger or graph that may differ from that of the moment.
   const std::set<std::string>& uncertain() const { return uncertain_; }
 
@@ -31,6 +36,8 @@ class MomentRecords : public store::ChainReader::RecordChooser {
   bool IsNeeded(std::string_view name, std::string_view value) const;
   void ChooseDatasets(const txn::RecordTable& earlier, const txn::RecordTable& later);
 
+  const Timestamp at_;
+  bool exact_ = false;
   // The ids of the datasets that have quads.
   std::set<std::string, std::less<>> datasets_;
   // The terms of internal quads that say which feature, ledger or mergeable graph they belong to.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "node/cluster/live_settings.h"
 #include "node/saga/fields.h"
@@ -139,6 +140,7 @@ Task<Status> Trigger::CatchUp(bool renew) {
   next.gap = next.gap && !next.scan;
   next.scan = false;
   next.hold = std::max(next.hold, until);
+  QR_CHECK(next.hold <= position_.at) << "a trigger would give up versions that it has not read";
   next.renewed = context_.WallNow();
   co_return co_await catalog_.WriteTrigger(std::move(next));
 }
@@ -266,6 +268,7 @@ Task<Status> Trigger::Start(const Window& window, bool advances) {
 }
 
 Task<Status> Trigger::CommitWithCursor(txn::WriteSet starts, Position cursor, bool dropped) {
+  QR_CHECK(position_ <= cursor) << "a trigger's cursor would go back";
   FieldWriter out;
   out.Text(record_.nonce);
   out.Number(cursor_revision_ + 1);

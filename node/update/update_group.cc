@@ -3,6 +3,7 @@
 #include <map>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "node/auth/access.h"
 #include "node/auth/readable_graphs.h"
@@ -112,7 +113,13 @@ StatusOr<UpdateGroup> EvaluateGroup(const Evaluated& first, const std::vector<Gr
     if (undoing == Undoing::kEndsGroup && !AddUnlessUndoing(one->effect.writes, &written)) break;
     QR_RETURN_IF_ERROR(group.Add(*one));
   }
-  return group.Take();
+  UpdateGroup taken = group.Take();
+  size_t changes = 0;
+  for (const auto& counts : taken.counts) changes += counts.inserted + counts.deleted;
+  QR_CHECK(undoing != Undoing::kEndsGroup || changes <= written.size() ||
+           QR_MUTANT("group-hides-change"))
+      << "a shared commit would hide a change from those who follow it";
+  return taken;
 }
 
 }  // namespace quadraft::node

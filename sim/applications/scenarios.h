@@ -14,6 +14,7 @@ std::vector<ScenarioRow> FeedScenarios();
 std::vector<ScenarioRow> SagaScenarios();
 std::vector<ScenarioRow> BatchScenarios();
 std::vector<ScenarioRow> ShapesScenarios();
+// This is a subset of `everything`, whose folder defines it.
 std::vector<ScenarioRow> DatasetsScenarios();
 
 }  // namespace quadraft::sim

@@ -58,7 +58,9 @@ void History::Do(const txn::WriteSet& writes, Entry* done) {
 }
 
 Status History::Tell(LogIndex index, const Entry& entry) const {
-  if (watcher_ != nullptr) watcher_(index);
+  for (const auto& watcher : watchers_) {
+    if (watcher != nullptr) watcher(index);
+  }
   if (entry.marks.empty()) return OkStatus();
   for (const Listener& listener : listeners_) QR_RETURN_IF_ERROR(listener(index, entry));
   return OkStatus();

@@ -58,7 +58,7 @@ class History {
   using Listener = std::function<Status(LogIndex index, const Entry& entry)>;
   void Listen(Listener listener) { listeners_.push_back(std::move(listener)); }
   // `watcher` is called for every version as it is committed, also for those without marks.
-  void Watch(std::function<void(LogIndex)> watcher) { watcher_ = std::move(watcher); }
+  void Watch(std::function<void(LogIndex)> watcher) { watchers_.push_back(std::move(watcher)); }
   // Makes this history, which is still empty, that of a new cluster that begins with `data`, which
   // may have internal quads. It takes over the listeners of the old cluster's history.
   void Succeed(const History& old, oracle::Dataset data);
@@ -74,7 +74,7 @@ class History {
  private:
   oracle::Dataset data_, internal_;
   std::vector<Listener> listeners_;
-  std::function<void(LogIndex)> watcher_;
+  std::vector<std::function<void(LogIndex)>> watchers_;
 };
 
 }  // namespace quadraft::sim

@@ -10,6 +10,7 @@
 #include "node/privacy/moment_records.h"
 #include "sim/checkers/shard_history.h"
 #include "sim/world/scratch_env.h"
+#include "store/backup/place_testing.h"
 
 namespace quadraft::sim {
 namespace {
@@ -110,6 +111,26 @@ class IncrementChecker::Client : public Program {
     return options;
   }
 
+  // Another command reads the piece, after a change of the master key if it ends an increment.
+  Task<StatusOr<std::string>> StoreAndRead(store::IncrementMaker::Piece piece) {
+    const bool seals = owner_.cluster_.sealed();
+    const std::string name = "000001/newest.piece";
+    const auto master = [&] { return seals ? StrCat("master", rotations_) : ""; };
+    if (writer_ == nullptr) writer_ = place_.Open(master());
+    if (place_.objects.empty()) QR_CO_RETURN_IF_ERROR(co_await writer_->BeginFullBackup(1));
+    QR_CO_RETURN_IF_ERROR(co_await writer_->Put(name, piece.bytes));
+    if (seals && place_.objects[name].find(piece.bytes) != std::string::npos)
+      co_return Internal("a sealed piece is stored in plain text");
+    if (seals && piece.progress.complete()) {
+      const std::string old = master();
+      ++rotations_;
+      writer_ = place_.Open(master(), old);
+      QR_CO_RETURN_IF_ERROR((co_await writer_->Rekey()).status());
+    }
+    const auto reader = place_.Open(master());
+    co_return co_await reader->Get(name);
+  }
+
   Task<int> TakeIncrement(std::string address) {
     if (!open_.progress.can_resume()) open_ = Link();
     store::IncrementMaker maker(NextOptions());
@@ -120,7 +141,9 @@ class IncrementChecker::Client : public Program {
     const Status fed = maker.Feed(body);
     if (absl::IsDataLoss(fed) || absl::IsAborted(fed)) owner_.violation_ = fed;
     while (const std::optional<store::IncrementMaker::Piece> piece = maker.Take()) {
-      open_.records += store::DecodeBackupPiece(piece->bytes, piece->number).value_or("");
+      const StatusOr<std::string> stored = co_await StoreAndRead(*piece);
+      owner_.violation_.Update(stored.status());
+      open_.records += store::DecodeBackupPiece(stored.value_or(""), piece->number).value_or("");
       open_.progress = piece->progress;
     }
     if (open_.progress.complete()) owner_.links_.push_back(std::exchange(open_, {}));
@@ -145,6 +168,9 @@ class IncrementChecker::Client : public Program {
   Random& random_;
   // The increment that is not complete yet.
   Link open_;
+  store::PlaceBed place_;
+  std::unique_ptr<store::SealedPlace> writer_;
+  int rotations_ = 0;
   TaskScope tasks_;
 };
 
@@ -190,7 +216,7 @@ StatusOr<IncrementChecker::Moment> IncrementChecker::ReadChain(size_t last, Time
     QR_RETURN_IF_ERROR(ForEachRecord(links_[link].records, note));
   }
   store::ChainReader reader(moment, copied, options_.fingerprint);
-  node::MomentRecords records;
+  node::MomentRecords records(at);
   reader.Use(&records);
   Moment read{at, {reader.FirstChunk()}};
   for (size_t link = 0; link <= last; ++link) {
@@ -204,6 +230,7 @@ StatusOr<IncrementChecker::Moment> IncrementChecker::ReadChain(size_t last, Time
   }
   QR_ASSIGN_OR_RETURN(const std::vector<std::string> tables, reader.LastChunks());
   read.chunks.insert(read.chunks.end(), tables.begin(), tables.end());
+  read.has_exact_records = records.exact();
   return read;
 }
 

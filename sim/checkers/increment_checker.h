@@ -7,7 +7,8 @@
 //   QR_RETURN_IF_ERROR(backups.Check(history));
 //
 // It asks any node, breaks some streams off and resumes them elsewhere. If the cluster begins with
-// one classic shard, the chain begins with a backup of that.
+// one classic shard, the chain begins with a backup of that. The pieces pass through a backup
+// location, which is sealed if the cluster is.
 #ifndef QUADRAFT_SIM_CHECKERS_INCREMENT_CHECKER_H_
 #define QUADRAFT_SIM_CHECKERS_INCREMENT_CHECKER_H_
 
@@ -53,6 +54,8 @@ class IncrementChecker {
   struct Moment {
     Timestamp at;
     std::vector<std::string> chunks;
+    // The records come from their versions (node/privacy/record_versions.h).
+    bool has_exact_records = false;
   };
   // Returns a drawn moment or the newest one, and NotFound if there is none.
   StatusOr<Moment> ReadMoment(Random& random, bool newest) const;

@@ -88,7 +88,12 @@ Task<void> Workload::ChangeDataset(Client& client) {
     co_await AsAdmin(client, "DELETE", "/$/datasets/" + name, "");
     if (random.OneIn(3)) co_return;
   }
-  co_await AsAdmin(client, "POST", "/$/datasets?dbName=" + name, "");
+  const bool has_versions = metadata_.now().above != Timestamp();
+  const Timestamp acknowledged = judge_.acknowledged();
+  const Answer created = co_await AsAdmin(client, "POST", "/$/datasets?dbName=" + name, "");
+  if (created.ok() && has_versions && metadata_.now().above < acknowledged)
+    Fail(Internal("increments: a restore to ", acknowledged, " would have the later dataset ",
+                  name));
 }
 
 Task<void> Workload::ChangeEntailment(Client& client) {
@@ -157,10 +162,11 @@ Task<void> Workload::FoundAsLastRelease(Client& client) {
 
 Task<void> Workload::Finalize(Client& client) {
   const Cluster& cluster = *options_.cluster;
-  const bool may_await_upgrade = std::ranges::any_of(cluster.ids(), [&cluster](NodeId id) {
-    const node::Node* const node = cluster.node(id);
-    return node == nullptr || node->replicas().formats() < replica::kWireVersion;
-  });
+  const bool may_await_upgrade =
+      !succeeded_[kUpgrade] && std::ranges::any_of(cluster.ids(), [&cluster](NodeId id) {
+        const node::Node* const node = cluster.node(id);
+        return node == nullptr || node->replicas().formats() < replica::kWireVersion;
+      });
   const Answer finalized = co_await AsAdmin(client, "POST", "/upgrade", "", may_await_upgrade);
   if (!finalized.ok()) co_return;
   succeeded_.set(kUpgrade);

@@ -37,8 +37,8 @@ Task<Workload::Answer> Workload::SendErasure(Client& client, ErasureWish wish, b
   const bool had_datasets = metadata_.Any(
       {0, metadata_.newest()}, [](const Metadata& one) { return one.datasets.size() > 1; });
   // The list of the last release cannot say that an erasure was limited to the only dataset.
-  if (wish.dataset == "ds" && is_upgrading && !had_datasets)
-    judge_.AllowErasure({.iri = wish.iri}, forced);
+  const bool may_omit_dataset = wish.dataset == "ds" && is_upgrading && !had_datasets;
+  if (may_omit_dataset) judge_.AllowErasure({.iri = wish.iri}, forced);
   has_forced_erasure_ |= forced;
   const std::string form = StrCat(of_graph ? "graph=" : "subject=", wish.iri);
   const std::string target =
@@ -49,7 +49,8 @@ Task<Workload::Answer> Workload::SendErasure(Client& client, ErasureWish wish, b
     Fail(Internal("conformance: the shapes have stopped a forced erasure: ", erased.body));
   if (!erased.ok()) co_return erased;
   succeeded_.set(kErasure);
-  Fail(judge_.CheckErased(wish, Timestamp(std::stoull(MemberIn(erased, "log_index")))));
+  Fail(judge_.CheckErased(wish, Timestamp(std::stoull(MemberIn(erased, "log_index"))),
+                          may_omit_dataset));
   co_return erased;
 }
 

@@ -169,6 +169,9 @@ Status Judge::OnVersion(LogIndex version) {
     if (write.refused) return Internal("refused write happened: ", write.Describe());
     if (TimestampOf(version) < write.start.acknowledged)
       return Internal("strict serializability: this precedes an earlier write: ", write.Describe());
+    const Metadata& seen = metadata_.at(write.start.metadata);
+    if (seen.closed && TimestampOf(version) <= seen.above)
+      return Internal("increments: a restore would have older metadata than ", write.Describe());
     const auto allows = [&write](const Metadata& one) {
       return write.IsAllowed(Standpoint(one, write.start.caller));
     };
@@ -224,11 +227,11 @@ Status Judge::CheckDenial(const Outset& start, const Write* write) const {
                   start.caller.dataset, " throughout the request");
 }
 
-Status Judge::CheckErased(const ErasureWish& wish, Timestamp at) const {
+Status Judge::CheckErased(const ErasureWish& wish, Timestamp at, bool may_omit_dataset) const {
   const auto done = std::ranges::find_if(erasures_, [&](const auto& one) {
     const ErasureWish& listed = one.second.wish;
     return TimestampOf(one.first) == at && listed.iri == wish.iri &&
-           (listed.dataset == wish.dataset || (listed.dataset.empty() && wish.dataset == "ds"));
+           (listed.dataset == wish.dataset || (listed.dataset.empty() && may_omit_dataset));
   });
   if (done == erasures_.end()) return Internal("erase: the list has no entry at ", at);
   // A later update may have the same timestamp, and may name the IRI again.

@@ -90,7 +90,7 @@ class Judge {
                      const oracle::Answer& answer) const;
   // A request got 401, 403 or 404. `write` is null for a read.
   Status CheckDenial(const Outset& start, const Write* write) const;
-  Status CheckErased(const ErasureWish& wish, Timestamp at) const;
+  Status CheckErased(const ErasureWish& wish, Timestamp at, bool may_omit_dataset) const;
   Status CheckVersions() const;
 
   oracle::Dataset StoredAt(Timestamp at) const;

@@ -1,7 +1,7 @@
 // Every state that the cluster metadata has had, as the committed log of the system group says.
 //
-// The metadata has no timestamps. A request must therefore be explained by one of the states
-// between its start and its end, which makes the metadata linearizable.
+// A request must be explained by one of the states between its start and its end, which makes the
+// metadata linearizable. Only restores use its timestamps.
 #ifndef QUADRAFT_SIM_EVERYTHING_METADATA_LOG_H_
 #define QUADRAFT_SIM_EVERYTHING_METADATA_LOG_H_
 
@@ -33,6 +33,9 @@ struct Metadata {
   std::map<std::string, std::string> tokens;
   // A trigger, a ledger or a named feed exists.
   bool follows_changes = false;
+  // The datasets hold above this timestamp. If it is `closed`, every later write lies above it.
+  Timestamp above = {};
+  bool closed = false;
 
   bool HasDatasetWithId(std::string_view id) const;
   friend bool operator==(const Metadata&, const Metadata&) = default;

@@ -143,7 +143,9 @@ Task<void> Workload::ReadAtTime(Client& client) {
   const Answer answer = co_await Send(client, std::move(request));
   if (!answer.ok()) {
     // The node's clock may be behind the client's, so either moment may lie in its future.
-    if (answer.status != 400) CheckRefusal(start, answer);
+    const std::string_view reason = in_future ? "has not reached timestamp" : "is in the future";
+    if (answer.status != 400 || answer.body.find(reason) == std::string::npos)
+      CheckRefusal(start, answer);
     co_return;
   }
   const std::string_view mark = http::Find(answer.headers, "quadraft-mark");

@@ -46,8 +46,10 @@ Status RestoredCluster::CheckRecovery(Random& random) {
   if (!cluster_.WaitUntilSettled()) return Internal("the cluster does not settle");
   const std::string subject = DrawSubject(random);
   const node::Shards& shards = cluster_.node(bed_.node)->shards();
-  std::vector<NodeId> voters =
-      shards.directory().shards[shards.map().Of(rdf::Term::Iri(subject))].voters;
+  const size_t shard = shards.map().Of(rdf::Term::Iri(subject));
+  std::string neighbour = "urn:e:lost";
+  while (shards.map().Of(rdf::Term::Iri(neighbour)) != shard) neighbour += "x";
+  std::vector<NodeId> voters = shards.directory().shards[shard].voters;
   while (std::ranges::count(voters, bed_.node) > 0) bed_.node = bed_.node.Next();
   const NodeId survivor = voters[random.Below(voters.size())];
   std::erase(voters, survivor);
@@ -73,6 +75,14 @@ Status RestoredCluster::CheckRecovery(Random& random) {
 
   cluster_.process(survivor).Crash(CrashKind::kKill);
   QR_RETURN_IF_ERROR(erase());
+  // The epoch that the recovery begins has none of these updates.
+  for (const auto& [name, data] : expected_) {
+    const http::Response written =
+        Ask("POST", StrCat("/", name, "/update"),
+            StrCat(kPrologue, "INSERT DATA { GRAPH <", DrawNamedGraph(random), "> { <", neighbour,
+                   "> :count 1 ; :label 'fox' } }"));
+    if (written.status != 200) return Internal("an update in ", name, " fails: ", written.body);
+  }
   if (random.OneIn(2)) cluster_.world().RunFor(seconds(1));
   for (const NodeId lost : voters) cluster_.process(lost).Crash(CrashKind::kPower);
   cluster_.process(survivor).Start();

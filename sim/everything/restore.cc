@@ -120,12 +120,24 @@ Status RestoredCluster::CheckRestore(const IncrementChecker::Moment& moment, con
   QR_RETURN_IF_ERROR(Fill(moment, judge.ErasureList()));
   const auto names = node::DatasetNamesIn(cluster_.node(bed_.node)->state().records());
   for (const auto& [id, name] : names) expected_.try_emplace(name);
+  const auto is_restored = [&](const Metadata& one) {
+    const auto is_named = [&one](const auto& named) {
+      return one.datasets.contains(named.second) && one.datasets.at(named.second).id == named.first;
+    };
+    return one.above < moment.at && one.datasets.size() == names.size() &&
+           std::ranges::all_of(names, is_named);
+  };
+  if (moment.has_exact_records &&
+      !metadata.Any({judge.MetadataBefore(moment.at), metadata.newest()}, is_restored))
+    return Internal("its ", names.size(), " datasets are not those of the moment");
   for (rdf::Quad quad : judge.StoredAt(moment.at).Quads()) {
     const std::string id(rdf::DatasetOfGraph(quad.graph));
     const auto name = names.find(id);
     if (name == names.end()) {
       // Only a dataset that may have been dropped by then can be missing.
-      if (!metadata.at(judge.MetadataAfter(moment.at)).HasDatasetWithId(id)) continue;
+      if (moment.has_exact_records ||
+          !metadata.at(judge.MetadataAfter(moment.at)).HasDatasetWithId(id))
+        continue;
       return Internal("the dataset with the id ", id, " is missing");
     }
     if (judge.IsErasedAfter(moment.at, quad, name->second)) continue;

@@ -27,8 +27,8 @@ class RestoredCluster {
 
   Status CheckRestore(const IncrementChecker::Moment& moment, const Judge& judge,
                       const MetadataLog& metadata, const Keepsakes& kept);
-  // Erases a subject while one replica of its shard is down, loses the other two, and recovers the
-  // shard from the replica that has missed the erasure. This follows CheckRestore.
+  // Erases a subject and writes another while one replica of their shard is down, loses the other
+  // two, and recovers the shard from the replica that has missed this. This follows CheckRestore.
   Status CheckRecovery(Random& random);
 
  private:

@@ -1,9 +1,11 @@
 #include "sim/everything/scenarios.h"
 
+#include <algorithm>
 #include <memory>
 #include <set>
 
 #include "node/cluster/departures.h"
+#include "sim/applications/scenarios.h"
 #include "sim/everything/workload.h"
 #include "sim/explore/cluster_scenario.h"
 #include "sim/workloads/rights_workload.h"
@@ -17,7 +19,7 @@ constexpr Duration kAbandonedWorkMax = seconds(60);
 
 class EverythingScenario : public ClusterScenario {
  public:
-  explicit EverythingScenario(const ScenarioContext& context)
+  EverythingScenario(const ScenarioContext& context, std::string_view clients_setting)
       : ClusterScenario(context, (*context.settings)["with.logins"] != 0 ? kFirstAdminToken : "") {
     WorkloadOptions options;
     for (size_t i = 0; i < kEncryption; ++i)
@@ -38,7 +40,7 @@ class EverythingScenario : public ClusterScenario {
     if (options.features[kBackups]) TakeIncrements(seconds(2));
     options.increments = increments();
     options.cluster = &cluster();
-    options.clients.clients = static_cast<int>(settings()["everything.clients"]);
+    options.clients.clients = static_cast<int>(settings()[clients_setting]);
     options.clients.think_max = milliseconds(settings()["everything.think-ms"]);
     Add<Workload>(options);
     if (!options.features[kUpgrade]) return;
@@ -127,6 +129,10 @@ SettingTable MakeSettings() {
   for (size_t i = 0; i < kEncryption; ++i)
     rows.push_back(
         {RowOf(i).setting, RowOf(i).what, 0, 1, 0, [](Random& r) { return int64_t{!r.OneIn(3)}; }});
+  // Most runs must have nodes that stay broken.
+  std::ranges::find(rows, RowOf(kPurge).setting, &SettingRow::name)->draw = [](Random& r) {
+    return int64_t{r.OneIn(3)};
+  };
   return rows;
 }
 
@@ -136,11 +142,33 @@ const SettingTable& AllSettings() {
 }
 
 std::unique_ptr<Scenario> Make(const ScenarioContext& context) {
-  return std::make_unique<EverythingScenario>(context);
+  return std::make_unique<EverythingScenario>(context, "everything.clients");
+}
+
+const SettingTable& DatasetsSettings() {
+  static const auto& table = *[] {
+    auto* const rows = new SettingTable(MakeSettings());
+    for (SettingRow& row : *rows) {
+      if (row.name == "everything.clients") row.name = "datasets.clients";
+      if (row.name == RowOf(kDatasets).setting) row.plain = 1;
+      if (row.name.starts_with("with.")) row.draw = nullptr;
+    }
+    return rows;
+  }();
+  return table;
+}
+
+std::unique_ptr<Scenario> MakeDatasets(const ScenarioContext& context) {
+  return std::make_unique<EverythingScenario>(context, "datasets.clients");
 }
 
 }  // namespace
 }  // namespace everything
+
+std::vector<ScenarioRow> DatasetsScenarios() {
+  return {{"datasets", "as everything, with only the datasets, which clients fill, empty and drop",
+           3, 8, everything::DatasetsSettings, everything::MakeDatasets}};
+}
 
 std::vector<ScenarioRow> EverythingScenarios() {
   return {{"everything",

@@ -209,12 +209,13 @@ def check_erasure_and_backups(stack, cluster):
 
 
 def check_restore_to_a_moment(stack, program):
-    """Only the later of two backups has the records that the quads of the moment need."""
+    """Neither of two backups has the records of the moment between them."""
     cluster, restored = Cluster(stack, program, 1), Cluster(stack, program, 1)
     for one in (cluster, restored):
         one.found(1, "--shards", "2", "--replicas", "1")
     backups = str(cluster.folder / "backups")
-    run(cluster, "dataset", "create", "again")
+    for name in ("again", "gone"):
+        run(cluster, "dataset", "create", name)
     run(cluster, "backup", "create", backups)
     run(cluster, "dataset", "drop", "again", "--yes")
     for name in ("again", "hr", "brief"):
@@ -223,13 +224,20 @@ def check_restore_to_a_moment(stack, program):
     run(cluster, "ledger", "create", "books", "--all-graphs")
     cluster.text(1, "GET", "/ledgers/books/checkpoint")
     run(cluster, "merge", "create", "urn:quadraft:merge:notes")
+    run(cluster, "dataset", "create", "empty")
+    run(cluster, "dataset", "drop", "gone", "--yes")
     shapes = "INSERT DATA { GRAPH root: { :S sh:targetNode :a ; sh:path :title ; sh:maxCount 1 } }"
     moment = json.loads(must(cluster, "hr", shapes).text)["log_index"]
+    run(cluster, "dataset", "create", "late")
+    cluster.text(1, "DELETE", "/ledgers/books")
     must(cluster, "hr", "DROP ALL")
     run(cluster, "dataset", "drop", "brief", "--yes")
     run(cluster, "backup", "create", backups)
 
-    restored.run("backup", "restore", backups, "--to-index", str(moment), "--into", restored.endpoints())
+    said = restored.run("backup", "restore", backups, "--to-index", str(moment), "--into", restored.endpoints())
+    require("warning" not in said, said)
+    listed = json.loads(restored.text(1, "GET", "/$/datasets"))["datasets"]
+    expect(sorted(one["ds.name"] for one in listed), ["/again", "/brief", "/ds", "/empty", "/hr"])
     for name in ("again", "hr", "brief"):
         expect(rows(restored, name), titles(name))
     expect(rows(restored, "ds"), [])

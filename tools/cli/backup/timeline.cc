@@ -229,7 +229,7 @@ Task<Status> ReadChain(BackupStore& store, const std::vector<Link>& links,
     QR_CO_RETURN_IF_ERROR(co_await std::move(read));
   }
   store::ChainReader reader(moment, copied);
-  node::MomentRecords records;
+  node::MomentRecords records(moment.at);
   reader.Use(&records);
   const std::string first = reader.FirstChunk();
   QR_CO_RETURN_IF_ERROR(co_await sink.add(first));
