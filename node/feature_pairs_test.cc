@@ -1,6 +1,7 @@
 // Each case uses two features together, where one of them could forget the other.
 #include <gtest/gtest.h>
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "node/testing/compliance_bed.h"
 #include "node/testing/elastic_cluster.h"
 #include "node/testing/feed_clients.h"
+#include "node/testing/merge_bed.h"
 #include "node/testing/privacy_bed.h"
 #include "node/testing/transaction_client.h"
 #include "node/testing/variants.h"
@@ -310,6 +312,97 @@ TEST_IN(kElasticVariant, FeaturePairsOfRecovery, ShapesOutliveTheShardOfTheirVer
   EXPECT_TRUE(Says(bed.Update(InsertionOf(":a :v 1")), 200));
 }
 
+// Loses the only replica of the shard at `position`, and lets `bed` ask another node.
+void RecoverAsEmpty(ElasticCluster& cluster, size_t position, PrivacyBed* bed) {
+  const placement::ShardRow lost = cluster.directory().shards[position];
+  bed->node = NodeId(lost.voters.front().value() % 4 + 1);
+  cluster.process(lost.voters.front()).Crash();
+  cluster.world().RunFor(seconds(10));
+  ASSERT_TRUE(Says(bed->Ask("POST", StrCat("/shards/", lost.id, "/recover?empty=true")), 200));
+  cluster.world().RunFor(seconds(15));
+}
+
+TEST_IN(kElasticVariant, FeaturePairsOfRecovery, LostShapesStopUpdatesUntilTheyAreRepaired) {
+  ElasticCluster cluster(1, {.nodes = 4, .shards = 4, .replicas = 1});
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  cluster.world().RunFor(seconds(3));
+  PrivacyBed bed(&cluster);
+  const auto update = [&bed](const char* dataset, const std::string& text) {
+    return bed.Ask("POST", StrCat("/", dataset, "/update"), text,
+                   {{"content-type", "application/sparql-update"}});
+  };
+  for (const char* const name : {"b", "c"})
+    ASSERT_TRUE(Says(bed.Ask("POST", StrCat("/$/datasets?dbName=", name)), 200));
+  for (const char* const name : {"ds", "b"})
+    ASSERT_TRUE(Says(update(name, InsertionOf(kOneValueShape)), 200));
+  RecoverAsEmpty(cluster, cluster.node(bed.node)->shards().map().Of(rdf::Term::Iri("urn:S")), &bed);
+
+  const std::string violation = InsertionOf(":a :v 1, 2");
+  EXPECT_TRUE(Says(update("c", violation), 200));
+  EXPECT_TRUE(Says(update("ds", violation), 412, "store them again"));
+  EXPECT_TRUE(Says(update("ds", InsertionOf(kOneValueShape)), 200));
+  EXPECT_TRUE(Says(update("ds", violation), 409));
+  EXPECT_TRUE(Says(update("b", violation), 412, "store them again"));
+  for (const char* const name : {"ds", "b"}) {
+    EXPECT_TRUE(Says(update(name, StrCat(kPairPrologue, "DROP GRAPH shapes:")), 200));
+    EXPECT_TRUE(Says(update(name, violation), 200));
+  }
+}
+
+TEST_IN(kElasticVariant, FeaturePairsOfRecovery, ASiteRejoinsAfterItHasLostSomeErasures) {
+  ElasticCluster cluster(1, {.nodes = 4, .shards = 4, .replicas = 1});
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  MergeBed site(&cluster), peer = AddLoneSite(cluster, NodeId{51});
+  ASSERT_EQ(peer.Create(), 201);
+  ASSERT_EQ(site.Join(peer), 200);
+  ASSERT_EQ(peer.Add(":kept :p 1"), 200);
+  for (int i = 0; i < 12; ++i) {
+    ASSERT_EQ(peer.Add(StrCat(":s", i, " :p 1")), 200);
+    ASSERT_EQ(peer.Erase(StrCat("subject=urn:s", i)).status, 200);
+  }
+  ASSERT_EQ(site.Sync(), "ok");
+  RecoverAsEmpty(cluster, 0, &site);
+  EXPECT_EQ(MergeBed::Field(site.Command("rejoin"), "ok"), "true");
+  EXPECT_EQ(site.Shown(), peer.Shown());
+}
+
+TEST_IN(kElasticVariant, FeaturePairsOfRecovery, ACommitIsNeverReportedAsRefused) {
+  ElasticCluster cluster(1, {.nodes = 4, .shards = 4, .replicas = 1});
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  cluster.world().RunFor(seconds(3));
+  PrivacyBed bed(&cluster);
+  bed.node = cluster.directory().shards[0].voters.front();
+  std::map<std::string, http::Headers> commits;
+  for (int i = 0; i < 16; ++i) {
+    const std::string id = PrivacyBed::Field(bed.Ask("POST", "/transactions"), "transaction");
+    const std::string path = StrCat("/transactions/", id, "/commit");
+    commits[path] = {
+        {"quadraft-session", PrivacyBed::Field(bed.Ask("POST", "/sessions"), "session")},
+        {"quadraft-sequence", "1"}};
+    // A session without an outcome is what a lagging replica leaves.
+    if (i % 2 == 0) continue;
+    ASSERT_TRUE(Says(bed.Ask("POST", path, "", commits[path]), 200));
+  }
+  RecoverAsEmpty(cluster, 0, &bed);
+  std::set<int> statuses;
+  for (const auto& [path, session] : commits)
+    statuses.insert(bed.Ask("POST", path, "", session).status);
+  EXPECT_EQ(statuses, (std::set{200, 504}));
+}
+
+TEST_IN(kElasticVariant, FeaturePairsOfRecovery, TheDoctorNamesAClosedCluster) {
+  ElasticCluster cluster(1, {.nodes = 3, .shards = 2});
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  cluster.world().RunFor(seconds(3));
+  PrivacyBed bed(&cluster);
+  ASSERT_EQ(
+      bed.Ask("POST", "/restore?step=begin&index=5&quads=1&digest=" + Fingerprint("a").ToHex())
+              .status /
+          100,
+      2);
+  EXPECT_TRUE(Says(bed.Ask("GET", "/doctor"), 200, "A restore has closed the cluster"));
+}
+
 TEST_F(FeaturePairsTest, ConditionsHoldBesideOtherDatasets) {
   Create("b");
   ASSERT_EQ(bed_.Insert(":a :p 1"), 200);
@@ -330,6 +423,48 @@ TEST(FeaturePairsOfRights, TokenEndsWithItsUser) {
   bed.Must("DELETE", "/users/kim");
   bed.Must("PUT", "/users/kim", R"({"role": "reader"})");
   EXPECT_EQ(bed.Graphs(kim), "401");
+}
+
+TEST(FeaturePairsOfRights, TheNextUserOfANameInheritsNothing) {
+  ComplianceBed bed;
+  bed.Must(
+      "PUT", "/sagas/note",
+      R"({"steps": [{"name": "a", "do": {"update": "INSERT DATA { GRAPH <urn:c> { <urn:a> <urn:b> 1 } }"}}]})");
+  const http::Headers first = bed.AddUser("kim", "writer");
+  ASSERT_TRUE(Says(bed.Ask(first, "PUT", "/feeds/mine"), 201));
+  ASSERT_TRUE(Says(
+      bed.Ask(first, "PUT", "/triggers/mine", R"({"saga": "note", "predicate": "<urn:p>"})"), 201));
+  const std::string id = PrivacyBed::Field(bed.Ask(first, "POST", "/transactions"), "transaction");
+  bed.Must("DELETE", "/users/kim");
+
+  const http::Headers second = bed.AddUser("kim", "writer");
+  EXPECT_TRUE(Says(bed.Ask(second, "POST", StrCat("/transactions/", id, "/commit")), 403));
+  EXPECT_TRUE(Says(bed.Ask(second, "DELETE", "/feeds/mine"), 404));
+  ASSERT_EQ(bed.Update(second, "INSERT DATA { <urn:u> <urn:p> 3 }"), 200);
+  bed.cluster.world().RunFor(seconds(5));
+  EXPECT_EQ(bed.Graphs(bed.root), "urn:a urn:b");
+  bed.Must("DELETE", "/feeds/mine");
+  bed.Must("DELETE", "/triggers/mine");
+}
+
+TEST(FeaturePairsOfRights, BackupsAndExportsCountInTheReportsOfTheirDatasets) {
+  ComplianceBed bed;
+  bed.Must("POST", "/$/datasets?dbName=b");
+  const auto reads = [&bed](const std::string& dataset) {
+    http::Headers login = bed.root;
+    login.emplace_back(auth::kDatasetHeader, dataset);
+    const auto report = nlohmann::json::parse(
+        bed.Ask(login, "GET", "/audit/report?graph=urn:c&since=1970-01-02").body);
+    int count = 0;
+    for (const auto& use : report["uses"])
+      count += use["action"] == "read" ? use.value("requests", 0) : 0;
+    return count;
+  };
+  bed.Must("GET", "/backup");
+  bed.Must("POST", "/export", "subject=urn:s");
+  bed.Must("POST", "/export?dataset=b", "subject=urn:s");
+  EXPECT_EQ(reads("b"), 3);
+  EXPECT_EQ(reads("ds"), 2);
 }
 
 TEST(FeaturePairsOfRights, ShapesStayWithinTheRightsOfTheWriter) {

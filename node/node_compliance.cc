@@ -22,7 +22,10 @@ std::string_view AuditModeName(AuditTrailOptions::Of of) {
 void Node::MakeCompliance() {
   access_->UseClock(&env_.clock());
   const auto members = [this] {
-    const raft::NodeSet all = replicas_->raft(kSystemGroup).configuration().Members();
+    // A removal holds before its departure record is applied, so the member counts until then.
+    raft::NodeSet all;
+    for (const auto& [index, one] : replicas_->raft(kSystemGroup).configurations())
+      all = index <= state().applied_index() ? one.Members() : Union(all, one.Members());
     return std::vector<NodeId>(all.begin(), all.end());
   };
   ComplianceContext context{.env = env_,

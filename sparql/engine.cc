@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <deque>
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -25,6 +26,17 @@ constexpr size_t kConstructDistinctMax = 1u << 20;
 
 constexpr int kStepsPerPieceMax = 2;
 constexpr size_t kBytesPerStep = 32u << 10;  // So many bytes wanted allow one step more.
+
+// Returns the most bytes that a term takes in an answer. Only a long text is searched for escapes.
+size_t WrittenBytesOf(const rdf::TermView& term) {
+  constexpr size_t kUnsearchedBytesMax = 4096, kBytesPerEscape = 5;
+  const size_t bytes = term.value.size() + term.datatype.size() + term.language.size();
+  if (bytes <= kUnsearchedBytesMax) return bytes;
+  const auto escapes = std::ranges::count_if(term.value, [](unsigned char c) {
+    return c < ' ' || c == '"' || c == '\\' || c == '&' || c == '<' || c == '>';
+  });
+  return bytes + kBytesPerEscape * static_cast<size_t>(escapes);
+}
 
 // What all forms share: the query, its solutions, the writer and the bytes not handed out yet.
 class RunningBase : public RunningQuery {
@@ -86,7 +98,7 @@ class RunningBase : public RunningQuery {
   }
 
   Status WriteQuad(const rdf::QuadView& quad) {
-    QR_RETURN_IF_ERROR(HoldText(quad.object.value.size()));
+    QR_RETURN_IF_ERROR(HoldText(WrittenBytesOf(quad.object)));
     return writer_->TripleOfViews(quad);
   }
 
@@ -162,8 +174,9 @@ class RunningSelect : public RunningBase {
       row_[c] = id == kNoTerm ? nullptr : &views_[c];
       if (id == kNoTerm) continue;
       QR_RETURN_IF_ERROR(terms_[c].ReadPortable(next_row_, &views_[c]));
-      // The terms that the query has made are charged already.
-      if (store::TagOf(id) != store::IdTag::kLocal) text_bytes += views_[c].value.size();
+      text_bytes += WrittenBytesOf(views_[c]);
+      // Each further column may hold the same long term again.
+      if (text_bytes > kTermBatchBytesMax) QR_RETURN_IF_ERROR(HoldText(text_bytes));
     }
     return HoldText(text_bytes);
   }
@@ -212,8 +225,13 @@ class RunningConstruct : public RunningBase {
   Status Step(size_t bytes_target) override {
     QR_RETURN_IF_ERROR(FillBatch());
     for (; next_row_ < batch_.rows && out_.size() < bytes_target; ++next_row_) {
-      fresh_.clear();
-      for (auto& slots : slots_) QR_RETURN_IF_ERROR(WriteTriple(slots));
+      for (; next_triple_ < slots_.size(); ++next_triple_) {
+        if (out_.size() >= bytes_target) return OkStatus();
+        QR_RETURN_IF_ERROR(solutions_->context().CountWork(kParts));
+        QR_RETURN_IF_ERROR(WriteTriple(slots_[next_triple_]));
+      }
+      next_triple_ = 0;
+      if (!fresh_.empty()) fresh_.clear();
     }
     return OkStatus();
   }
@@ -227,12 +245,11 @@ class RunningConstruct : public RunningBase {
     TermId id;                // That of `term` once it was needed, if it is the same in each solution.
   };
   struct FreshBlank {
-    std::string label;  // In the template.
     rdf::Term term;
     TermId id;
   };
 
-  static Slot SlotOf(const QuadTemplate& quad, const VarOrTerm& part, std::vector<Var>* columns) {
+  Slot SlotOf(const QuadTemplate& quad, const VarOrTerm& part, std::vector<Var>* columns) {
     Slot slot;
     slot.term = std::get_if<rdf::Term>(&part);
     if (slot.term != nullptr) return slot;
@@ -243,9 +260,9 @@ class RunningConstruct : public RunningBase {
       }
       return slot;
     }
-    const auto found = std::find(columns->begin(), columns->end(), var);
-    slot.column = static_cast<size_t>(found - columns->begin());
-    if (found == columns->end()) columns->push_back(var);
+    const auto [found, is_new] = column_of_.try_emplace(var, columns->size());
+    slot.column = found->second;
+    if (is_new) columns->push_back(var);
     return slot;
   }
 
@@ -275,13 +292,10 @@ class RunningConstruct : public RunningBase {
 
   // A blank node of the template is a new one in each solution. Good until the next call.
   StatusOr<const FreshBlank*> Fresh(std::string_view label) {
-    for (const FreshBlank& known : fresh_) {
-      if (known.label == label) return &known;
-    }
+    if (const auto known = fresh_.find(label); known != fresh_.end()) return &known->second;
     const rdf::Term term = rdf::Term::Blank(solutions_->context().NewBlankLabel());
     QR_ASSIGN_OR_RETURN(const TermId id, solutions_->context().IdOf(term));
-    fresh_.push_back({std::string(label), term, id});
-    return &fresh_.back();
+    return &fresh_.emplace(label, FreshBlank{term, id}).first->second;
   }
 
   StatusOr<TermId> FillTriple(Slot& slot) {
@@ -329,7 +343,9 @@ class RunningConstruct : public RunningBase {
 
   std::vector<std::array<Slot, kParts>> slots_;
   std::optional<KeySet> seen_;
-  std::vector<FreshBlank> fresh_;
+  std::map<Var, size_t> column_of_;
+  size_t next_triple_ = 0;
+  std::map<std::string, FreshBlank, std::less<>> fresh_;  // By their labels in the template.
   std::array<rdf::Term, kParts> made_;
 };
 
@@ -365,7 +381,7 @@ class RunningDescribe : public RunningBase {
   }
 
   Status Step(size_t bytes_target) override {
-    if (scan_ != nullptr) return WriteBatch();
+    if (scan_ != nullptr) return WriteBatch(bytes_target);
     if (next_known_ < known_->size() || next_graph_ > 0) return OpenNext();
     Batch batch;
     size_t rows = 0;
@@ -410,17 +426,21 @@ class RunningDescribe : public RunningBase {
     return OkStatus();
   }
 
-  Status WriteBatch() {
-    QR_ASSIGN_OR_RETURN(const size_t rows, scan_->Next(&rows_));
-    if (rows == 0) {
-      scan_ = nullptr;
-      return OkStatus();
+  Status WriteBatch(size_t bytes_target) {
+    if (next_row_ == row_count_) {
+      next_row_ = 0;
+      QR_ASSIGN_OR_RETURN(row_count_, scan_->Next(&rows_));
+      if (row_count_ == 0) {
+        scan_ = nullptr;
+        return OkStatus();
+      }
+      ReadTermsOf(std::span(rows_.columns).first(2));
     }
-    ReadTermsOf(std::span(rows_.columns).first(2));
     QR_ASSIGN_OR_RETURN(rdf::Term subject, solutions_->Lookup(subject_));
     rdf::MakeLabelsPortable(&subject);
     rdf::QuadView quad{.subject = rdf::TermView::Of(subject)};
-    for (size_t row = 0; row < rows; ++row) {
+    while (next_row_ < row_count_ && out_.size() < bytes_target) {
+      const size_t row = next_row_++;
       const TermId object = rows_.columns[1][row];
       if (graphs_.size() > 1 || graphs_[0] == kNoTerm) {  // A triple that several graphs have is one triple.
         const TermId triple[] = {subject_, rows_.columns[0][row], object};
@@ -445,6 +465,7 @@ class RunningDescribe : public RunningBase {
   TermId subject_;
   std::unique_ptr<store::QuadScan> scan_;
   store::ColumnBatch rows_;
+  size_t row_count_ = 0;
 };
 
 // Pulls every solution and keeps none. For an estimate it pulls nothing.

@@ -16,7 +16,7 @@ struct CauseRow {
   Finding (*find)(const ClusterSigns&);
 };
 // The rows are in the order of Cause.
-constexpr std::array<CauseRow, 16> kCauses = {{{"silent-node", FindSilentNodes},
+constexpr std::array<CauseRow, 17> kCauses = {{{"silent-node", FindSilentNodes},
                                                {"full-disk", FindFullDisks},
                                                {"cut-link", FindCutLinks},
                                                {"slow-disk", FindSlowDisks},
@@ -31,7 +31,8 @@ constexpr std::array<CauseRow, 16> kCauses = {{{"silent-node", FindSilentNodes},
                                                {"errors", FindErrors},
                                                {"slow-requests", FindSlowRequests},
                                                {"failing-master-key", FindFailingMasterKeys},
-                                               {"too-few-voters", FindTooFewVoters}}};
+                                               {"too-few-voters", FindTooFewVoters},
+                                               {"degraded", FindDegradation}}};
 
 void LimitEvidence(std::vector<std::string>* evidence) {
   if (evidence->size() <= kEvidenceMax) return;
@@ -54,7 +55,8 @@ std::vector<Finding> Diagnose(const ClusterSigns& signs) {
     const auto cause = std::ranges::find_if(
         findings, [](const Finding& one) { return one.cause != Cause::kSkewedClock; });
     const bool is_symptom =
-        finding.cause >= Cause::kUnavailable && finding.cause <= Cause::kSlowRequests;
+        finding.cause == Cause::kDegraded ||
+        (finding.cause >= Cause::kUnavailable && finding.cause <= Cause::kSlowRequests);
     if (!is_symptom || cause == findings.end()) {
       findings.push_back(std::move(finding));
     } else {

@@ -19,7 +19,8 @@ namespace quadraft::diagnosis {
 
 // A cause can explain the later ones, so findings are listed in this order. Those from
 // kUnavailable to kSlowRequests are symptoms, which are named by themselves only when no cause is
-// known. The last two are dangers, which have no symptom until a node stops.
+// known. The next two are dangers, which have no symptom until a node stops. The last one is
+// a symptom again.
 enum class Cause : uint8_t {
   kSilentNode,
   kFullDisk,
@@ -37,6 +38,7 @@ enum class Cause : uint8_t {
   kSlowRequests,
   kFailingMasterKey,
   kTooFewVoters,
+  kDegraded,
 };
 // Returns the name by which programs know a cause, such as "slow-disk".
 std::string_view NameOf(Cause cause);
@@ -69,6 +71,9 @@ struct ClusterSigns {
   std::map<NodeId, std::string> failing_master_keys = {};
   // The learners without whose votes the cluster tolerates no failure.
   std::vector<NodeId> learners_to_promote = {};
+  uint64_t under_replicated_shards = 0;
+  // `backup restore --into` has closed the cluster.
+  bool restoring = false;
 };
 
 // A finding lists at most so many pieces of evidence, and then says how many it leaves out.

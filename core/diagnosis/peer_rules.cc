@@ -190,6 +190,20 @@ Finding FindHotShard(const ClusterSigns& signs) {
   return finding;
 }
 
+Finding FindDegradation(const ClusterSigns& signs) {
+  Finding finding;
+  finding.what = "The cluster is not well, although no node shows a cause.";
+  finding.advice =
+      "Let a running restore or move finish. Otherwise repeat the restore, add nodes, or resume "
+      "the balancer.";
+  finding.command = "quadraft status";
+  if (signs.restoring) finding.evidence.emplace_back("A restore has closed the cluster.");
+  if (signs.under_replicated_shards > 0)
+    finding.evidence.push_back(StrCat("The number of shards with too few replicas is ",
+                                      signs.under_replicated_shards, "."));
+  return finding;
+}
+
 Finding FindTooFewVoters(const ClusterSigns& signs) {
   Finding finding{.nodes = signs.learners_to_promote};
   finding.what = "The cluster tolerates no voter's failure, although it has enough members.";

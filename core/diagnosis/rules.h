@@ -14,6 +14,7 @@ Finding FindCutLinks(const ClusterSigns& signs);
 Finding FindSkewedClocks(const ClusterSigns& signs);
 Finding FindHotShard(const ClusterSigns& signs);
 Finding FindUnavailableData(const ClusterSigns& signs);
+Finding FindDegradation(const ClusterSigns& signs);
 Finding FindTooFewVoters(const ClusterSigns& signs);
 
 // These judge each node by itself (node_rules.cc).

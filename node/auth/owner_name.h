@@ -2,10 +2,13 @@
 #ifndef QUADRAFT_NODE_AUTH_OWNER_NAME_H_
 #define QUADRAFT_NODE_AUTH_OWNER_NAME_H_
 
+#include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/auth/principal.h"
+#include "core/txn/records.h"
 
 namespace quadraft::node {
 
@@ -17,6 +20,17 @@ inline std::string OwnerNameOf(const auth::Principal* by) {
   if (by == nullptr || by->proof == auth::kOpenAccessProof) return {};
   const bool is_own_token = by->proof == "token" && by->limit.empty();
   return std::string(is_own_token ? "token/" : kUserOwnerPrefix) + by->name;
+}
+
+// An owner's name is also that of its account's record, so this returns the owners that end.
+inline std::set<std::string> OwnersRemovedBy(const std::vector<txn::RecordChange>& changes) {
+  std::set<std::string> owners;
+  for (const txn::RecordChange& change : changes) {
+    if (!change.value &&
+        (change.name.starts_with(kUserOwnerPrefix) || change.name.starts_with("token/")))
+      owners.insert(change.name);
+  }
+  return owners;
 }
 
 // Returns a result of OwnerNameOf as lists show it.

@@ -3,13 +3,16 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
+#include "core/auth/account.h"
 #include "core/base/bytes.h"
 #include "core/txn/session_table.h"
 #include "node/backup/portable_records.h"
 #include "node/backup/whole_content.h"
 #include "node/base/service.h"
+#include "node/cluster/dataset_records.h"
 #include "node/shard/restore_mark.h"
 #include "node/shard/side_table_proposal.h"
 #include "node/txn/marks.h"
@@ -62,6 +65,24 @@ void RemoveReplacedIndexes(const txn::RecordTable& own, std::vector<txn::RecordC
   for (const auto& [name, value] : own.records()) {
     if (name.starts_with(kIndexRecords)) changes->insert(changes->begin(), {name, std::nullopt});
   }
+}
+
+// The restored user of a name may be another person. An admin's token gains no right by staying,
+// and the restore itself may be using it.
+void RemoveTokensOfReplacedUsers(const txn::RecordTable& records,
+                                 std::vector<txn::RecordChange>* changes) {
+  std::set<std::string> restored;
+  for (const txn::RecordChange& change : *changes) restored.insert(change.name);
+  VisitRecords(records, auth::kTokenRecords, [&](std::string_view name, const std::string& text) {
+    const std::string token = StrCat(auth::kTokenRecords, name);
+    const std::string user =
+        StrCat(auth::kUserRecords, auth::Account::Decode(text).value_or(auth::Account()).user);
+    const std::string* const account = records.Find(user);
+    const bool of_admin = account != nullptr &&
+                          auth::Account::Decode(*account).value_or(auth::Account()).role == "admin";
+    if (restored.contains(user) && !restored.contains(token) && !of_admin)
+      changes->push_back({token, std::nullopt});
+  });
 }
 
 }  // namespace
@@ -312,6 +333,7 @@ Task<Status> ClusterRestore::Finish(RestoredContent content, std::string records
   std::erase_if(*changes, [this](const txn::RecordChange& change) {
     return !change.value || change.replaces || !IsRestored(change.name);
   });
+  RemoveTokensOfReplacedUsers(this->records(), &*changes);
   RemoveReplacedIndexes(this->records(), &*changes);
   // The history begins here, so that no reader of the past sees a part of the backup.
   if (parts_.shards.system().formats() >= kFormatsWithApplications)

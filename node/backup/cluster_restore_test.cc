@@ -11,6 +11,7 @@
 #include "core/search/definition.h"
 #include "node/backup/restore_batches.h"
 #include "node/testing/elastic_cluster.h"
+#include "node/testing/privacy_bed.h"
 #include "node/txn/oracle.h"
 #include "store/backup/record.h"
 
@@ -183,6 +184,29 @@ TEST_F(ClusterRestoreTest, TheIndexesOfTheBackupReplaceThoseOfTheCluster) {
     ASSERT_TRUE(catalog != nullptr && catalog->indexes.size() == 1) << "node " << id;
     EXPECT_EQ(catalog->indexes[0].name, "places");
   }
+}
+
+TEST_F(ClusterRestoreTest, AReplacedUserLosesItsTokens) {
+  ElasticCluster fresh(2, {.nodes = 3, .shards = 1});
+  ASSERT_TRUE(fresh.WaitUntilSettled());
+  PrivacyBed bed(&fresh);
+  for (const std::string name : {"replaced", "kept"}) {
+    ASSERT_EQ(bed.Ask("PUT", "/users/" + name, R"({"role": "none"})").status, 201);
+    ASSERT_EQ(
+        bed.Ask("PUT", "/tokens/" + name, StrCat(R"({"role": "admin", "user": ")", name, "\"}"))
+            .status,
+        201);
+  }
+  const std::vector<RestoreBatches::Batch> batches = BatchesFor(fresh);
+  ASSERT_EQ(Step(fresh, "begin"), 200);
+  for (const RestoreBatches::Batch& batch : batches)
+    ASSERT_EQ(Step(fresh, "quads", batch.writes), 204);
+  ASSERT_EQ(Step(fresh, "verify"), 204);
+  ASSERT_EQ(
+      Step(fresh, "finish", txn::EncodeRecordChanges({{"user/replaced", R"({"role": "admin"})"}})),
+      204);
+  EXPECT_EQ(bed.Ask("DELETE", "/tokens/replaced").status, 404);
+  EXPECT_EQ(bed.Ask("DELETE", "/tokens/kept").status, 204);
 }
 
 TEST_F(ClusterRestoreTest, RefusesDataAndAnotherBackupUntilCancelled) {

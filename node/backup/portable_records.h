@@ -29,12 +29,14 @@ inline std::string RecordVersionName(Timestamp at, std::string_view record) {
 // out, so that it restores into a classic cluster, or into an elastic one of any size. The marks
 // of the history name versions that a backup lacks, and a restore must not revive a browser's
 // login. A restored node has no audit log, so an old head would make its chain look broken.
-// A site of a mergeable graph learns from the loss of its lineage that it was restored.
+// A site of a mergeable graph learns from the loss of its lineage that it was restored. The
+// digest of shapes has a timestamp of one cluster.
 inline bool IsPortableRecord(std::string_view name) {
   return !name.starts_with(placement::kRecordPrefix) && name != "setting/replicas" &&
          !name.starts_with(kHoldRecords) && !name.starts_with("history/") &&
          !name.starts_with("login/") && !name.starts_with("audit/head/") &&
-         !name.starts_with("merge/lineage/") && !name.starts_with(kRecordVersions);
+         !name.starts_with("merge/lineage/") && !name.starts_with(kRecordVersions) &&
+         !name.starts_with("shapes/digest/");
 }
 
 // Returns the changes that remove all other records.

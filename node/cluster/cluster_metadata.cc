@@ -13,8 +13,9 @@ namespace {
 // Updates wait for a change that may affect rights, and these records never do.
 bool MayChangeRights(const txn::RecordChange& change) {
   constexpr std::string_view kHarmless[] = {
-      "audit/",        "alert/",       "backup/hold/",           "feed/",       "history/",
-      "saga/trigger/", kPrefixRecords, placement::kRecordPrefix, kIndexRecords, "record-version/"};
+      "audit/",      "alert/",          "backup/hold/",  "feed/",
+      "history/",    "saga/trigger/",   kPrefixRecords,  placement::kRecordPrefix,
+      kIndexRecords, "record-version/", "shapes/digest/"};
   return std::ranges::none_of(
       kHarmless, [&](std::string_view prefix) { return change.name.starts_with(prefix); });
 }
@@ -94,7 +95,7 @@ Task<Status> ClusterMetadata::Propose(std::string payload, MonotonicTime deadlin
   auto changes = txn::DecodeRecordChanges(payload);
   if (!changes.ok()) co_return changes.status();
   QR_CO_RETURN_IF_ERROR(co_await shard_.WaitUntilReady(deadline));
-  if (amend_ != nullptr) QR_CO_RETURN_IF_ERROR(co_await amend_(&*changes, deadline));
+  for (const Amend& amend : amendments_) QR_CO_RETURN_IF_ERROR(co_await amend(&*changes, deadline));
   // A repeated finalization must not replace the cluster's id, which nodes may have adopted.
   const auto sets_id = [](const auto& change) { return change.name == kClusterRecord; };
   if (std::ranges::any_of(*changes, sets_id)) {

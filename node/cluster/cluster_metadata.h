@@ -58,7 +58,7 @@ class ClusterMetadata {
 
   // The leader calls `amend` just before it logs changes. It may add further ones.
   using Amend = std::function<Task<Status>(std::vector<txn::RecordChange>*, MonotonicTime)>;
-  void AmendWith(Amend amend) { amend_ = std::move(amend); }
+  void AmendWith(Amend amend) { amendments_.push_back(std::move(amend)); }
 
  private:
   // Makes a change that another node has forwarded.
@@ -74,7 +74,7 @@ class ClusterMetadata {
   TaskScope& tasks_;
   LeaderCalls calls_;
   MetadataBatch audit_heads_;
-  Amend amend_;
+  std::vector<Amend> amendments_;
 };
 
 }  // namespace quadraft::node

@@ -24,11 +24,12 @@ inline constexpr std::string_view kDatasetRecords = "dataset/named/";
 // A record with this prefix and the id of a dropped dataset exists until its data is gone.
 inline constexpr std::string_view kDroppedDatasetRecords = "dropped-dataset/";
 
-// The records of a dataset's prefixes, indexes and named feeds begin with one of these, its id and
-// a slash.
+// The records of a dataset's prefixes, indexes, named feeds and shapes begin with one of these, its
+// id and a slash.
 inline constexpr std::string_view kDatasetPrefixRecords = "dataset/prefix/";
 inline constexpr std::string_view kDatasetIndexRecords = "index/of/";
 inline constexpr std::string_view kDatasetFeedRecords = "feed/";
+inline constexpr std::string_view kDatasetShapesRecords = "shapes/digest/";
 
 struct DatasetRecord {
   std::string id;

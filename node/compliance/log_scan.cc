@@ -61,6 +61,8 @@ struct LogScan::Fields {
     return Number("graphs_more") > 0 || std::ranges::any_of(*named, is_cut) ? Answer::kPerhaps
                                                                             : Answer::kNo;
   }
+  // The name of `ds` is empty.
+  bool IsIn(std::string_view dataset) const;
   Answer Reads(std::string_view graph) const;
   Answer Changes(std::string_view graph) const;
 
@@ -116,6 +118,16 @@ bool GrantConcerns(auth::Grant grant, std::string_view graph) {
   grant.deny = false;
   grant.actions = auth::kRead;
   return auth::GraphRights({std::move(grant)}).Judge(auth::kRead, graph).allowed;
+}
+
+bool LogScan::Fields::IsIn(std::string_view dataset) const {
+  constexpr std::string_view kLimit = " in the dataset ";
+  const std::string path = Text("path");
+  if (path == "/backup" || path.starts_with("/backup/") || path == "/restore") return true;
+  if (path != "/export") return Text("dataset") == dataset;
+  const std::string text = Text("text");
+  return text.find(kLimit) == std::string::npos ||
+         text.ends_with(StrCat(kLimit, dataset.empty() ? "ds" : dataset));
 }
 
 ScanAnswer LogScan::Fields::Reads(std::string_view graph) const {
@@ -213,7 +225,7 @@ void LogScan::OnRequest(const Fields& record) {
 
 LogScan::Uses LogScan::UsesOf(const Fields& record) const {
   Uses uses;
-  if (record.Text("dataset") != question_.dataset()) return uses;
+  if (!record.IsIn(question_.dataset())) return uses;
   const auto add = [&](std::string_view action, ScanAnswer answer) {
     if (answer == ScanAnswer::kNo) return;
     proto::AuditReport::Use& use = uses.emplace_back();

@@ -78,7 +78,8 @@ Task<StatusOr<bool>> DatasetSweeper::Pass(std::set<std::string> ids) {
   QR_CO_RETURN_IF_ERROR(parts_.shards.CheckServesData());
   std::vector<std::string> records;
   for (const std::string& id : ids) {
-    for (const auto kind : {kDatasetPrefixRecords, kDatasetIndexRecords, kDatasetFeedRecords}) {
+    for (const auto kind : {kDatasetPrefixRecords, kDatasetIndexRecords, kDatasetFeedRecords,
+                            kDatasetShapesRecords}) {
       const std::string folder = StrCat(kind, id, "/");
       VisitRecords(parts_.records(), folder, [&](std::string_view name, const auto&) {
         records.push_back(StrCat(folder, name));

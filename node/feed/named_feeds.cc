@@ -74,6 +74,23 @@ Timestamp NamedFeed::SkipQuiet(const Cursor& from) const {
                                                           : from.at;
 }
 
+NamedFeeds::NamedFeeds(const FeedParts& parts) : parts_(parts) {
+  parts_.metadata.AmendWith(std::bind_front(&NamedFeeds::Disown, this));
+}
+
+Task<Status> NamedFeeds::Disown(std::vector<txn::RecordChange>* changes, MonotonicTime) {
+  const std::set<std::string> removed = OwnersRemovedBy(*changes);
+  if (removed.empty()) co_return OkStatus();
+  for (const auto& [name, feed] : all()) {
+    if (!removed.contains(feed.record.owner())) continue;
+    auto record = feed.record;
+    record.clear_owner();
+    changes->push_back(
+        {StrCat(kFeedRecords, name), record.SerializeAsString(), Fingerprint(values_[name])});
+  }
+  co_return OkStatus();
+}
+
 NamedFeeds::~NamedFeeds() {
   if (timer_at_) parts_.env.executor().Cancel(timer_);
 }

@@ -54,7 +54,7 @@ class NamedFeeds {
   static constexpr int kAttemptsMax = 8;
   static constexpr Duration kWriteTimeout = seconds(10);
 
-  explicit NamedFeeds(const FeedParts& parts) : parts_(parts) {}
+  explicit NamedFeeds(const FeedParts& parts);
   NamedFeeds(const NamedFeeds&) = delete;
   NamedFeeds& operator=(const NamedFeeds&) = delete;
   ~NamedFeeds();
@@ -92,6 +92,8 @@ class NamedFeeds {
   double HoldUsed();
 
  private:
+  // Hands the feeds of removed accounts to the admins, so that no later account inherits them.
+  Task<Status> Disown(std::vector<txn::RecordChange>* changes, MonotonicTime);
   Task<StatusOr<Cursor>> Admit(PrincipalPtr by);
   Status CheckRoom(const PrincipalPtr& by);
   // Returns the key in all() of the feed with that name in the dataset of `by`.

@@ -10,6 +10,7 @@
 #include "node/http/transaction_handler.h"
 #include "node/http/transaction_requests.h"
 #include "node/query/transaction_scope.h"
+#include "node/shard/session_http.h"
 #include "node/update/optimistic_commit.h"
 #include "node/update/update_counts.h"
 
@@ -47,6 +48,18 @@ bool IsResentUpdate(const http::Request& request, Rdf4jAction action,
   const auto connection = [](std::string_view text) { return text.substr(0, text.find(' ')); };
   return (is_same_request || connection(last->second) != connection(origin)) &&
          !QR_MUTANT("resent-update-done-twice");
+}
+
+Status CheckSessionKnows(const StatusOr<proto::MutationResponse>& recorded, bool recovered) {
+  if (!recorded.ok()) return Annotate(recorded.status(), "the session could not be asked");
+  const auto verdict = static_cast<txn::SessionVerdict>(recorded->session_verdict());
+  if (verdict == txn::SessionVerdict::kUnknownSession ||
+      verdict == txn::SessionVerdict::kSequenceTooOld)
+    return sparql::Gone("neither the transaction's node nor its session remembers the commit");
+  if (recovered && IsChangedRead(SessionError(*recorded)))
+    return sparql::Gone(
+        "the recovery of a shard may have cost the session its record of the commit");
+  return OkStatus();
 }
 
 }  // namespace
@@ -257,9 +270,13 @@ Task<void> TransactionHandler::AnswerLateCommit(InteractiveId id, TransactionEnd
     const bool counted = co_await MayLearnCounts(parts_.env.executor(), parts_.access, &mutation);
     const StatusOr<proto::MutationResponse> recorded =
         co_await parts_.mutations.Run(std::move(mutation), time.deadline, time.leader_timeout);
-    if (recorded.ok()) co_return updates.Respond(recorded, Success(), counted, accept, writer);
+    // A session's number is the timestamp of its registration.
+    const Timestamp recovery = LastRecoveryIn(parts_.transactions.records());
+    const Status told =
+        CheckSessionKnows(recorded, parameters->session->number() < recovery.value());
+    if (told.ok()) co_return updates.Respond(recorded, Success(), counted, accept, writer);
     // That this request has done nothing says nothing about the commit.
-    ending = {.why = Annotate(recorded.status(), "the session could not be asked")};
+    ending = {.why = told};
   }
   StatusOr<proto::MutationResponse> answer = InProtocolOf(request, ending.why);
   if (ending.answer) {
@@ -275,8 +292,10 @@ Task<void> TransactionHandler::AnswerLateCommit(InteractiveId id, TransactionEnd
         StrCat(forgotten ? "If this was the first try of the commit, nothing was done. Otherwise "
                            "look at the data, because no further try can tell more."
                          : "Send the commit again in a moment, or look at the data.",
-               " A commit that carries a session and a sequence from its first try on always "
-               "learns its outcome."));
+               parameters->session && forgotten
+                   ? ""
+                   : " A commit that carries a session and a sequence from its first try on always "
+                     "learns its outcome."));
   }
   updates.Respond(answer, Success(), ending.counted, accept, writer);
 }

@@ -82,6 +82,7 @@ Task<StatusOr<InteractiveId>> OpenTransactions::Begin(InteractiveOptions options
   transaction->id = {parts_.self, incarnation_, ++last_number_,
                      HexEncode(parts_.secret(InteractiveId::kSecretBytes))};
   transaction->user = OwnerNameOf(by.get());
+  transaction->has_account = records().Find(transaction->user) != nullptr;
   if (by != nullptr) transaction->dataset = by->dataset;
   transaction->dataset_id = std::move(dataset_id);
   transaction->client = std::move(client);
@@ -286,6 +287,15 @@ proto::TransactionList OpenTransactions::List(const std::optional<std::string>& 
     row->set_requests(transaction->requests);
   }
   return list;
+}
+
+// No login has the new name, so a later account cannot use the transaction until it expires.
+void OpenTransactions::OnRecordsChanged() {
+  for (const auto& [number, transaction] : open_) {
+    if (!transaction->has_account || records().Find(transaction->user) != nullptr) continue;
+    transaction->has_account = false;
+    transaction->user = "removed/" + ShownOwner(transaction->user);
+  }
 }
 
 // An open transaction may hold erased terms, or write them back. An error may quote them.

@@ -60,6 +60,8 @@ struct OpenTransaction {
   InteractiveId id;
   // This comes from OwnerNameOf.
   std::string user;
+  // The user had an account in the cluster when the transaction began.
+  bool has_account = false;
   // These are the name and the id of the dataset, which are both empty for `ds`.
   std::string dataset, dataset_id;
   // The address from which the transaction was begun.
@@ -130,6 +132,9 @@ class OpenTransactions : public Service {
   // Returns the open transactions, or only those of `user`, as OwnerNameOf names it.
   proto::TransactionList List(const std::optional<std::string>& user) const;
 
+  const txn::RecordTable& records() const { return parts_.work.shards.system().state().records(); }
+
+  void OnRecordsChanged() override;
   void ForgetErased() override;
   Task<void> Drain(MonotonicTime until) override;
   void AddGauges(std::vector<Gauge>* out) const override;

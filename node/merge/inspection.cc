@@ -19,6 +19,7 @@
 #include "core/rdf/syntax.h"
 #include "node/merge/comparison.h"
 #include "node/merge/erasure_exchange.h"
+#include "node/txn/oracle.h"
 #include "node/update/dot_reads.h"
 #include "sparql/own_limit.h"
 
@@ -183,11 +184,13 @@ StatusOr<std::string> PatchBetween(const MergeableGraph& graph,
   return patch;
 }
 
-Task<StatusOr<privacy::ErasureList>> ErasuresOfOnlyOne(Endpoint& own, Endpoint& peer) {
+// A `recovered` site may have lost the deletions of any erasure that it lists.
+Task<StatusOr<privacy::ErasureList>> ErasuresOfOnlyOne(Endpoint& own, Endpoint& peer,
+                                                       bool recovered) {
   QR_CO_ASSIGN_OR_RETURN(const ErasureIds here, co_await ErasureIdsOf(own));
   QR_CO_ASSIGN_OR_RETURN(const ErasureIds there, co_await ErasureIdsOf(peer));
-  QR_CO_ASSIGN_OR_RETURN(privacy::ErasureList erasures,
-                         co_await FetchErasures(own, IdsMissingFrom(here, there)));
+  const ErasureIds doubtful = recovered ? here : IdsMissingFrom(here, there);
+  QR_CO_ASSIGN_OR_RETURN(privacy::ErasureList erasures, co_await FetchErasures(own, doubtful));
   QR_CO_ASSIGN_OR_RETURN(const privacy::ErasureList more,
                          co_await FetchErasures(peer, IdsMissingFrom(there, here)));
   erasures.insert(erasures.end(), more.begin(), more.end());
@@ -201,8 +204,11 @@ Task<Status> AppendDifferences(const SiteStore& store, Endpoint& own, Endpoint& 
                            co_await site->Ask(StepOf(proto::MergeRequest::LOOK)));
     site->ReadAt(looked);
   }
+  const bool recovered =
+      store.graph()->record.state() == GraphRecord::STOPPED &&
+      LastRecoveryIn(store.context().shards.system().state().records()) != Timestamp();
   QR_CO_ASSIGN_OR_RETURN(const privacy::ErasureList erasures,
-                         co_await ErasuresOfOnlyOne(own, peer));
+                         co_await ErasuresOfOnlyOne(own, peer, recovered));
   const auto erased = std::make_shared<const privacy::ErasedTerms>(erasures);
   Comparison comparison(own, peer);
   QR_CO_RETURN_IF_ERROR(co_await comparison.ByTree());

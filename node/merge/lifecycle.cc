@@ -8,7 +8,7 @@
 #include "core/merge/limits.h"
 #include "core/rdf/internal_graph.h"
 #include "node/cluster/cluster_metadata.h"
-#include "node/privacy/shared_erasures.h"
+#include "node/merge/site_erasures.h"
 #include "node/shard/shards.h"
 #include "node/update/clear_update.h"
 
@@ -326,6 +326,8 @@ Task<StatusOr<uint64_t>> Lifecycle::Leave(std::string iri,
 Task<Status> Lifecycle::StartAnew(std::string iri, std::optional<Timestamp> unchanged_since) {
   QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await Close(iri, unchanged_since));
   QR_CO_RETURN_IF_ERROR((co_await Purge(graph)).status());
+  const SiteStore store(context_, graph);
+  QR_CO_RETURN_IF_ERROR(co_await SiteErasures::Recount(store));
   GraphRecord record = graph->record;
   record.set_site(context_.DrawName());
   record.set_state(GraphRecord::STARTING);

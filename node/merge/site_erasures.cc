@@ -76,6 +76,24 @@ Task<StatusOr<proto::MergeErasures>> SiteErasures::SummaryAt(const SiteStore& st
   co_return erasures;
 }
 
+Task<Status> SiteErasures::Recount(const SiteStore& store) {
+  const SharedErasures shared(store.graph()->iri());
+  OptimisticCommit commit;
+  commit.by_cluster = true;
+  QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store.Now());
+  QR_CO_ASSIGN_OR_RETURN(const SharedErasures::Summary stored,
+                         co_await ReadErasureSummary(store, commit.snapshot));
+  std::vector<txn::ReadPattern> patterns = {shared.PatternOfEntries(true),
+                                            shared.PatternOfEntries(false)};
+  QR_CO_ASSIGN_OR_RETURN(const auto entries,
+                         co_await ReadEntries(store, std::move(patterns), commit.snapshot));
+  SharedErasures::Summary actual{.count = entries.size(), .quads = stored.quads};
+  for (const auto& one : entries) actual.digest.Add(one.first);
+  if (actual.digest == stored.digest) co_return OkStatus();
+  QR_CO_RETURN_IF_ERROR(shared.Add(actual, {}, /*pending=*/false, &commit));
+  co_return (co_await store.Commit(commit)).status();
+}
+
 Task<SiteErasures::Answer> SiteErasures::ListIds(const SiteStore& store) {
   const SharedErasures shared(store.graph()->iri());
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store.Now());

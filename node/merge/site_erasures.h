@@ -34,6 +34,9 @@ class SiteErasures {
   Task<StatusOr<bool>> ArePerformed(const SiteStore& store, const proto::MergeErasures& summary,
                                     Timestamp at);
 
+  // Makes the summary describe the stored entries, of which a recovery may have lost some.
+  static Task<Status> Recount(const SiteStore& store);
+
   // These answer the steps ERASURE_IDS, GET_ERASURES and ADD_ERASURES.
   using Answer = StatusOr<proto::MergeAnswer>;
   static Task<Answer> ListIds(const SiteStore& store);

@@ -52,12 +52,15 @@ Task<StatusOr<std::string>> Doctor::Examine() {
   MemberCalls::Request request = MemberCalls::RequestOf(MemberCalls::Request::SIGNS);
   QR_CO_ASSIGN_OR_RETURN(const MemberCalls::Replies replies,
                          co_await calls_.AskAll(std::move(request), kTimeout));
+  const Verdict verdict = VerdictOfReports(context_);
   diagnosis::ClusterSigns signs{
       .can_split = !context_.shards.directory().shards.empty(),
       .has_leader = had_leader || context_.replicas.leader(kSystemGroup).has_value(),
       .lost_shards = context_.placement.summary().shards_without_majority,
       .hot_load = static_cast<double>(context_.settings.Number("shard-load")),
-      .learners_to_promote = LearnersToPromote(context_)};
+      .learners_to_promote = LearnersToPromote(context_),
+      .under_replicated_shards = verdict.shards.under_replicated_count,
+      .restoring = verdict.restoring};
   std::vector<NodeId> answering;
   int64_t calls = 0, learned_s = std::numeric_limits<int64_t>::max();
   for (const auto& [node, reply] : replies) {

@@ -4,6 +4,7 @@
 
 #include "core/base/mutant.h"
 #include "core/rdf/text.h"
+#include "node/auth/owner_name.h"
 #include "node/base/service.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/feed/cursor.h"
@@ -220,6 +221,19 @@ std::vector<TriggerRecord> Catalog::Triggers() const {
     if (auto trigger = DecodeTrigger(name, value); trigger.ok()) all.push_back(*std::move(trigger));
   });
   return all;
+}
+
+Task<Status> Catalog::Disown(std::vector<txn::RecordChange>* changes, MonotonicTime) const {
+  const std::set<std::string> removed = OwnersRemovedBy(*changes);
+  if (removed.empty()) co_return OkStatus();
+  for (TriggerRecord& trigger : Triggers()) {
+    if (removed.contains(OwnerNameOf(&trigger.owner))) {
+      trigger.owner = {};
+      changes->push_back(
+          {StrCat(kTriggerRecords, trigger.name), EncodeTrigger(trigger), trigger.read_as});
+    }
+  }
+  co_return OkStatus();
 }
 
 Task<Status> Catalog::WriteTrigger(TriggerRecord trigger) {

@@ -97,6 +97,8 @@ class Catalog {
   // Returns null unless Parse has seen the text recently.
   DefinitionPtr Cached(const std::string& digest) const;
 
+  // Stops the triggers of removed accounts, so that none runs with the rights of a later account.
+  Task<Status> Disown(std::vector<txn::RecordChange>* changes, MonotonicTime) const;
   // Returns NotFound if there is no such trigger.
   StatusOr<TriggerRecord> FindTrigger(std::string_view name) const;
   std::vector<TriggerRecord> Triggers() const;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/cluster/cluster_metadata.h"
 #include "node/saga/erasure.h"
 #include "node/shard/shards.h"
 #include "node/txn/changes.h"
@@ -12,7 +13,9 @@ namespace quadraft::node {
 Sagas::Sagas(saga::Context context, WriteHints& hints)
     : context_(std::move(context)),
       triggers_(context_, catalog_, store_, hints),
-      driver_(context_, catalog_, store_, [this] { triggers_.Review(); }) {}
+      driver_(context_, catalog_, store_, [this] { triggers_.Review(); }) {
+  context_.metadata.AmendWith(std::bind_front(&saga::Catalog::Disown, &catalog_));
+}
 
 void Sagas::Review() {
   const bool paused = catalog_.paused();

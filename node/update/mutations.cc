@@ -412,6 +412,7 @@ Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, UpdateAttemp
     commit.End(response.status());
     if (response.ok()) {
       metrics.commit_seconds.Observe(Now() - begun);
+      if (!update.shapes.changed.empty()) co_await shapes_.AfterCommit(update, Timestamp(response->log_index()));
     } else if (!absl::IsAborted(response.status())) {
       metrics.ProposalsFailed(response.status().code()).Add();
     } else if (!update.IsGivenUp(Now())) {

@@ -1,6 +1,7 @@
 #include "node/update/schema_cache.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -9,6 +10,7 @@
 #include "node/auth/access.h"
 #include "node/base/service.h"
 #include "node/cluster/cluster_metadata.h"
+#include "node/cluster/dataset_records.h"
 #include "node/query/dataset_work.h"
 #include "node/shard/quad_lookup.h"
 #include "node/txn/changes.h"
@@ -24,6 +26,8 @@ namespace {
 constexpr Duration kSchemaVersionTimeout = seconds(1);
 // There is one version, but the recovery of a shard or a restore into a cluster may leave several.
 constexpr size_t kSchemaVersionsMax = 1024;
+
+constexpr uint32_t kFormatsWithShapeDigests = 17;
 
 // kShapesRecord ends with this if the shapes graph of `ds` was empty when the record was set.
 constexpr std::string_view kNoOlderShapes = "-from-empty";
@@ -51,6 +55,16 @@ StatusOr<std::string> SchemaVersionIn(const store::ReadView& view) {
       versions.push_back(std::move(version.value));
     }
   }
+}
+
+// Only a write to the shapes changes this schema, and it refuses all others.
+std::shared_ptr<const sparql::shacl::Schema> AsDamaged(sparql::shacl::Schema schema) {
+  schema.sources.insert(rdf::Term::Iri(sparql::shacl::kShapesRoot));
+  schema.classes = schema.graphs_of_classes = {};
+  schema.fault = FailedPrecondition(
+      "the recovery of a shard has lost some of their quads; store them again in <",
+      sparql::shacl::kShapesRoot, ">, or drop that graph to go on without shapes");
+  return std::make_shared<const sparql::shacl::Schema>(std::move(schema));
 }
 
 }  // namespace
@@ -142,6 +156,7 @@ Task<StatusOr<SchemaCache::Ptr>> SchemaCache::Read(MonotonicTime deadline) {
   if (before != nullptr && before->version == known.version) {
     known.schema = before->schema;
     known.since = before->since;
+    known.damaged = before->damaged;
     co_return known_ = std::make_shared<const KnownSchema>(std::move(known));
   }
   ReadRequest request{.read_set = WholeDataset(), .deadline = deadline};
@@ -190,6 +205,45 @@ Task<StatusOr<std::shared_ptr<const sparql::shacl::Schema>>> SchemaCache::ReadFr
                                    parts_.resources.Limits(parts_.env, deadline), std::move(read));
 }
 
+std::string SchemaCache::DigestRecord() const {
+  return StrCat(kDatasetShapesRecords, dataset_id_, "/");
+}
+
+// The timestamp stays below the recovery, so the damage still counts if the commit fails.
+Task<Status> SchemaCache::Accept(Hash128 digest, MonotonicTime deadline) {
+  std::vector<txn::RecordChange> changes = {{DigestRecord(), "0 " + digest.ToHex()}};
+  const Status set = co_await parts_.metadata->Change(std::move(changes), deadline);
+  co_return set.ok() ? set : Unavailable("nothing was done: ", set.message());
+}
+
+Task<Status> SchemaCache::CompareDigest(KnownSchema* known, MonotonicTime deadline) {
+  Shard& system = parts_.shards.system();
+  // Only the shards of a directory can be recovered one by one.
+  if (parts_.metadata == nullptr || parts_.shards.directory().shards.empty() ||
+      system.formats() < kFormatsWithShapeDigests)
+    co_return OkStatus();
+  QR_CO_RETURN_IF_ERROR(co_await system.Freshen(deadline));
+  const std::string digest = known->schema->Digest().ToHex();
+  const Timestamp recovery = LastRecoveryIn(records());
+  if (const std::string* const noted = records().Find(DigestRecord())) {
+    const Timestamp at(std::strtoull(noted->c_str(), nullptr, 10));
+    const bool agrees = noted->ends_with(digest);
+    if (known->seen_at <= std::max(at, recovery) || (agrees && at > recovery)) co_return OkStatus();
+    known->damaged = !agrees && at <= recovery;
+  } else if (known->schema->scopes.empty()) {
+    co_return OkStatus();
+  }
+  if (known->damaged) {
+    known->schema = AsDamaged(*known->schema);
+    co_return OkStatus();
+  }
+  std::vector<txn::RecordChange> changes = {{DigestRecord(), StrCat(known->seen_at, " ", digest),
+                                             records().FingerprintOf(DigestRecord())}};
+  const Status set = co_await parts_.metadata->Change(std::move(changes), deadline);
+  // Aborted means that another node was first.
+  co_return absl::IsAborted(set) ? OkStatus() : set;
+}
+
 Task<StatusOr<SchemaCache::Ptr>> SchemaCache::Load(KnownSchema known, DatasetView dataset,
                                                    MonotonicTime deadline) {
   known.first_dataset_waits = FirstDatasetWaits(known.version);
@@ -198,6 +252,7 @@ Task<StatusOr<SchemaCache::Ptr>> SchemaCache::Load(KnownSchema known, DatasetVie
     known.since = Timestamp();
   } else {
     QR_CO_ASSIGN_OR_RETURN(known.schema, co_await ReadFrom(std::move(dataset), deadline));
+    QR_CO_RETURN_IF_ERROR(co_await CompareDigest(&known, deadline));
   }
   co_return known_ = std::make_shared<const KnownSchema>(std::move(known));
 }

@@ -1,6 +1,9 @@
 // This node's copy of a dataset's schema (sparql/shacl/commit/schema.h). Reading it involves all
 // shards, so the node first asks one shard whether the version, which all datasets share, is still
 // the same. Use this on the event loop.
+//
+// The recovery of a shard can lose quads of the shapes. A node that reads new shapes therefore
+// notes their digest in the system group, and the first reading after a recovery must agree.
 #ifndef QUADRAFT_NODE_UPDATE_SCHEMA_CACHE_H_
 #define QUADRAFT_NODE_UPDATE_SCHEMA_CACHE_H_
 
@@ -36,6 +39,8 @@ struct KnownSchema {
   // An older program may have stored quads in the shapes graph of `ds`. They count only from the
   // first insert into that graph on, which validates all data against them.
   bool first_dataset_waits = false;
+  // A recovery has changed the shapes. The schema then has a fault until they are stored again.
+  bool damaged = false;
 };
 
 // A version ends with this for as long as KnownSchema::first_dataset_waits holds.
@@ -70,12 +75,17 @@ class SchemaCache {
   Task<StatusOr<Ptr>> AsOf(Timestamp least, MonotonicTime deadline);
   // Returns the schema of the latest state of a cluster that has no timestamps of an oracle.
   Task<StatusOr<Ptr>> OfOnlyShard(MonotonicTime deadline);
+  // Makes the shapes with this digest count as whole. Call it before damaged shapes are replaced.
+  Task<Status> Accept(Hash128 digest, MonotonicTime deadline);
   // Drops the copy, which may have terms that were erased.
   void Forget() { known_ = checked_ = nullptr; }
 
  private:
   const txn::RecordTable& records() const { return parts_.shards.system().state().records(); }
   Hash128 Lineage();
+  std::string DigestRecord() const;
+  // Notes the digest of `known`, or marks it as damaged.
+  Task<Status> CompareDigest(KnownSchema* known, MonotonicTime deadline);
   Task<StatusOr<Ptr>> Read(MonotonicTime deadline);
   Task<StatusOr<std::string>> VersionAt(Timestamp at);
   bool FirstDatasetWaits(std::string_view version) const;

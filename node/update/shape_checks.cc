@@ -28,6 +28,7 @@ namespace shacl = sparql::shacl;
 // The event loop validates an update of up to this size itself, unless that takes more scans.
 constexpr size_t kValidatedOnLoopBytesMax = 32u << 10;
 constexpr uint64_t kScansOnLoopMax = 2048;
+constexpr Duration kRereadTimeout = seconds(2);
 
 bool IsBatch(const PendingUpdate& update) { return update.request->wants_unchanged(); }
 
@@ -219,6 +220,7 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Check(PendingUpdate& update, Upda
   const bool renames = written != std::set<std::string>{""};
   std::optional<std::string> replaced_versions;
   std::optional<Timestamp> seen_at;
+  update.shapes.changed.clear();
   bool first_dataset_waits = true;
   for (const std::string& id : written) {
     // The shapes of a dropped dataset no longer count, and may be half removed.
@@ -237,6 +239,9 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Check(PendingUpdate& update, Upda
     }
     done->schema = job->known->schema;
     seen_at = std::min(job->known->seen_at, seen_at.value_or(job->known->seen_at));
+    if (job->changes_schema && update.route != UpdateRoute::kSystemShard &&
+        job->verdict->digest != job->known->schema->Digest())
+      update.shapes.changed.push_back(id);
     if (job->changes_schema) replaced_versions = job->known->version;
     first_dataset_waits &= job->known->first_dataset_waits && !(id.empty() && job->changes_schema);
   }
@@ -313,6 +318,11 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Judge(PendingUpdate& update, Upda
     if ((is_local && verdict.violations) || (!stays && !attempt.Sees(verdict.reads)))
       co_return AskForMore(update, std::move(verdict.reads));
     if (!verdict.violations) {
+      if (job->known->damaged) {
+        const shacl::Scope all{.source = rdf::Term::Iri(shacl::kShapesRoot)};
+        QR_CO_RETURN_IF_ERROR(MayChangeShapes(job->rights.get(), *job->known->schema, all));
+        QR_CO_RETURN_IF_ERROR(co_await job->cache->Accept(verdict.digest, job->deadline));
+      }
       std::ranges::move(verdict.reads, std::back_inserter(job->done.effect.reads));
       co_return Next::kCommit;
     }
@@ -401,6 +411,16 @@ Task<Evaluated> ShapeChecks::WithNewVersion(Evaluated done, std::string old_vers
   };
   co_await RunOverWriteSets(parts_.env.executor(), shared->encoded.size(), std::move(encode));
   co_return std::move(*shared);
+}
+
+// After a failure, the next update of the dataset reads them.
+Task<void> ShapeChecks::AfterCommit(const PendingUpdate& update, Timestamp at) {
+  const MonotonicTime deadline =
+      std::min(update.deadline, parts_.env.clock().Now() + kRereadTimeout);
+  for (const std::string& id : update.shapes.changed) {
+    const std::shared_ptr<SchemaCache> cache = CacheOf(id);
+    (co_await cache->AsOf(at, deadline)).IgnoreError();
+  }
 }
 
 // The first widening adds the subjects that were missing, and any later one all shards.

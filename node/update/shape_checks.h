@@ -40,6 +40,8 @@ class ShapeChecks {
   // its members is valid by itself.
   Task<StatusOr<Next>> Check(PendingUpdate& update, UpdateAttempt& attempt, DatasetView dataset,
                              std::shared_ptr<const auth::Rights> rights, Evaluated* done);
+  // Reads the shapes that a transaction has just committed, so that their digest is noted.
+  Task<void> AfterCommit(const PendingUpdate& update, Timestamp at);
   void Widen(PendingUpdate& update) const;
 
   // Returns the error that Check would give for the present data, and changes nothing. Here `done`

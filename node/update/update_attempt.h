@@ -73,6 +73,8 @@ struct PendingUpdate {
     bool widened = false;
     // This is the snapshot of the last attempt that was aborted.
     Timestamp aborted_at;
+    // These are the ids of the datasets whose shapes the update may change.
+    std::vector<std::string> changed;
   } shapes = {};
 
   // If this is set, the update must restart as this request, because the settings that it follows

@@ -55,7 +55,8 @@ TEST(UpdateTextTest, PartsHaveTheEffectOfTheWhole) {
     std::ranges::sort(whole.*side);
     EXPECT_TRUE(quads == whole.*side);
   }
-  EXPECT_EQ(whole.deletes.size(), 4500u);
+  // The 499 multiples of 100 are inserted again.
+  EXPECT_EQ(whole.deletes.size(), 5000u - 499u);
   EXPECT_EQ(text.graphs, ReadUpdateText("INSERT DATA { [] a 1 GRAPH <a:g> { [] a 1 } }").graphs);
 }
 

@@ -6,6 +6,7 @@
 
 #include "core/base/task.h"
 #include "net/http/client.h"
+#include "node/backup/increments.h"
 #include "node/backup/restore.h"
 #include "node/privacy/moment_records.h"
 #include "sim/checkers/shard_history.h"
@@ -85,6 +86,8 @@ class IncrementChecker::Client : public Program {
     http::SendOptions options;
     options.timeout =
         breaks_off ? Duration(random_.Between(1, kBreakOffMax.count())) : kIncrementTimeout;
+    // A shard whose live replicas lack the versions also asks each replica that stays down.
+    if (owner_.last_from_) options.timeout = node::Increments::kShardTimeout;
     options.on_head = [&status](const http::Response& head) { status = head.status; };
     options.on_body = [body](std::string_view bytes) { *body += bytes; };
     http::Request request{.method = "GET", .path = std::move(path), .query = std::move(query)};

@@ -160,7 +160,7 @@ StatusOr<std::unique_ptr<re2::RE2>> EvaluationEnvironment::Compile(const std::st
 Status EvaluationEnvironment::CheckRegex(const std::string& pattern, const std::string& flags) {
   if (Regex(pattern, flags) != nullptr) return OkStatus();
   if (!status_.ok()) return status_;
-  return Compile(pattern, flags).status();  // Once more, for the reason.
+  return AsOwnLimit(Compile(pattern, flags).status());  // Once more, for the reason.
 }
 
 }  // namespace quadraft::sparql

@@ -253,6 +253,10 @@ StatusOr<Update> Parser::ParseUpdateUnit() {
     data_labels_.clear();
     QR_ASSIGN_OR_RETURN(UpdateOperation operation, ParseOperation());
     if (std::exchange(has_procedures_, false)) QR_RETURN_IF_ERROR(BindProcedureArguments(&operation.where));
+    // Each operation has its own copy of the request's graphs.
+    for (const auto* graphs : {&operation.dataset.default_graphs, &operation.dataset.named_graphs}) {
+      for (const rdf::Term& graph : *graphs) QR_RETURN_IF_ERROR(Spend(sizeof(graph) + graph.value.size()));
+    }
     operation.variables = std::move(variables_);
     has_only_data_ &= operation.kind == UpdateKind::kInsertData || operation.kind == UpdateKind::kDeleteData;
     update_.operations.push_back(std::move(operation));

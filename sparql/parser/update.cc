@@ -164,6 +164,7 @@ StatusOr<UpdateOperation> Parser::ParseModify() {
   UpdateOperation operation;
   operation.kind = UpdateKind::kModify;
   const size_t begin = token_.begin;
+  const uint64_t blocks_before = blocks_;
   std::optional<rdf::Term> with;
   if (AcceptWord("WITH")) {
     QR_ASSIGN_OR_RETURN(with, ParseIri());
@@ -189,6 +190,8 @@ StatusOr<UpdateOperation> Parser::ParseModify() {
     operation.dataset = options_.dataset;
   }
   if (with.has_value()) {
+    const size_t copies = operation.deletes.size() + operation.inserts.size() + blocks_ - blocks_before;
+    QR_RETURN_IF_ERROR(Spend(copies * with->value.size()));
     ApplyWith(&operation.deletes, *with);
     ApplyWith(&operation.inserts, *with);
     if (!using_any) ApplyWith(operation.where.get(), *with);

@@ -60,8 +60,20 @@ def in_frame(frame, size):
     }
 
 
+def doubled(text):
+    """Binds ?a21 to two million copies of the text."""
+    return f'BIND("{text}" AS ?a0)' + "".join(f"BIND(CONCAT(?a{i},?a{i}) AS ?a{i + 1})" for i in range(21))
+
+
 def queries(size):
+    def columns(count):
+        return "".join(f"(?a21 AS ?x{i})" for i in range(count))
+
     return in_frame("ASK { %s }", size) | {
+        "wide row": "SELECT %s { %s }" % (columns(300), doubled("a" * 8)),
+        "escaped row": "SELECT %s { %s }" % (columns(25), doubled("\\u0001" * 8)),
+        "wide template": "CONSTRUCT { ?s a %s 1 } { BIND(<%s> AS ?s) }" % (repeat("#,", size), LONG),
+        "blank template": "CONSTRUCT { ?s a %s 1 } { VALUES ?s { %s } }" % (repeat("[],", size), "1 " * 1000),
         "deep groups": "ASK " + repeat("{", size),
         "unions": "ASK { {}" + repeat("UNION{}", size) + "}",
         "values": "ASK { VALUES ?a { " + repeat("1 ", size) + "} }",
@@ -75,6 +87,7 @@ def updates(size):
         "operations": repeat("CLEAR ALL;", size),
         "data operations": repeat("INSERT DATA{_:# a []};", size),
         "data after a clear": "CLEAR ALL; INSERT DATA { <a:> a " + repeat("[],", size) + "1 }",
+        "long graph": "WITH <%s> INSERT { <a:> a %s 1 } WHERE {}" % (LONG, repeat("#,", size)),
         "template": "INSERT { <a:> a " + repeat("[],", size) + "1 } WHERE {}",
     }
 
@@ -101,6 +114,7 @@ def json_ld(size):
     return plain_json(size) | {
         "long prefix": context + "}," + repeat('"p:#":1,', size) + '"p:a":1}',
         "long terms": context + "," + repeat('"t#":"p:#",', size) + '"a":"p:a"},"a":1}',
+        "long types": context + '},"@type":[' + repeat('"p:a",', size) + '"p:a"]}',
         "long predicate": context + '},"p:a":[' + repeat("#,", size) + "1]}",
         "list": '{"urn:a":{"@list":[' + repeat("1,", size) + "1]}}",
     }
@@ -110,7 +124,11 @@ def bodies_of(media_type, size):
     if media_type in ("text/turtle", "application/trig"):
         return in_frame("%s .", size)
     if media_type == "application/x-www-form-urlencoded":
-        return {"fields": repeat("a=&", size), "update": urllib.parse.urlencode({"update": updates(size // 2)["long prefix"]})}
+        return {
+            "fields": repeat("a=&", size),
+            "update": urllib.parse.urlencode({"update": updates(size // 2)["long prefix"]}),
+            "long graph": f"using-graph-uri={LONG * 2}&update=" + repeat("INSERT{}WHERE{};", size),
+        }
     if media_type.startswith("multipart/"):
         part = "--b\r\nContent-Type: text/turtle\r\nContent-Disposition: form-data; name=a; filename=a.ttl\r\n\r\n%s\r\n"
         return {"parts": repeat(part % "[] <urn:a> 1 .", size) + "--b--", "long prefix": part % in_frame("%s .", size)["long prefix"] + "--b--"}

@@ -257,6 +257,11 @@ def check_restore_of_first_dataset(cluster):
     require("urn:quadraft:restored:" in said, said)
     expect(rows(cluster, "first", "SELECT ?g { GRAPH ?g { :nail :stock 7 } }"), ["urn:quadraft:restored:urn:quadraft:merge:stock"])
 
+    cluster.run("erase", "--subject", "urn:e:nail", "--dataset", "first", "--no-compact", "-e", cluster.endpoints())
+    run(cluster, "dataset", "drop", "first", "--yes")
+    cluster.run(*restore, f"command:{provider}", "--as", "first")
+    expect(rows(cluster, "first", "SELECT ?g { GRAPH ?g { :nail :stock 7 } }"), [])
+
     # The key's provider runs after the restore has read the cluster's erasure list.
     erase = f"{cluster.program} erase --subject urn:e:nail --no-compact -e {cluster.endpoints()} >/dev/null"
     raced = cluster.command(*restore, f"command:{erase}; {provider}", "--as", "raced")

@@ -80,18 +80,20 @@ Status Expander::ExpandType(Node* node, const Json& value) {
   Json types;
   if (value.is_string()) {
     types = expand(value);
+    QR_RETURN_IF_ERROR(Charge(WeightOf(types)));
   } else {
     types = Json::array();
     for (const Json& type : value) {
       if (!value.is_array() || !type.is_string())
         return InvalidArgument("invalid type value: ", DescribeText(value.dump()),
                                ", expected IRIs");
-      if (Json iri = expand(type); !iri.is_null()) types.push_back(std::move(iri));
+      Json iri = expand(type);
+      QR_RETURN_IF_ERROR(Charge(WeightOf(iri)));
+      if (!iri.is_null()) types.push_back(std::move(iri));
     }
     if (!value.is_array())
       return InvalidArgument("invalid type value: ", DescribeText(value.dump()), ", expected IRIs");
   }
-  QR_RETURN_IF_ERROR(Charge(WeightOf(types)));
   if (!node->result.contains("@type")) {
     node->result["@type"] = std::move(types);
     return OkStatus();

@@ -54,6 +54,7 @@ class CommitChecker {
       return CommitVerdict{.gave_up = true};
     QR_RETURN_IF_ERROR(checked);
     CommitVerdict verdict;
+    if (changes_schema_) verdict.digest = schema().Digest();
     if (report_.has_violation()) {
       QR_ASSIGN_OR_RETURN(verdict.violations, report_.Write());
     }

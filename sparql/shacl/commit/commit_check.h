@@ -46,6 +46,8 @@ struct CommitVerdict {
   std::vector<txn::ReadPattern> reads;
   // The check has read only subjects of the writes, although the patterns may be wider.
   bool reads_only_written_subjects = false;
+  // If the update changes the schema, this is the Schema::Digest afterwards.
+  Hash128 digest = {};
 };
 
 // `schema` is that of `view`, which is the state before the update. The errors are those of the

@@ -169,6 +169,16 @@ const Scope* Schema::SameScopeIn(const Schema& other, const Scope& scope) const 
   return is_same ? &*found : nullptr;
 }
 
+Hash128 Schema::Digest() const {
+  Hash128 digest;
+  for (const Scope& scope : scopes) {
+    digest.Add(scope.compiled->fingerprint);
+    if (scope.graph)
+      digest.Add(rdf::QuadFingerprint({.subject = *scope.graph, .object = scope.source}));
+  }
+  return digest;
+}
+
 bool Schema::IsChangedBy(const txn::WriteSet& writes,
                          const std::optional<txn::GraphClear>& clear) const {
   const auto is_emptied = [&clear](const rdf::Term& graph) { return clear->Empties(graph); };

@@ -53,6 +53,9 @@ struct Schema {
   bool IsConcernedBy(const txn::WriteSet& writes,
                      const std::optional<txn::GraphClear>& clear) const;
 
+  // This covers the shapes and their links, and is zero without any.
+  Hash128 Digest() const;
+
   // They ascend by their sources, and then by their graphs.
   std::vector<Scope> scopes;
   // These graphs hold shapes. The root is among them if it has any quad.

@@ -104,8 +104,8 @@ class DatasetFiller {
     result_->quads = sender_.stored();
     result_->renamed_graphs = quads_.has_renamed();
     co_return Annotate(status, StrCat("the dataset ", options_.new_name,
-                                      " has its data, but storing its shapes has failed; store "
-                                      "them yourself, or drop the dataset and repeat the restore"));
+                                      " has its data, but storing its shapes has failed; repair "
+                                      "any data that violates them, and store them yourself"));
   }
 
  private:
@@ -234,6 +234,17 @@ StatusOr<RestoredDataset> RestoreDataset(const RestoreRequest& request,
   RestoreRequest erasing = request;
   QR_ASSIGN_OR_RETURN(erasing.target_erasures,
                       asking->Run(ErasuresOfTarget(asking->plain(), options, timeout)));
+  // What was erased in an earlier dataset of the new name must not come back under that name.
+  const privacy::ErasureList listed = erasing.target_erasures;
+  for (privacy::Erasure erasure : listed) {
+    if (!erasure.dataset || erasure.dataset->name != options.new_name ||
+        options.name == options.new_name)
+      continue;
+    erasure.dataset->name = options.name;
+    if (options.name == rdf::kFirstDataset) erasure.dataset->id.clear();
+    erasure.id = Fingerprint(erasure.id.ToHex());
+    erasing.target_erasures.push_back(std::move(erasure));
+  }
   RestoredDataset result;
   const RestoredStateUse fill = [&](Env& env, const store::GraphState& state) {
     return CreateAndFillDataset(env, state, erasing, options, &result);

@@ -191,8 +191,14 @@ Task<int> ConfirmErasures(Env& env, const BackupOptions& options,
   ErasureCopier copier(env, **store, CopierOptionsOf(options, std::move(endpoints)));
   const Status confirmed = co_await CopyAndNote(copier);
   if (!confirmed.ok()) co_return ComplainOfRead(confirmed);
-  std::cout << "The place has this cluster's " << Quantity(copier.entries(), "erasure")
+  std::cout << "The place has this cluster's " << Quantity(copier.list().size(), "erasure")
             << ", and every restore from there applies them.\n";
+  if (copier.list().size() < copier.entries()) {
+    std::cerr
+        << "Warning: a recovery has lost "
+        << Quantity(copier.entries() - copier.list().size(), "further erasure")
+        << ", which a restore applies only if the place had them before. Erase those IRIs again.\n";
+  }
   const auto of_place = co_await ReadPlaceErasures(**store);
   if (!of_place.ok()) co_return ComplainOfRead(of_place.status());
   WarnOfMissingErasures(copier.list(), of_place->value_or(privacy::ErasureList()));

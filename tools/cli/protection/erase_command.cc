@@ -126,6 +126,9 @@ std::string ErasedText(const EraseTarget& target, const nlohmann::json& answer, 
         &violations,
         dry_run ? "\nIt needs --force in the dataset " : "\nIt has overridden this in the dataset ",
         SagaField(one, "dataset"), ": ", SagaField(one, "message"));
+    for (const absl::string_view line :
+         absl::StrSplit(SagaField(one, "report"), '\n', absl::SkipEmpty()))
+      StrAppend(&violations, "\n  ", rdf::Visible(Std(line)));
   }
   return StrCat(
       dry_run ? "Would delete " : StrCat("Erasure ", SagaField(answer, "number"), " has deleted "),
@@ -228,6 +231,9 @@ Task<int> SendErasures(Env& env, const EraseOptions& options,
     }
     co_return Complain(answer.status());
   }
+  if (options.dry_run && targets.size() > 1)
+    std::cerr
+        << "quadraft: each IRI was tried by itself; together they may violate further shapes\n";
   co_return 0;
 }
 
