@@ -78,7 +78,7 @@ TEST(UpdateTextTest, OnlyDataThatIsKeptAsAlgebraCountsAsSuch) {
 }
 
 TEST(UpdateTextTest, EveryKindOfTextCanBeInterrupted) {
-  const Status late = Aborted("too late");
+  Status late = Aborted("too late");
   for (const std::string& update : {StrCat("INSERT DATA { ", Numbered("<a:s> a # . ", 9000), "}"),
                                     StrCat("INSERT DATA { <a:s> a (", Numbered("# ", 9000), ") }"),
                                     Numbered("CLEAR ALL;", 9000)})

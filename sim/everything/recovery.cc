@@ -41,6 +41,12 @@ Status RestoredCluster::RecoverShards() {
   return recovered;
 }
 
+// Its driver may first wait out a request to the lost nodes. Until then the old checkpoint holds.
+Status RestoredCluster::CheckLedgerHasStarted() {
+  const bool waits = node::PrivacyBed::Field(Ask("GET", "/ledgers/books"), "state") == "starting";
+  return waits ? Internal("the ledger does not begin its new origin") : OkStatus();
+}
+
 Status RestoredCluster::CheckRecovery(Random& random) {
   cluster_.world().RunFor(kSettlingTime);
   if (!cluster_.WaitUntilSettled()) return Internal("the cluster does not settle");
@@ -91,6 +97,7 @@ Status RestoredCluster::CheckRecovery(Random& random) {
   if (listed() == listed_before) QR_RETURN_IF_ERROR(erase());
   QR_RETURN_IF_ERROR(Annotate(Eventually(&RestoredCluster::CheckDatasets),
                               StrCat("the erasure of ", subject, " in '", limit, "'")));
+  QR_RETURN_IF_ERROR(Eventually(&RestoredCluster::CheckLedgerHasStarted));
   return CheckIsNew(kept);
 }
 

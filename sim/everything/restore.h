@@ -36,6 +36,7 @@ class RestoredCluster {
   Status CheckDatasets();
   Status CheckIsNew(const Keepsakes& kept);
   Status RecoverShards();
+  Status CheckLedgerHasStarted();
   // Lets time pass until `step` succeeds, and otherwise returns its last error.
   Status Eventually(Status (RestoredCluster::*step)());
   http::Response Ask(const std::string& method, const std::string& target,

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/rdf/dataset_graph.h"
 #include "net/http/percent.h"
 #include "node/indexes/index_request.h"
 #include "node/privacy/restore_erasures.h"
