@@ -68,6 +68,8 @@ Task<RangeWalk::Answer> RangeWalk::AskAny(proto::RangeRead read) {
     Status too_old;
     size_t without_versions = 0;
     for (const NodeId node : nodes) {
+      // A dead node would otherwise delay every shard that has to be copied.
+      if (options_.copies_without_versions && !too_old.ok() && silent_.contains(node)) continue;
       read.set_reading(parts_.env.random("backup/reading").Next());
       Answer answer = co_await Ask(node, read);
       if (answer.ok()) {
@@ -93,11 +95,13 @@ Task<RangeWalk::Answer> RangeWalk::Ask(NodeId node, proto::RangeRead read) {
   const uint32_t bucket = read.bucket();
   const Duration timeout = TimeoutOf(node);
   Answer answer = co_await ranges_.Ask(node, std::move(read), timeout);
-  if (absl::IsDeadlineExceeded(answer.status()))
+  silent_.erase(node);
+  if (absl::IsDeadlineExceeded(answer.status())) {
+    silent_.insert(node);
     timeouts_[node] = std::min(2 * timeout, kRangeTimeoutMax);
-  // Later walks would otherwise take a silent node for the leader again.
-  if (absl::IsDeadlineExceeded(answer.status()))
+    // Later walks would otherwise take a silent node for the leader again.
     parts_.shards.OfBucket(bucket).shard->DoubtLeader();
+  }
   if (!answer.ok()) co_return answer;
   if (answer->begin() > bucket || answer->end() <= bucket || answer->end() > kShardBucketCount)
     co_return DataLoss("node ", node, " answers about a shard without bucket ", bucket);

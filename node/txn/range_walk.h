@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "node/txn/range_service.h"
@@ -78,6 +79,8 @@ class RangeWalk {
   int breaks_ = 0;
   bool resumed_ = false;
   std::map<NodeId, Duration> timeouts_;
+  // The last request to each of these nodes has timed out.
+  std::set<NodeId> silent_;
 };
 
 }  // namespace quadraft::node

@@ -233,7 +233,12 @@ Status CutChecker::CheckAwaited(NodeId node, Group& target, const Estate& estate
       cluster_.RaftOf(node, node::kSystemGroup) == nullptr)
     return OkStatus();
   const node::Storage& storage = cluster_.node(node)->storage();
-  if (storage.Holds(target.row.group)) return OkStatus();
+  if (storage.Holds(target.row.group)) {
+    // A full disk makes the target drop its old versions while it waits to be opened.
+    const SimDisk& disk = cluster_.process(node).disk();
+    if (disk.capacity_bytes() < SimDiskOptions().capacity_bytes) awaited->second.versions.clear();
+    return OkStatus();
+  }
   Offer offer{.incarnation = cluster_.process(node).incarnation()};
   for (const auto& [at, digest] : estate.versions) offer.versions.insert(at);
   for (const GroupId source : estate.sources) {
@@ -293,7 +298,8 @@ Status CutChecker::CheckVersions(NodeId node, const Group& target, const Estate&
   for (const auto& [at, expected] : versions) {
     const auto view = at.value() == UINT64_MAX ? state.LatestView() : state.ViewAt(at);
     if (!view.ok() && has_offer && awaited->second.versions.contains(at))
-      return Internal("it lacks the version at ", at, ", which its sources had");
+      return Internal("it lacks the version at ", at,
+                      ", which its sources had: ", Message(view.status()));
     const StatusOr<Hash128> digest = view.ok() ? DigestOf(**view) : view.status();
     if (digest.ok() && *digest != expected && !IsHarmed(node))
       return Internal("the quads of its version at ", at, " are not those of the history");

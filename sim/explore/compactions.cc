@@ -1,5 +1,6 @@
 #include "sim/explore/compactions.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace quadraft::sim {
@@ -14,6 +15,11 @@ constexpr Duration kCompactionBound = seconds(60);
 // The report of the whole cluster comes first, before those of the nodes.
 bool IsStillRunning(std::string_view report) {
   return report.substr(0, report.find(',')).find("running") != std::string_view::npos;
+}
+
+std::string CompactionIdIn(std::string_view report) {
+  report.remove_prefix(std::min(report.find("\"id\""), report.size()));
+  return std::string(report.substr(0, report.find(',')));
 }
 
 }  // namespace
@@ -69,7 +75,9 @@ Status Compactions::Finish(RunClock& clock, NodeId node) {
   const Duration deadline = world_.now() + kCompactionBound;
   QR_RETURN_IF_ERROR(Call(clock, node, Begin(), deadline));
   const http::Request report{.method = "GET", .path = "/compact"};
-  while (IsStillRunning(answer_.value_or("")))
+  // An expiry may begin the next compaction at once, which waits far longer for named feeds.
+  const std::string id = CompactionIdIn(answer_.value_or(""));
+  while (IsStillRunning(answer_.value_or("")) && CompactionIdIn(answer_.value_or("")) == id)
     QR_RETURN_IF_ERROR(Call(clock, node, report, deadline));
   world_.process(kCompactingOperatorId).env()->Log(LogLevel::kInfo, answer_.value_or(""));
   return OkStatus();
