@@ -345,6 +345,7 @@ void Node::MakeServices() {
   backups_->Use(*remote_shards_, replicas_->throttle());
   if (!storage_->is_witness()) {
     backups_->Use(*ranges_);
+    backups_->Use(std::make_shared<Increments>(Increments::Parts{*ranges_, *oracle_, *holds_}));
     ConfigureStates();
   }
   scrub_ = std::make_unique<Scrub>(env_, *storage_, options_.scrub, [this](const Status& damage) { Fatal(damage); });

@@ -1,7 +1,6 @@
 // The part of Node that wires its HTTP handlers and its monitoring.
 #include <memory>
 
-#include "node/backup/increments.h"
 #include "node/base/detours.h"
 #include "node/cluster/members.h"
 #include "node/cluster/strict_profile.h"
@@ -87,12 +86,9 @@ void Node::MakeRoutes() {
   MakeDatasets(MakeIndexes());
   MakeMerges();
   if (!storage_->is_witness()) {
-    const auto increments =
-        std::make_shared<Increments>(Increments::Parts{*ranges_, *oracle_, *holds_});
-    backups_->Use(increments);
     // This comes last, because the other services change records before an erasure.
     AddService<RecordVersions>(
-        RecordVersions::Parts{env_, *shards_, *metadata_, *oracle_, *backups_, *increments});
+        RecordVersions::Parts{shards_->system(), *metadata_, *oracle_, *backups_});
     ConfigureStates();
   }
   routes_ = std::make_unique<Routes>(Routes::Parts{

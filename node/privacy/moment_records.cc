@@ -78,8 +78,13 @@ void MomentRecords::ChooseDatasets(const txn::RecordTable& earlier, const txn::R
 std::vector<txn::RecordChange> MomentRecords::Choose(const txn::RecordTable& earlier,
                                                      const txn::RecordTable& later) {
   if (auto changes = ChangesUpTo(at_, earlier, later)) {
-    exact_ = true;
-    return *std::move(changes);
+    txn::RecordTable exact = earlier;
+    exact_ = exact.Apply(*changes).ok();
+    // A transaction that overlaps the creation of its dataset can have the lower timestamp.
+    const auto names = DatasetNamesIn(exact);
+    for (const std::string& id : datasets_)
+      exact_ &= names.contains(id) || exact.Find(StrCat(kDroppedDatasetRecords, id)) != nullptr;
+    if (exact_) return *std::move(changes);
   }
   ChooseDatasets(earlier, later);
   for (const auto& [name, value] : later.records()) {

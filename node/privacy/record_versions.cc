@@ -11,11 +11,12 @@
 
 #include "core/base/mutant.h"
 #include "node/backup/backups.h"
-#include "node/backup/increments.h"
 #include "node/backup/portable_records.h"
+#include "node/cluster/cluster_metadata.h"
 #include "node/cluster/dataset_records.h"
 #include "node/ledger/records.h"
 #include "node/privacy/stored_forms.h"
+#include "node/txn/oracle.h"
 #include "node/txn/schema_guard.h"
 
 namespace quadraft::node {
@@ -88,10 +89,12 @@ std::vector<txn::RecordChange> GapThrough(const txn::RecordTable& records, Times
 
 std::vector<txn::RecordChange> VersionsFor(const txn::RecordTable& records,
                                            const std::vector<txn::RecordChange>& changes,
-                                           Timestamp closed) {
+                                           Timestamp allocated) {
   const std::vector<RecordVersion> kept = VersionsIn(records);
   // A change with a higher timestamp may have overtaken this one, which then counts as its part.
-  const Timestamp at = kept.empty() ? closed : std::max(closed, kept.back().at);
+  const bool is_overtaken =
+      !kept.empty() && (kept.back().at > allocated || QR_MUTANT("record-version-too-old"));
+  const Timestamp at = is_overtaken ? kept.back().at : allocated;
   std::vector<txn::RecordChange> added;
   size_t bytes = 0;
   for (const txn::RecordChange& change : changes) {
@@ -126,7 +129,7 @@ std::optional<std::vector<txn::RecordChange>> ChangesUpTo(Timestamp at,
   // The first value that a name gets is that of the moment.
   std::map<std::string, std::optional<std::string>> values;
   for (const RecordVersion& version : VersionsIn(later)) {
-    if (version.at < at) continue;
+    if (version.at < at || QR_MUTANT("restore-keeps-later-records")) continue;
     if (version.name.empty()) return std::nullopt;
     const auto [value, is_first] = values.try_emplace(version.name);
     if (is_first && !version.value.empty()) value->second = version.value.substr(kExisted.size());
@@ -150,42 +153,27 @@ RecordVersions::RecordVersions(const Parts& parts) : parts_(parts) {
   parts_.metadata.AmendWith(std::bind_front(&RecordVersions::AddVersions, this));
 }
 
-const txn::RecordTable& RecordVersions::records() const {
-  return parts_.shards.system().state().records();
-}
+const txn::RecordTable& RecordVersions::records() const { return parts_.system.state().records(); }
 
 Task<Status> RecordVersions::AddVersions(std::vector<txn::RecordChange>* changes,
                                          MonotonicTime deadline) {
-  Shard& system = parts_.shards.system();
+  Shard& system = parts_.system;
   const auto matters = [this](const auto& change) { return ChangesMeaning(records(), change); };
   // The backups of a single log need no versions, because they replay that log.
   if (!parts_.backups.CheckHasIncrements().ok() || system.formats() < kFormatsWithRecordVersions ||
       std::ranges::none_of(*changes, matters))
     co_return OkStatus();
-  const MonotonicTime now = parts_.env.clock().Now();
-  StatusOr<store::BackupTime> closed = Unavailable("no shard was asked");
-  if (!QR_MUTANT("record-version-not-closed")) {
-    closed = co_await parts_.increments.CloseTimestamp(
-        now + std::min<Duration>(kCloseTimeout, (deadline - now) / 2));
-  }
-  Timestamp at(closed.value_or(store::BackupTime()).index.value());
-  if (!closed.ok()) {
-    QR_CO_ASSIGN_OR_RETURN(at, co_await parts_.oracle.AllocateTimestamp(deadline));
-  }
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp at, co_await parts_.oracle.AllocateTimestamp(deadline));
   const Status fresh = co_await system.Freshen(deadline);
   if (!fresh.ok()) co_return Unavailable(fresh.message());
-  const bool has_gap = !closed.ok() && !QR_MUTANT("record-version-not-closed");
-  // An earlier write may have taken the timestamp after the newest allocated one.
-  std::ranges::move(
-      has_gap ? GapThrough(records(), at.Next()) : VersionsFor(records(), *changes, at),
-      std::back_inserter(*changes));
+  std::ranges::move(VersionsFor(records(), *changes, at), std::back_inserter(*changes));
   co_return OkStatus();
 }
 
 // Versions that appear during an erasure are of later changes, so they never restart it.
 Task<StatusOr<bool>> RecordVersions::BeforeErasure(ErasureRequest request) {
   if (!parts_.backups.CheckHasIncrements().ok()) co_return false;
-  QR_CO_RETURN_IF_ERROR(co_await parts_.shards.system().Freshen(request.deadline));
+  QR_CO_RETURN_IF_ERROR(co_await parts_.system.Freshen(request.deadline));
   const std::vector<RecordVersion> versions = VersionsIn(records());
   if (std::ranges::all_of(versions, [](const auto& one) { return one.name.empty(); }))
     co_return false;

@@ -1,13 +1,13 @@
 // Gives timestamps to the records that quads depend on, such as those of datasets and ledgers, so
 // that a restore to a moment has the records of that moment (docs/adr/0020-backups.md).
 //
-// Before the system leader changes such a record, it closes a timestamp on all shards. The same log
-// entry then keeps the old value as the record's version at that timestamp. Every update that was
-// acknowledged earlier has at most that timestamp, and every update that sees the change has a
-// higher one.
+// Before the system leader changes such a record, it allocates a timestamp. The same log entry then
+// keeps the old value as the record's version at that timestamp. Every update that was acknowledged
+// earlier has at most that timestamp, and every update that begins after the change has a higher
+// one.
 //
-// A version without a name is a gap, which says that nothing is known up to its timestamp. So
-// neither a lost shard nor a limit on the versions keeps a record from changing.
+// A version without a name is a gap, which says that nothing is known up to its timestamp. So no
+// limit on the versions keeps a record from changing.
 #ifndef QUADRAFT_NODE_PRIVACY_RECORD_VERSIONS_H_
 #define QUADRAFT_NODE_PRIVACY_RECORD_VERSIONS_H_
 
@@ -16,7 +16,6 @@
 #include <vector>
 
 #include "core/base/ids.h"
-#include "core/env/env.h"
 #include "core/txn/records.h"
 #include "node/base/service.h"
 
@@ -24,17 +23,16 @@ namespace quadraft::node {
 
 class Backups;
 class ClusterMetadata;
-class Increments;
 class Oracle;
-class Shards;
+class Shard;
 
 // The oldest versions give way to a gap beyond these limits.
 inline constexpr size_t kRecordVersionsMax = 4096, kRecordVersionBytesMax = 1u << 20;
 
-// Returns what must be logged together with `changes`, after `closed` has been closed.
+// Returns what must be logged together with `changes`, which have the timestamp `allocated`.
 std::vector<txn::RecordChange> VersionsFor(const txn::RecordTable& records,
                                            const std::vector<txn::RecordChange>& changes,
-                                           Timestamp closed);
+                                           Timestamp allocated);
 
 // Returns the changes that turn the records of the increment before `at` into those of that moment.
 // Returns nullopt if the `later` increment lacks the versions for that.
@@ -44,16 +42,12 @@ std::optional<std::vector<txn::RecordChange>> ChangesUpTo(Timestamp at,
 
 class RecordVersions : public Service {
  public:
-  static constexpr Duration kCloseTimeout = milliseconds(500);
-
   // The references must outlive this object.
   struct Parts {
-    Env& env;
-    Shards& shards;
+    Shard& system;
     ClusterMetadata& metadata;
     Oracle& oracle;
     const Backups& backups;
-    Increments& increments;
   };
   explicit RecordVersions(const Parts& parts);
 

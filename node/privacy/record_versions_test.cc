@@ -21,8 +21,8 @@ class RecordVersionsTest : public testing::Test {
     return records;
   }
 
-  void Change(uint64_t closed, std::vector<txn::RecordChange> changes) {
-    const auto versions = VersionsFor(records_, changes, Timestamp(closed));
+  void Change(uint64_t at, std::vector<txn::RecordChange> changes) {
+    const auto versions = VersionsFor(records_, changes, Timestamp(at));
     changes.insert(changes.end(), versions.begin(), versions.end());
     ASSERT_TRUE(records_.Apply(changes).ok());
   }
@@ -88,6 +88,10 @@ TEST_F(RecordVersionsTest, TheQuadsDecideAfterABackupOfAnOlderProgram) {
   const std::vector<txn::RecordChange> expected = {{"dataset/named/filled", filled.Encode()}};
   EXPECT_EQ(chooser.Choose({}, BackedUp(records_)), expected);
   EXPECT_EQ(chooser.uncertain(), std::set<std::string>{"the dataset empty"});
+  // They also decide for a transaction that has begun before its dataset was created.
+  MomentRecords early(Timestamp(9));
+  early.NoteQuad({"", "", "", rdf::EncodeTerm(rdf::StoredGraph(filled.id, rdf::Term::Iri("a:")))});
+  EXPECT_EQ(early.Choose(earlier_, BackedUp(records_)), expected);
 }
 
 }  // namespace

@@ -1,6 +1,8 @@
 // The directed tests for the planted bugs of the validation at commit that need whole nodes.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <array>
 #include <functional>
 #include <string>
 #include <vector>
@@ -54,7 +56,9 @@ bool AnOutdatedNodeWrites(bool splits) {
   ShapedCluster cluster(1, kUnrelatedShape);
   const std::string invalid = cluster.Insertion("1 , 2");
   EXPECT_EQ(cluster.Update(NodeId{2}, cluster.Insertion("1"))->status, 200);
-  EXPECT_EQ(cluster.Update(NodeId{1}, std::string(kOneValueShape))->status, 200);
+  // A change of one shard would go to its leader, which then reads the new shapes.
+  EXPECT_EQ(cluster.Update(NodeId{1}, StrCat(kOneValueShape, ";", cluster.Insertion("1")))->status,
+            200);
   for (const placement::ShardRow& row : cluster.directory().shards) {
     if (!splits) break;
     EXPECT_EQ(cluster.Split(NodeId{1}, row.id).status / 100, 2);
@@ -95,19 +99,24 @@ TEST(ShapesMutantTest, ALargeWriteSetIsInvalid) {
 }
 
 // All updates change the same two counters, so they queue behind each other. Few touch the shapes.
+bool AQueueBreaksTheShapes(uint64_t seed) {
+  ShapedCluster cluster(seed, kOneValueShape);
+  const std::string one = cluster.SubjectIn(0), other = cluster.SubjectIn(1);
+  std::vector<http::Request> requests;
+  requests.reserve(40);
+  for (int i = 0; i < 40; ++i) {
+    requests.push_back(SimCluster::UpdateRequest(
+        StrCat("DELETE { ", one, " <urn:n> ?n } INSERT { ", one, " <urn:n> ", i, " . ", other,
+               " <urn:p> ", i % 4 == 3 ? i : 0, " } WHERE { OPTIONAL { ", one, " <urn:n> ?n } }")));
+  }
+  SendBurst(cluster, NodeId{1}, std::move(requests));
+  return cluster.HasTwoValues();
+}
+
+// Which updates share a commit depends on the schedule.
 TEST(ShapesMutantTest, InvalidUpdatesQueueOnAHotSubject) {
   ExpectOnlyWith("group-member-not-validated", [] {
-    ShapedCluster cluster(1, kOneValueShape);
-    const std::string one = cluster.SubjectIn(0), other = cluster.SubjectIn(1);
-    std::vector<http::Request> requests;
-    requests.reserve(40);
-    for (int i = 0; i < 40; ++i) {
-      requests.push_back(SimCluster::UpdateRequest(StrCat(
-          "DELETE { ", one, " <urn:n> ?n } INSERT { ", one, " <urn:n> ", i, " . ", other,
-          " <urn:p> ", i % 4 == 3 ? i : 0, " } WHERE { OPTIONAL { ", one, " <urn:n> ?n } }")));
-    }
-    SendBurst(cluster, NodeId{1}, std::move(requests));
-    return cluster.HasTwoValues();
+    return std::ranges::any_of(std::array{1u, 2u, 3u, 4u, 5u, 6u}, AQueueBreaksTheShapes);
   });
 }
 

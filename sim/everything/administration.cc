@@ -162,11 +162,13 @@ Task<void> Workload::FoundAsLastRelease(Client& client) {
 
 Task<void> Workload::Finalize(Client& client) {
   const Cluster& cluster = *options_.cluster;
-  const bool may_await_upgrade =
-      !succeeded_[kUpgrade] && std::ranges::any_of(cluster.ids(), [&cluster](NodeId id) {
-        const node::Node* const node = cluster.node(id);
-        return node == nullptr || node->replicas().formats() < replica::kWireVersion;
-      });
+  // Only a node that has applied the finalization can repeat it without the other members.
+  const std::string& asked = addresses_[MemoryOf(client).node % addresses_.size()];
+  const bool may_await_upgrade = std::ranges::none_of(cluster.ids(), [&](NodeId id) {
+    const node::Node* const node = cluster.node(id);
+    return cluster.address(id) == asked && node != nullptr &&
+           node->replicas().formats() == replica::kWireVersion;
+  });
   const Answer finalized = co_await AsAdmin(client, "POST", "/upgrade", "", may_await_upgrade);
   if (!finalized.ok()) co_return;
   succeeded_.set(kUpgrade);

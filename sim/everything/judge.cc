@@ -169,8 +169,7 @@ Status Judge::OnVersion(LogIndex version) {
     if (write.refused) return Internal("refused write happened: ", write.Describe());
     if (TimestampOf(version) < write.start.acknowledged)
       return Internal("strict serializability: this precedes an earlier write: ", write.Describe());
-    const Metadata& seen = metadata_.at(write.start.metadata);
-    if (seen.closed && TimestampOf(version) <= seen.above)
+    if (TimestampOf(version) <= metadata_.at(write.start.metadata).above)
       return Internal("increments: a restore would have older metadata than ", write.Describe());
     const auto allows = [&write](const Metadata& one) {
       return write.IsAllowed(Standpoint(one, write.start.caller));

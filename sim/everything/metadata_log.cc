@@ -48,11 +48,9 @@ Status MetadataLog::Take(const raft::Entry& entry) {
   for (const auto& [record, value] : records_.records()) {
     for (const char* folder : {"saga/trigger/", "ledger/", "feed/"})
       state.follows_changes |= record.starts_with(folder);
-    // These sort by timestamp, and a gap comes before the versions of its timestamp.
-    if (std::string rest = record; TakePrefix("record-version/", &rest)) {
-      const Timestamp at(std::stoull(rest));
-      if (std::exchange(state.above, at) != at) state.closed = !rest.ends_with('/');
-    }
+    // These sort by timestamp.
+    if (std::string rest = record; TakePrefix("record-version/", &rest))
+      state.above = Timestamp(std::stoull(rest));
     if (std::string name = record; TakePrefix("dataset/named/", &name)) {
       state.datasets[name] = {
           .id = value.substr(0, value.find(' ')),

@@ -33,9 +33,8 @@ struct Metadata {
   std::map<std::string, std::string> tokens;
   // A trigger, a ledger or a named feed exists.
   bool follows_changes = false;
-  // The datasets hold above this timestamp. If it is `closed`, every later write lies above it.
+  // The datasets hold above this timestamp.
   Timestamp above = {};
-  bool closed = false;
 
   bool HasDatasetWithId(std::string_view id) const;
   friend bool operator==(const Metadata&, const Metadata&) = default;
