@@ -77,6 +77,38 @@ TEST_F(ChangesTest, ReturnsTheTogglesOfAnIntervalInEachOrder) {
   EXPECT_EQ(mirror_.Read({.since = fourth, .until = now})->front().at, fifth);
 }
 
+// The reader begins to wait in the cluster's only group, which has handed its quads to another one
+// by the end of the wait.
+TEST(ChangesAcrossGrowthTest, ALaggingReplicaMissesNoQuad) {
+  for (uint64_t seed = 1; seed <= 60; ++seed) {
+    ElasticCluster cluster(seed, {.nodes = 3, .shards = 1, .replicas = 0});
+    ASSERT_TRUE(cluster.WaitForLeader());
+    cluster.world().RunFor(seconds(2));
+    const NodeId behind = cluster.follower(), leader = cluster.leader().value_or(kReader);
+    // The growth begins only while all members answer.
+    const store::GraphState& first = cluster.node(leader)->shards().system().state();
+    const LogIndex before = first.applied_index();
+    cluster.Send(leader, {.method = "POST", .path = "/cluster/grow", .query = "replicas=3"},
+                 [](const StatusOr<http::Response>&) {});
+    cluster.world().RunUntilTrue([&] { return first.applied_index() > before; }, seconds(5));
+    cluster.Isolate(behind);
+    cluster.world().RunFor(seconds(1));
+    ASSERT_TRUE(first.growth().has_value());
+    const auto inserted = cluster.Update(leader, "INSERT DATA { <urn:a> <urn:p> 1 }");
+    ASSERT_EQ(inserted->status, 200);
+    const Timestamp at(nlohmann::json::parse(inserted->body).value("log_index", uint64_t{0}));
+    // These entries take the first group's log beyond that timestamp.
+    for (int i = 0; i < 20; ++i) {
+      http::Request change{.method = "PUT", .path = "/settings/slow-query", .body = StrCat(i + 1)};
+      ASSERT_EQ(cluster.Call(leader, std::move(change))->status, 200);
+    }
+    cluster.world().After(milliseconds(7 * seed), [&] { cluster.Reconnect(behind); });
+    const auto toggles = ChangeMirror(&cluster, behind).Read({.until = at, .from_nothing = true});
+    ASSERT_TRUE(toggles.ok()) << toggles.status();
+    EXPECT_EQ(toggles->size(), 1u) << "seed " << seed;
+  }
+}
+
 TEST_F(ChangesTest, PatternsSelectEachQuadOnce) {
   Change("INSERT", 0, 200);
   const Timestamp since = Update("INSERT DATA { :a :p 1 . :b :q 2 . GRAPH :g { :a :q 3 } }");

@@ -167,10 +167,14 @@ Task<StatusOr<proto::RangeReadAnswer>> RangeService::Answer(NodeId from, proto::
   request.buckets = part.buckets;
   if (parts_.shards.awaits_directory() || !part.shard->is_current() || part.shard->is_witness())
     co_return Unavailable("node ", parts_.self, " has no current replica of shard ", ref.id);
+  const GroupId awaited = part.shard->group();
   const Timestamp oldest_before_wait = part.shard->state().OldestKept();
   QR_CO_RETURN_IF_ERROR(co_await AwaitWrites(ref, request));
   QR_CO_ASSIGN_OR_RETURN(const Shard* const shard, parts_.shards.Find(ref));
-  if (!shard->holds_data()) co_return Unavailable("shard ", ref.id, " has left node ", parts_.self);
+  // A cluster that grows gives its shard a new group under the same reference. The wait says
+  // nothing about that group's replica, which may even be empty.
+  if (!shard->holds_data() || shard->group() != awaited)
+    co_return Unavailable("shard ", ref.id, " has left node ", parts_.self);
   const store::GraphState& state = shard->state();
   if (read.sum_only()) co_return co_await Sum(state, request.buckets, request.until);
   if (IsOfChanges(read)) {
