@@ -82,7 +82,7 @@ std::string SagaJsonFor(Sagas& sagas, const saga::SagaState& state, const saga::
   // A token of the owner with a lower role must not see more than that role. The parameters of a
   // trigger's saga come from the dataset, so they need the very rights of the owner.
   Access& access = sagas.context().access;
-  const bool own = saga::IsOwner(by, state.owner) &&
+  const bool own = saga::IsOwner(by, sagas.catalog().OwnerOf(state)) &&
                    (by == nullptr || by->limit == state.owner.limit ||
                     (state.match.empty() && access.Check(by, auth::kReadOrWrite).ok()));
   return saga::SagaJson(state, own || access.CheckReadsAll(by).ok(), sagas.catalog().paused());

@@ -17,6 +17,14 @@ namespace {
 constexpr std::string_view kDefinitionRecords = "saga/definition/";
 constexpr std::string_view kTriggerRecords = "saga/trigger/";
 constexpr std::string_view kSagaEpochRecord = "saga/epoch";
+constexpr uint32_t kFormatsWithOwnerGenerations = 17;
+// A full table of records must never prevent the removal of an account.
+constexpr size_t kRecordsForGenerationsMax = txn::kRecordsMax / 2;
+
+// The record outlives the account, so it does not spell out its name.
+std::string GenerationRecordOf(std::string_view owner) {
+  return StrCat("saga/generation/", Fingerprint(owner).ToHex());
+}
 
 struct DefinitionRecord {
   uint64_t version = 0;
@@ -233,7 +241,25 @@ Task<Status> Catalog::Disown(std::vector<txn::RecordChange>* changes, MonotonicT
           {StrCat(kTriggerRecords, trigger.name), EncodeTrigger(trigger), trigger.read_as});
     }
   }
+  if (!used() || context_.shards.system().formats() < kFormatsWithOwnerGenerations ||
+      records().summary().count >= kRecordsForGenerationsMax)
+    co_return OkStatus();
+  for (const std::string& owner : removed) {
+    FieldWriter next;
+    next.Number(GenerationOf(owner) + 1);
+    changes->push_back({GenerationRecordOf(owner), next.encoded(), std::nullopt});
+  }
   co_return OkStatus();
+}
+
+uint64_t Catalog::GenerationOf(std::string_view owner) const {
+  const std::string* const stored = records().Find(GenerationRecordOf(owner));
+  return stored == nullptr ? 0 : FieldReader(*stored).Number();
+}
+
+auth::Principal Catalog::OwnerOf(const SagaState& state) const {
+  if (state.owner_generation >= GenerationOf(OwnerNameOf(&state.owner))) return state.owner;
+  return {.name = StrCat(state.owner.name, " (removed)"), .proof = "password"};
 }
 
 Task<Status> Catalog::WriteTrigger(TriggerRecord trigger) {

@@ -21,6 +21,7 @@
 #include "core/txn/records.h"
 #include "node/saga/context.h"
 #include "node/saga/definition.h"
+#include "node/saga/state.h"
 
 namespace quadraft::node::saga {
 
@@ -97,8 +98,12 @@ class Catalog {
   // Returns null unless Parse has seen the text recently.
   DefinitionPtr Cached(const std::string& digest) const;
 
-  // Stops the triggers of removed accounts, so that none runs with the rights of a later account.
+  // Takes the triggers and sagas from removed accounts, so that no later account inherits them.
   Task<Status> Disown(std::vector<txn::RecordChange>* changes, MonotonicTime) const;
+  // Returns how many accounts with this result of OwnerNameOf have been removed.
+  uint64_t GenerationOf(std::string_view owner) const;
+  // Returns a user without an account if the saga's owner has been removed since its start.
+  auth::Principal OwnerOf(const SagaState& state) const;
   // Returns NotFound if there is no such trigger.
   StatusOr<TriggerRecord> FindTrigger(std::string_view name) const;
   std::vector<TriggerRecord> Triggers() const;

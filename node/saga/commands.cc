@@ -25,8 +25,8 @@ Status CheckCallsAllowed(const Context& context, const Definition& definition) {
   return OkStatus();
 }
 
-Status CheckSameStart(const SagaState& state, const std::string& digest, const User& by) {
-  if (IsOwner(by, state.owner) && (state.erased || state.start_digest == digest)) return OkStatus();
+Status CheckSameStart(const SagaState& state, const std::string& digest, bool by_owner) {
+  if (by_owner && (state.erased || state.start_digest == digest)) return OkStatus();
   return AlreadyExists(
       "nothing was done: a saga with this id was started with other parameters or by another "
       "user; choose another id");
@@ -47,7 +47,8 @@ Task<StatusOr<SagaState>> Commands::Start(std::string name, std::string id, std:
     QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
     StatusOr<StoredSaga> earlier = co_await store_.LoadAt(subject, now);
     if (earlier.ok()) {
-      QR_CO_RETURN_IF_ERROR(CheckSameStart(earlier->state, digest, by));
+      QR_CO_RETURN_IF_ERROR(
+          CheckSameStart(earlier->state, digest, IsOwner(by, catalog_.OwnerOf(earlier->state))));
       co_return std::move(earlier->state);
     }
     if (!absl::IsNotFound(earlier.status())) co_return earlier.status();
@@ -73,7 +74,7 @@ Task<StatusOr<SagaState>> Commands::Show(std::string name, std::string id, User 
   QR_CO_RETURN_IF_ERROR(CheckName("saga", name));
   QR_CO_RETURN_IF_ERROR(CheckId(id, /*to_start=*/false));
   QR_CO_ASSIGN_OR_RETURN(StoredSaga saga, co_await store_.Load(SubjectOf(name, id)));
-  if (!IsOwner(by, saga.state.owner))
+  if (!IsOwner(by, catalog_.OwnerOf(saga.state)))
     QR_CO_RETURN_IF_ERROR(context_.access.Check(by, auth::kOperate));
   co_return std::move(saga.state);
 }
@@ -106,7 +107,7 @@ Task<StatusOr<Page>> Commands::List(ListRequest request, User by) {
     std::string key = StrCat(state.name, "/", state.id);
     if (key <= request.after || (!request.name.empty() && state.name != request.name) ||
         std::ranges::count(request.phases, state.phase()) == 0 ||
-        (!sees_all && !IsOwner(by, state.owner)))
+        (!sees_all && !IsOwner(by, catalog_.OwnerOf(state))))
       return OkStatus();
     state.parameters.clear();
     for (StepState& step : state.steps) step.error = std::string();
@@ -125,7 +126,7 @@ Task<StatusOr<SagaState>> Commands::Change(std::string name, std::string id, Use
   QR_CO_RETURN_IF_ERROR(CheckName("saga", name));
   QR_CO_RETURN_IF_ERROR(CheckId(id, /*to_start=*/false));
   Edit checked = [&](SagaState* state) {
-    QR_RETURN_IF_ERROR(CheckMayChange(context_.access, by, state->owner));
+    QR_RETURN_IF_ERROR(CheckMayChange(context_.access, by, catalog_.OwnerOf(*state)));
     return edit(state);
   };
   co_return co_await Change(SubjectOf(name, id), std::move(checked));

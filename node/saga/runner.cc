@@ -122,7 +122,8 @@ Status Runner::CheckMayAct(const Action& action) const {
   QR_RETURN_IF_ERROR(CheckNeeds(action, saga_->state.parameters));
   // The commit of an update checks the rights itself.
   if (action.kind != Action::Kind::kCall) return OkStatus();
-  QR_RETURN_IF_ERROR(CheckOwnerRight(context_.access, saga_->state.owner, auth::kWriteData));
+  QR_RETURN_IF_ERROR(
+      CheckOwnerRight(context_.access, parts_.store.OwnerOf(saga_->state), auth::kWriteData));
   return AllowedUrl(context_, action.text).status();
 }
 

@@ -4,6 +4,7 @@
 
 #include "core/base/mutant.h"
 #include "node/auth/access.h"
+#include "node/auth/owner_name.h"
 #include "node/update/mutations.h"
 #include "node/update/update_dialect.h"
 
@@ -113,6 +114,7 @@ SagaState SagaStore::NewSaga(const DefinitionVersion& defined, std::string id,
   state.version = defined.version;
   state.definition_digest = defined.parsed->digest;
   state.nonce = NewNonce();
+  state.owner_generation = catalog_.GenerationOf(OwnerNameOf(&owner));
   state.owner = std::move(owner);
   state.started = state.changed = context_.WallNow();
   state.parameters = std::move(parameters);
@@ -132,7 +134,7 @@ Task<Status> SagaStore::Replace(StoredSaga* saga, SagaState next, Effect effect)
     commit.reads.push_back(PatternOfSubject(saga->quad.subject));
   QR_CO_RETURN_IF_ERROR(AddEffect(effect, saga->state.parameters, &commit));
   if (!commit.tail.empty() && QR_MUTANT("step-apart-from-state")) {
-    const auto done = co_await Run(RequestFor(commit, next.owner), effect.timeout);
+    const auto done = co_await Run(RequestFor(commit, catalog_.OwnerOf(next)), effect.timeout);
     QR_CO_RETURN_IF_ERROR(done.status());
     commit.tail.clear();
     commit.requirement.Clear();
@@ -142,8 +144,8 @@ Task<Status> SagaStore::Replace(StoredSaga* saga, SagaState next, Effect effect)
   commit.internal_writes.inserts.push_back(quad);
   if (next.has_ended() && saga->parsed != nullptr)
     commit.internal_writes.deletes.push_back(DefinitionQuad(quad.subject, saga->parsed->text));
-  QR_CO_ASSIGN_OR_RETURN(saga->at,
-                         co_await Run(RequestFor(commit, next.owner), effect.timeout, saga));
+  QR_CO_ASSIGN_OR_RETURN(
+      saga->at, co_await Run(RequestFor(commit, catalog_.OwnerOf(next)), effect.timeout, saga));
   if (next.has_ended()) saga->parsed = nullptr;
   saga->quad = std::move(quad);
   saga->state = std::move(next);

@@ -78,6 +78,8 @@ class SagaStore {
   // Commits internal writes without a user. Returns the commit's timestamp.
   Task<StatusOr<Timestamp>> Commit(OptimisticCommit commit);
 
+  auth::Principal OwnerOf(const SagaState& state) const { return catalog_.OwnerOf(state); }
+
  private:
   // If `saga` is not null, it gets the graphs that the request has used.
   Task<StatusOr<Timestamp>> Run(proto::MutationRequest request, Duration timeout,

@@ -67,6 +67,7 @@ std::string EncodeState(const SagaState& state) {
     out.Number(step.undo_failures);
     out.Text(step.error);
   }
+  if (state.owner_generation != 0) out.Number(state.owner_generation);
   return out.encoded();
 }
 
@@ -97,6 +98,8 @@ StatusOr<SagaState> DecodeState(std::string_view encoded) {
     step.error = in.Text();
   }
   QR_RETURN_IF_ERROR(in.Finish("state of a saga"));
+  // This field is optional, and reads as 0 if it is missing.
+  state.owner_generation = in.Number();
   return state;
 }
 

@@ -85,6 +85,8 @@ struct SagaState {
   Parameters parameters;
   // These are in the order of the definition's steps.
   std::vector<StepState> steps;
+  // How many accounts of the owner's name had been removed at the start (Catalog::OwnerOf).
+  uint64_t owner_generation = 0;
 
   Phase phase() const;
   bool has_ended() const { return phase() == Phase::kDone || phase() == Phase::kUndone; }
