@@ -89,7 +89,7 @@ const rdf::Quad* ChangeConsumer::Wanted(const rdf::Quad& stored, rdf::Quad* rena
 
 StatusOr<bool> ChangeConsumer::Give(Timestamp at, Timestamp known, std::string_view row) {
   if (open_change_ != at) {
-    QR_CHECK(open_change_ < at) << "a feed would send its changes out of order";
+    if (at < open_change_) return absl::InternalError("a shard has sent its changes out of order");
     FinishChange();
     if (!BeginChange(at, known)) return false;
     open_change_ = at;

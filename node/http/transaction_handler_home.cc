@@ -294,8 +294,8 @@ Task<void> TransactionHandler::AnswerLateCommit(InteractiveId id, TransactionEnd
                          : "Send the commit again in a moment, or look at the data.",
                parameters->session && forgotten
                    ? ""
-                   : " A commit that carries a session and a sequence from its first try on always "
-                     "learns its outcome."));
+                   : " A commit that carries a session and a sequence from its first try on "
+                     "learns its outcome, unless a recovery has lost it."));
   }
   updates.Respond(answer, Success(), ending.counted, accept, writer);
 }
