@@ -1,7 +1,8 @@
 // Each case uses two features together, where one of them could forget the other.
+#include "node/testing/feature_pairs.h"
+
 #include <gtest/gtest.h>
 
-#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -11,9 +12,7 @@
 #include "node/http/paths.h"
 #include "node/testing/burst.h"
 #include "node/testing/compliance_bed.h"
-#include "node/testing/elastic_cluster.h"
 #include "node/testing/feed_clients.h"
-#include "node/testing/merge_bed.h"
 #include "node/testing/privacy_bed.h"
 #include "node/testing/transaction_client.h"
 #include "node/testing/variants.h"
@@ -21,24 +20,6 @@
 
 namespace quadraft::node {
 namespace {
-
-constexpr std::string_view kPairPrologue =
-    "PREFIX : <urn:> PREFIX sh: <http://www.w3.org/ns/shacl#> "
-    "PREFIX rdfs: <http://www.w3.org/2000/01/rdf-schema#> "
-    "PREFIX shapes: <http://rdf4j.org/schema/rdf4j#SHACLShapeGraph> ";
-constexpr std::string_view kOneValueShape =
-    "GRAPH shapes: { :S sh:targetSubjectsOf :v ; sh:path :v ; sh:maxCount 1 }";
-
-std::string InsertionOf(std::string_view data) {
-  return StrCat(kPairPrologue, "INSERT DATA { ", data, " }");
-}
-
-testing::AssertionResult Says(const http::Response& response, int status,
-                              std::string_view text = {}) {
-  if (response.status == status && response.body.find(text) != std::string::npos)
-    return testing::AssertionSuccess();
-  return testing::AssertionFailure() << response.status << " " << response.body;
-}
 
 size_t FilesWithText(SimCluster& cluster, std::string_view text) {
   size_t files = 0;
@@ -259,6 +240,22 @@ TEST_F(FeaturePairsTest, CompactionErasesTheSlowQueries) {
   EXPECT_FALSE(Says(bed_.Ask("GET", "/queries/slow"), 200, "urn:ann"));
 }
 
+TEST_F_IN(kElasticVariant, FeaturePairsTest, CompactionRemovesTheCopiesOfErasures) {
+  const auto copies = [&] {
+    return cluster_.node(bed_.node)
+        ->shards()
+        .system()
+        .state()
+        .records()
+        .SummaryOf("erasure/")
+        .count;
+  };
+  ASSERT_TRUE(Says(bed_.Erase("subject=urn:ann"), 200));
+  EXPECT_EQ(copies(), 1u);
+  ASSERT_EQ(bed_.Compact(), "done");
+  EXPECT_EQ(copies(), 0u);
+}
+
 TEST_F(FeaturePairsTest, ForcedErasurePrevailsOverTheShapesOfATenant) {
   Create("a");
   ASSERT_TRUE(Says(InsertIn("a",
@@ -288,119 +285,6 @@ TEST_F(FeaturePairsTest, ShapesOfAnotherDatasetLeaveOlderQuadsOfTheFirstAlone) {
   ASSERT_TRUE(Says(InsertIn("ds", kOneValueShape), 200));
   EXPECT_TRUE(Says(InsertIn("ds", ":a :v 1, 2"), 409));
   EXPECT_TRUE(Says(bed_.Ask("PUT", "/settings/enforce-shapes", "false"), 412));
-}
-
-TEST_IN(kElasticVariant, FeaturePairsOfRecovery, ShapesOutliveTheShardOfTheirVersion) {
-  ElasticCluster cluster(1, {.nodes = 4, .shards = 4, .replicas = 1});
-  ASSERT_TRUE(cluster.WaitUntilSettled());
-  cluster.world().RunFor(seconds(3));
-  const size_t position =
-      cluster.node(NodeId{1})->shards().map().Of(rdf::Term::Iri("urn:quadraft:schema"));
-  const placement::ShardRow lost = cluster.directory().shards[position];
-  PrivacyBed bed(&cluster);
-  bed.node = NodeId(lost.voters.front().value() % 4 + 1);
-  const std::string shape = cluster.SubjectIn((position + 1) % 4);
-  ASSERT_TRUE(Says(
-      bed.Update(InsertionOf(StrCat("GRAPH shapes: { ", shape,
-                                    " sh:targetSubjectsOf :v ; sh:path :v ; sh:maxCount 1 }"))),
-      200));
-  cluster.process(lost.voters.front()).Crash();
-  cluster.world().RunFor(seconds(10));
-  ASSERT_TRUE(Says(bed.Ask("POST", StrCat("/shards/", lost.id, "/recover?empty=true")), 200));
-  cluster.world().RunFor(seconds(15));
-  EXPECT_TRUE(Says(bed.Update(InsertionOf(":a :v 1, 2")), 409));
-  EXPECT_TRUE(Says(bed.Update(InsertionOf(":a :v 1")), 200));
-}
-
-// Loses the only replica of the shard at `position`, and lets `bed` ask another node.
-void RecoverAsEmpty(ElasticCluster& cluster, size_t position, PrivacyBed* bed) {
-  const placement::ShardRow lost = cluster.directory().shards[position];
-  bed->node = NodeId(lost.voters.front().value() % 4 + 1);
-  cluster.process(lost.voters.front()).Crash();
-  cluster.world().RunFor(seconds(10));
-  ASSERT_TRUE(Says(bed->Ask("POST", StrCat("/shards/", lost.id, "/recover?empty=true")), 200));
-  cluster.world().RunFor(seconds(15));
-}
-
-TEST_IN(kElasticVariant, FeaturePairsOfRecovery, LostShapesStopUpdatesUntilTheyAreRepaired) {
-  ElasticCluster cluster(1, {.nodes = 4, .shards = 4, .replicas = 1});
-  ASSERT_TRUE(cluster.WaitUntilSettled());
-  cluster.world().RunFor(seconds(3));
-  PrivacyBed bed(&cluster);
-  const auto update = [&bed](const char* dataset, const std::string& text) {
-    return bed.Ask("POST", StrCat("/", dataset, "/update"), text,
-                   {{"content-type", "application/sparql-update"}});
-  };
-  for (const char* const name : {"b", "c"})
-    ASSERT_TRUE(Says(bed.Ask("POST", StrCat("/$/datasets?dbName=", name)), 200));
-  for (const char* const name : {"ds", "b"})
-    ASSERT_TRUE(Says(update(name, InsertionOf(kOneValueShape)), 200));
-  RecoverAsEmpty(cluster, cluster.node(bed.node)->shards().map().Of(rdf::Term::Iri("urn:S")), &bed);
-
-  const std::string violation = InsertionOf(":a :v 1, 2");
-  EXPECT_TRUE(Says(update("c", violation), 200));
-  EXPECT_TRUE(Says(update("ds", violation), 412, "store them again"));
-  EXPECT_TRUE(Says(update("ds", InsertionOf(kOneValueShape)), 200));
-  EXPECT_TRUE(Says(update("ds", violation), 409));
-  EXPECT_TRUE(Says(update("b", violation), 412, "store them again"));
-  for (const char* const name : {"ds", "b"}) {
-    EXPECT_TRUE(Says(update(name, StrCat(kPairPrologue, "DROP GRAPH shapes:")), 200));
-    EXPECT_TRUE(Says(update(name, violation), 200));
-  }
-}
-
-TEST_IN(kElasticVariant, FeaturePairsOfRecovery, ASiteRejoinsAfterItHasLostSomeErasures) {
-  ElasticCluster cluster(1, {.nodes = 4, .shards = 4, .replicas = 1});
-  ASSERT_TRUE(cluster.WaitUntilSettled());
-  MergeBed site(&cluster), peer = AddLoneSite(cluster, NodeId{51});
-  ASSERT_EQ(peer.Create(), 201);
-  ASSERT_EQ(site.Join(peer), 200);
-  ASSERT_EQ(peer.Add(":kept :p 1"), 200);
-  for (int i = 0; i < 12; ++i) {
-    ASSERT_EQ(peer.Add(StrCat(":s", i, " :p 1")), 200);
-    ASSERT_EQ(peer.Erase(StrCat("subject=urn:s", i)).status, 200);
-  }
-  ASSERT_EQ(site.Sync(), "ok");
-  RecoverAsEmpty(cluster, 0, &site);
-  EXPECT_EQ(MergeBed::Field(site.Command("rejoin"), "ok"), "true");
-  EXPECT_EQ(site.Shown(), peer.Shown());
-}
-
-TEST_IN(kElasticVariant, FeaturePairsOfRecovery, ACommitIsNeverReportedAsRefused) {
-  ElasticCluster cluster(1, {.nodes = 4, .shards = 4, .replicas = 1});
-  ASSERT_TRUE(cluster.WaitUntilSettled());
-  cluster.world().RunFor(seconds(3));
-  PrivacyBed bed(&cluster);
-  bed.node = cluster.directory().shards[0].voters.front();
-  std::map<std::string, http::Headers> commits;
-  for (int i = 0; i < 16; ++i) {
-    const std::string id = PrivacyBed::Field(bed.Ask("POST", "/transactions"), "transaction");
-    const std::string path = StrCat("/transactions/", id, "/commit");
-    commits[path] = {
-        {"quadraft-session", PrivacyBed::Field(bed.Ask("POST", "/sessions"), "session")},
-        {"quadraft-sequence", "1"}};
-    // A session without an outcome is what a lagging replica leaves.
-    if (i % 2 == 0) continue;
-    ASSERT_TRUE(Says(bed.Ask("POST", path, "", commits[path]), 200));
-  }
-  RecoverAsEmpty(cluster, 0, &bed);
-  std::set<int> statuses;
-  for (const auto& [path, session] : commits)
-    statuses.insert(bed.Ask("POST", path, "", session).status);
-  EXPECT_EQ(statuses, (std::set{200, 504}));
-}
-
-TEST_IN(kElasticVariant, FeaturePairsOfRecovery, TheDoctorNamesAClosedCluster) {
-  ElasticCluster cluster(1, {.nodes = 3, .shards = 2});
-  ASSERT_TRUE(cluster.WaitUntilSettled());
-  cluster.world().RunFor(seconds(3));
-  PrivacyBed bed(&cluster);
-  ASSERT_EQ(
-      bed.Ask("POST", "/restore?step=begin&index=5&quads=1&digest=" + Fingerprint("a").ToHex())
-              .status /
-          100,
-      2);
-  EXPECT_TRUE(Says(bed.Ask("GET", "/doctor"), 200, "A restore has closed the cluster"));
 }
 
 TEST_F(FeaturePairsTest, ConditionsHoldBesideOtherDatasets) {
@@ -445,6 +329,30 @@ TEST(FeaturePairsOfRights, TheNextUserOfANameInheritsNothing) {
   EXPECT_EQ(bed.Graphs(bed.root), "urn:a urn:b");
   bed.Must("DELETE", "/feeds/mine");
   bed.Must("DELETE", "/triggers/mine");
+}
+
+TEST(FeaturePairsOfRights, TheNextUserOfANameNeitherSeesNorEmpowersItsSagas) {
+  ComplianceBed bed;
+  // The undo fails until the shape is gone.
+  ASSERT_EQ(bed.Update(bed.root, InsertionOf(kOneValueShape)), 200);
+  bed.Must("PUT", "/sagas/s", R"({"steps": [
+      {"name": "a", "do": {"update": "INSERT DATA { <urn:x> <urn:p> 1 }"},
+       "undo": {"update": "INSERT DATA { GRAPH <urn:c> { <urn:x> <urn:v> 1, 2 } }"}},
+      {"name": "b", "after": ["a"], "do": {"update": "INSERT DATA { <urn:x> <urn:p> 2 }"},
+       "require": "ASK { <urn:never> ?p ?o }"}]})");
+  const http::Headers first = bed.AddUser("kim", "writer");
+  ASSERT_TRUE(Says(bed.Ask(first, "PUT", "/sagas/s/old?wait=1", "{}"), 201, "undoing"));
+  bed.Must("DELETE", "/users/kim");
+  const http::Headers second = bed.AddUser("kim", "writer");
+  ASSERT_EQ(bed.Update(bed.root, StrCat(kPairPrologue, "DROP GRAPH shapes:")), 200);
+  bed.cluster.world().RunFor(seconds(20));
+  EXPECT_EQ(bed.Graphs(bed.root), "urn:a urn:b");
+  EXPECT_TRUE(Says(bed.Ask(second, "GET", "/sagas/s/old"), 403));
+  EXPECT_TRUE(Says(bed.Ask(second, "POST", "/sagas/s/old/retry"), 403));
+  EXPECT_TRUE(Says(bed.Ask(second, "PUT", "/sagas/s/old", "{}"), 409));
+  EXPECT_TRUE(Says(bed.Ask(second, "PUT", "/sagas/s/new?wait=2", "{}"), 201));
+  EXPECT_TRUE(Says(bed.Ask(second, "GET", "/sagas/s/new"), 200));
+  EXPECT_EQ(bed.Graphs(bed.root), "urn:a urn:b urn:c");
 }
 
 TEST(FeaturePairsOfRights, BackupsAndExportsCountInTheReportsOfTheirDatasets) {

@@ -13,9 +13,9 @@ namespace {
 // Updates wait for a change that may affect rights, and these records never do.
 bool MayChangeRights(const txn::RecordChange& change) {
   constexpr std::string_view kHarmless[] = {
-      "audit/",      "alert/",          "backup/hold/",  "feed/",
-      "history/",    "saga/trigger/",   kPrefixRecords,  placement::kRecordPrefix,
-      kIndexRecords, "record-version/", "shapes/digest/"};
+      "audit/",      "alert/",          "backup/hold/",   "feed/",
+      "history/",    "saga/trigger/",   kPrefixRecords,   placement::kRecordPrefix,
+      kIndexRecords, "record-version/", "shapes/digest/", "erasure/"};
   return std::ranges::none_of(
       kHarmless, [&](std::string_view prefix) { return change.name.starts_with(prefix); });
 }

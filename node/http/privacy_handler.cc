@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_split.h"
 #include "core/rdf/checked_term.h"
 #include "core/rdf/portable_labels.h"
 #include "core/rdf/syntax.h"
@@ -27,20 +28,24 @@ namespace quadraft::node {
 namespace {
 
 constexpr size_t kPrivacyFormBytesMax = 64u << 10;
+// A dry run may name all IRIs of one `quadraft erase`, with 400 bytes for each.
+constexpr size_t kDryRunIrisMax = 10'000, kDryRunFormBytesMax = 4u << 20;
 
 // The fields of a query or a form. No error quotes a request, which may name an erased IRI.
 class PrivacyForm {
  public:
   static StatusOr<PrivacyForm> Of(std::string_view encoded,
-                                  std::initializer_list<std::string_view> names) {
+                                  std::initializer_list<std::string_view> names,
+                                  size_t bytes_max = kPrivacyFormBytesMax) {
     std::string known;
     for (const std::string_view name : names) StrAppend(&known, known.empty() ? "" : ", ", name);
-    Status wrong =
-        known.empty()
-            ? InvalidArgument("this request takes no parameters in its URL")
-            : InvalidArgument("expected URL-encoded fields of up to ", kPrivacyFormBytesMax,
-                              " bytes, each at most once, from these: ", known);
-    if (encoded.size() > kPrivacyFormBytesMax) return wrong;
+    Status wrong = known.empty()
+                       ? InvalidArgument("this request takes no parameters in its URL")
+                       : InvalidArgument("expected URL-encoded fields of up to ", bytes_max,
+                                         " bytes, each at most once, from these: ", known);
+    if (encoded.size() > bytes_max ||
+        std::cmp_greater(std::ranges::count(encoded, '&'), kPrivacyFormBytesMax))
+      return wrong;
     const StatusOr<sparql::FormFields> fields = sparql::DecodeForm(encoded);
     if (!fields.ok()) return wrong;
     PrivacyForm form;
@@ -93,14 +98,24 @@ StatusOr<EraseRequest> DecodeEraseRequest(const http::Request& request, std::str
   QR_ASSIGN_OR_RETURN(const auto query,
                       PrivacyForm::Of(request.query, {"force", "dry-run", "dataset"}));
   QR_ASSIGN_OR_RETURN(*dataset, query.Dataset());
-  QR_ASSIGN_OR_RETURN(const auto form, PrivacyForm::Of(request.body, {"subject", "graph"}));
+  EraseRequest erase;
+  QR_ASSIGN_OR_RETURN(erase.dry_run, query.Flag("dry-run"));
+  QR_ASSIGN_OR_RETURN(const auto form,
+                      erase.dry_run ? PrivacyForm::Of(request.body, {"subject", "graph", "with"},
+                                                      kDryRunFormBytesMax)
+                                    : PrivacyForm::Of(request.body, {"subject", "graph"}));
   if (form.Has("subject") == form.Has("graph"))
     return InvalidArgument("the body must be a form with either subject=IRI or graph=IRI");
-  EraseRequest erase;
   erase.kind = form.Has("graph") ? privacy::ErasureKind::kGraph : privacy::ErasureKind::kSubject;
   QR_ASSIGN_OR_RETURN(erase.iri, form.Iri(std::string(privacy::NameOf(erase.kind))));
   QR_ASSIGN_OR_RETURN(erase.force, query.Flag("force"));
-  QR_ASSIGN_OR_RETURN(erase.dry_run, query.Flag("dry-run"));
+  size_t count = 0;
+  for (const absl::string_view iri : absl::StrSplit(form.Text("with"), ' ', absl::SkipEmpty())) {
+    if (++count > kDryRunIrisMax || !rdf::CheckedIri(std::string(iri)).ok())
+      return InvalidArgument("with takes up to ", kDryRunIrisMax,
+                             " absolute IRIs, separated by spaces");
+    erase.found.insert(rdf::Term::Iri(std::string(iri)));
+  }
   return erase;
 }
 

@@ -67,7 +67,9 @@ constexpr openapi::Parameter kPrivacyParameters[] = {
 };
 
 constexpr openapi::RequestBody kPrivacyBodies[] = {
-    {"ErasedIri", "A form with either `subject` or `graph`, whose value is the IRI.",
+    {"ErasedIri",
+     "A form with either `subject` or `graph`, whose value is the IRI. In a dry run, "
+     "`with` may list further IRIs, separated by spaces, that count as erased with it.",
      "application/x-www-form-urlencoded"},
     {"ExportedIri", "A form with `subject`, whose value is the IRI.",
      "application/x-www-form-urlencoded"},

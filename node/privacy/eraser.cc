@@ -10,6 +10,7 @@
 #include "node/base/service.h"
 #include "node/cluster/dataset_records.h"
 #include "node/privacy/cluster_quads.h"
+#include "node/privacy/erasure_copies.h"
 #include "node/privacy/saga_copies.h"
 #include "node/privacy/shared_erasures.h"
 #include "node/update/dot_writes.h"
@@ -121,12 +122,19 @@ Task<StatusOr<EraseOutcome>> Eraser::Erase(EraseRequest request) {
     if (rounds == 0) outcome.entry = round.entry;
     outcome.committed = round.committed;
     outcome.quads += round.selected.quads.size();
-    outcome.blank_nodes = std::max<size_t>(round.selected.terms.size(), 1) - 1;
+    outcome.blank_nodes = std::ranges::count_if(round.selected.terms, &rdf::Term::is_blank);
     outcome.sagas += round.sagas;
     outcome.violations.insert(outcome.violations.end(), round.violations.begin(),
                               round.violations.end());
     if (request.dry_run) co_return outcome;
     const Status followed = co_await source.MoveTo(Timestamp(round.committed.value() - 1));
+    const Status copied = co_await CopyErasure(store_, round.entry);
+    if (!copied.ok()) {
+      store_.parts().env.Log(
+          LogLevel::kWarning,
+          StrCat("until the next `compact --erase`, the recovery of a shard could lose erasure ",
+                 round.entry.number, ": ", Message(copied)));
+    }
     if (!followed.ok()) break;
     const auto has_slipped_in = [&](const rdf::Quad& quad) {
       return privacy::NestsAny(quad, round.selected.terms) &&

@@ -48,6 +48,7 @@ struct EraseRequest {
   // If this is set, the request repeats that erasure for the terms in `found`. They may all be
   // blank nodes, in which case `iri` is empty.
   const privacy::Erasure* repeats = nullptr;
+  // For a dry run, these are further IRIs that count as erased together with `iri`.
   privacy::TermSet found = {};
   // If `repeats` concerns only a mergeable graph, the first transaction marks these pending entries
   // of that graph as performed. It fails with NotFound if another node was first.

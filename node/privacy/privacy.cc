@@ -4,6 +4,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "node/cluster/compaction.h"
+#include "node/privacy/erasure_copies.h"
 #include "node/shard/shards.h"
 
 namespace quadraft::node {
@@ -97,6 +98,7 @@ Task<Status> Privacy::OnCompactionBegins() {
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen(kErasureListFeature));
   compacting_in_ = store_.Epoch();
   QR_CO_RETURN_IF_ERROR(co_await undone_.Repeat());
+  compacting_copies_ = ErasureCopiesIn(store_.records());
   QR_CO_ASSIGN_OR_RETURN(const StoredErasures stored, co_await ReadErasures());
   for (const privacy::Erasure& erasure : stored.list) {
     if (!stored.clean.contains(erasure.number)) compacting_.push_back(erasure.number);
@@ -112,8 +114,9 @@ Task<Status> Privacy::OnCompactionSucceeded() {
     co_return Aborted("a recovery in the meantime may have undone erasures; compact again");
   for (const uint64_t number : compacting_)
     commit.internal_writes.inserts.push_back(CleanQuad(number, commit.snapshot));
-  const StatusOr<Timestamp> noted = co_await store_.Commit(std::move(commit));
-  co_return Annotate(noted.status(), "all nodes are done, but the erasure list does not say so");
+  Status noted = co_await RemoveErasureCopies(store_, compacting_copies_);
+  if (noted.ok()) noted = (co_await store_.Commit(std::move(commit))).status();
+  co_return Annotate(noted, "all nodes are done, but the erasure list does not say so");
 }
 
 void Privacy::AddGauges(std::vector<Gauge>* out) const {

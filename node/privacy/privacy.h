@@ -65,6 +65,8 @@ class Privacy : public Service {
   // it began.
   std::vector<uint64_t> compacting_;
   std::string compacting_in_;
+  // The records with the copies of those erasures (erasure_copies.h).
+  std::vector<std::string> compacting_copies_;
   uint64_t erased_ = 0;
 };
 

@@ -8,6 +8,7 @@
 
 #include "core/base/mutant.h"
 #include "node/privacy/cluster_quads.h"
+#include "node/privacy/erasure_copies.h"
 #include "node/shard/shards.h"
 #include "node/txn/oracle.h"
 
@@ -63,18 +64,21 @@ Task<Status> UndoneErasures::Repeat() {
   const std::string* const repeated = store_.records().Find(kRepeatedErasuresRecord);
   if (repeated != nullptr && *repeated == epoch) co_return OkStatus();
   QR_CO_ASSIGN_OR_RETURN(StoredErasures stored, co_await store_.ReadErasuresNow());
+  QR_CO_ASSIGN_OR_RETURN(privacy::ErasureList lost, LostErasures(store_, stored.list));
+  std::erase_if(lost, [&](const privacy::Erasure& erasure) { return erasure.at >= recovered_at; });
   std::erase_if(stored.list, [&](const privacy::Erasure& erasure) {
     return stored.clean.contains(erasure.number) ||
            (erasure.cluster == cluster && erasure.at >= recovered_at);
   });
+  stored.list.insert(stored.list.begin(), lost.begin(), lost.end());
   if (stored.list.empty()) co_return OkStatus();
-  QR_CO_RETURN_IF_ERROR(co_await RepeatAll(std::move(stored.list)));
+  QR_CO_RETURN_IF_ERROR(co_await RepeatAll(std::move(stored.list), lost.size()));
   // The quads that are inserted from now on are new data.
   txn::RecordChange change{std::string(kRepeatedErasuresRecord), epoch, std::nullopt};
   co_return co_await store_.ChangeRecord(std::move(change));
 }
 
-Task<Status> UndoneErasures::RepeatAll(privacy::ErasureList erasures) {
+Task<Status> UndoneErasures::RepeatAll(privacy::ErasureList erasures, size_t lost) {
   const privacy::ErasedTerms erased(erasures);
   privacy::TermSet found;
   std::function<Task<Status>(Timestamp)> search = [&](Timestamp now) -> Task<Status> {
@@ -87,7 +91,8 @@ Task<Status> UndoneErasures::RepeatAll(privacy::ErasureList erasures) {
 
   std::optional<crypto::Key> key;
   std::map<Hash128, rdf::Term> by_hash;
-  for (const privacy::Erasure& erasure : erasures) {
+  for (size_t i = 0; i < erasures.size(); ++i) {
+    const privacy::Erasure& erasure = erasures[i];
     if (key != erasure.key) {
       key = erasure.key;
       by_hash.clear();
@@ -101,7 +106,8 @@ Task<Status> UndoneErasures::RepeatAll(privacy::ErasureList erasures) {
       // A later erasure of the same term is redundant only if this one covers all datasets.
       if (!privacy::LimitOf(erasure)) by_hash.erase(term);
     }
-    if (!its.empty()) QR_CO_RETURN_IF_ERROR(co_await RepeatOne(erasure, std::move(its)));
+    if (i < lost || !its.empty())
+      QR_CO_RETURN_IF_ERROR(co_await RepeatOne(erasure, std::move(its)));
   }
   co_return OkStatus();
 }

@@ -1,10 +1,11 @@
 // Repeats the erasures that a recovery may have undone.
 //
 // A recovered shard continues from a replica that may lack the latest updates, so it can have the
-// quads of an erasure whose entry survives in another shard. That cannot happen to an erasure that
-// a compaction has finished, because every replica has applied it. So after a recovery the leader
-// searches the dataset for the hashes of all unfinished erasures, and erases what it finds under
-// new entries. A compaction does the same first, in case the leader has not got to it.
+// quads of an erasure whose entry survives in another shard or as a copy (erasure_copies.h). That
+// cannot happen to an erasure that a compaction has finished, because every replica has applied it.
+// So after a recovery the leader searches the dataset for the hashes of all unfinished erasures,
+// and erases what it finds under new entries. A compaction does the same first, in case the leader
+// has not got to it.
 //
 // The history ends at a recovery, so nothing tells a revived quad from one that was inserted after
 // the erasure. Both are deleted.
@@ -39,7 +40,9 @@ class UndoneErasures {
  private:
   void BeginIfLeading();
   Task<void> Loop();
-  Task<Status> RepeatAll(privacy::ErasureList erasures);
+  // The first `lost` erasures get a new entry even if none of their quads has come back, because a
+  // restore needs it.
+  Task<Status> RepeatAll(privacy::ErasureList erasures, size_t lost);
   Task<Status> RepeatOne(const privacy::Erasure& erasure, privacy::TermSet found);
 
   PrivacyStore& store_;

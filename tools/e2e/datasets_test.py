@@ -97,6 +97,17 @@ def check_endpoint_paths(cluster):
     expect(rows(cluster, "ds"), before)
 
 
+def check_joint_dry_run(cluster):
+    """Either buyer satisfies the shape, so only the erasure of both violates it."""
+    must(cluster, "films", "INSERT DATA { :order :for :ann, :bob GRAPH root: { :S sh:targetNode :order ; sh:path :for ; sh:minCount 1 } }")
+    for other, needs_force in (("bob", True), ("cem", False)):
+        said = run(cluster, "erase", "--dry-run", "--subject", "urn:e:ann", "--subject", f"urn:e:{other}")
+        expect(said.count("needs --force in the dataset films"), int(needs_force))
+    expect(cluster.call(1, "POST", "/erasures", "subject=urn:e:ann&with=urn:e:bob", FORM).status, 400)
+    must(cluster, "films", "DROP GRAPH root:")
+    must(cluster, "films", "DELETE WHERE { :order :for ?buyer }")
+
+
 def check_isolation(cluster):
     for name in ("ds", "books", "films"):
         must(cluster, name, f"INSERT DATA {{ :a :title '{name} one' GRAPH :g {{ :b :title '{name} two' }} }}")
@@ -350,6 +361,7 @@ def main():
             cluster.wait_for("the formats are final", lambda: run(cluster, "upgrade", "finalize"))
             for check in (check_creation, check_isolation, check_endpoint_paths, check_history_and_feeds, check_sessions_and_transactions, check_own_schemas):
                 check(cluster)
+            check_joint_dry_run(cluster)
             check_erasure_and_backups(stack, cluster)
             for check in (check_drop, check_graphdb_client, check_restore_of_first_dataset, check_descriptions, check_reserved_names, check_rights):
                 check(cluster)

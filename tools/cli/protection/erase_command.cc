@@ -49,6 +49,8 @@ struct EraseTarget {
   std::string origin;
   // The result of LikelyIriIn, for a line of a file without angle brackets.
   std::string likely_iri = {};
+  // The further IRIs of a joint dry run, separated by spaces.
+  std::string with = {};
 };
 
 // A row of a spreadsheet, or an IRI before a no-break space, is a valid IRI as a whole. Returns the
@@ -114,11 +116,7 @@ StatusOr<std::vector<EraseTarget>> TargetsOf(const EraseOptions& options) {
   return targets;
 }
 
-std::string ErasedText(const EraseTarget& target, const nlohmann::json& answer, bool dry_run) {
-  const auto count = [&answer](const char* name, std::string_view noun) {
-    const bool known = answer.contains(name) && answer[name].is_number_unsigned();
-    return Quantity(known ? answer[name].get<uint64_t>() : 0, noun);
-  };
+std::string ViolationsText(const nlohmann::json& answer, bool dry_run) {
   std::string violations;
   for (const nlohmann::json& one :
        answer.contains("violations") ? answer["violations"] : nlohmann::json::array()) {
@@ -130,11 +128,20 @@ std::string ErasedText(const EraseTarget& target, const nlohmann::json& answer, 
          absl::StrSplit(SagaField(one, "report"), '\n', absl::SkipEmpty()))
       StrAppend(&violations, "\n  ", rdf::Visible(Std(line)));
   }
+  return violations;
+}
+
+std::string ErasedText(const EraseTarget& target, const nlohmann::json& answer, bool dry_run) {
+  const auto count = [&answer](const char* name, std::string_view noun) {
+    const bool known = answer.contains(name) && answer[name].is_number_unsigned();
+    return Quantity(known ? answer[name].get<uint64_t>() : 0, noun);
+  };
   return StrCat(
       dry_run ? "Would delete " : StrCat("Erasure ", SagaField(answer, "number"), " has deleted "),
       target.kind == "graph" ? "the graph, and outside it " : "", count("quads", "quad"), " with ",
       count("blank_nodes", "blank node"), ", and ", count("sagas", "ended saga"), ".",
-      dry_run ? "" : StrCat(" Its hash is ", SagaField(answer, "hash"), "."), violations);
+      dry_run ? "" : StrCat(" Its hash is ", SagaField(answer, "hash"), "."),
+      ViolationsText(answer, dry_run));
 }
 
 // Leaves the endpoint that has answered at the front. That node is no witness, so a compaction that
@@ -143,6 +150,7 @@ Task<StatusOr<nlohmann::json>> SendErasure(Env& env, const EraseOptions& options
                                            const EraseTarget& target, bool dry_run,
                                            std::vector<std::string>* endpoints) {
   http::Request request = RequestWithIri("/erasures", target.kind, target.iri);
+  if (!target.with.empty()) StrAppend(&request.body, "&with=", http::PercentEncode(target.with));
   request.query = StrCat("force=", options.compact.force, "&dry-run=", dry_run);
   // Release 0c236bb1 refuses this parameter. It would ignore the header, and erase in all datasets.
   if (!options.dataset.empty()) StrAppend(&request.query, "&dataset=", options.dataset);
@@ -208,6 +216,22 @@ Task<int> CheckMatches(Env& env, const EraseOptions& options,
   co_return all_match ? 0 : ComplainOfPrivacyUse(InvalidArgument("nothing was erased"));
 }
 
+// Erasures that are harmless one by one can together remove the last value that a shape requires.
+Task<void> PredictJointViolations(Env& env, const EraseOptions& options,
+                                  const std::vector<EraseTarget>& targets,
+                                  std::vector<std::string>* endpoints) {
+  EraseTarget all = targets.back();
+  for (size_t i = 0; i + 1 < targets.size(); ++i) StrAppend(&all.with, " ", targets[i].iri);
+  const auto answer = co_await SendErasure(env, options, all, /*dry_run=*/true, endpoints);
+  if (!answer.ok()) {
+    std::cerr << "quadraft: the IRIs may together violate further shapes, but could only be tried "
+                 "one by one: "
+              << Message(answer.status()) << "\n";
+  } else if (const std::string text = ViolationsText(*answer, /*dry_run=*/true); !text.empty()) {
+    std::cout << "For the erasure of all " << targets.size() << " IRIs together:" << text << "\n";
+  }
+}
+
 Task<int> SendErasures(Env& env, const EraseOptions& options,
                        const std::vector<EraseTarget>& targets,
                        std::vector<std::string>* endpoints) {
@@ -232,8 +256,7 @@ Task<int> SendErasures(Env& env, const EraseOptions& options,
     co_return Complain(answer.status());
   }
   if (options.dry_run && targets.size() > 1)
-    std::cerr
-        << "quadraft: each IRI was tried by itself; together they may violate further shapes\n";
+    co_await PredictJointViolations(env, options, targets, endpoints);
   co_return 0;
 }
 
@@ -294,7 +317,7 @@ void PrintErasures(const nlohmann::json& report) {
     std::cout
         << "A recovery has lost the entries of " << SagaField(report, "lost")
         << " erasures, whose numbers are missing. The audit log has their hashes. Erase those "
-           "IRIs again.\n";
+           "IRIs again, unless the list has them under new numbers.\n";
   }
   std::cout << "Erasures: " << SagaField(report, "count")
             << ", of which unfinished: " << SagaField(report, "unfinished")
