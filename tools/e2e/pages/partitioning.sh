@@ -7,12 +7,9 @@ set_up() {
 prepare() {
   case $1 in
     serve*) for node in 2 3; do start_node "$node" --partitioner plan.json; done ;;
-    *OLD_URL*)
-      if [ ! -d data9 ]; then
-        start_alone 9 data9
-        quadraft load -e "$(url 9)" lubm.nt
-      fi
-      replace OLD_URL "$(url 9)"
+    *"partition plan -e"*)
+      start_alone 9 data9
+      quadraft load -e "$(url 9)" lubm.nt
       ;;
   esac
 }
