@@ -1,11 +1,12 @@
 #!/bin/bash
-# Checks that docs/library.md shows the Bazel target, the source and the output of each program in this folder.
+# Checks that the manual shows the Bazel target, the source and the output of each program in this folder.
 set -euo pipefail
 python3 - <<'PY'
 import difflib, pathlib, re, subprocess, sys
 
 folder = pathlib.Path("tools/examples")
-page = pathlib.Path("docs/library.md").read_text()
+pages = ("docs/develop/library.md", "docs/develop/testing-libraries.md")
+page = "".join(pathlib.Path(path).read_text() for path in pages)
 blocks = [text for _, text in re.findall(r"^```(\w*)\n(.*?)^```$", page, re.S | re.M)]
 targets = re.findall(r'^cc_binary\(\n    name = "(\w+)",\n(.*?^\)\n)', (folder / "BUILD.bazel").read_text(), re.S | re.M)
 assert sorted(name for name, _ in targets) == sorted(path.stem for path in folder.glob("*.cc")) != [], "each source needs a cc_binary"
@@ -23,7 +24,7 @@ for name, rest in targets:
     for (what, text), shown in zip(actual.items(), blocks[at:at + 3] + [""] * 3):
         if text != shown:
             failed = True
-            print(f"FAILED: docs/library.md does not show the {what} of {folder / name}:")
+            print(f"FAILED: {' and '.join(pages)} do not show the {what} of {folder / name}:")
             sys.stdout.writelines(difflib.unified_diff(shown.splitlines(True), text.splitlines(True), "page", what))
 if failed:
     sys.exit(1)

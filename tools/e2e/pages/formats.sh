@@ -1,0 +1,5 @@
+# The page exports and converts the default graph.
+set_up() {
+  found_cluster 3
+  load_triples
+}
