@@ -1,5 +1,5 @@
-# The page starts its own node. The invited machine is another folder.
-set_up() { :; }
+# The page needs an authority and no node. The invited machine is another directory.
+set_up() { quadraft cert certs n1 127.0.0.1 node:1 >/dev/null; }
 
 prepare() {
   case $1 in

@@ -1,0 +1,2 @@
+# The page starts its own node.
+set_up() { new_cluster 1; }
