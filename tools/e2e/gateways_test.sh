@@ -70,7 +70,7 @@ receivers:
   - {name: chat, kind: slack, url: '$mock/node/slack', channel: '#ops', link: 'http://127.0.0.1:8001/console/'}
   - {name: pager, kind: pagerduty, url: '$mock/node/pagerduty', routing_key: KEY, link: 'http://127.0.0.1:8001/console/'}
 END
-sed -n '/^  - name: kannel$/,/^```$/p' docs/alerts.md | sed '$d; s/kannel.example.org/127.0.0.1/' >>"$folder/receivers.yml"
+sed -n '/^  - name: kannel$/,/^```$/p' docs/operate/alert-notifications.md | sed '$d; s/kannel.example.org/127.0.0.1/' >>"$folder/receivers.yml"
 run_node 1 --data "$folder/data" --alert-rules "$folder/rules.yml" --alert-receivers "$folder/receivers.yml"
 ready http://127.0.0.1:8001
 

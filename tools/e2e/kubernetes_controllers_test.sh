@@ -90,11 +90,11 @@ fourth_pod_joins_and_leaves() { # NUMBER
 if [ -n "$elastic" ]; then
   fourth_pod_joins_and_leaves 2004
   storage=100Gi
-  follow_manual "Making the StatefulSet anew"
+  follow_manual "Recreating the StatefulSet"
   fourth_pod_joins_and_leaves 3004
   # A new volume does not know the retired numbers, so the cluster has to refuse each.
   rm -rf "$folder/volume3"
-  follow_manual "Making the StatefulSet anew"
+  follow_manual "Recreating the StatefulSet"
   fourth_pod_joins_and_leaves 4004
 fi
 
@@ -150,7 +150,7 @@ scale 6
 await_field statefulset/quadraft .status.replicas 6
 before=$(pods)
 storage=200Gi
-follow_manual "Making the StatefulSet anew"
+follow_manual "Recreating the StatefulSet"
 has_size 6
 await_field statefulset/quadraft .status.replicas 6
 [ "$(pods)" = "$before" ] || fail "the new StatefulSet has replaced pods"

@@ -87,13 +87,13 @@ YAML
   fail "the API server is not ready"
 }
 
-# Prints the Nth block of code below a heading of docs/kubernetes.md.
+# Prints the Nth block of code below a heading of docs/operate/kubernetes-*.md.
 manual() { # HEADING [N]
   awk -v heading="$1" -v wanted="${2:-1}" '
     /^```/ { in_block = !in_block; blocks += in_block; next }
     !in_block && /^#/ { sub(/^#+ /, ""); in_section = $0 == heading; blocks = 0 }
     in_section && in_block && blocks == wanted { print; found = 1 }
-    END { exit !found }' "$(dirname "${BASH_SOURCE[0]}")/../../../docs/kubernetes.md" ||
+    END { exit !found }' "$(dirname "${BASH_SOURCE[0]}")/../../../docs/operate/"kubernetes-{deployment,scaling}.md ||
     fail "the manual has no block ${2:-1} below '$1'" >&2
 }
 

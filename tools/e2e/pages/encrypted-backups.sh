@@ -1,0 +1,5 @@
+# The cluster has data to back up.
+set_up() {
+  found_cluster 3
+  load_triples
+}
