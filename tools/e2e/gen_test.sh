@@ -49,7 +49,7 @@ assert len(json.loads(texts[0])["panels"]) > 20
 known = set(re.findall(r"^\| `(\w+)`", open("docs/metrics.md").read(), re.M)) | {"quadraft"}
 asked = {re.sub(r"_(bucket|sum|count)$", "", name) for name in re.findall(r"\b(?:quadraft|process)_\w+", " ".join(texts))}
 assert asked <= known, asked - known
-for page, part in set(re.findall(r"example\.org/(\w+\.md)#([\w-]+)", texts[1])):
+for page, part in set(re.findall(r"example\.org/([\w-]+\.md)#([\w-]+)", texts[1])):
     heads = [re.sub(r"[^\w -]", "", head.lower()).replace(" ", "-") for head in re.findall(r"^#+ (.*)$", open("docs/" + page).read(), re.M)]
     assert part in heads, (page, part, heads)
 PY
