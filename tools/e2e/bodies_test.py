@@ -24,8 +24,9 @@ sys.path.append(str(pathlib.Path(__file__).parents[1] / "bench"))
 from real_cluster import HOST, UPDATE_HEADERS, Cluster, require, run_checks, say  # noqa: E402
 
 RESIDENT_CAP = 2 << 30
-# This limit protects the machine. It also counts the freed pages of every arena of the allocator.
-MAPPED_CAP = 6 << 30
+# This limit protects the machine. It applies to each request, because the allocator keeps the
+# address space of the pages that it has returned to the kernel.
+MAPPED_GROWTH_CAP = 4 << 30
 COUNTS_MAX = 12
 LONG = "urn:" + "x" * 100_000 + "/"
 RDF = 'xmlns:r="http://www.w3.org/1999/02/22-rdf-syntax-ns#"'
@@ -173,13 +174,21 @@ def send(cluster, method, target, media_type, body):
 def start(stack, options, flags):
     cluster = Cluster(stack, options.program, 1)
     cluster.found(1, *flags)
-    resource.prlimit(cluster.processes[1].pid, resource.RLIMIT_DATA, (MAPPED_CAP, MAPPED_CAP))
     return cluster
 
 
-def check_memory(cluster):
+def memory_of(cluster, field):
     status = pathlib.Path(f"/proc/{cluster.processes[1].pid}/status").read_text()
-    peak = int(re.search(r"VmHWM:\s*(\d+)", status)[1]) << 10
+    return int(re.search(rf"{field}:\s*(\d+)", status)[1]) << 10
+
+
+def limit_growth(cluster):
+    limit = memory_of(cluster, "VmData") + MAPPED_GROWTH_CAP
+    resource.prlimit(cluster.processes[1].pid, resource.RLIMIT_DATA, (limit, resource.RLIM_INFINITY))
+
+
+def check_memory(cluster):
+    peak = memory_of(cluster, "VmHWM")
     if peak > RESIDENT_CAP:
         raise MemoryError(f"the node has occupied {peak >> 20} MB")
     return peak
@@ -195,8 +204,7 @@ def check_ordinary_bodies(stack, options, flags):
         ("ds", "/update", "application/sparql-update", "INSERT DATA {%s}" % data),
         ("books", "/books/update", "application/sparql-update", "INSERT DATA {%s}" % data.replace("e:student", "_:student")),
     ):
-        cluster = Cluster(stack, options.program, 1)
-        cluster.found(1, *flags)
+        cluster = start(stack, options, flags)
         if dataset != "ds":
             cluster.text(1, "POST", f"/$/datasets?dbName={dataset}")
         status, text = send(cluster, "POST", target, media_type, prefix + body)
@@ -235,6 +243,7 @@ def main():
                 cases += 1
                 if cases % options.every != 0:
                     continue
+                limit_growth(cluster)
                 began = time.monotonic()
                 try:
                     status, text = send(cluster, method, target, media_type, body)
