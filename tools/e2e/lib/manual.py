@@ -46,6 +46,18 @@ VARYING = [
 ]
 
 
+def claim(port: int) -> None:
+    """Raises OSError if another test has claimed `port` within the last minute.
+
+    The accepted connection closes first, which leaves the port in TIME_WAIT after this process ends.
+    """
+    with socket.socket() as listener:
+        listener.bind(("127.0.0.1", port))
+        listener.listen()
+        with socket.create_connection(("127.0.0.1", port)):
+            listener.accept()[0].close()
+
+
 def free_port_prefixes() -> list[int]:
     """Returns two numbers that give a free port of loopback when a node's digit is appended.
 
@@ -55,6 +67,8 @@ def free_port_prefixes() -> list[int]:
     prefixes: list[int] = []
     for prefix in random.sample(range(1100, 3200), 100):
         try:
+            # The ports stay free until the nodes start, so another page could choose them too.
+            claim(prefix * 10)
             for node in range(1, NODES + 1):
                 with socket.socket() as probe:
                     probe.bind(("127.0.0.1", prefix * 10 + node))
