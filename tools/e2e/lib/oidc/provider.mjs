@@ -8,7 +8,8 @@ const [modules, port, kid, ...nodes] = process.argv.slice(2);
 const { Provider } = await import(pathToFileURL(createRequire(`${modules}/`).resolve('oidc-provider')));
 const issuer = `http://127.0.0.1:${port}`;
 const [alg, namedCurve] = kid === 'first' ? ['ES256', 'P-256'] : ['ES512', 'P-521'];
-const key = generateKeyPairSync('ec', { namedCurve }).privateKey.export({ format: 'jwk' });
+// Node.js 20 can deadlock if it collects garbage during a later export() of a generated key.
+const key = generateKeyPairSync('ec', { namedCurve, privateKeyEncoding: { format: 'jwk' } }).privateKey;
 const web = { redirect_uris: nodes.map((node) => `${node}/login/done`), response_types: ['code'], grant_types: ['authorization_code'] };
 
 const provider = new Provider(issuer, {
