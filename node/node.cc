@@ -21,6 +21,7 @@
 #include "node/cluster/newcomers.h"
 #include "node/cluster/settings_comparison.h"
 #include "node/cluster/shard_agreement.h"
+#include "node/feature/context.h"
 #include "node/http/handlers.h"
 #include "node/http/responses.h"
 #include "node/http/routes.h"
@@ -357,7 +358,7 @@ void Node::MakeServices() {
     resources_.ontologies->cache->Clear();
     mutations_->ForgetErased();
     ranges_->DropChangeReadings();
-    for (const auto& service : services_) service->ForgetErased();
+    for (const auto& service : services_.hooks()) service->ForgetErased();
   };
   const auto renew = [this] { return AdoptPartitionPlan(*storage_, *shards_); };
   compaction_ = std::make_unique<Compaction>(LocalCompaction::Parts{env_, options_.id, *storage_, *replicas_, *shards_, forget, renew}, *rpc_, redact);
@@ -400,7 +401,7 @@ void Node::StartBackgroundWork() {
   disk_guard_->Start();
   tasks_.Spawn(scrub_->Run());
   monitoring_->Start();
-  for (const auto& service : services_) service->Start();
+  for (const auto& service : services_.hooks()) service->Start();
   if (logins_->admits_first_admin() && !storage_->is_witness())
     tasks_.Spawn(AwaitFirstAdmin(env_, *replicas_, shards_->system(), *access_, *logins_));
   if (same_members_ != nullptr) {
@@ -466,7 +467,7 @@ void Node::Drain(Duration grace, absl::AnyInvocable<void()> done) {
   lifecycle_.leaving = true;
   if (!started()) return env_.executor().Post([done = std::move(done)]() mutable { done(); });
   const ShutdownParts parts{.env = env_, .replicas = *replicas_, .rpc = *rpc_, .server = *http_, .audit = audit_.get(),
-                            .backups = backups_.get(), .services = &services_};
+                            .backups = backups_.get(), .services = &services_.hooks()};
   tasks_.Spawn(ShutDown(parts, live_settings_->Now().stop_delay, grace, std::move(done)));
 }
 

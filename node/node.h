@@ -32,7 +32,7 @@
 #include "node/base/machine_stats.h"
 #include "node/base/metrics.h"
 #include "node/base/rpc.h"
-#include "node/base/service.h"
+#include "node/base/service_set.h"
 #include "node/base/traces.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/cluster/draining.h"
@@ -140,6 +140,7 @@ class Node {
   void AddDataHandlers();
   void AddOperatorHandlers();
   void MakeChanges();
+  void InstallFeatures();
   // Each of these makes a service and its handler, in a file of its own such as node_feeds.cc.
   void MakeHistory();
   void MakeInteractive();
@@ -156,7 +157,7 @@ class Node {
   Task<StatusOr<std::vector<rdf::Quad>>> ConflictTriples(PrincipalPtr by, MonotonicTime deadline);
   template <typename T, typename... Arguments>
   T* AddService(Arguments&&... arguments) {
-    return static_cast<T*>(services_.emplace_back(std::make_unique<T>(std::forward<Arguments>(arguments)...)).get());
+    return &services_.Add<T>(std::forward<Arguments>(arguments)...);
   }
   std::optional<Timestamp> HeldFrom();
   Task<StatusOr<bool>> BeforeErasure(ErasureRequest request);
@@ -230,8 +231,8 @@ class Node {
   std::unique_ptr<class WitnessLogins> witness_logins_;
   std::unique_ptr<class Authorizer> authorizer_;
   std::unique_ptr<class StoredPrefixes> prefixes_;
-  // It owns the services that follow. A later service may use an earlier one, but not in its destructor.
-  Services services_;
+  std::unique_ptr<struct FeatureContext> context_;
+  ServiceSet services_;
   class History* history_ = nullptr;
   class OpenTransactions* open_transactions_ = nullptr;
   class Feeds* feeds_ = nullptr;

@@ -45,7 +45,7 @@ void Node::MakeWatchers() {
                            .certificate_ends = options_.certificate_ends,
                            .compaction = compaction_.get(),
                            .detours = detour_env_ == nullptr ? nullptr : &detour_env_->network(),
-                           .services = &services_};
+                           .services = &services_.hooks()};
   cluster_view_ = std::make_unique<ClusterView>(parts);
   placement_->ForwardNodeReports([this] { return cluster_view_->Report().SerializeAsString(); });
   monitoring_ = std::make_unique<Monitoring>(
@@ -74,17 +74,7 @@ void Node::MakeRoutes() {
   handlers_->Get<AdminHandler>().AddSettingCheck([this](txn::RecordChange change) {
     return CheckProfileAllows(*live_settings_, std::move(change));
   });
-  MakeHistory();
-  MakeInteractive();
-  MakeFeeds();
-  MakeSagas();
-  MakeLedgers();
-  MakeKeys();
-  MakePrivacy();
-  MakeCompliance();
-  MakeOperations();
-  MakeDatasets(MakeIndexes());
-  MakeMerges();
+  InstallFeatures();
   if (!storage_->is_witness()) {
     // This comes last, because the other services change records before an erasure.
     AddService<RecordVersions>(
@@ -230,7 +220,7 @@ void Node::AddOperatorHandlers() {
                                      .snapshots = *snapshots_,
                                      .remembers_metrics = options_.remembers_metrics,
                                      .recent_log = options_.recent_log,
-                                     .services = &services_,
+                                     .services = &services_.hooks(),
                                      .machine = options_.machine,
                                      .upgrade = upgrade_.get()});
   handlers_->Add<ConsoleHandler>(

@@ -140,6 +140,8 @@ struct NodeOptions {
   // See RuntimeSettings.
   bool batch_updates = true;
   BatchOptions batches;
+  // Features beyond those of the product (node/feature/feature.h). They must outlive the node.
+  std::vector<const struct Feature*> further_features;
 };
 
 // Returns the settings that the node has until its settings file or the cluster changes them.

@@ -25,7 +25,7 @@ std::optional<Timestamp> Node::HeldFrom() {
   std::optional<Timestamp> oldest = holds_ == nullptr ? std::nullopt : holds_->Oldest();
   if (const auto held = placement_ == nullptr ? std::nullopt : placement_->HeldFrom())
     oldest = std::min(*held, oldest.value_or(*held));
-  for (const auto& service : services_) {
+  for (const auto& service : services_.hooks()) {
     if (const std::optional<Timestamp> held = service->HeldFrom())
       oldest = std::min(*held, oldest.value_or(*held));
   }
@@ -44,7 +44,7 @@ Task<StatusOr<bool>> Node::BeforeErasure(ErasureRequest request) {
   QR_CO_ASSIGN_OR_RETURN(const bool plan,
                          co_await RedactPartitionPlan(system, *metadata_, deadline));
   found |= plan;
-  for (const auto& service : services_) {
+  for (const auto& service : services_.hooks()) {
     request.deadline = env_.clock().Now() + allowed;
     QR_CO_ASSIGN_OR_RETURN(const bool more, co_await service->BeforeErasure(request));
     found |= more;

@@ -125,7 +125,7 @@ void Node::FollowDirectory() {
   disk_guard_->HandOverPromptly();
   ConfigureStates();
   placement_->OnRecordsChanged();
-  for (const auto& service : services_) service->OnShardsChanged();
+  for (const auto& service : services_.hooks()) service->OnShardsChanged();
 }
 
 void Node::FollowFormats() {
@@ -149,7 +149,7 @@ void Node::FollowFormats() {
     }
     upgrade_->Follow();
     identity_->Follow();
-    for (const auto& service : services_) service->OnRecordsChanged();
+    for (const auto& service : services_.hooks()) service->OnRecordsChanged();
     ConfigureStates();
     placement_->OnRecordsChanged();
   });

@@ -25,7 +25,7 @@ LAYERS = {
     "tools": ["core", "store", "sparql", "node", "net", "sim", "jepsen", "tools"],
 }
 
-# The rooms of node/, with the other rooms that each may use.
+# The rooms of node/, with the other rooms that each may use. The kernel comes first.
 NODE_ROOMS = {
     "base": [],
     "shard": ["base"],
@@ -39,24 +39,17 @@ NODE_ROOMS = {
     "recovery": ["base", "shard", "cluster", "txn", "placement", "backup"],
     "query": ["base", "shard", "cluster", "txn", "auth"],
     "update": ["base", "shard", "cluster", "txn", "auth", "query"],
-    "history": ["base", "shard", "cluster", "txn", "auth", "backup", "query", "update"],
-    "interactive": ["base", "shard", "cluster", "txn", "auth", "backup", "query", "update", "history"],
-    "feed": ["base", "shard", "cluster", "txn", "auth", "backup", "query", "update", "history"],
-    "saga": ["base", "shard", "audit", "cluster", "txn", "auth", "backup", "query", "update", "history", "feed"],
-    "ledger": ["base", "shard", "cluster", "txn", "auth", "backup", "update", "feed", "saga"],
-    "keys": ["base", "shard", "audit", "cluster", "auth"],
-    "privacy": ["base", "shard", "audit", "cluster", "txn", "auth", "backup", "query", "update", "history", "feed", "saga", "ledger"],
-    "compliance": ["base", "shard", "audit", "cluster", "txn", "auth", "query"],
-    "indexes": ["base", "shard", "cluster", "txn", "auth", "query"],
-    "datasets": ["base", "shard", "cluster", "txn", "auth", "backup", "query", "update"],
-    "merge": ["base", "shard", "audit", "cluster", "txn", "auth", "backup", "query", "update", "privacy"],
-    "monitor": ["base", "shard", "audit", "cluster", "txn", "placement", "auth", "alerts", "backup", "query", "update",
-                "keys"],
-    "operations": ["base", "shard", "cluster", "txn", "placement", "auth", "alerts", "query", "keys", "monitor"],
-    "http": ["base", "shard", "audit", "cluster", "txn", "placement", "auth", "alerts", "backup", "query", "update", "monitor",
-             "history", "interactive", "feed", "saga", "ledger", "keys", "privacy", "compliance", "indexes", "datasets", "merge",
-             "operations"],
 }
+NODE_ROOMS["api"] = list(NODE_ROOMS)
+NODE_ROOMS["feature"] = list(NODE_ROOMS)
+KERNEL = list(NODE_ROOMS)
+# A feature may use the kernel, and no other feature. The one exception is that mergeable graphs start erasures.
+FEATURES = ["history", "interactive", "feed", "saga", "ledger", "keys", "privacy", "compliance", "indexes", "datasets", "merge"]
+NODE_ROOMS |= dict.fromkeys(FEATURES, KERNEL) | {"merge": [*KERNEL, "privacy"]}
+# The front shows the node to its clients and operators.
+NODE_ROOMS["monitor"] = [*KERNEL, "keys"]
+NODE_ROOMS["operations"] = [*KERNEL, "keys", "monitor"]
+NODE_ROOMS["http"] = list(NODE_ROOMS)
 for room, below in NODE_ROOMS.items():
     LAYERS[f"node/{room}"] = ["core", "store", "sparql", "net/http"] + [f"node/{one}" for one in [room, *below]]
 

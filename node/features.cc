@@ -1,0 +1,74 @@
+// The list of the product's features, and the part of Node that installs them.
+#include <memory>
+
+#include "node/feature/context.h"
+#include "node/feature/feature.h"
+#include "node/node.h"
+
+namespace quadraft::node {
+
+void Node::InstallFeatures() {
+  context_ = std::make_unique<FeatureContext>(
+      FeatureContext{.env = env_,
+                     .self = options_.id,
+                     .tasks = tasks_,
+                     .services = services_,
+                     .rpc = *rpc_,
+                     .replicas = *replicas_,
+                     .storage = *storage_,
+                     .shards = *shards_,
+                     .system = shards_->system(),
+                     .snapshots = *snapshots_,
+                     .changes = *changes_,
+                     .holds = *holds_,
+                     .metadata = *metadata_,
+                     .settings = *live_settings_,
+                     .compaction = *compaction_,
+                     .draining = *draining_,
+                     .access = *access_,
+                     .queries = *queries_,
+                     .resources = resources_,
+                     .mutations = *mutations_,
+                     .logins = options_.remote.logins,
+                     .audit = audit_ == nullptr ? nullptr : &audit_->log(),
+                     .leader_timeout = options_.leader_timeout,
+                     .holds_changed = [this] { ConfigureStates(); },
+                     .on_fatal = [this](const Status& status) { Fatal(status); }});
+  services_.Lend(*context_);
+  services_.Lend(*logins_);
+  services_.Lend(*account_records_);
+  services_.Lend(*authorizer_);
+  services_.Lend(*oracle_);
+  services_.Lend(*backups_);
+  services_.Lend(*http_);
+  if (sealed_env_ != nullptr) services_.Lend(*sealed_env_);
+
+  const auto install = [this](const Feature& feature) { feature.install(*context_); };
+  MakeHistory();
+
+  MakeInteractive();
+
+  MakeFeeds();
+
+  MakeSagas();
+
+  MakeLedgers();
+
+  MakeKeys();
+
+  MakePrivacy();
+
+  MakeCompliance();
+
+  MakeOperations();
+
+  MakeIndexes();
+
+  MakeDatasets(services_.Get<Indexes>());
+
+  MakeMerges();
+
+  for (const Feature* feature : options_.further_features) install(*feature);
+}
+
+}  // namespace quadraft::node
