@@ -42,7 +42,8 @@ void Node::MakeFeeds() {
                       return CheckLoginAgain(*authorizer_, std::move(request));
                     },
                 .holds_changed = [this] { ConfigureStates(); },
-                .erased_through = [this] { return compaction_->local().erased_through(); }});
+                .erased_through = [this] { return compaction_->local().erased_through(); }},
+      services_.Get<WriteHints>());
   compaction_->AwaitFeedsWith(
       [this](ErasureRequest request) { return feeds_->AwaitFeeds(request); });
   handlers_->Add<FeedHandler>({.tasks = tasks_, .feeds = *feeds_});

@@ -22,7 +22,7 @@ void Node::MakeSagas() {
                         .logins = options_.remote.logins,
                         .audit = audit_ == nullptr ? nullptr : &audit_->log(),
                         .holds_changed = [this] { ConfigureStates(); }};
-  sagas_ = AddService<Sagas>(std::move(context), feeds_->hints());
+  sagas_ = AddService<Sagas>(std::move(context), services_.Get<WriteHints>());
   handlers_->Add<SagaHandler>({.tasks = tasks_, .sagas = *sagas_});
 }
 

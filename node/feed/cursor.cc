@@ -1,24 +1,14 @@
 #include "node/feed/cursor.h"
 
-#include <algorithm>
 #include <charconv>
 
-#include "core/base/bytes.h"
 #include "core/base/hash.h"
-#include "core/base/mutant.h"
-#include "core/txn/records.h"
-#include "node/cluster/cluster_metadata.h"
-#include "node/shard/restore_mark.h"
-#include "node/txn/marks.h"
-#include "node/txn/oracle.h"
 #include "sparql/protocol/errors.h"
 
 namespace quadraft::node {
 namespace {
 
 constexpr size_t kCursorHashDigits = 16;
-// node/backup/cluster_restore.cc writes this record when a restore into a running cluster ends.
-constexpr std::string_view kLastRestoreRecord = "placement/restored";
 
 std::string CursorHashText(uint64_t hash) {
   return Hash128{0, hash}.ToHex().substr(kCursorHashDigits);
@@ -54,17 +44,6 @@ StatusOr<Cursor> Cursor::Parse(std::string_view text) {
   return InvalidArgument(
       "the cursor is malformed: pass the id of an event or of a page unchanged, such as "
       "1041-9f3c2a1b7e5d4c60");
-}
-
-uint64_t EpochOf(const txn::RecordTable& records) {
-  if (QR_MUTANT("cursor-survives-recovery")) return 1;
-  std::string bytes;
-  for (const std::string_view name :
-       {kClusterRecord, kRecoveryRecord, kRestoringRecord, kLastRestoreRecord, kRestoredAtRecord}) {
-    const std::string* const value = records.Find(name);
-    PutLengthPrefixed(&bytes, value == nullptr ? std::string_view() : *value);
-  }
-  return std::max<uint64_t>(Fingerprint64(bytes), 1);
 }
 
 Status CheckEpoch(const Cursor& cursor, const txn::RecordTable& records) {

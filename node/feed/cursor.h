@@ -14,10 +14,7 @@
 
 #include "core/base/ids.h"
 #include "core/base/status.h"
-
-namespace quadraft::txn {
-class RecordTable;
-}  // namespace quadraft::txn
+#include "node/feature/held_cursor.h"
 
 namespace quadraft::node {
 
@@ -37,10 +34,6 @@ struct Cursor {
   static StatusOr<Cursor> Parse(std::string_view text);
   friend bool operator==(const Cursor&, const Cursor&) = default;
 };
-
-// `records` are those of the system group. The result is never zero. It can change while a caller
-// waits for a timestamp, so a new cursor needs the same epoch before and after that wait.
-uint64_t EpochOf(const txn::RecordTable& records);
 
 // Returns an error with the HTTP status 410 if the cursor is of another epoch. A node that is
 // behind may not know the cursor's epoch yet, so the caller freshens the system shard first.

@@ -18,9 +18,9 @@ Status FeedNodeStops() { return Unavailable("this node is stopping; reconnect to
 
 }  // namespace
 
-Feeds::Feeds(FeedParts parts)
+Feeds::Feeds(FeedParts parts, WriteHints& hints)
     : parts_(std::move(parts)),
-      hints_(parts_.env, parts_.tasks, parts_.rpc, parts_.shards),
+      hints_(hints),
       rounds_(std::make_unique<Rounds>(parts_, hints_)),
       named_(std::make_unique<NamedFeeds>(parts_)),
       counts_(std::make_unique<FeedCounts>()) {}

@@ -11,8 +11,8 @@
 
 #include "net/http/server.h"
 #include "node/base/service.h"
+#include "node/feature/write_hints.h"
 #include "node/feed/parts.h"
-#include "node/feed/write_hints.h"
 
 namespace quadraft::sparql {
 struct Query;
@@ -29,10 +29,9 @@ class Rounds;
 
 class Feeds : public Service {
  public:
-  explicit Feeds(FeedParts parts);
+  Feeds(FeedParts parts, WriteHints& hints);
   ~Feeds() override;
 
-  WriteHints& hints() { return hints_; }
   NamedFeeds& named() { return *named_; }
 
   // Both answer through `writer`, at once or for as long as the client listens.
@@ -44,11 +43,9 @@ class Feeds : public Service {
   Task<StatusOr<Timestamp>> AwaitFeeds(ErasureRequest request);
 
   void OnRecordsChanged() override;
-  void OnShardsChanged() override { hints_.OnShardsChanged(); }
   std::optional<Timestamp> HeldFrom() override;
   void ForgetErased() override;
   Task<void> Drain(MonotonicTime until) override;
-  void EndStreams() override { hints_.StopAnswering(); }
   void AddGauges(std::vector<Gauge>* out) const override;
   void AddStatus(JsonObject* status) const override;
 
@@ -57,7 +54,7 @@ class Feeds : public Service {
   Task<void> Serve(std::unique_ptr<Consumer> consumer);
 
   const FeedParts parts_;
-  WriteHints hints_;
+  WriteHints& hints_;
   const std::unique_ptr<Rounds> rounds_;
   const std::unique_ptr<NamedFeeds> named_;
   const std::unique_ptr<FeedCounts> counts_;

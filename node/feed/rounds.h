@@ -19,8 +19,8 @@
 #include <vector>
 
 #include "node/base/wakeup.h"
+#include "node/feature/write_hints.h"
 #include "node/feed/parts.h"
-#include "node/feed/write_hints.h"
 #include "node/txn/changes.h"
 
 namespace quadraft::node {

@@ -5,7 +5,7 @@
 
 #include "node/auth/access.h"
 #include "node/cluster/live_settings.h"
-#include "node/feed/write_hints.h"
+#include "node/feature/write_hints.h"
 #include "node/saga/owners.h"
 #include "node/shard/shards.h"
 

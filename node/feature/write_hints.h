@@ -1,5 +1,6 @@
 // Lets any part of a node wait until some shard of the cluster has written.
 //
+//   WriteHints& hints = context.services.Get<WriteHints>();
 //   while (true) {
 //     const uint64_t seen = hints.count();
 //     ... take a timestamp, and read the changes up to it ...
@@ -13,8 +14,8 @@
 //
 // Nothing is observed or sent before the first wait, or later than kLinger after the last one.
 // Use this class on the event loop only.
-#ifndef QUADRAFT_NODE_FEED_WRITE_HINTS_H_
-#define QUADRAFT_NODE_FEED_WRITE_HINTS_H_
+#ifndef QUADRAFT_NODE_FEATURE_WRITE_HINTS_H_
+#define QUADRAFT_NODE_FEATURE_WRITE_HINTS_H_
 
 #include <cstdint>
 #include <map>
@@ -25,6 +26,7 @@
 #include "core/base/task.h"
 #include "core/env/env.h"
 #include "node/base/rpc.h"
+#include "node/base/service.h"
 #include "node/base/signal.h"
 
 namespace quadraft::node {
@@ -32,7 +34,7 @@ namespace quadraft::node {
 class Shard;
 class Shards;
 
-class WriteHints {
+class WriteHints : public Service {
  public:
   // A node answers a request after this time even if it has not written.
   static constexpr Duration kRequestLife = seconds(20);
@@ -42,8 +44,6 @@ class WriteHints {
 
   // The references must outlive this object, and `tasks` must be destroyed before it.
   WriteHints(Env& env, TaskScope& tasks, RpcEndpoint& rpc, Shards& shards);
-  WriteHints(const WriteHints&) = delete;
-  WriteHints& operator=(const WriteHints&) = delete;
 
   // Returns the number of hints so far.
   uint64_t count() const { return hinted_.count(); }
@@ -52,8 +52,8 @@ class WriteHints {
   // Wakes this node's waiters as a write would.
   void Nudge() { hinted_.Notify(); }
 
-  // The node calls these when its shards have changed, and when it is about to stop.
-  void OnShardsChanged();
+  void OnShardsChanged() override;
+  void EndStreams() override { StopAnswering(); }
   void StopAnswering();
 
  private:
@@ -94,4 +94,4 @@ class WriteHints {
 
 }  // namespace quadraft::node
 
-#endif  // QUADRAFT_NODE_FEED_WRITE_HINTS_H_
+#endif  // QUADRAFT_NODE_FEATURE_WRITE_HINTS_H_

@@ -1,10 +1,9 @@
-#include "node/feed/write_hints.h"
+#include "node/feature/write_hints.h"
 
 #include <algorithm>
 #include <tuple>
 #include <utility>
 
-#include "node/base/service.h"
 #include "node/shard/shards.h"
 
 namespace quadraft::node {
