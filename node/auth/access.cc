@@ -37,6 +37,7 @@ void Access::Refresh() {
   if (const txn::RecordSummary& now = state_.records().summary(); now != seen_) {
     seen_ = now;
     has_datasets_.reset();
+    dataset_names_.clear();
     if (QR_MUTANT("rights-kept-after-a-change")) return;
     accounts_.clear();
     rights_.clear();
@@ -121,6 +122,15 @@ StatusOr<std::string> Access::DatasetIdOf(const PrincipalPtr& by) {
   const RightsPtr rights = RightsOf(*by);
   if (rights->lacks_dataset) return NoSuchDataset(by->dataset);
   return rights->graphs.dataset().value_or("");
+}
+
+StatusOr<std::string> Access::DatasetNameOf(std::string_view id) {
+  if (id.empty()) return std::string(rdf::kFirstDataset);
+  Refresh();
+  if (dataset_names_.empty()) dataset_names_ = DatasetNamesIn(state_.records());
+  const auto found = dataset_names_.find(std::string(id));
+  if (found == dataset_names_.end()) return DatasetWasDropped();
+  return found->second;
 }
 
 auth::Rights Access::RightsAt(const auth::Principal& by, uint64_t unix_s) {
@@ -231,6 +241,8 @@ Access::RightsPtr AllRightsIn(std::string dataset_id) {
 Status NoSuchDataset(std::string_view name) {
   return NotFound("there is no dataset '", name, "'; `quadraft dataset list` shows the datasets");
 }
+
+Status DatasetWasDropped() { return NotFound("nothing was done: the dataset was dropped"); }
 
 void EncodeBy(const auth::Principal& by, std::string_view client, proto::Principal* to) {
   to->set_name(by.name);

@@ -68,6 +68,8 @@ class Access {
   bool has_datasets();
   // Returns the id of the dataset of `by`, or NotFound if `by` must not know of that dataset.
   StatusOr<std::string> DatasetIdOf(const PrincipalPtr& by);
+  // Returns the name of the dataset with that id, or NotFound if it was dropped.
+  StatusOr<std::string> DatasetNameOf(std::string_view id);
   // Returns the record of the dataset of `by`, or nullopt for `ds` and for a missing dataset.
   std::optional<DatasetRecord> DatasetOf(const PrincipalPtr& by) const;
   // Returns the rights that `by` would have at `unix_s` if the accounts stayed as they are.
@@ -104,6 +106,8 @@ class Access {
   std::map<std::string, std::unique_ptr<auth::Account>, std::less<>> accounts_;
   // The rights, by login.
   std::map<std::string, RightsPtr, std::less<>> rights_;
+  // The names of the datasets by their ids. It is empty until it is needed.
+  std::map<std::string, std::string> dataset_names_;
   std::optional<bool> has_admin_, has_datasets_;
 };
 
@@ -118,6 +122,7 @@ PrincipalPtr InDataset(const PrincipalPtr& by, std::string_view dataset);
 Access::RightsPtr AllRightsIn(std::string dataset_id);
 
 Status NoSuchDataset(std::string_view name);
+Status DatasetWasDropped();
 
 // These two convert a principal to and from the form in which nodes send it.
 void EncodeBy(const auth::Principal& by, std::string_view client, proto::Principal* to);

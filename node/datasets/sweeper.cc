@@ -139,7 +139,7 @@ Task<Status> DatasetSweeper::Delete(std::vector<rdf::Quad> quads) {
     co_return Unavailable("another node leads by now");
   OptimisticCommit commit;
   commit.writes.deletes = std::move(quads);
-  commit.by_cluster = commit.of_dropped_dataset = true;
+  commit.origin = Origin::kDroppedDataset;
   proto::MutationRequest request = MutationOf(commit);
   const MonotonicTime deadline = parts_.env.clock().Now() + kStepTimeout;
   QR_CO_ASSIGN_OR_RETURN(

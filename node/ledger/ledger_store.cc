@@ -240,7 +240,7 @@ Task<Status> LedgerStore::Commit(LedgerView* view, LedgerStep step, bool urgent)
   rdf::Quad head_quad = HeadQuad(step.head);
   OptimisticCommit commit;
   commit.snapshot = view->at;
-  commit.by_cluster = urgent;
+  commit.origin = urgent ? Origin::kCluster : Origin::kUser;
   commit.reads.push_back(PatternOfHead(view->record.id));
   if (view->head_quad) commit.internal_writes.deletes.push_back(*view->head_quad);
   commit.internal_writes.inserts = std::move(step.inserts);
@@ -262,7 +262,7 @@ Task<Status> LedgerStore::DeleteMatches(std::vector<txn::ReadPattern> patterns, 
     while (!batch.empty()) {
       OptimisticCommit commit;
       commit.snapshot = at;
-      commit.by_cluster = true;
+      commit.origin = Origin::kCluster;
       std::vector<rdf::Quad>& deletes = commit.internal_writes.deletes;
       for (; !batch.empty() && deletes.size() < kBatchQuadsMax; batch.pop_back())
         deletes.push_back(std::move(batch.back().quad));

@@ -148,7 +148,7 @@ Task<Status> Lifecycle::Activate(GraphPtr graph) {
   // graph.
   QR_CO_RETURN_IF_ERROR((co_await DeleteAll(graph, store.dot_family(), nullptr)).status());
   OptimisticCommit commit;
-  commit.by_cluster = true;
+  commit.origin = Origin::kCluster;
   commit.internal_writes.inserts.push_back(QuadOfCreation(graph->iri(), graph->site()));
   QR_CO_RETURN_IF_ERROR((co_await store.Commit(commit)).status());
   GraphRecord record = graph->record;
@@ -184,7 +184,7 @@ Task<Status> Lifecycle::Rename(GraphPtr graph) {
     record.set_reason("it was restored from a backup; `quadraft merge sync` resumes its rounds");
   }
   OptimisticCommit commit;
-  commit.by_cluster = true;
+  commit.origin = Origin::kCluster;
   commit.internal_writes.inserts.push_back(store.VectorQuad(record.site(), 1, state.vector));
   QR_CO_RETURN_IF_ERROR((co_await store.Commit(commit)).status());
   QR_CO_RETURN_IF_ERROR(co_await Replace(graph, std::move(record)));
@@ -203,7 +203,7 @@ Task<Status> Lifecycle::Rename(GraphPtr graph) {
 // has changed the record, and before it uses the graph. So either step notices a later use.
 Task<StatusOr<OptimisticCommit>> Lifecycle::RemovalOf(GraphPtr graph) {
   OptimisticCommit commit;
-  commit.by_cluster = commit.without_dots = true;
+  commit.origin = Origin::kLeavingSite;
   commit.reads.push_back(PatternOfCreation(*graph));
   QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await context_.changes.Now(context_.Deadline()));
   if (graph->restored && graph->record.state() != GraphRecord::LEAVING) co_return commit;

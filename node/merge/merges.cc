@@ -197,7 +197,7 @@ Task<StatusOr<uint64_t>> Merges::Leave(std::string iri, bool force) {
     QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await context_.FindFresh(iri));
     if (QR_MUTANT("leave-spreads")) {
       OptimisticCommit drop;
-      drop.by_cluster = true;
+      drop.origin = Origin::kCluster;
       drop.tail.emplace_back().set_update(StrCat("DROP SILENT GRAPH <", iri, ">"));
       const SiteStore store(context_, graph);
       (co_await store.Commit(drop)).IgnoreError();

@@ -79,7 +79,7 @@ Task<StatusOr<proto::MergeErasures>> SiteErasures::SummaryAt(const SiteStore& st
 Task<Status> SiteErasures::Recount(const SiteStore& store) {
   const SharedErasures shared(store.graph()->iri());
   OptimisticCommit commit;
-  commit.by_cluster = true;
+  commit.origin = Origin::kCluster;
   QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store.Now());
   QR_CO_ASSIGN_OR_RETURN(const SharedErasures::Summary stored,
                          co_await ReadErasureSummary(store, commit.snapshot));
@@ -144,7 +144,7 @@ Task<SiteErasures::Answer> SiteErasures::Add(const SiteStore& store,
     sent[entry.id] = entry;
   }
   OptimisticCommit commit;
-  commit.by_cluster = true;
+  commit.origin = Origin::kCluster;
   QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store.Now());
   QR_CO_ASSIGN_OR_RETURN(const SharedErasures::Summary summary,
                          co_await ReadErasureSummary(store, commit.snapshot));
@@ -219,7 +219,7 @@ Task<StatusOr<bool>> SiteErasures::PerformSome(const SiteStore& store) {
   // A site that has only just joined has no traces, and so needs no compaction.
   if (no_dots && state.revision == 0 && state.head.tag.serial == 0 &&
       !store.graph()->record.rejoined()) {
-    commit.by_cluster = true;
+    commit.origin = Origin::kCluster;
     for (const privacy::Erasure& entry : entries) {
       commit.internal_writes.deletes.push_back(shared.QuadOf(entry, /*pending=*/true));
       commit.internal_writes.inserts.push_back(shared.QuadOf(entry, /*pending=*/false));

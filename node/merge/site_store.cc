@@ -171,7 +171,7 @@ Task<StatusOr<Timestamp>> SiteStore::LogTag(const SiteState& state, Timestamp at
   OptimisticCommit commit;
   commit.snapshot = at;
   // A site with a full disk can still send its writes.
-  commit.by_cluster = true;
+  commit.origin = Origin::kCluster;
   commit.reads.push_back(PatternOf("head", HeadFamily()));
   txn::WriteSet& writes = commit.internal_writes;
   QR_CO_ASSIGN_OR_RETURN(writes.deletes,

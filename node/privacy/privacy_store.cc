@@ -142,7 +142,7 @@ Task<StatusOr<StoredErasures>> PrivacyStore::DecodeErasures(std::vector<rdf::Qua
 }
 
 Task<StatusOr<Timestamp>> PrivacyStore::Commit(OptimisticCommit commit) {
-  commit.by_cluster = true;
+  if (commit.origin == Origin::kUser) commit.origin = Origin::kCluster;
   proto::MutationRequest request = MutationOf(commit);
   const MonotonicTime deadline = parts_.env.clock().Now() + kCommitTimeout;
   QR_CO_ASSIGN_OR_RETURN(const proto::MutationResponse response,
@@ -153,7 +153,7 @@ Task<StatusOr<Timestamp>> PrivacyStore::Commit(OptimisticCommit commit) {
 // Only a DROP that comes before all other writes is done without reading the graph.
 Task<StatusOr<Timestamp>> PrivacyStore::CommitWithDrop(OptimisticCommit commit, std::string graph) {
   const Timestamp snapshot = commit.snapshot;
-  const bool overrides_shapes = commit.overrides_shapes;
+  const bool overrides_shapes = commit.origin == Origin::kForcedErasure;
   commit.tail.emplace_back().set_update(StrCat("DROP SILENT GRAPH <", graph, ">"));
   if (!commit.writes.empty())
     commit.tail.emplace_back().set_write_set(txn::EncodeWriteSet(std::exchange(commit.writes, {})));
@@ -171,7 +171,7 @@ Task<Status> PrivacyStore::DeleteInParts(std::string graph, Timestamp at, size_t
   const std::unique_ptr<ChangeStream> stream = parts_.changes.Read(std::move(request));
   OptimisticCommit empty;
   empty.snapshot = at;
-  empty.overrides_shapes = overrides_shapes;
+  if (overrides_shapes) empty.origin = Origin::kForcedErasure;
   empty.reads.push_back(PatternOfExpiryRule(graph));
   OptimisticCommit part = empty;
   while (true) {

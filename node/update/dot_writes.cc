@@ -229,7 +229,7 @@ bool DotWrites::Concerns(const Change& change, const Evaluated& done) const {
   if (commit != nullptr && !commit->merge.empty()) return true;
   if (!EmptiesNamedGraphs(done) && !WritesMergeableGraph(done.effect.writes)) return false;
   // A restore brings the dots with their quads.
-  return (commit == nullptr || !commit->without_dots) && !change.request->restores() &&
+  return !change.exempt.dots && !change.request->restores() &&
          shards_.system().formats() >= kFormatsWithApplications;
 }
 
@@ -296,7 +296,7 @@ Task<StatusOr<Evaluated>> DotWrites::Complete(ChangePtr change, Evaluated done, 
     co_return Spare(std::move(done));
   merge::Writer writer;
   writer.wall_us = static_cast<uint64_t>(std::max<int64_t>(env_.clock().WallNow().unix_us, 1));
-  writer.erases = change->optimistic != nullptr && change->optimistic->commit.by_cluster;
+  writer.erases = change->exempt.rights;
   if (QR_MUTANT("dot-is-the-grant"))
     writer.at = source.shard == nullptr ? source.at : source.shard->state().newest();
   Shard* const shard = source.shard;

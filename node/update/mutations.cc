@@ -453,7 +453,7 @@ Status Mutations::Admit(const PendingUpdate& update, const StatusOr<Evaluated>& 
   if (!result.ok()) return InSession(*update.request) && IsOutcome(result.status()) ? OkStatus() : result.status();
   if (update.route == UpdateRoute::kOneShard && QR_MUTANT("shard-update-ignores-full-disk")) return OkStatus();
   const Change* const change = update.change && update.change->ok() ? (*update.change)->get() : nullptr;
-  if (change != nullptr && change->optimistic != nullptr && change->optimistic->commit.by_cluster) return OkStatus();
+  if (change != nullptr && change->exempt.room) return OkStatus();
   return CheckRoom(result->effect.writes);
 }
 

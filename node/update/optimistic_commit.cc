@@ -6,6 +6,7 @@
 #include "core/proto/interactive.pb.h"
 #include "core/rdf/internal_graph.h"
 #include "core/txn/read_patterns.h"
+#include "node/auth/request_scope.h"
 #include "sparql/protocol/errors.h"
 
 namespace quadraft::node {
@@ -27,6 +28,13 @@ StatusOr<txn::WriteSet> DecodeWrites(const std::string& encoded, bool internal) 
   return writes;
 }
 
+Origin OriginIn(const proto::OptimisticCommit& encoded) {
+  if (!encoded.by_cluster()) return Origin::kUser;
+  if (encoded.of_dropped_dataset()) return Origin::kDroppedDataset;
+  if (encoded.without_dots()) return Origin::kLeavingSite;
+  return encoded.overrides_shapes() ? Origin::kForcedErasure : Origin::kCluster;
+}
+
 }  // namespace
 
 proto::MutationRequest MutationOf(const OptimisticCommit& commit) {
@@ -39,14 +47,24 @@ proto::MutationRequest MutationOf(const OptimisticCommit& commit) {
   encoded.set_requirement(commit.requirement.SerializeAsString());
   for (const proto::MutationRequest& step : commit.tail) encoded.add_tail(step.SerializeAsString());
   encoded.set_abandoned(commit.abandoned);
-  encoded.set_by_cluster(commit.by_cluster);
+  encoded.set_by_cluster(commit.origin != Origin::kUser);
   encoded.set_merge(commit.merge);
-  encoded.set_without_dots(commit.without_dots);
-  encoded.set_of_dropped_dataset(commit.of_dropped_dataset);
-  encoded.set_overrides_shapes(commit.overrides_shapes);
+  encoded.set_without_dots(commit.origin == Origin::kLeavingSite);
+  encoded.set_of_dropped_dataset(commit.origin == Origin::kDroppedDataset);
+  encoded.set_overrides_shapes(commit.origin == Origin::kForcedErasure);
+  encoded.set_dataset_id(commit.dataset_id);
   encoded.set_read_rights(commit.read_rights);
   proto::MutationRequest request;
   request.set_optimistic(encoded.SerializeAsString());
+  return request;
+}
+
+proto::MutationRequest MutationIn(const RequestScope& scope, OptimisticCommit commit,
+                                  std::string_view client) {
+  QR_CHECK(scope.by() == nullptr || commit.origin == Origin::kUser);
+  commit.dataset_id = scope.dataset_id();
+  proto::MutationRequest request = MutationOf(commit);
+  if (scope.by() != nullptr) EncodeBy(*scope.by(), client, request.mutable_by());
   return request;
 }
 
@@ -59,11 +77,9 @@ StatusOr<OptimisticCommit> OptimisticCommitOf(const proto::MutationRequest& requ
     return malformed();
   commit.snapshot = Timestamp(encoded.snapshot());
   commit.abandoned = encoded.abandoned();
-  commit.by_cluster = encoded.by_cluster();
+  commit.origin = OriginIn(encoded);
   commit.merge = std::move(*encoded.mutable_merge());
-  commit.without_dots = encoded.without_dots();
-  commit.of_dropped_dataset = encoded.of_dropped_dataset();
-  commit.overrides_shapes = encoded.overrides_shapes();
+  commit.dataset_id = encoded.dataset_id();
   commit.read_rights = encoded.read_rights();
   QR_ASSIGN_OR_RETURN(commit.reads, txn::DecodeReadPatterns(encoded.reads()));
   QR_ASSIGN_OR_RETURN(commit.writes, DecodeWrites(encoded.writes(), /*internal=*/false));

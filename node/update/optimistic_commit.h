@@ -2,8 +2,7 @@
 // several requests and the steps of sagas commit in this way.
 //
 //   OptimisticCommit commit{.snapshot = at, .reads = reads, .internal_writes = transition};
-//   proto::MutationRequest request = MutationOf(commit);
-//   EncodeBy(*by, client, request.mutable_by());
+//   proto::MutationRequest request = MutationIn(scope, std::move(commit), client);
 //   auto response = co_await mutations.Run(std::move(request), deadline, leader_timeout);
 //
 // Its evaluation at a new snapshot requires that no quad of `reads` differs between the two. It
@@ -20,8 +19,11 @@
 #include "core/base/status.h"
 #include "core/proto/rpc.pb.h"
 #include "core/txn/write_set.h"
+#include "node/update/origin.h"
 
 namespace quadraft::node {
+
+class RequestScope;
 
 struct OptimisticCommit {
   // A read must have closed this timestamp in the shards of `reads`. The timestamp of a commit does
@@ -45,23 +47,22 @@ struct OptimisticCommit {
   // If this is true, the commit fails like one whose reads have changed. In a session it records
   // that outcome unless there is one already, so no other copy of the commit can follow.
   bool abandoned = false;
-  // The cluster itself makes this commit, as in an erasure. It has no user and needs no rights, and
-  // a nearly full disk does not refuse it. Nothing that a client sends may set this.
-  bool by_cluster = false;
+  Origin origin = Origin::kUser;
   // If this is not empty, it is an encoded MergeBatch, whose dots the commit joins with the present
   // ones (dot_writes.h). The caller has checked the sender's rights.
   std::string merge;
-  // The writes to mergeable graphs are done as they stand. A site uses this to remove its own copy.
-  bool without_dots = false;
-  // The commit deletes quads of a dropped dataset, whose shapes no longer count.
-  bool of_dropped_dataset = false;
-  // The commit is done even if it leaves violations of shapes. Only an erasure sets this.
-  bool overrides_shapes = false;
+  // Unless this is empty, the commit fails with NotFound once the dataset with this id is dropped,
+  // even if another one has taken its name.
+  std::string dataset_id = {};
 };
 
 // The caller adds the user, and may add a session. A commit with only reads and internal writes
 // needs no user. No update of the tail may have a condition.
 proto::MutationRequest MutationOf(const OptimisticCommit& commit);
+// The same with the user and the dataset of `scope`. `client` names the sender for the audit log. A
+// commit with a user has the dataset's own graph names, and one without has the stored names.
+proto::MutationRequest MutationIn(const RequestScope& scope, OptimisticCommit commit,
+                                  std::string_view client = {});
 // Returns the commit that MutationOf has put into `request`.
 StatusOr<OptimisticCommit> OptimisticCommitOf(const proto::MutationRequest& request);
 

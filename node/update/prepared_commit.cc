@@ -114,7 +114,8 @@ Task<Status> CheckReadsUnchanged(Changes& changes, const Clock& clock,
     if (toggles->empty()) co_return OkStatus();
     for (const Toggle& toggle : *toggles) {
       rdf::Quad renamed;
-      const bool always_counts = commit.by_cluster || rdf::IsInternalGraph(toggle.quad.graph);
+      const bool always_counts =
+          ExemptionsOf(commit.origin).rights || rdf::IsInternalGraph(toggle.quad.graph);
       const rdf::Quad* const shown =
           always_counts ? &toggle.quad : ShownQuad(rights.get(), toggle.quad, &renamed);
       if (shown == nullptr) continue;

@@ -29,7 +29,8 @@ struct PreparedCommit {
   bool ReadsAtCommit() const;
   // Returns true if the commit does nothing that needs a user's rights.
   bool IsOnlyInternal() const {
-    return commit.by_cluster || (commit.writes.empty() && tail.empty() && !requirement);
+    return ExemptionsOf(commit.origin).rights ||
+           (commit.writes.empty() && tail.empty() && !requirement);
   }
 };
 

@@ -45,11 +45,6 @@ bool IsExemptFromShapes(const proto::MutationRequest& request, const Evaluated& 
                                 std::ranges::all_of(writes.deletes, is_exempt));
 }
 
-bool IsCommitWith(bool OptimisticCommit::* flag, const PendingUpdate& update) {
-  const auto& optimistic = (**update.change)->optimistic;
-  return optimistic != nullptr && optimistic->commit.*flag;
-}
-
 // Returns true if a write to the shapes graph does not enable shapes. An upgraded cluster keeps the
 // rules of its earlier release until the finalization. One that names no formats may be new.
 bool IsOrdinaryGraph(const SchemaCache::Parts& parts) {
@@ -209,8 +204,7 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Check(PendingUpdate& update, Upda
                                                      DatasetView dataset,
                                                      std::shared_ptr<const auth::Rights> rights,
                                                      Evaluated* done) {
-  if (IsExemptFromShapes(*update.request, *done) ||
-      IsCommitWith(&OptimisticCommit::of_dropped_dataset, update)) {
+  if (IsExemptFromShapes(*update.request, *done) || (**update.change)->exempt.shapes) {
     done->claim = SchemaClaim::Exempt();
     co_return Next::kCommit;
   }
@@ -303,7 +297,7 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Judge(PendingUpdate& update, Upda
   const bool is_local = update.route == UpdateRoute::kOneShard;
   const auto sees_all = [&] { return !is_local && attempt.Sees(WholeDataset()); };
   if (job->changes_schema && !sees_all()) co_return AskForMore(update, WholeDataset());
-  if (IsCommitWith(&OptimisticCommit::overrides_shapes, update)) co_return Next::kCommit;
+  if ((**update.change)->exempt.violations) co_return Next::kCommit;
   if (!attempt.Sees({})) co_return AskForMore(update, {});
 
   co_await Validate(job);

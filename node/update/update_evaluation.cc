@@ -159,7 +159,7 @@ StatusOr<Evaluated> EvaluateChange(const Change& change, const DatasetView& data
                                    std::string_view blank_prefix, const sparql::QueryLimits& limits,
                                    QuadsNeeded needed) {
   if (change.optimistic != nullptr) {
-    if (change.clear && !change.optimistic->commit.by_cluster)
+    if (change.clear && !change.exempt.rights)
       QR_RETURN_IF_ERROR(CheckOwnNames({}, {}, change.clear));
     return EvaluateCommit(change, dataset, blank_prefix, limits);
   }
@@ -307,6 +307,7 @@ Task<StatusOr<ChangePtr>> UpdateEvaluation::PrepareOptimistic(
   const auto change = std::make_shared<Change>(Change{.request = request, .optimistic = prepared});
   std::vector<proto::MutationRequest> tail = std::exchange((*decoded)->tail, {});
   prepared->commit = *std::move(*decoded);
+  change->exempt = ExemptionsOf(prepared->commit.origin);
   QR_CO_ASSIGN_OR_RETURN(prepared->requirement, ParseRequirement(prepared->commit.requirement));
   std::shared_ptr<Change> first;
   bool only_data_follows = true;
@@ -316,17 +317,17 @@ Task<StatusOr<ChangePtr>> UpdateEvaluation::PrepareOptimistic(
                            co_await PrepareStep(std::move(shared), deadline));
     change->fetched |= step->fetched;
     // An erasure deletes quads of all datasets under their stored names.
-    if (prepared->commit.by_cluster) step->guards_internal_graphs = false;
+    if (change->exempt.rights) step->guards_internal_graphs = false;
     only_data_follows &= first == nullptr || IsDataOnly(step->update);
     if (first == nullptr) first = step;
     prepared->tail.push_back(step);
   }
   if (first == nullptr) co_return change;
-  bool may_clear = prepared->commit.by_cluster;
+  bool may_clear = change->exempt.rights;
   if (!may_clear) {
     QR_CO_ASSIGN_OR_RETURN(may_clear, co_await MayClearUnread(*request, first->update, deadline));
   }
-  may_clear &= prepared->commit.without_dots || !EmptiesMergeableGraph(first->update);
+  may_clear &= change->exempt.dots || !EmptiesMergeableGraph(first->update);
   if (may_clear && only_data_follows && prepared->commit.writes.empty() && !prepared->requirement)
     change->clear = TakeClear(&first->update);
   if (change->clear) QR_CO_RETURN_IF_ERROR(CheckClearOfLocalShards(*change));

@@ -22,6 +22,7 @@
 #include "node/shard/content_tag.h"
 #include "node/shard/shards.h"
 #include "node/txn/schema_guard.h"
+#include "node/update/origin.h"
 #include "sparql/engine.h"
 
 namespace quadraft::sparql::shacl {
@@ -73,6 +74,7 @@ struct Change {
   bool guards_internal_graphs = false;
   // Its plain data may go to a mergeable graph, in which case it reads dots (dot_writes.h).
   bool names_mergeable_graph = false;
+  Exemptions exempt = {};
 };
 using ChangePtr = std::shared_ptr<const Change>;
 
