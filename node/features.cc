@@ -14,6 +14,7 @@ void Node::InstallFeatures() {
                      .self = options_.id,
                      .tasks = tasks_,
                      .services = services_,
+                     .jobs = *jobs_,
                      .rpc = *rpc_,
                      .replicas = *replicas_,
                      .storage = *storage_,

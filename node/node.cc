@@ -17,6 +17,7 @@
 #include "node/cluster/compaction.h"
 #include "node/cluster/departures.h"
 #include "node/cluster/joining.h"
+#include "node/cluster/leader_job.h"
 #include "node/cluster/members.h"
 #include "node/cluster/newcomers.h"
 #include "node/cluster/settings_comparison.h"
@@ -334,6 +335,7 @@ Status Node::MakeClusterParts() {
   layouts_ = std::make_unique<MemberLayouts>(env_, options_.id, *storage_, *conversion_, *replicas_, *rpc_);
   upgrade_->Use(*layouts_);
   draining_ = std::make_unique<Draining>(env_, *replicas_, tasks_);
+  jobs_ = &services_.Add<LeaderJobs>(env_, tasks_, *shards_);
   QR_RETURN_IF_ERROR(MakePlacement());
   FollowFormats();
   return OkStatus();

@@ -103,6 +103,7 @@ class Node {
   bool converts() const { return conversion_ != nullptr && conversion_->running(); }
   Storage& storage() { return *storage_; }
   const QueryResources& resources() const { return resources_; }
+  class LeaderJobs& jobs() { return *jobs_; }
   class Changes& changes() { return *changes_; }
   const class SettingsComparison& settings() const { return *comparison_; }
 
@@ -233,6 +234,7 @@ class Node {
   std::unique_ptr<class StoredPrefixes> prefixes_;
   std::unique_ptr<struct FeatureContext> context_;
   ServiceSet services_;
+  class LeaderJobs* jobs_ = nullptr;
   class History* history_ = nullptr;
   class OpenTransactions* open_transactions_ = nullptr;
   class Feeds* feeds_ = nullptr;

@@ -38,6 +38,7 @@ void Node::MakeWatchers() {
                            .snapshots = *snapshots_,
                            .mutations = *mutations_,
                            .placement = *placement_,
+                           .jobs = *jobs_,
                            .peer_address = options_.peer_address,
                            .log_segment_bytes = options_.log.segment_bytes,
                            .machine = options_.machine,

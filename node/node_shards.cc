@@ -100,6 +100,7 @@ Status Node::MakePlacement() {
       .draining = *draining_,
       .oracle = *oracle_,
       .transactions = *transactions_,
+      .jobs = *jobs_,
       .options = options_.placement,
       .founding_shards = founding < kFoundedElastic ? 0 : founding - kFoundedElastic,
       .peer_address = options_.peer_address});

@@ -29,6 +29,7 @@ class Changes;
 class ClusterMetadata;
 class Compaction;
 class Draining;
+class LeaderJobs;
 class LiveSettings;
 class Mutations;
 class Queries;
@@ -50,6 +51,7 @@ struct FeatureContext {
   TaskScope& tasks;
   // This also finds the parts of the kernel that few features need (Node::InstallFeatures).
   ServiceSet& services;
+  LeaderJobs& jobs;
   RpcEndpoint& rpc;
   replica::ReplicaHost& replicas;
   Storage& storage;

@@ -34,6 +34,7 @@ namespace quadraft::node {
 
 class Compaction;
 class Detours;
+class LeaderJobs;
 
 struct WatchedParts {
   Env& env;
@@ -58,6 +59,7 @@ struct WatchedParts {
   const ReadSnapshots& snapshots;
   const Mutations& mutations;
   const PlacementController& placement;
+  LeaderJobs& jobs;
 
   // The fields below are those of NodeOptions, and each function may be null.
   std::string peer_address;

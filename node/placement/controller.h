@@ -77,6 +77,7 @@ class PlacementController {
     Draining& draining;
     Oracle& oracle;
     Transactions& transactions;
+    class LeaderJobs& jobs;
     PlacementOptions options;
     // If this is not zero, the folder was founded with --replicas and so many shards.
     uint32_t founding_shards;
