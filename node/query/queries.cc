@@ -21,6 +21,7 @@
 #include "sparql/exec/memory_pool.h"
 #include "sparql/federation/federation.h"
 #include "sparql/protocol/vendor_errors.h"
+#include "store/read/dataset_view.h"
 
 namespace quadraft::node {
 namespace {
@@ -300,8 +301,12 @@ Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_
     if (a.writer.notes().audited) a.writer.notes().read = GraphsReadBy(query, content.rights.get());
     a.at = content.at;
     a.moment = content.moment;
-    // To pass over what is hidden may take long.
-    lookup = lookup && (content.rights == nullptr || content.rights->graphs.SeesStoreAsItIs());
+    if (lookup && content.rights != nullptr && !content.rights->graphs.SeesStoreAsItIs()) {
+      // To pass over what is hidden may take long.
+      auto direct = store::ViewForLookup(content.view.get());
+      lookup = direct != nullptr;
+      if (lookup) content.view = std::move(direct);
+    }
     if (!lookup && !has_service && a.request.learns && transaction == nullptr) a.limits.plan_memory = resources_.PlanMemoryFor(query, content);
   }
   a.limits.now = env_.clock().WallNow();

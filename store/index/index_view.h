@@ -55,6 +55,7 @@ class IndexView : public ReadView {
   std::unique_ptr<QuadScan> ScanColumns(const ScanSpec& spec, const ColumnNeed& need) const override;
   std::vector<TermId> SampleKeys(const ScanSpec& spec, size_t count) const override;
   bool is_thread_safe() const override { return true; }
+  StatusOr<bool> ListGraphs(std::string_view dataset, DatasetGraphs* out) const override;
   Status CompanionsOf(const CompanionRequest& request,
                       std::vector<std::shared_ptr<const search::Companion>>* out) const override;
 

@@ -182,6 +182,14 @@ std::vector<TermId> UnionView::SampleKeys(const ScanSpec& spec, size_t count) co
 }
 
 // Two parts may share a run. The second then finds that run's companion in *out, and leaves it out.
+StatusOr<bool> UnionView::ListGraphs(std::string_view dataset, DatasetGraphs* out) const {
+  for (const Part& part : parts_) {
+    QR_ASSIGN_OR_RETURN(const bool listed, part.view->ListGraphs(dataset, out));
+    if (!listed) return false;
+  }
+  return true;
+}
+
 Status UnionView::CompanionsOf(const CompanionRequest& request,
                                std::vector<std::shared_ptr<const search::Companion>>* out) const {
   for (const Part& part : parts_) QR_RETURN_IF_ERROR(part.view->CompanionsOf(request, out));

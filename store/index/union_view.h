@@ -61,6 +61,7 @@ class UnionView : public ReadView {
   std::vector<TermId> SampleKeys(const ScanSpec& spec, size_t count) const override;
   bool is_thread_safe() const override;
   std::vector<const ReadView*> Parts() const override;
+  StatusOr<bool> ListGraphs(std::string_view dataset, DatasetGraphs* out) const override;
   Status CompanionsOf(const CompanionRequest& request,
                       std::vector<std::shared_ptr<const search::Companion>>* out) const override;
 

@@ -15,7 +15,6 @@
 #include "store/read/full_batches.h"
 #include "store/read/merged_scan.h"
 #include "store/read/renamed_scan.h"
-#include "store/read/restricted_view.h"
 #include "store/read/visible_graphs.h"
 #include "store/read/visible_scan.h"
 
@@ -95,13 +94,13 @@ class OneDatasetView : public ReadView {
     const std::optional<ScanSpec>& spec = *translated;
     if (!spec) return MergeScans({}, 4 - own.prefix.size());
     if (GraphOf(*spec)) return store_->Scan(*spec);
-    if (!names_->renames()) return ScanVisible(BorrowGraphs(), *spec);
+    if (!names_->renames()) return ScanAcrossGraphs(*spec);
     if (PermutationColumns(spec->permutation)[0] != Position::kGraph) {
       return InFullBatches(
-          RenameLastColumn(ScanVisible(BorrowGraphs(), *spec), 4 - spec->prefix.size(), names_),
+          RenameLastColumn(ScanAcrossGraphs(*spec), 4 - spec->prefix.size(), names_),
           *spec);
     }
-    auto lister = ScanVisible(BorrowGraphs(), {.permutation = spec->permutation, .first_rows = 1});
+    auto lister = ScanAcrossGraphs({.permutation = spec->permutation, .first_rows = 1});
     return InFullBatches(RenameFirstColumn(std::move(lister), *store_, *spec, names_), *spec);
   }
 
@@ -121,7 +120,8 @@ class OneDatasetView : public ReadView {
     if (!spec) return uint64_t{0};
     if (GraphOf(*spec)) return store_->EstimateRows(*spec);
     const std::lock_guard lock(mutex_);
-    return AcrossGraphs().EstimateRows(*spec);
+    QR_ASSIGN_OR_RETURN(const ReadView* across, AcrossGraphs());
+    return across->EstimateRows(*spec);
   }
 
   StatusOr<std::optional<uint64_t>> EstimateDistinct(const ScanSpec& own) const override {
@@ -129,7 +129,8 @@ class OneDatasetView : public ReadView {
     if (!spec) return std::optional<uint64_t>();
     if (GraphOf(*spec)) return store_->EstimateDistinct(*spec);
     const std::lock_guard lock(mutex_);
-    return AcrossGraphs().EstimateDistinct(*spec);
+    QR_ASSIGN_OR_RETURN(const ReadView* across, AcrossGraphs());
+    return across->EstimateDistinct(*spec);
   }
 
   StatusOr<std::shared_ptr<const CharacteristicSets>> SetsOf(TermId graph) const override {
@@ -190,6 +191,10 @@ class OneDatasetView : public ReadView {
     return parts;
   }
 
+  std::shared_ptr<const ReadView> WithAllTerms() const {
+    return DictionaryOfDataset(store_, names_);
+  }
+
  private:
   bool HasAlias(std::span<const TermId> ids) const {
     return names_->renames() && std::ranges::any_of(ids, &DatasetNames::IsAlias);
@@ -208,28 +213,39 @@ class OneDatasetView : public ReadView {
     return spec;
   }
 
-  std::shared_ptr<VisibleGraphs> BorrowGraphs() const {
-    const std::lock_guard lock(mutex_);
+  // The caller holds the mutex.
+  StatusOr<std::shared_ptr<VisibleGraphs>> BorrowGraphs() const {
     if (graph_lists_ == nullptr) {
-      graph_lists_ = std::make_shared<GraphListPool>(
-          VisibleGraphs(store_, RightsToStoredGraphs(names_->dataset()), interrupted_));
+      VisibleGraphs graphs(store_, RightsToStoredGraphs(names_->dataset()), interrupted_);
+      QR_RETURN_IF_ERROR(graphs.ListDataset(names_->dataset()));
+      graph_lists_ = std::make_shared<GraphListPool>(std::move(graphs));
     }
     return graph_lists_->Borrow();
   }
 
+  std::unique_ptr<QuadScan> ScanAcrossGraphs(const ScanSpec& spec) const {
+    std::unique_lock lock(mutex_);
+    StatusOr<std::shared_ptr<VisibleGraphs>> graphs = BorrowGraphs();
+    lock.unlock();
+    if (!graphs.ok()) return std::make_unique<FailingScan>(graphs.status());
+    return ScanVisible(*std::move(graphs), spec);
+  }
+
   // The store's own estimates across graphs would count the rows of other datasets. The caller
   // holds the mutex.
-  const ReadView& AcrossGraphs() const {
-    if (across_graphs_ == nullptr)
-      across_graphs_ = Restrict(store_, RightsToStoredGraphs(names_->dataset()), interrupted_);
-    return *across_graphs_;
+  StatusOr<const ReadView*> AcrossGraphs() const {
+    if (across_graphs_ == nullptr) {
+      QR_ASSIGN_OR_RETURN(std::shared_ptr<VisibleGraphs> graphs, BorrowGraphs());
+      across_graphs_ = ViewOfVisible(std::move(graphs));
+    }
+    return across_graphs_.get();
   }
 
   // Returns the stored graph of some row of the scan, or kNoTerm if it has none.
   StatusOr<TermId> GraphOfAnyRow(Permutation order, std::vector<TermId> prefix) const {
     const ScanSpec spec{.permutation = order, .prefix = std::move(prefix), .first_rows = 1};
     const std::optional<TermId> graph = GraphOf(spec);
-    const auto scan = graph ? store_->Scan(spec) : ScanVisible(BorrowGraphs(), spec);
+    const auto scan = graph ? store_->Scan(spec) : ScanAcrossGraphs(spec);
     ColumnBatch batch;
     QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
     if (rows == 0) return kNoTerm;
@@ -297,6 +313,11 @@ std::shared_ptr<const ReadView> DictionaryOfDataset(std::shared_ptr<const ReadVi
                                                     std::shared_ptr<DatasetNames> names) {
   return std::make_shared<OneDatasetView>(std::move(store), std::move(names), nullptr,
                                           /*hides_terms=*/false);
+}
+
+std::shared_ptr<const ReadView> ViewForLookup(const ReadView* view) {
+  const auto* const dataset = dynamic_cast<const OneDatasetView*>(view);
+  return dataset == nullptr ? nullptr : dataset->WithAllTerms();
 }
 
 }  // namespace quadraft::store

@@ -2,7 +2,7 @@
 // Restrict (restricted_view.h) applies this view where the rights name a dataset.
 //
 // A scan of one graph goes straight to the store, with its speed, its estimates and its threads. A
-// scan across graphs drops the rows of other datasets, as it would those of hidden graphs.
+// scan across graphs treats those of other datasets as hidden (visible_scan.h).
 #ifndef QUADRAFT_STORE_READ_DATASET_VIEW_H_
 #define QUADRAFT_STORE_READ_DATASET_VIEW_H_
 
@@ -24,6 +24,11 @@ std::shared_ptr<const ReadView> ViewOfDataset(std::shared_ptr<const ReadView> st
 // views of several shards uses it as their common dictionary.
 std::shared_ptr<const ReadView> DictionaryOfDataset(std::shared_ptr<const ReadView> store,
                                                     std::shared_ptr<DatasetNames> names);
+
+// If `view` shows a whole dataset, this returns one with the same rows whose Find does not search
+// for a quad with the term. A scan of one graph then never passes over other rows. Its plan must
+// not be shown, because that would reveal the terms of other datasets. Otherwise it returns null.
+std::shared_ptr<const ReadView> ViewForLookup(const ReadView* view);
 
 }  // namespace quadraft::store
 

@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "core/rdf/dataset_graph.h"
+#include "store/read/dataset_view.h"
+#include "store/read/forwarding_view.h"
 #include "store/read/restricted_view.h"
 #include "store/read/term_id.h"
 #include "store/state/graph_state_testing.h"
@@ -16,11 +18,27 @@ namespace {
 
 constexpr std::string_view kBooks = "00000000000000b0", kFilms = "00000000000000f1";
 
+class ViewThatCountsCalls : public ForwardingView {
+ public:
+  using ForwardingView::ForwardingView;
+  std::unique_ptr<QuadScan> Scan(const ScanSpec& spec) const override {
+    ++scans;
+    rows += base()->EstimateRows(spec).value();
+    return base()->Scan(spec);
+  }
+  StatusOr<Term> Lookup(TermId id) const override {
+    ++lookups;
+    return base()->Lookup(id);
+  }
+
+  mutable uint64_t scans = 0, rows = 0, lookups = 0;
+};
+
 class DatasetViewTest : public GraphStateTest {
  protected:
   // All datasets have the same graph names. Some of them are also subjects, and one triple is in
   // more graphs than a batch has rows.
-  void Fill() {
+  void Fill(uint64_t graphs = 20, uint64_t copies = kBatchRows + 100) {
     Random random(5, "quads");
     txn::WriteSet writes;
     const auto add = [&](std::string_view dataset, const Quad& own) {
@@ -30,11 +48,11 @@ class DatasetViewTest : public GraphStateTest {
     for (const std::string_view dataset : {std::string_view(), kBooks, kFilms}) {
       for (int i = 0; i < 3000; ++i) {
         Quad quad = RandomQuad(random, 12);
-        quad.graph = random.OneIn(3) ? Term::DefaultGraph() : Named(random.Below(20));
+        quad.graph = random.OneIn(3) ? Term::DefaultGraph() : Named(random.Below(graphs));
         if (random.OneIn(20)) quad.subject = Named(random.Below(10));
         add(dataset, quad);
       }
-      for (uint64_t i = 0; i < kBatchRows + 100; ++i)
+      for (uint64_t i = 0; i < (dataset == kFilms ? kBatchRows + 100 : copies); ++i)
         add(dataset, {Named(0), Named(1), Named(2), Named(i)});
     }
     add(kFilms, {Term::Iri("urn:secret"), Named(1), Named(2), Term::Iri("urn:secret:graph")});
@@ -45,10 +63,11 @@ class DatasetViewTest : public GraphStateTest {
     return number == 19 ? Term::Blank("notes") : Term::Iri(StrCat("urn:g", number));
   }
 
-  std::shared_ptr<const ReadView> ViewOf(std::string_view dataset) const {
+  std::shared_ptr<const ReadView> ViewOf(std::string_view dataset,
+ std::shared_ptr<const ReadView> store = nullptr) const {
     auth::GraphRights rights({auth::Grant{.actions = auth::kRead}});
     rights.ConfineTo(std::string(dataset));
-    return Restrict(state->LatestView(), auth::GraphRights(rights.ForShards()));
+    return Restrict(store ? store : state->LatestView(), auth::GraphRights(rights.ForShards()));
   }
 
   // Returns the rows that the dataset's quads have by the ids of the view.
@@ -77,11 +96,12 @@ class DatasetViewTest : public GraphStateTest {
     return rows;
   }
 
+  void CompareScansAndSeeks();
+
   std::map<std::string, std::set<Quad>> own_;
 };
 
-TEST_F(DatasetViewTest, ScansAndSeeksAreThoseOfTheDatasetAlone) {
-  Fill();
+void DatasetViewTest::CompareScansAndSeeks() {
   Random random(3, "scans");
   for (const std::string_view dataset : {std::string_view(), kBooks}) {
     const auto view = ViewOf(dataset);
@@ -107,6 +127,49 @@ TEST_F(DatasetViewTest, ScansAndSeeksAreThoseOfTheDatasetAlone) {
       }
     }
   }
+}
+
+TEST_F(DatasetViewTest, ScansAndSeeksAreThoseOfTheDatasetAlone) {
+  Fill();
+  CompareScansAndSeeks();
+}
+
+TEST_F(DatasetViewTest, ScansAndSeeksOfListedGraphs) {
+  Fill(20, 20);
+  CompareScansAndSeeks();
+}
+
+TEST_F(DatasetViewTest, ScansAndSeeksOfGraphsThatAreMergedAtOnce) {
+  Fill(2, 2);
+  CompareScansAndSeeks();
+}
+
+TEST_F(DatasetViewTest, ScanAcrossGraphsReadsNothingOfOtherDatasets) {
+  Fill(2, 2);
+  for (const uint64_t graphs : {2u, 3u}) {
+    const auto store = std::make_shared<ViewThatCountsCalls>(state->LatestView());
+    ScanSpec spec;
+    for (uint64_t i = 0; i < 3; ++i) spec.prefix.push_back(**store->Find(Named(i)));
+    EXPECT_EQ(RowsFrom(*ViewOf(kBooks, store)->Scan(spec)).size(), graphs);
+    EXPECT_EQ(store->rows, graphs);
+    EXPECT_EQ(store->lookups, graphs);
+    // The next view must find a graph that the cached lists lack.
+    txn::WriteSet writes;
+    writes.inserts = {{Named(0), Named(1), Named(2), rdf::StoredGraph(kBooks, Named(graphs))}};
+    ASSERT_TRUE(state->Apply(std::vector{MakeEntry(graphs, writes)}).ok());
+  }
+}
+
+TEST_F(DatasetViewTest, LookupFindsTermsWithoutScansAndStaysInItsDataset) {
+  Fill(2, 2);
+  const auto store = std::make_shared<ViewThatCountsCalls>(state->LatestView());
+  const auto view = ViewForLookup(ViewOf("", store).get());
+  const TermId stored = **view->Find(rdf::StoredGraph(kFilms, Named(1)));
+  EXPECT_TRUE(RowsFrom(*view->Scan({Permutation::kGspo, {stored}})).empty());
+  EXPECT_EQ(store->scans, 0u);
+  auth::GraphRights none;
+  none.ConfineTo("");
+  EXPECT_EQ(ViewForLookup(Restrict(store, none).get()), nullptr);
 }
 
 TEST_F(DatasetViewTest, TermsAndStoredNamesOfOtherDatasetsAreUnknown) {

@@ -59,6 +59,9 @@ class ForwardingView : public ReadView {
   }
   bool is_thread_safe() const override { return base_->is_thread_safe(); }
   std::vector<const ReadView*> Parts() const override { return base_->Parts(); }
+  StatusOr<bool> ListGraphs(std::string_view dataset, DatasetGraphs* out) const override {
+    return base_->ListGraphs(dataset, out);
+  }
   Status CompanionsOf(const CompanionRequest& request,
                       std::vector<std::shared_ptr<const search::Companion>>* out) const override {
     return base_->CompanionsOf(request, out);
@@ -86,6 +89,7 @@ class RowScanView : public ForwardingView {
   std::vector<TermId> SampleKeys(const ScanSpec&, size_t) const override { return {}; }
   bool is_thread_safe() const override { return false; }
   std::vector<const ReadView*> Parts() const override { return {}; }
+  StatusOr<bool> ListGraphs(std::string_view, DatasetGraphs*) const override { return false; }
   // Searches take the defaults, which use Scan, because the base's indexes would bypass it too.
   // NOLINTBEGIN(bugprone-parent-virtual-call)
   Status CompanionsOf(const CompanionRequest& request,

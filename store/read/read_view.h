@@ -138,6 +138,16 @@ class EncodedTerms {
 // so all of its users must pass the same function.
 using LiteralSummarizer = uint64_t (*)(std::string_view encoded);
 
+// The result of ReadView::ListGraphs.
+struct DatasetGraphs {
+  // A scan merges the rows of no more graphs than this (visible_scan.cc).
+  static constexpr size_t kOwnMax = 256;
+  // The dataset's stored graphs, in ascending order. Some may have no quad in the view.
+  std::vector<TermId> own;
+  // An estimate of the number of graphs in other datasets.
+  size_t others = 0;
+};
+
 class CharacteristicSets;  // characteristic_sets.h
 struct CompanionRequest;   // companion_request.h
 struct ShardSearch;        // shard_search.h
@@ -204,6 +214,9 @@ class ReadView {
   // If the view consists of several that share no subject, this returns them. They live as long as
   // this view, and have its ids.
   virtual std::vector<const ReadView*> Parts() const { return {}; }
+  // Adds the graphs of the dataset with this id (core/rdf/dataset_graph.h) to *out. Returns false,
+  // and leaves *out incomplete, if they are too many or only a scan can find them.
+  virtual StatusOr<bool> ListGraphs(std::string_view dataset, DatasetGraphs* out) const { return false; }
 
   // Appends companions that together propose at least the literals of this view's quads with the
   // requested predicates. They are valid as long as the view is. This default scans those quads.

@@ -187,6 +187,10 @@ std::shared_ptr<const ReadView> HideGraphs(std::shared_ptr<const ReadView> view,
 
 }  // namespace
 
+std::shared_ptr<const ReadView> ViewOfVisible(std::shared_ptr<VisibleGraphs> graphs) {
+  return std::make_shared<RestrictedView>(std::move(graphs));
+}
+
 std::shared_ptr<const ReadView> Restrict(std::shared_ptr<const ReadView> view,
                                          auth::GraphRights rights,
                                          std::function<Status()> interrupted) {

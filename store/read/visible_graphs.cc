@@ -30,7 +30,21 @@ VisibleGraphs::VisibleGraphs(std::shared_ptr<const ReadView> view, auth::GraphRi
                              std::function<Status()> interrupted)
     : view_(std::move(view)), rights_(std::move(rights)), interrupted_(std::move(interrupted)) {}
 
+Status VisibleGraphs::ListDataset(std::string_view dataset) {
+  DatasetGraphs graphs;
+  QR_ASSIGN_OR_RETURN(complete_, view_->ListGraphs(dataset, &graphs));
+  if (!complete_) return OkStatus();
+  found_ = std::move(graphs.own);
+  hidden_ = graphs.others;
+  return OkStatus();
+}
+
 StatusOr<bool> VisibleGraphs::Judge(TermId graph) {
+  if (hidden_) {
+    const bool listed = std::ranges::binary_search(found_, graph);
+    recent_[graph.value() % recent_.size()] = {graph, listed};
+    return listed;
+  }
   if (known_.size() >= kKnownMax) known_.clear();
   const auto known = known_.find(graph);
   bool seen = known != known_.end() && known->second;

@@ -55,6 +55,12 @@ class VisibleGraphs {
   const std::vector<TermId>& found() const { return found_; }
   bool complete() const { return complete_; }
 
+  // Completes found() at once if the view can list the graphs of `dataset`, which must be exactly
+  // the readable ones. No name is looked up afterwards. Call it before FindMore.
+  Status ListDataset(std::string_view dataset);
+  // Returns about how many graphs are hidden, or nullopt unless ListDataset got a list.
+  std::optional<size_t> hidden() const { return hidden_; }
+
  private:
   struct Verdict {
     TermId graph;
@@ -73,6 +79,7 @@ class VisibleGraphs {
   std::vector<TermId> found_;
   TermId next_;  // Where the list goes on; kNoTerm: it has not begun.
   bool complete_ = false;
+  std::optional<size_t> hidden_;
 };
 
 }  // namespace quadraft::store

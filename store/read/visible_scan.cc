@@ -18,6 +18,10 @@ constexpr uint64_t kRowsPerLook = 16;
 // Graphs whose rows are merged: each takes a batch of memory.
 constexpr size_t kMergedMax = 256;
 constexpr size_t kMergedFirstRows = 64;
+// So few graphs among many hidden ones are merged from the start. With more, a look into each would
+// slow the scans that meet no hidden row.
+constexpr size_t kMergedAtOnceMax = 4;
+static_assert(DatasetGraphs::kOwnMax <= kMergedMax);
 // Rows read at first for a caller that wants fewer: enough that one is likely to be visible.
 constexpr size_t kFilteredFirstRowsMin = 16;
 
@@ -114,6 +118,19 @@ class WithGraphScan : public QuadScan {
   bool ended_ = false;
 };
 
+std::unique_ptr<QuadScan> MergeGraphs(const ReadView& view, const std::vector<TermId>& graphs,
+                                      const ScanSpec& spec, size_t first_rows) {
+  const size_t columns = 4 - spec.prefix.size();
+  std::vector<std::unique_ptr<QuadScan>> scans;
+  scans.reserve(graphs.size());
+  for (const TermId graph : graphs) {
+    scans.push_back(std::make_unique<WithGraphScan>(view.Scan(InGraph(spec, graph, first_rows)),
+                                                    graph, GraphComesFirst(spec.permutation),
+                                                    columns));
+  }
+  return MergeScans(std::move(scans), columns);
+}
+
 // A scan over all graphs, without the rows of those that are hidden. See visible_scan.h for how it
 // avoids to read them.
 class FilteredScan : public QuadScan {
@@ -174,6 +191,12 @@ class FilteredScan : public QuadScan {
       QR_ASSIGN_OR_RETURN(const bool seen, graphs_->MayRead(last_[0]));
       if (!seen) QR_RETURN_IF_ERROR(scan_->SeekTo({last_[0].Next()}));
     }
+    if (graphs_->hidden()) {
+      if (dropped_ < kDroppedPerRow * kept_ + kRowsPerLook * graphs_->found().size())
+        return OkStatus();
+      with_rows_ = graphs_->found();
+      return Merge();
+    }
     while (searches_ &&
            dropped_ > kDroppedFreely + kDroppedPerRow * kept_ + kRowsPerLook * looks_) {
       ++looks_;
@@ -200,13 +223,7 @@ class FilteredScan : public QuadScan {
 
   // From the row behind last_ on, merges the rows of the graphs in with_rows_.
   Status Merge() {
-    std::vector<std::unique_ptr<QuadScan>> scans;
-    for (const TermId graph : with_rows_) {
-      auto rows = graphs_->view().Scan(InGraph(spec_, graph, kMergedFirstRows));
-      scans.push_back(
-          std::make_unique<WithGraphScan>(std::move(rows), graph, graph_first_, columns_));
-    }
-    scan_ = MergeScans(std::move(scans), columns_);
+    scan_ = MergeGraphs(graphs_->view(), with_rows_, spec_, kMergedFirstRows);
     merges_ = true;
     std::vector<TermId> behind(last_.begin(), last_.begin() + static_cast<ptrdiff_t>(columns_));
     behind.back() = behind.back().Next();
@@ -241,6 +258,14 @@ std::unique_ptr<QuadScan> ScanVisible(std::shared_ptr<VisibleGraphs> graphs, con
   if (graph) return std::make_unique<OneGraphScan>(std::move(graphs), *graph, spec);
   ScanSpec filtered = spec;
   filtered.first_rows = std::max(spec.first_rows, kFilteredFirstRowsMin);
+  const size_t visible = graphs->found().size();
+  if (graphs->hidden().value_or(0) > kRowsPerLook * visible) {
+    if (visible <= kMergedAtOnceMax)
+      return InFullBatches(MergeGraphs(graphs->view(), graphs->found(), spec, spec.first_rows),
+                           spec);
+    // Twice the cost of the looks is enough to learn that merging is cheaper.
+    filtered.first_rows = std::min(filtered.first_rows, 2 * kRowsPerLook * visible);
+  }
   return InFullBatches(std::make_unique<FilteredScan>(std::move(graphs), filtered), spec);
 }
 

@@ -44,6 +44,7 @@ inline constexpr uint64_t kWholeFilterRowsMax = 16u << 10;
 inline constexpr size_t kFencesPerPiece = 8u << 10;  // In one value of the store, for packed runs.
 
 struct RecentCompanion;  // store/companions/view_companions.cc
+struct RunGraphs;        // store/index/run_graphs.cc
 
 struct RecentRun {
   std::array<std::vector<Row>, kOrderCount> rows;  // The same rows in each order that it holds.
@@ -51,6 +52,8 @@ struct RecentRun {
   uint64_t newest = UINT64_MAX;  // No row has a higher timestamp.
   // Searches cache the run's companions here, under a lock of their own.
   mutable std::shared_ptr<const RecentCompanion> companions;
+  // Views cache the run's graphs here in the same way.
+  mutable std::shared_ptr<const RunGraphs> graphs = nullptr;
   bool Holds(Permutation order) const { return graph == 0 || IsGraphFirst(order); }
   size_t size() const { return rows[static_cast<size_t>(graph == 0 ? Permutation::kSpog : Permutation::kGspo)].size(); }
 };
@@ -116,6 +119,8 @@ struct StoredRun : std::enable_shared_from_this<StoredRun> {
   uint64_t cache_owner = 0;                 // It names the run's blocks in the store's cache.
 
   mutable BlockTimes block_times;
+  // Views cache the run's graphs here, under a lock of their own.
+  mutable std::shared_ptr<const RunGraphs> graphs;
 
   // It is set if this is a share. Then `rows` and `subjects` are estimates, and only whole() has
   // blocks, fences and a filter.
