@@ -23,6 +23,7 @@
 #include "node/cluster/settings_comparison.h"
 #include "node/cluster/shard_agreement.h"
 #include "node/feature/context.h"
+#include "node/feature/feature.h"
 #include "node/http/handlers.h"
 #include "node/http/responses.h"
 #include "node/http/routes.h"
@@ -327,6 +328,7 @@ Status Node::MakeResources() {
 Status Node::MakeClusterParts() {
   snapshots_ = std::make_unique<ReadSnapshots>(env_, *shards_, cross_shard_snapshots_.get());
   metadata_ = std::make_unique<ClusterMetadata>(env_, options_.id, shards_->system(), *replicas_, *rpc_, tasks_);
+  for (const Feature* feature : options_.further_features) metadata_->kinds().Declare(feature->state);
   identity_ = std::make_unique<ClusterIdentity>(env_, options_.cluster_name, shards_->system().state(), *replicas_, tasks_);
   QR_RETURN_IF_ERROR(MakeAccounts());
   // No program before the one with records knows several shards, and none before wire version 15 an elastic cluster.
@@ -345,10 +347,11 @@ void Node::MakeServices() {
   MakeChanges();
   backups_ = std::make_unique<Backups>(env_, *shards_, *replicas_, *snapshots_, options_.replica.snapshot_chunk_bytes,
                                        [this] { return http_->stats().requests; });
+  backups_->Use(metadata_->kinds());
   backups_->Use(*remote_shards_, replicas_->throttle());
   if (!storage_->is_witness()) {
     backups_->Use(*ranges_);
-    backups_->Use(std::make_shared<Increments>(Increments::Parts{*ranges_, *oracle_, *holds_}));
+    backups_->Use(std::make_shared<Increments>(Increments::Parts{*ranges_, *oracle_, *holds_, metadata_->kinds()}));
     ConfigureStates();
   }
   scrub_ = std::make_unique<Scrub>(env_, *storage_, options_.scrub, [this](const Status& damage) { Fatal(damage); });

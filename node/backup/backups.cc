@@ -194,7 +194,7 @@ Task<StatusOr<Backups::Source>> Backups::OpenShards(ReadSnapshot snapshot, Monot
   // The snapshot has not waited for the system group of an elastic cluster, which is no shard.
   if (shards_.elastic()) QR_CO_RETURN_IF_ERROR(co_await system.Freshen(deadline));
   txn::RecordTable records = system.state().records();
-  if (const auto removals = RemovalsOfUnportable(records); !removals.empty())
+  if (const auto removals = RemovalsOfUnportable(records, kinds_); !removals.empty())
     QR_CO_RETURN_IF_ERROR(records.Apply(removals));
   store::SideTables tables = system.state().tables().Emptied();
   if (remote_shards_ == nullptr) {

@@ -25,6 +25,7 @@
 #include "core/env/env.h"
 #include "core/replica/replica_host.h"
 #include "net/http/server.h"
+#include "node/cluster/state_kinds.h"
 #include "node/shard/shards.h"
 #include "node/txn/read_snapshots.h"
 
@@ -74,6 +75,7 @@ class Backups {
 
   // With this, GET /backup refuses a stamped cluster that has internal quads, which no view shows.
   void Use(RangeService& ranges) { ranges_ = &ranges; }
+  void Use(const StateKinds& kinds) { kinds_ = kinds; }
   // Without this call the node sends no increments.
   void Use(std::shared_ptr<Increments> increments) { increments_ = std::move(increments); }
   // Returns Unimplemented unless the cluster is stamped and its upgrade is finalized.
@@ -147,6 +149,7 @@ class Backups {
   RemoteShards* remote_shards_ = nullptr;
   replica::Throttle* throttle_ = nullptr;
   RangeService* ranges_ = nullptr;
+  StateKinds kinds_;
   std::shared_ptr<Increments> increments_;
   std::list<const Sending*> sending_;
   bool ends_log_streams_ = false;

@@ -9,7 +9,6 @@
 #include "core/auth/account.h"
 #include "core/base/bytes.h"
 #include "core/txn/session_table.h"
-#include "node/backup/portable_records.h"
 #include "node/backup/whole_content.h"
 #include "node/base/service.h"
 #include "node/cluster/dataset_records.h"
@@ -312,13 +311,8 @@ Task<Status> ClusterRestore::ProposeImport(ShardRef ref, std::string payload) {
   co_return co_await ProposeToSideTable(*shard, std::move(payload));
 }
 
-// The running nodes sign their requests and audit logs with keys of their own cluster.
 bool ClusterRestore::IsRestored(std::string_view record) const {
-  if (!IsPortableRecord(record) || record == kClusterRecord || record == kFormatsRecord ||
-      record == "auth/key" || record.starts_with("audit/") || record.starts_with("alert/"))
-    return false;
-  // Whether the nodes seal their files is a matter of these nodes and their keys.
-  if (record == StrCat(kSettingRecords, "encryption") || record.starts_with("keys/")) return false;
+  if (parts_.metadata.kinds().OfRecord(record).reach < StateKind::kAnyRestore) return false;
   // A restore never opens a cluster that requires logins.
   return record != StrCat(kSettingRecords, "auth") || !parts_.settings.Now().auth_required;
 }

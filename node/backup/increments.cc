@@ -106,7 +106,8 @@ Increments::Increments(const Parts& parts)
       transactions_(parts.ranges.parts().transactions),
       oracle_(parts.oracle),
       ranges_(parts.ranges),
-      holds_(parts.holds) {}
+      holds_(parts.holds),
+      kinds_(parts.kinds) {}
 
 Task<StatusOr<store::BackupTime>> Increments::CloseTimestamp(MonotonicTime deadline) {
   while (true) {
@@ -130,7 +131,7 @@ Task<StatusOr<store::SideTables>> Increments::PortableTables(Timestamp since) {
   store::SideTables tables = shards_.system().state().tables().OwnedBy(store::TableOwner::kGroup);
   txn::RecordTable& records = tables.records();
   QR_CO_RETURN_IF_ERROR(CheckNotRestoring(records));
-  std::vector<txn::RecordChange> changes = RemovalsOfUnportable(records);
+  std::vector<txn::RecordChange> changes = RemovalsOfUnportable(records, kinds_);
   std::erase_if(changes, [since](const txn::RecordChange& removal) {
     return since != Timestamp() && removal.name.starts_with(kRecordVersions) &&
            removal.name >= RecordVersionName(since, "");

@@ -17,6 +17,7 @@
 
 #include "node/backup/backup_source.h"
 #include "node/backup/version_holds.h"
+#include "node/cluster/state_kinds.h"
 #include "node/txn/oracle.h"
 #include "node/txn/range_service.h"
 #include "store/backup/record.h"
@@ -35,6 +36,7 @@ class Increments {
     RangeService& ranges;
     Oracle& oracle;
     VersionHolds& holds;
+    const StateKinds& kinds;
   };
   explicit Increments(const Parts& parts);
 
@@ -79,6 +81,7 @@ class Increments {
   Oracle& oracle_;
   RangeService& ranges_;
   VersionHolds& holds_;
+  const StateKinds& kinds_;
 };
 
 }  // namespace quadraft::node

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/placement/directory.h"
+#include "node/cluster/state_kinds.h"
 
 namespace quadraft::node {
 
@@ -25,25 +26,16 @@ inline std::string RecordVersionName(Timestamp at, std::string_view record) {
   return StrCat(kRecordVersions, std::string(kDigits - number.size(), '0'), number, "/", record);
 }
 
-// The directory and the number of replicas describe one cluster's machines. A backup leaves them
-// out, so that it restores into a classic cluster, or into an elastic one of any size. The marks
-// of the history name versions that a backup lacks, and a restore must not revive a browser's
-// login. A restored node has no audit log, so an old head would make its chain look broken.
-// A site of a mergeable graph learns from the loss of its lineage that it was restored. The
-// digest of shapes has a timestamp of one cluster.
-inline bool IsPortableRecord(std::string_view name) {
-  return !name.starts_with(placement::kRecordPrefix) && name != "setting/replicas" &&
-         !name.starts_with(kHoldRecords) && !name.starts_with("history/") &&
-         !name.starts_with("login/") && !name.starts_with("audit/head/") &&
-         !name.starts_with("merge/lineage/") && !name.starts_with(kRecordVersions) &&
-         !name.starts_with("shapes/digest/");
+inline bool IsPortableRecord(std::string_view name, const StateKinds& kinds = {}) {
+  return kinds.OfRecord(name).reach != StateKind::kThisCluster;
 }
 
 // Returns the changes that remove all other records.
-inline std::vector<txn::RecordChange> RemovalsOfUnportable(const txn::RecordTable& records) {
+inline std::vector<txn::RecordChange> RemovalsOfUnportable(const txn::RecordTable& records,
+                                                           const StateKinds& kinds = {}) {
   std::vector<txn::RecordChange> removals;
   for (const auto& [name, value] : records.records()) {
-    if (!IsPortableRecord(name)) removals.push_back({name, std::nullopt});
+    if (!IsPortableRecord(name, kinds)) removals.push_back({name, std::nullopt});
   }
   return removals;
 }

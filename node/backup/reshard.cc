@@ -172,7 +172,7 @@ Task<Status> Reshard(Env& env, ReshardOptions options, const store::GraphState& 
   }
   store::SideTables tables = from.tables();
   txn::RecordTable& records = tables.records();
-  std::vector<txn::RecordChange> changes = RemovalsOfUnportable(records);
+  std::vector<txn::RecordChange> changes = RemovalsOfUnportable(records, options.kinds);
   changes.push_back({std::string(kClusterRecord), options.cluster});
   QR_CO_RETURN_IF_ERROR(records.Apply(changes));
   for (size_t i = 0; i < parts.size(); ++i)

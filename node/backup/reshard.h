@@ -12,6 +12,7 @@
 #include "core/env/env.h"
 #include "core/replica/log_store.h"
 #include "core/replica/state_machine.h"
+#include "node/cluster/state_kinds.h"
 #include "store/kv/kv_store.h"
 #include "store/state/graph_state.h"
 
@@ -23,6 +24,7 @@ struct ReshardOptions {
   store::KvOptions kv;
   // The new cluster's id (node/cluster/cluster_metadata.h).
   std::string cluster;
+  StateKinds kinds = {};
 };
 
 // Writes the folder, including all side tables. The node is the only member

@@ -186,7 +186,7 @@ Status Restore::MakeOwn(const std::string& cluster) {
   // Older programs may have to read it.
   if (state().records().Find(kClusterRecord) == nullptr) return OkStatus();
   // The old cluster may have been about to grow, which the new one must not do by itself.
-  std::vector<txn::RecordChange> changes = RemovalsOfUnportable(state().records());
+  std::vector<txn::RecordChange> changes = RemovalsOfUnportable(state().records(), options_.kinds);
   changes.push_back({std::string(kClusterRecord), cluster});
   const auto payload = std::make_shared<const std::string>(txn::EncodeRecordChanges(changes));
   return Apply({.term = state().applied_term(),

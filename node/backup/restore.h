@@ -18,6 +18,7 @@
 
 #include "core/base/task.h"
 #include "core/env/env.h"
+#include "node/cluster/state_kinds.h"
 #include "node/shard/storage.h"
 #include "store/backup/record.h"
 
@@ -33,6 +34,8 @@ struct RestoreOptions {
   bool stop_at_gap = false;
   // A backup with any other keyed table is refused with FailedPrecondition.
   store::KeyedTableKinds keyed_tables = store::kProductTables;
+  // A program with further features adds their rows.
+  StateKinds kinds = {};
 };
 
 // What the erasure list and the expiry rules have changed in a restored state.

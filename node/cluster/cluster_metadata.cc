@@ -10,16 +10,6 @@
 namespace quadraft::node {
 namespace {
 
-// Updates wait for a change that may affect rights, and these records never do.
-bool MayChangeRights(const txn::RecordChange& change) {
-  constexpr std::string_view kHarmless[] = {
-      "audit/",      "alert/",          "backup/hold/",   "feed/",
-      "history/",    "saga/trigger/",   kPrefixRecords,   placement::kRecordPrefix,
-      kIndexRecords, "record-version/", "shapes/digest/", "erasure/"};
-  return std::ranges::none_of(
-      kHarmless, [&](std::string_view prefix) { return change.name.starts_with(prefix); });
-}
-
 constexpr Duration kLeaderTimeout = seconds(5);  // Of one request that is passed on.
 // A change is small: what an old leader did not answer at once has an unknown outcome.
 constexpr Duration kOldLeaderTimeout{0};
@@ -104,7 +94,9 @@ Task<Status> ClusterMetadata::Propose(std::string payload, MonotonicTime deadlin
   }
   payload = txn::EncodeRecordChanges(*changes);
   QR_CO_RETURN_IF_ERROR(MayWrite(*changes));
-  const bool of_rights = std::ranges::any_of(*changes, MayChangeRights);
+  const bool of_rights = std::ranges::any_of(*changes, [this](const txn::RecordChange& change) {
+    return kinds_.OfRecord(change.name).updates == StateKind::kRights;
+  });
   std::optional<Shard::RecordChange> under_way;
   if (of_rights) under_way.emplace(shard_);
   const auto applied = co_await Callback<StatusOr<replica::ProposalResult>>(

@@ -15,6 +15,7 @@
 #include "core/txn/records.h"
 #include "node/base/rpc.h"
 #include "node/cluster/metadata_batch.h"
+#include "node/cluster/state_kinds.h"
 #include "node/shard/leader_call.h"
 #include "node/shard/shard.h"
 
@@ -60,6 +61,8 @@ class ClusterMetadata {
   using Amend = std::function<Task<Status>(std::vector<txn::RecordChange>*, MonotonicTime)>;
   void AmendWith(Amend amend) { amendments_.push_back(std::move(amend)); }
 
+  StateKinds& kinds() { return kinds_; }
+
  private:
   // Makes a change that another node has forwarded.
   Task<Status> Serve(std::string payload, MonotonicTime deadline);
@@ -75,6 +78,7 @@ class ClusterMetadata {
   LeaderCalls calls_;
   MetadataBatch audit_heads_;
   std::vector<Amend> amendments_;
+  StateKinds kinds_;
 };
 
 }  // namespace quadraft::node

@@ -3,13 +3,25 @@
 #ifndef QUADRAFT_NODE_FEATURE_FEATURE_H_
 #define QUADRAFT_NODE_FEATURE_FEATURE_H_
 
+#include <span>
+
+#include "core/base/task.h"
+#include "node/cluster/state_kinds.h"
+
 namespace quadraft::node {
 
 struct FeatureContext;
+class RestoredDataset;
 
 struct Feature {
   // Adds the feature's services to `context.services`. The kernel exists, but has not started.
   void (*install)(const FeatureContext& context);
+  // Removes erased terms from the feature's state in a backup that is being restored, where no node
+  // runs (term_holder.h). It must not depend on time or chance, and may be null.
+  Task<Status> (*erase_from_restored)(RestoredDataset& dataset) = nullptr;
+  // The records and internal graphs of a further feature. Those of the product are listed together,
+  // in node/cluster/state_kinds.cc.
+  std::span<const StateKind> state = {};
 };
 
 }  // namespace quadraft::node

@@ -66,18 +66,16 @@ void MomentRecords::ChooseDatasets(const txn::RecordTable& earlier, const txn::R
     if (!after.contains(id)) uncertain_.insert("the dataset " + name);
     if (const auto replaced = FindDataset(earlier, name))
       chosen_[StrCat(kDroppedDatasetRecords, replaced->id)] = name;
-    for (const auto folder : {kDatasetPrefixRecords, kDatasetIndexRecords}) {
-      const std::string prefix = StrCat(folder, id, "/");
-      VisitRecords(later, prefix, [&](std::string_view rest, const std::string& value) {
-        chosen_[StrCat(prefix, rest)] = value;
-      });
+    for (const std::string& record : kinds_.RecordsOf(id, later)) {
+      if (kinds_.OfRecord(record).reach == StateKind::kExactMoment)
+        chosen_[record] = *later.Find(record);
     }
   }
 }
 
 std::vector<txn::RecordChange> MomentRecords::Choose(const txn::RecordTable& earlier,
                                                      const txn::RecordTable& later) {
-  if (auto changes = ChangesUpTo(at_, earlier, later)) {
+  if (auto changes = ChangesUpTo(at_, earlier, later, kinds_)) {
     txn::RecordTable exact = earlier;
     exact_ = exact.Apply(*changes).ok();
     // A transaction that overlaps the creation of its dataset can have the lower timestamp.

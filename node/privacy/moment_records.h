@@ -12,15 +12,17 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "node/cluster/state_kinds.h"
 #include "store/backup/chain_reader.h"
 
 namespace quadraft::node {
 
 class MomentRecords : public store::ChainReader::RecordChooser {
  public:
-  explicit MomentRecords(Timestamp at) : at_(at) {}
+  explicit MomentRecords(Timestamp at, StateKinds kinds = {}) : at_(at), kinds_(std::move(kinds)) {}
 
   void NoteQuad(const std::array<std::string_view, 4>& terms) override;
   std::vector<txn::RecordChange> Choose(const txn::RecordTable& earlier,
@@ -37,6 +39,7 @@ class MomentRecords : public store::ChainReader::RecordChooser {
   void ChooseDatasets(const txn::RecordTable& earlier, const txn::RecordTable& later);
 
   const Timestamp at_;
+  const StateKinds kinds_;
   bool exact_ = false;
   // The ids of the datasets that have quads.
   std::set<std::string, std::less<>> datasets_;

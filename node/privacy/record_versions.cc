@@ -17,7 +17,6 @@
 #include "node/ledger/records.h"
 #include "node/privacy/stored_forms.h"
 #include "node/txn/oracle.h"
-#include "node/txn/schema_guard.h"
 
 namespace quadraft::node {
 namespace {
@@ -43,27 +42,12 @@ std::vector<RecordVersion> VersionsIn(const txn::RecordTable& records) {
   return versions;
 }
 
-bool HasVersions(std::string_view name) {
-  constexpr std::string_view kPrefixes[] = {kHasDatasetsRecord,
-                                            "dataset/",
-                                            kDroppedDatasetRecords,
-                                            kShapesRecord,
-                                            kLedgerRecords,
-                                            "merge/graph/",
-                                            kErasureKeyRecord,
-                                            kExpiryRecord,
-                                            kIndexRecords,
-                                            kPrefixRecords,
-                                            kFormatsRecord,
-                                            "setting/entailment",
-                                            "setting/enforce-shapes",
-                                            "setting/union-default-graph"};
-  return std::ranges::any_of(kPrefixes, [name](auto prefix) { return name.starts_with(prefix); });
-}
-
 // The progress of a ledger and the signals to the expiry job mean nothing to a restored cluster.
-bool ChangesMeaning(const txn::RecordTable& records, const txn::RecordChange& change) {
-  if (!HasVersions(change.name)) return false;
+bool ChangesMeaning(const StateKinds& kinds, const txn::RecordTable& records,
+                    const txn::RecordChange& change) {
+  // The records of a moment need the formats of that moment.
+  if (kinds.OfRecord(change.name).reach != StateKind::kExactMoment && change.name != kFormatsRecord)
+    return false;
   const std::string* const old = records.Find(change.name);
   if (old == nullptr || !change.value) return old != nullptr || change.value.has_value();
   if (!change.name.starts_with(kLedgerRecords))
@@ -89,7 +73,7 @@ std::vector<txn::RecordChange> GapThrough(const txn::RecordTable& records, Times
 
 std::vector<txn::RecordChange> VersionsFor(const txn::RecordTable& records,
                                            const std::vector<txn::RecordChange>& changes,
-                                           Timestamp allocated) {
+                                           Timestamp allocated, const StateKinds& kinds) {
   const std::vector<RecordVersion> kept = VersionsIn(records);
   // A change with a higher timestamp may have overtaken this one, which then counts as its part.
   const bool is_overtaken =
@@ -99,7 +83,7 @@ std::vector<txn::RecordChange> VersionsFor(const txn::RecordTable& records,
   size_t bytes = 0;
   for (const txn::RecordChange& change : changes) {
     std::string key = RecordVersionName(at, change.name);
-    if (!ChangesMeaning(records, change) || records.Find(key) != nullptr) continue;
+    if (!ChangesMeaning(kinds, records, change) || records.Find(key) != nullptr) continue;
     const std::string* const old = records.Find(change.name);
     std::string value = old == nullptr ? "" : StrCat(kExisted, *old);
     if (key.size() + value.size() > txn::kRecordBytesMax) return GapThrough(records, at);
@@ -122,7 +106,8 @@ std::vector<txn::RecordChange> VersionsFor(const txn::RecordTable& records,
 
 std::optional<std::vector<txn::RecordChange>> ChangesUpTo(Timestamp at,
                                                           const txn::RecordTable& earlier,
-                                                          const txn::RecordTable& later) {
+                                                          const txn::RecordTable& later,
+                                                          const StateKinds& kinds) {
   for (const txn::RecordTable* const records : {&earlier, &later}) {
     if (records->Find(RecordVersionName(Timestamp(), "")) == nullptr) return std::nullopt;
   }
@@ -144,7 +129,7 @@ std::optional<std::vector<txn::RecordChange>> ChangesUpTo(Timestamp at,
   std::vector<txn::RecordChange> changes;
   for (auto& [name, value] : values) {
     txn::RecordChange change{name, std::move(value)};
-    if (ChangesMeaning(earlier, change)) changes.push_back(std::move(change));
+    if (ChangesMeaning(kinds, earlier, change)) changes.push_back(std::move(change));
   }
   return changes;
 }
@@ -158,7 +143,8 @@ const txn::RecordTable& RecordVersions::records() const { return parts_.system.s
 Task<Status> RecordVersions::AddVersions(std::vector<txn::RecordChange>* changes,
                                          MonotonicTime deadline) {
   Shard& system = parts_.system;
-  const auto matters = [this](const auto& change) { return ChangesMeaning(records(), change); };
+  const StateKinds& kinds = parts_.metadata.kinds();
+  const auto matters = [&](const auto& change) { return ChangesMeaning(kinds, records(), change); };
   // The backups of a single log need no versions, because they replay that log.
   if (!parts_.backups.CheckHasIncrements().ok() || system.formats() < kFormatsWithRecordVersions ||
       std::ranges::none_of(*changes, matters))
@@ -166,7 +152,7 @@ Task<Status> RecordVersions::AddVersions(std::vector<txn::RecordChange>* changes
   QR_CO_ASSIGN_OR_RETURN(const Timestamp at, co_await parts_.oracle.AllocateTimestamp(deadline));
   const Status fresh = co_await system.Freshen(deadline);
   if (!fresh.ok()) co_return Unavailable(fresh.message());
-  std::ranges::move(VersionsFor(records(), *changes, at), std::back_inserter(*changes));
+  std::ranges::move(VersionsFor(records(), *changes, at, kinds), std::back_inserter(*changes));
   co_return OkStatus();
 }
 

@@ -18,6 +18,7 @@
 #include "core/base/ids.h"
 #include "core/txn/records.h"
 #include "node/base/service.h"
+#include "node/cluster/state_kinds.h"
 
 namespace quadraft::node {
 
@@ -32,13 +33,14 @@ inline constexpr size_t kRecordVersionsMax = 4096, kRecordVersionBytesMax = 1u <
 // Returns what must be logged together with `changes`, which have the timestamp `allocated`.
 std::vector<txn::RecordChange> VersionsFor(const txn::RecordTable& records,
                                            const std::vector<txn::RecordChange>& changes,
-                                           Timestamp allocated);
+                                           Timestamp allocated, const StateKinds& kinds = {});
 
 // Returns the changes that turn the records of the increment before `at` into those of that moment.
 // Returns nullopt if the `later` increment lacks the versions for that.
 std::optional<std::vector<txn::RecordChange>> ChangesUpTo(Timestamp at,
                                                           const txn::RecordTable& earlier,
-                                                          const txn::RecordTable& later);
+                                                          const txn::RecordTable& later,
+                                                          const StateKinds& kinds = {});
 
 class RecordVersions : public Service {
  public:

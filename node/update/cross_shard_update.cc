@@ -30,15 +30,6 @@ constexpr int kConfirmedAttemptsMax = 2;
 constexpr Duration kGroupEvaluationMax = milliseconds(100);
 constexpr size_t kGroupBytesMax = 64u << 10;
 
-// Triggers, ledgers and named feeds promise to see every change.
-bool HasFollowerOfChanges(const txn::RecordTable& table) {
-  constexpr std::string_view kFolders[] = {"feed/", "ledger/", "saga/trigger/"};
-  return std::ranges::any_of(kFolders, [&records = table.records()](std::string_view folder) {
-    const auto first = records.lower_bound(folder);
-    return first != records.end() && first->first.starts_with(folder);
-  });
-}
-
 // Returns the command with which the home shard's prepare records the outcome in the session.
 std::string OutcomeOf(const proto::MutationRequest& request, const Status& status) {
   if (!InSession(request)) return {};
@@ -211,8 +202,8 @@ Task<StatusOr<UpdateGroup>> CrossShardUpdate::GroupWith(
   Shard& system = parts_.shards.system();
   if (!update_.request->has_by() && !parts_.snapshots.HasAccountsAsOf(snapshot_->at))
     QR_CO_RETURN_IF_ERROR(co_await system.Freshen(update_.deadline));
-  const Undoing undoing =
-      HasFollowerOfChanges(system.state().records()) ? Undoing::kEndsGroup : Undoing::kAllowed;
+  const bool is_followed = parts_.kinds.HasFollower(system.state().records());
+  const Undoing undoing = is_followed ? Undoing::kEndsGroup : Undoing::kAllowed;
   const MonotonicTime until =
       std::min(update_.deadline, parts_.env.clock().Now() + kGroupEvaluationMax);
   std::vector<GroupMember> members;

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/txn/coordinator.h"
+#include "node/cluster/state_kinds.h"
 #include "node/txn/read_snapshots.h"
 #include "node/txn/transactions.h"
 #include "node/update/batch_options.h"
@@ -33,6 +34,7 @@ class CrossShardUpdate : public UpdateAttempt {
   struct Parts {
     Env& env;
     Shards& shards;
+    const StateKinds& kinds;
     ReadSnapshots& snapshots;
     Transactions& transactions;
     RemoteShards& remote_shards;

@@ -11,6 +11,7 @@
 #include "node/auth/readable_graphs.h"
 #include "node/auth/write_rights.h"
 #include "node/base/traces.h"
+#include "node/cluster/cluster_metadata.h"
 #include "node/shard/session_http.h"
 #include "node/shard/write_set_shard.h"
 #include "node/txn/changes.h"
@@ -296,6 +297,7 @@ std::unique_ptr<UpdateAttempt> Mutations::NewAttempt(PendingUpdate& update, Shar
   }
   const CrossShardUpdate::Parts parts{.env = parts_.env,
                                       .shards = parts_.shards,
+                                      .kinds = parts_.metadata->kinds(),
                                       .snapshots = parts_.snapshots,
                                       .transactions = transactions,
                                       .remote_shards = parts_.remote_shards,
