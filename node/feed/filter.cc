@@ -11,7 +11,7 @@
 #include "core/rdf/syntax.h"
 #include "node/auth/readable_graphs.h"
 #include "node/base/json.h"
-#include "node/history/diff_request.h"
+#include "node/feature/filter_term.h"
 
 namespace quadraft::node {
 namespace {

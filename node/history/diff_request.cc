@@ -5,8 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "core/rdf/checked_term.h"
-#include "core/rdf/patch.h"
 #include "core/rdf/text.h"
 #include "sparql/protocol/form.h"
 
@@ -42,15 +40,6 @@ StatusOr<bool> AddToDiffFilter(const std::string& name, const std::string& value
 }
 
 }  // namespace
-
-StatusOr<rdf::Term> DecodeFilterTerm(std::string_view parameter, std::string_view text) {
-  if (StatusOr<rdf::Term> iri = rdf::CheckedIri(text); iri.ok()) return iri;
-  // The value of a patch's header is exactly one term.
-  const auto rows = rdf::ParsePatch(StrCat("H term ", text, " ."));
-  if (rows.ok() && rows->size() == 1) return rows->front().value;
-  return InvalidArgument("the parameter ", parameter, " is ", rdf::DescribeText(text),
-                         ", expected an absolute IRI, or a term as in N-Triples");
-}
 
 StatusOr<DiffRequest> DecodeDiffRequest(const http::Request& request) {
   QR_ASSIGN_OR_RETURN(const sparql::FormFields fields, sparql::DecodeForm(request.query));

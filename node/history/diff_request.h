@@ -8,13 +8,12 @@
 #define QUADRAFT_NODE_HISTORY_DIFF_REQUEST_H_
 
 #include <cstddef>
-#include <string_view>
 #include <vector>
 
 #include "core/base/status.h"
 #include "core/http/message.h"
-#include "core/rdf/term.h"
 #include "core/txn/write_set.h"
+#include "node/feature/filter_term.h"
 #include "sparql/protocol/moment.h"
 #include "sparql/protocol/protocol.h"
 
@@ -31,10 +30,6 @@ struct DiffRequest {
 };
 
 StatusOr<DiffRequest> DecodeDiffRequest(const http::Request& request);
-
-// Reads the value of a filter's parameter: an absolute IRI, or any term as in N-Triples. A blank
-// node label is read as answers show it.
-StatusOr<rdf::Term> DecodeFilterTerm(std::string_view parameter, std::string_view text);
 
 }  // namespace quadraft::node
 
