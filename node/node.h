@@ -243,7 +243,6 @@ class Node {
   class Privacy* privacy_ = nullptr;
   class Compliance* compliance_ = nullptr;
   merging::Merges* merges_ = nullptr;
-  std::unique_ptr<class Handlers> handlers_;
   std::unique_ptr<class Routes> routes_;
   std::unique_ptr<http::HttpServer> http_;
   std::unique_ptr<class ClusterIdentity> identity_;

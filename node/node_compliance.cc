@@ -47,7 +47,7 @@ void Node::MakeCompliance() {
     context.follow_rights = [this] { audit_->FollowRights(); };
   }
   Compliance* const compliance = AddService<Compliance>(std::move(context));
-  handlers_->Add<ComplianceHandler>({.env = env_, .tasks = tasks_, .compliance = *compliance});
+  services_.Add<ComplianceHandler>({.env = env_, .tasks = tasks_, .compliance = *compliance});
 }
 
 }  // namespace quadraft::node

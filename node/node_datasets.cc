@@ -24,13 +24,13 @@ void Node::MakeDatasets(Indexes& indexes) {
                                         .metadata = *metadata_,
                                         .resources = resources_,
                                         .leader_timeout = options_.leader_timeout});
-  handlers_->Add<DatasetHandler>({.env = env_,
-                                  .tasks = tasks_,
-                                  .access = *access_,
-                                  .datasets = *datasets,
-                                  .indexes = indexes,
-                                  .query_handler = handlers_->Get<QueryHandler>(),
-                                  .other_stores = handlers_->Get<OtherStoresHandler>()});
+  services_.Add<DatasetHandler>({.env = env_,
+                                 .tasks = tasks_,
+                                 .access = *access_,
+                                 .datasets = *datasets,
+                                 .indexes = indexes,
+                                 .query_handler = services_.Get<QueryHandler>(),
+                                 .other_stores = services_.Get<OtherStoresHandler>()});
 }
 
 }  // namespace quadraft::node

@@ -46,8 +46,8 @@ void Node::MakeFeeds() {
       services_.Get<WriteHints>());
   compaction_->AwaitFeedsWith(
       [this](ErasureRequest request) { return feeds_->AwaitFeeds(request); });
-  handlers_->Add<FeedHandler>({.tasks = tasks_, .feeds = *feeds_});
-  handlers_->Get<QueryHandler>().ServeLiveQueriesWith(
+  services_.Add<FeedHandler>({.tasks = tasks_, .feeds = *feeds_});
+  services_.Get<QueryHandler>().ServeLiveQueriesWith(
       [this](sparql::Query query, const QueryRequest& request, http::ResponseWriter writer) {
         feeds_->ServeLiveQuery(std::move(query), request, std::move(writer));
       });

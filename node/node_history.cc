@@ -23,11 +23,11 @@ void Node::MakeHistory() {
                                                       .holds = *holds_,
                                                       .access = *access_,
                                                       .memory = query_memory_});
-  handlers_->Add<HistoryHandler>({.env = env_,
-                                  .tasks = tasks_,
-                                  .diffs = *diffs,
-                                  .updates = handlers_->Get<UpdateHandler>(),
-                                  .audited = audit_ != nullptr});
+  services_.Add<HistoryHandler>({.env = env_,
+                                 .tasks = tasks_,
+                                 .diffs = *diffs,
+                                 .updates = services_.Get<UpdateHandler>(),
+                                 .audited = audit_ != nullptr});
 }
 
 }  // namespace quadraft::node

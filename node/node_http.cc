@@ -1,9 +1,11 @@
 // The part of Node that wires its HTTP handlers and its monitoring.
 #include <memory>
 
+#include "node/api/call.h"
 #include "node/base/detours.h"
 #include "node/cluster/members.h"
 #include "node/cluster/strict_profile.h"
+#include "node/http/api_parts.h"
 #include "node/http/handlers.h"
 #include "node/http/routes.h"
 #include "node/http/validation_handler.h"
@@ -69,10 +71,14 @@ void Node::MakeRoutes() {
                                                                .witness_logins = *witness_logins_,
                                                                .witness = storage_->is_witness()});
   prefixes_ = std::make_unique<StoredPrefixes>(system, *metadata_, *access_, resources_);
-  handlers_ = std::make_unique<Handlers>();
+  const auto& further = options_.further_features;
+  const ApiTable& api =
+      further.empty() ? ProductApi() : services_.Add<ApiTable>(ApiPartsWith(further));
+  const Dispatcher& dispatcher = services_.Add<Dispatcher>(
+      Dispatcher{env_, tasks_, services_, api, system, *access_, options_.leader_timeout});
   AddDataHandlers();
   AddOperatorHandlers();
-  handlers_->Get<AdminHandler>().AddSettingCheck([this](txn::RecordChange change) {
+  services_.Get<AdminHandler>().AddSettingCheck([this](txn::RecordChange change) {
     return CheckProfileAllows(*live_settings_, std::move(change));
   });
   InstallFeatures();
@@ -88,7 +94,7 @@ void Node::MakeRoutes() {
       .settings = *live_settings_,
       .metrics = metrics_,
       .authorizer = *authorizer_,
-      .handlers = *handlers_,
+      .dispatcher = dispatcher,
       .tracer = tracer_.get(),
       .audit = audit_.get(),
       .lacks_audit = audit_ == nullptr && options_.audit.of != AuditTrailOptions::Of::kNothing,
@@ -104,128 +110,127 @@ void Node::AddDataHandlers() {
        .replicas = *replicas_,
        .resources = resources_,
        .cluster_page = [this](PrincipalPtr by) { return cluster_view_->JsonFor(std::move(by)); },
-       .shards_page = [this] { return handlers_->Get<AdminHandler>().AllShardsJson(); },
+       .shards_page = [this] { return services_.Get<AdminHandler>().AllShardsJson(); },
        .nodes_page = [this] { return placement_->NodesJson(); },
        .has_mergeable_graphs = [this] { return mutations_->evaluation().dots().HasGraphs(); },
        .conflict_triples = std::bind_front(&Node::ConflictTriples, this)});
-  auto& queries = handlers_->Add<QueryHandler>({.env = env_,
+  auto& queries = services_.Add<QueryHandler>({.env = env_,
+                                               .tasks = tasks_,
+                                               .settings = *live_settings_,
+                                               .access = *access_,
+                                               .queries = *queries_,
+                                               .audited = audited,
+                                               .system_graph = system_graph});
+  auto& updates = services_.Add<UpdateHandler>({.env = env_,
                                                 .tasks = tasks_,
                                                 .settings = *live_settings_,
+                                                .metrics = metrics_,
+                                                .system = shards_->system(),
                                                 .access = *access_,
+                                                .authorizer = *authorizer_,
                                                 .queries = *queries_,
-                                                .audited = audited,
-                                                .system_graph = system_graph});
-  auto& updates = handlers_->Add<UpdateHandler>({.env = env_,
-                                                 .tasks = tasks_,
-                                                 .settings = *live_settings_,
-                                                 .metrics = metrics_,
-                                                 .system = shards_->system(),
-                                                 .access = *access_,
-                                                 .authorizer = *authorizer_,
-                                                 .queries = *queries_,
-                                                 .mutations = *mutations_,
+                                                .mutations = *mutations_,
 
-                                                 .leader_timeout = options_.leader_timeout,
-                                                 .audited = audited});
-  auto& sparql = handlers_->Add<SparqlHandler>({.tasks = tasks_,
-                                                .settings = *live_settings_,
-                                                .access = *access_,
-                                                .remote = *remote_,
-                                                .server = *http_,
-                                                .queries = queries,
-                                                .updates = updates});
-  auto& store = handlers_->Add<GraphStoreHandler>({.env = env_,
-                                                   .tasks = tasks_,
-                                                   .settings = *live_settings_,
-                                                   .system = shards_->system(),
-                                                   .access = *access_,
-                                                   .queries = *queries_,
-                                                   .mutations = *mutations_,
-                                                   .query_handler = queries,
-                                                   .update_handler = updates});
-  handlers_->Add<ValidationHandler>(
+                                                .leader_timeout = options_.leader_timeout,
+                                                .audited = audited});
+  auto& sparql = services_.Add<SparqlHandler>({.tasks = tasks_,
+                                               .settings = *live_settings_,
+                                               .access = *access_,
+                                               .remote = *remote_,
+                                               .server = *http_,
+                                               .queries = queries,
+                                               .updates = updates});
+  auto& store = services_.Add<GraphStoreHandler>({.env = env_,
+                                                  .tasks = tasks_,
+                                                  .settings = *live_settings_,
+                                                  .system = shards_->system(),
+                                                  .access = *access_,
+                                                  .queries = *queries_,
+                                                  .mutations = *mutations_,
+                                                  .query_handler = queries,
+                                                  .update_handler = updates});
+  services_.Add<ValidationHandler>(
       {.env = env_, .tasks = tasks_, .settings = *live_settings_, .query_handler = queries});
-  handlers_->Add<OtherStoresHandler>({.env = env_,
-                                      .tasks = tasks_,
-                                      .settings = *live_settings_,
-                                      .queries = *queries_,
-                                      .prefixes = *prefixes_,
-                                      .query_handler = queries,
-                                      .sparql_handler = sparql,
-                                      .store_handler = store,
-                                      .leader_timeout = options_.leader_timeout});
+  services_.Add<OtherStoresHandler>({.env = env_,
+                                     .tasks = tasks_,
+                                     .settings = *live_settings_,
+                                     .queries = *queries_,
+                                     .prefixes = *prefixes_,
+                                     .query_handler = queries,
+                                     .sparql_handler = sparql,
+                                     .store_handler = store,
+                                     .leader_timeout = options_.leader_timeout});
 }
 
 void Node::AddOperatorHandlers() {
-  handlers_->Add<AccountsHandler>({.tasks = tasks_,
-                                   .metrics = metrics_,
-                                   .system = shards_->system(),
-                                   .access = *access_,
-                                   .accounts = *accounts_,
-                                   .roles = *roles_,
-                                   .browser_login = *browser_login_,
-                                   .witness = storage_->is_witness()});
-  handlers_->Add<AdminHandler>({.env = env_,
-                                .tasks = tasks_,
-                                .settings = *live_settings_,
-                                .storage = *storage_,
-                                .replicas = *replicas_,
-                                .shards = *shards_,
-                                .access = *access_,
-                                .metadata = *metadata_,
-                                .members = *members_,
-                                .upgrade = *upgrade_,
-                                .draining = *draining_,
-                                .backups = *backups_,
-                                .leader_timeout = options_.leader_timeout,
-                                .reload = options_.reload,
-                                .placement = placement_.get(),
-                                .snapshots = snapshots_.get(),
-                                .queries = queries_.get()});
-  handlers_->Add<PlacementHandler>({.env = env_,
-                                    .tasks = tasks_,
-                                    .placement = *placement_,
-                                    .leader_timeout = options_.leader_timeout});
-  handlers_->Add<CompactionHandler>({.tasks = tasks_, .compaction = *compaction_});
-  handlers_->Add<QueryShapesHandler>({.tasks = tasks_,
-                                      .id = options_.id,
-                                      .rpc = *rpc_,
-                                      .replicas = *replicas_,
-                                      .access = *access_,
-                                      .table = queries_->shapes(),
-                                      .witness = storage_->is_witness()});
-  handlers_->Add<RestoreHandler>({.cluster = {.env = env_,
-                                              .tasks = tasks_,
-                                              .rpc = *rpc_,
-                                              .shards = *shards_,
-                                              .snapshots = *snapshots_,
-                                              .metadata = *metadata_,
-                                              .settings = *live_settings_,
-                                              .ranges = ranges_.get()},
-                                  .mutations = *mutations_,
+  services_.Add<AccountsHandler>({.tasks = tasks_,
+                                  .metrics = metrics_,
+                                  .system = shards_->system(),
                                   .access = *access_,
-                                  .leader_timeout = options_.leader_timeout});
-  handlers_->Add<MonitoringHandler>({.env = env_,
-                                     .tasks = tasks_,
+                                  .accounts = *accounts_,
+                                  .roles = *roles_,
+                                  .browser_login = *browser_login_,
+                                  .witness = storage_->is_witness()});
+  services_.Add<AdminHandler>({.env = env_,
+                               .tasks = tasks_,
+                               .settings = *live_settings_,
+                               .storage = *storage_,
+                               .replicas = *replicas_,
+                               .shards = *shards_,
+                               .access = *access_,
+                               .metadata = *metadata_,
+                               .members = *members_,
+                               .upgrade = *upgrade_,
+                               .draining = *draining_,
+                               .backups = *backups_,
+                               .leader_timeout = options_.leader_timeout,
+                               .reload = options_.reload,
+                               .placement = placement_.get(),
+                               .snapshots = snapshots_.get(),
+                               .queries = queries_.get()});
+  services_.Add<PlacementHandler>({.env = env_,
+                                   .tasks = tasks_,
+                                   .placement = *placement_,
+                                   .leader_timeout = options_.leader_timeout});
+  services_.Add<CompactionHandler>({.tasks = tasks_, .compaction = *compaction_});
+  services_.Add<QueryShapesHandler>({.tasks = tasks_,
                                      .id = options_.id,
-                                     .lifecycle = lifecycle_,
-                                     .metrics = metrics_,
+                                     .rpc = *rpc_,
                                      .replicas = *replicas_,
-                                     .shards = *shards_,
                                      .access = *access_,
-                                     .comparison = *comparison_,
-                                     .draining = *draining_,
-                                     .backups = *backups_,
-                                     .monitoring = *monitoring_,
-                                     .cluster_view = *cluster_view_,
-                                     .snapshots = *snapshots_,
-                                     .remembers_metrics = options_.remembers_metrics,
-                                     .recent_log = options_.recent_log,
-                                     .services = &services_.hooks(),
-                                     .machine = options_.machine,
-                                     .upgrade = upgrade_.get()});
-  handlers_->Add<ConsoleHandler>(
-      {.id = options_.id, .logins = *logins_, .console = options_.console});
+                                     .table = queries_->shapes(),
+                                     .witness = storage_->is_witness()});
+  services_.Add<RestoreHandler>({.cluster = {.env = env_,
+                                             .tasks = tasks_,
+                                             .rpc = *rpc_,
+                                             .shards = *shards_,
+                                             .snapshots = *snapshots_,
+                                             .metadata = *metadata_,
+                                             .settings = *live_settings_,
+                                             .ranges = ranges_.get()},
+                                 .mutations = *mutations_,
+                                 .access = *access_,
+                                 .leader_timeout = options_.leader_timeout});
+  services_.Add<MonitoringHandler>({.env = env_,
+                                    .tasks = tasks_,
+                                    .id = options_.id,
+                                    .lifecycle = lifecycle_,
+                                    .metrics = metrics_,
+                                    .replicas = *replicas_,
+                                    .shards = *shards_,
+                                    .access = *access_,
+                                    .comparison = *comparison_,
+                                    .draining = *draining_,
+                                    .backups = *backups_,
+                                    .monitoring = *monitoring_,
+                                    .cluster_view = *cluster_view_,
+                                    .snapshots = *snapshots_,
+                                    .remembers_metrics = options_.remembers_metrics,
+                                    .recent_log = options_.recent_log,
+                                    .services = &services_.hooks(),
+                                    .machine = options_.machine,
+                                    .upgrade = upgrade_.get()});
+  services_.Add<ConsoleParts>(ConsoleParts{options_.id, options_.console});
 }
 
 }  // namespace quadraft::node

@@ -31,7 +31,7 @@ Indexes& Node::MakeIndexes() {
                                                        .resources = resources_,
                                                        .leader_timeout = options_.leader_timeout,
                                                        .publish = publish});
-  handlers_->Add<IndexHandler>({.tasks = tasks_, .settings = *live_settings_, .indexes = *indexes});
+  services_.Add<IndexHandler>({.tasks = tasks_, .settings = *live_settings_, .indexes = *indexes});
   return *indexes;
 }
 

@@ -19,20 +19,20 @@ void Node::MakeInteractive() {
                               .tasks = tasks_,
                               .holds = *holds_,
                               .secret = [this](size_t bytes) { return logins_->Secret(bytes); }});
-  auto& handler = handlers_->Add<TransactionHandler>({.env = env_,
-                                                      .self = options_.id,
-                                                      .tasks = tasks_,
-                                                      .settings = *live_settings_,
-                                                      .replicas = *replicas_,
-                                                      .system = shards_->system(),
-                                                      .rpc = *rpc_,
-                                                      .signer = *resources_.signer,
-                                                      .access = *access_,
-                                                      .authorizer = *authorizer_,
-                                                      .mutations = *mutations_,
-                                                      .transactions = *open_transactions_,
-                                                      .handlers = *handlers_,
-                                                      .leader_timeout = options_.leader_timeout});
+  auto& handler = services_.Add<TransactionHandler>({.env = env_,
+                                                     .self = options_.id,
+                                                     .tasks = tasks_,
+                                                     .settings = *live_settings_,
+                                                     .replicas = *replicas_,
+                                                     .system = shards_->system(),
+                                                     .rpc = *rpc_,
+                                                     .signer = *resources_.signer,
+                                                     .access = *access_,
+                                                     .authorizer = *authorizer_,
+                                                     .mutations = *mutations_,
+                                                     .transactions = *open_transactions_,
+                                                     .dispatcher = services_.Get<Dispatcher>(),
+                                                     .leader_timeout = options_.leader_timeout});
   http_->OnBrokenBody(
       [&handler](const http::Request& request) { handler.NoteBrokenBody(request); });
 }

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "node/http/handlers.h"
-#include "node/http/keys_handler.h"
 #include "node/keys/keys.h"
 #include "node/keys/sealed_env.h"
 #include "node/monitor/cluster_view.h"
@@ -69,9 +68,7 @@ void Node::MakeKeys() {
                           .on_fatal = [this](const Status& refusal) { Fatal(refusal); }};
   keys_ = AddService<Keys>(parts);
   cluster_view_->stop_check().Consult(*keys_);
-  handlers_->Add<KeysHandler>(
-      {.env = env_, .tasks = tasks_, .keys = *keys_, .leader_timeout = options_.leader_timeout});
-  handlers_->Get<AdminHandler>().AddSettingCheck(
+  services_.Get<AdminHandler>().AddSettingCheck(
       [this](txn::RecordChange change) { return keys_->CheckSetting(std::move(change)); });
 }
 

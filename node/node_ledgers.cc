@@ -15,7 +15,7 @@ void Node::MakeLedgers() {
                                                         .metadata = *metadata_,
                                                         .holds = *holds_,
                                                         .settings = *live_settings_});
-  handlers_->Add<LedgerHandler>({.tasks = tasks_, .access = *access_, .ledgers = *ledgers});
+  services_.Add<LedgerHandler>({.tasks = tasks_, .access = *access_, .ledgers = *ledgers});
 }
 
 }  // namespace quadraft::node

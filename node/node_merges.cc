@@ -25,7 +25,7 @@ void Node::MakeMerges() {
                                  .logins = options_.remote.logins,
                                  .audit = audit_ == nullptr ? nullptr : &audit_->log()};
   merges_ = AddService<merging::Merges>(context);
-  handlers_->Add<MergeHandler>({.tasks = tasks_, .access = *access_, .merges = *merges_});
+  services_.Add<MergeHandler>({.tasks = tasks_, .access = *access_, .merges = *merges_});
 }
 
 Task<StatusOr<std::vector<rdf::Quad>>> Node::ConflictTriples(PrincipalPtr by,

@@ -1,9 +1,9 @@
 // The part of Node that wires the charts, events, forecasts, the doctor and the health checks.
 #include <utility>
 
+#include "node/api/responses.h"
 #include "node/http/handlers.h"
 #include "node/http/operations_handler.h"
-#include "node/http/responses.h"
 #include "node/monitor/cluster_view.h"
 #include "node/node.h"
 #include "node/operations/operations.h"
@@ -24,12 +24,12 @@ void Node::MakeOperations() {
                             options_.cluster_name,
                             options_.recent_log,
                             options_.remembers_metrics};
-  handlers_->Add<OperationsHandler>({.operations = *AddService<Operations>(std::move(context))});
+  services_.Add<OperationsHandler>({.operations = *AddService<Operations>(std::move(context))});
 }
 
 http::Response Node::ReadyResponse() {
   if (!started_) return TextResponse(503, "[-]started failed: the node is starting or joining\n");
-  return handlers_->Get<MonitoringHandler>().ReadyResponse();
+  return services_.Get<MonitoringHandler>().ReadyResponse();
 }
 
 }  // namespace quadraft::node

@@ -23,7 +23,7 @@ void Node::MakePrivacy() {
                            .settings = *live_settings_,
                            .audit = audit_ == nullptr ? nullptr : &audit_->log()};
   privacy_ = AddService<Privacy>(parts);
-  handlers_->Add<PrivacyHandler>(
+  services_.Add<PrivacyHandler>(
       {.tasks = tasks_, .privacy = *privacy_, .access = *access_, .unconfirmed_sites = [this] {
          return merges_->UnconfirmedSites();
        }});

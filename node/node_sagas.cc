@@ -23,7 +23,7 @@ void Node::MakeSagas() {
                         .audit = audit_ == nullptr ? nullptr : &audit_->log(),
                         .holds_changed = [this] { ConfigureStates(); }};
   sagas_ = AddService<Sagas>(std::move(context), services_.Get<WriteHints>());
-  handlers_->Add<SagaHandler>({.tasks = tasks_, .sagas = *sagas_});
+  services_.Add<SagaHandler>({.tasks = tasks_, .sagas = *sagas_});
 }
 
 }  // namespace quadraft::node

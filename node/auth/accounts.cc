@@ -28,7 +28,7 @@ constexpr Kind kKinds[] = {{"/users", auth::kUserRecords, "user"},
                            {"/groups", auth::kGroupRecords, "group"},
                            {"/tokens", auth::kTokenRecords, "token"}};
 
-http::Response Json(int status, const json& value) {
+http::Response AccountResponse(int status, const json& value) {
   return {.status = status,
           .headers = {{"content-type", "application/json"}},
           .body = value.dump(-1, ' ', false, json::error_handler_t::replace) + "\n"};
@@ -174,7 +174,7 @@ Status CheckNewGrant(const auth::Grant& grant, uint32_t formats, WallTime now) {
 
 Task<http::Response> Accounts::Answer(http::Request request, std::string* reason) {
   const std::string accept(http::Find(request.headers, "accept"));
-  StatusOr<http::Response> response = Json(200, json::object());
+  StatusOr<http::Response> response = AccountResponse(200, json::object());
   if (request.path == "/whoami/code") {
     response = co_await codes_.Answer(request);
     if (response.ok() && response->status == 204)
@@ -204,7 +204,7 @@ Task<StatusOr<http::Response>> Accounts::Do(http::Request request, std::string_v
   std::string_view rest = request.path;
   rest.remove_prefix(std::min(rest.find('/', 1), rest.size()));
   if (rest.empty()) {
-    http::Response list = Json(200, json::array());
+    http::Response list = AccountResponse(200, json::array());
     list.body = List(records);
     co_return list;
   }
@@ -266,7 +266,7 @@ Task<StatusOr<http::Response>> Accounts::Put(http::Request request, std::string 
   QR_CO_RETURN_IF_ERROR(co_await accounts_.Change(std::move(record), std::move(put)));
   json shown = Shown(name, made->second, records);
   if (is_token) shown["token"] = token;
-  co_return Json(made->first ? 201 : 200, shown);
+  co_return AccountResponse(made->first ? 201 : 200, shown);
 }
 
 Task<StatusOr<http::Response>> Accounts::ChangeGrants(http::Request request, std::string record) {
@@ -320,7 +320,7 @@ Task<StatusOr<http::Response>> Accounts::ChangeGrants(http::Request request, std
     return OkStatus();
   };
   QR_CO_RETURN_IF_ERROR(co_await accounts_.Change(record, std::move(change)));
-  co_return Json(200, *shown);
+  co_return AccountResponse(200, *shown);
 }
 
 Task<StatusOr<http::Response>> Accounts::SetOwnPassword(http::Request request) {

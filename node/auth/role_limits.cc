@@ -24,7 +24,7 @@ std::string ListOf(const txn::RecordTable& records) {
   return rows.dump() + "\n";
 }
 
-http::Response Json(std::string body) {
+http::Response LimitsResponse(std::string body) {
   return {.headers = {{"content-type", "application/json"}}, .body = std::move(body)};
 }
 
@@ -37,7 +37,7 @@ auth::Limits LimitsIn(const txn::RecordTable& records, std::string_view role) {
 
 Task<StatusOr<http::Response>> RoleLimits::Answer(http::Request request) {
   const txn::RecordTable& all = system_.state().records();
-  if (!request.path.starts_with(kPath)) co_return Json(ListOf(all));
+  if (!request.path.starts_with(kPath)) co_return LimitsResponse(ListOf(all));
   const std::string role = request.path.substr(kPath.size());
   if (auth::FindRole(role) == nullptr)
     co_return NotFound("there is no role ", role, "; GET /roles lists them");
@@ -57,7 +57,7 @@ Task<StatusOr<http::Response>> RoleLimits::Answer(http::Request request) {
   changes.push_back(
       {record, none ? std::nullopt : std::optional(limits.Encode()), all.FingerprintOf(record)});
   QR_CO_RETURN_IF_ERROR(co_await records_.Change(std::move(changes), deadline));
-  co_return Json(limits.Encode() + "\n");
+  co_return LimitsResponse(limits.Encode() + "\n");
 }
 
 }  // namespace quadraft::node

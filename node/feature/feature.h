@@ -10,6 +10,7 @@
 
 namespace quadraft::node {
 
+struct ApiPart;
 struct FeatureContext;
 class RestoredDataset;
 
@@ -22,6 +23,8 @@ struct Feature {
   // The records and internal graphs of a further feature. Those of the product are listed together,
   // in node/cluster/state_kinds.cc.
   std::span<const StateKind> state = {};
+  // Returns the feature's paths with their description (node/api/path.h).
+  ApiPart (*api)() = nullptr;
 };
 
 }  // namespace quadraft::node

@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "net/http/percent.h"
+#include "node/api/responses.h"
 #include "node/auth/rights_check.h"
 #include "node/base/errors.h"
 #include "node/http/audit_trail.h"
-#include "node/http/responses.h"
 
 namespace quadraft::node {
 

@@ -2,12 +2,12 @@
 
 #include <utility>
 
+#include "node/api/responses.h"
 #include "node/base/errors.h"
 #include "node/base/service.h"
 #include "node/http/dry_runs.h"
 #include "node/http/parameters.h"
 #include "node/http/reserved_graphs.h"
-#include "node/http/responses.h"
 #include "node/http/settings_page.h"
 #include "node/http/shards_page.h"
 #include "node/placement/replicas_setting.h"

@@ -1,47 +1,41 @@
 #include "node/http/api_parts.h"
 
-#include <vector>
+#include <algorithm>
+
+#include "node/feature/feature.h"
 
 namespace quadraft::node {
-namespace {
 
-// Returns the member's rows of all parts.
-template <typename Row, std::span<const Row> ApiPart::* kMember>
-std::span<const Row> RowsOfAllParts() {
-  static const auto& all = *new std::vector<Row>([] {
-    std::vector<Row> rows;
-    for (const ApiPart& part :
-         {CorePaths(), CorePieces(), CoreSchemas(), HistoryApi(), TransactionApi(), FeedApi(),
-          SagaApi(), LedgerApi(), KeysApi(), PrivacyApi(), ComplianceApi(), OperationsApi(),
-          IndexApi(), MergeApi(), ValidationApi(), DatasetApi()}) {
-      rows.insert(rows.end(), (part.*kMember).begin(), (part.*kMember).end());
-    }
-    return rows;
-  }());
-  return all;
+std::vector<ApiPart> ApiPartsWith(std::span<const Feature* const> further) {
+  // Released answers list the paths in this order. A later feature needs only Feature::api.
+  std::vector<ApiPart (*)()> makers = {CorePaths,      CorePieces, CoreSchemas,   HistoryApi,
+                                       TransactionApi, FeedApi,    SagaApi,       LedgerApi,
+                                       KeysApi,        PrivacyApi, ComplianceApi, OperationsApi,
+                                       IndexApi,       MergeApi,   ValidationApi, DatasetApi};
+  for (const Feature* feature : further) {
+    if (feature->api != nullptr && std::ranges::count(makers, feature->api) == 0)
+      makers.push_back(feature->api);
+  }
+  std::vector<ApiPart> parts(makers.size());
+  std::ranges::transform(makers, parts.begin(), [](auto make) { return make(); });
+  return parts;
 }
 
-}  // namespace
-
-std::span<const Path> Paths() { return RowsOfAllParts<Path, &ApiPart::paths>(); }
+const ApiTable& ProductApi() {
+  static const auto& table = *new ApiTable(ApiPartsWith({}));
+  return table;
+}
 
 namespace openapi {
 
-std::span<const Parameter> Parameters() {
-  return RowsOfAllParts<Parameter, &ApiPart::parameters>();
-}
-std::span<const RequestBody> RequestBodies() {
-  return RowsOfAllParts<RequestBody, &ApiPart::bodies>();
-}
-std::span<const Response> Responses() { return RowsOfAllParts<Response, &ApiPart::responses>(); }
-std::span<const ResponseHeader> ResponseHeaders() {
-  return RowsOfAllParts<ResponseHeader, &ApiPart::headers>();
-}
-std::span<const Schema> Schemas() { return RowsOfAllParts<Schema, &ApiPart::schemas>(); }
-std::span<const Group> Groups() { return RowsOfAllParts<Group, &ApiPart::groups>(); }
-std::span<const Placeholder> Placeholders() {
-  return RowsOfAllParts<Placeholder, &ApiPart::placeholders>();
-}
+std::span<const Parameter> Parameters() { return ProductApi().parameters; }
+std::span<const RequestBody> RequestBodies() { return ProductApi().bodies; }
+std::span<const Response> Responses() { return ProductApi().responses; }
+std::span<const ResponseHeader> ResponseHeaders() { return ProductApi().headers; }
+std::span<const Schema> Schemas() { return ProductApi().schemas; }
+std::span<const Group> Groups() { return ProductApi().groups; }
+std::span<const Placeholder> Placeholders() { return ProductApi().placeholders; }
 
 }  // namespace openapi
+
 }  // namespace quadraft::node

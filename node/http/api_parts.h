@@ -4,29 +4,23 @@
 #define QUADRAFT_NODE_HTTP_API_PARTS_H_
 
 #include <span>
+#include <vector>
 
 #include "node/http/openapi_pieces.h"
 #include "node/http/paths.h"
 
 namespace quadraft::node {
 
-// Every span refers to constant data.
-struct ApiPart {
-  std::span<const Path> paths;
-  std::span<const openapi::Parameter> parameters;
-  std::span<const openapi::RequestBody> bodies;
-  std::span<const openapi::Response> responses;
-  std::span<const openapi::ResponseHeader> headers;
-  std::span<const openapi::Schema> schemas;
-  std::span<const openapi::Group> groups;
-  std::span<const openapi::Placeholder> placeholders;
-};
+struct Feature;
+
+// Returns the parts of the product, and then those of the further features.
+std::vector<ApiPart> ApiPartsWith(std::span<const Feature* const> further);
 
 // These three are in path_table.cc, openapi_pieces.cc and openapi_schemas.cc.
 ApiPart CorePaths();
 ApiPart CorePieces();
 ApiPart CoreSchemas();
-// Each of these is in a file of its own, such as feed_paths.cc.
+// Each of these is in the room of its feature.
 ApiPart HistoryApi();
 ApiPart TransactionApi();
 ApiPart FeedApi();
@@ -42,7 +36,7 @@ ApiPart ValidationApi();
 ApiPart DatasetApi();
 
 // Serves PATCH /store, whose row is in path_table.cc.
-void PatchStore(Handlers& handlers, http::Request request, http::ResponseWriter writer);
+void PatchStore(ServiceSet& services, http::Request request, http::ResponseWriter writer);
 
 }  // namespace quadraft::node
 

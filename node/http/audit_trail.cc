@@ -43,20 +43,14 @@ bool HasSecrets(std::string_view path) {
          (path.starts_with("/users/") && path.find('/', 7) == std::string_view::npos);
 }
 
-// These requests name what must be forgotten, so their records have nothing that the client wrote.
-bool NamesPersonalData(std::string_view path) {
-  return path.starts_with("/erasures") || path.starts_with("/export") ||
-         (path.starts_with("/ledgers/") && path.ends_with("/proof"));
+bool NamesPersonalData(const AuditTrail::Begun& record) {
+  return (record.bits & kAuditWithoutRequest) != 0;
 }
 
 // Returns true if a request may show quads to its client.
-bool MayShowQuads(auth::Right right, std::string_view path) {
-  constexpr std::string_view kWithoutQuads[] = {"/sessions", "/transactions", "/feeds", "/sagas",
-                                                "/triggers"};
-  const auto begins = [path](std::string_view prefix) { return path.starts_with(prefix); };
-  if (path.starts_with("/export")) return true;
-  return IsOnData(right) && std::ranges::none_of(kWithoutQuads, begins) &&
-         !(path.starts_with("/repositories/") && path.find("/namespaces") != path.npos);
+bool MayShowQuads(const AuditTrail::Begun& record) {
+  return (record.bits & kAuditShowsQuads) != 0 ||
+         (IsOnData(record.needed) && (record.bits & kAuditShowsNoQuads) == 0);
 }
 
 // This serves for handlers that do not say what they have read. The parameters of the URL are
@@ -187,10 +181,11 @@ AuditTrail::RecordPtr AuditTrail::Begin(const Path& path, const http::Request& r
   record->must_begin = MustBegin(right, request);
   record->claimed = Logins::ClaimedName(request);
   record->needed = right;
+  record->bits = OperationOf(path, request.method)->audit;
   record->tls = request.secure;
   record->by.purpose = http::Find(request.headers, auth::kPurposeHeader);
   record->by.dataset = http::Find(request.headers, auth::kDatasetHeader);
-  if (!NamesPersonalData(request.path)) {
+  if (!NamesPersonalData(*record)) {
     const http::FormFields fields = http::ParseForm(request.query).value_or(http::FormFields());
     for (const auto& [name, value] : fields) {
       if (name == "graph") record->graphs.push_back(value);
@@ -202,7 +197,7 @@ AuditTrail::RecordPtr AuditTrail::Begin(const Path& path, const http::Request& r
                     options_.text || !IsOnData(right) ? audit::kTextBytesMax : 0);
   }
   const uint64_t number = ++requests_;
-  if (MayShowQuads(right, record->path)) under_way_.emplace(number, record);
+  if (MayShowQuads(*record)) under_way_.emplace(number, record);
   // With `--audit changes` the records of queries are dropped, so their graphs are not needed.
   writer.notes().audited = options_.of == AuditTrailOptions::Of::kAll;
   writer.OnDone(
@@ -228,7 +223,7 @@ void AuditTrail::Identify(Begun& record, const PrincipalPtr& by) {
 }
 
 void AuditTrail::NoteRights(Begun& record) {
-  if (!MayShowQuads(record.needed, record.path)) return;
+  if (!MayShowQuads(record)) return;
   Access::RightsPtr rights;
   if (access_ != nullptr && !record.by.name.empty()) rights = access_->RightsOf(record.by);
   if (!record.rights.empty()) {
@@ -250,7 +245,7 @@ void AuditTrail::Finish(Begun& record, const http::AnswerNotes& notes) {
   if (notes.status == 401) record.by.login = record.claimed;
   if (!notes.user.empty()) record.by.name = notes.user;
   record.read = notes.read;
-  if (!record.read && record.admitted && MayShowQuads(record.needed, record.path)) {
+  if (!record.read && record.admitted && MayShowQuads(record)) {
     NoteRights(record);
     record.read = ReadableDuring(record, notes.graphs);
   }
@@ -258,14 +253,13 @@ void AuditTrail::Finish(Begun& record, const http::AnswerNotes& notes) {
     if (!record.read || (notes.status >= 400 && notes.status < 500)) record.read = "";
     record.written = WrittenBy(notes);
   }
-  if (!notes.graphs.empty() && !NamesPersonalData(record.path)) record.graphs = notes.graphs;
+  if (!notes.graphs.empty() && !NamesPersonalData(record)) record.graphs = notes.graphs;
   if (!notes.text.empty()) record.SetText(notes.text, audit::kTextBytesMax);
   record.status = notes.status;
   record.rows = notes.rows;
   record.index = LogIndex(notes.log_index);
   // A refusal for lack of a right names only a graph, which the record has in any case.
-  const bool hides_terms =
-      NamesPersonalData(record.path) || (IsOnData(record.needed) && !options_.text);
+  const bool hides_terms = NamesPersonalData(record) || (IsOnData(record.needed) && !options_.text);
   record.reason =
       hides_terms && !IsRefusal(notes.status) ? WithoutTerms(notes.reason) : notes.reason;
   const WallTime now = env_.clock().WallNow();

@@ -46,6 +46,8 @@ class AuditTrail : private HeadKeeper {
     // If this is true, nothing may be done before a record of the request is durable.
     bool must_begin = false;
     auth::Right needed = auth::kOpen;
+    // The AuditBits of the operation.
+    uint8_t bits = 0;
     // Whether the request has passed the check of its login.
     bool admitted = false;
     // The rights that the user has had during the request. A null element allows everything.

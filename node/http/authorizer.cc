@@ -6,9 +6,9 @@
 
 #include "absl/strings/match.h"
 #include "core/base/mutant.h"
+#include "node/api/responses.h"
 #include "node/base/errors.h"
 #include "node/base/service.h"
-#include "node/http/responses.h"
 #include "node/shard/shards.h"
 
 namespace quadraft::node {

@@ -3,10 +3,10 @@
 #include <charconv>
 #include <utility>
 
+#include "node/api/responses.h"
 #include "node/base/errors.h"
 #include "node/base/json.h"
 #include "node/cluster/compaction.h"
-#include "node/http/responses.h"
 #include "sparql/protocol/form.h"
 
 namespace quadraft::node {

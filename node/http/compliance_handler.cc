@@ -12,9 +12,9 @@
 #include "core/rdf/chars.h"
 #include "core/rdf/iri.h"
 #include "net/http/percent.h"
+#include "node/api/responses.h"
 #include "node/base/errors.h"
 #include "node/compliance/compliance.h"
-#include "node/http/responses.h"
 
 namespace quadraft::node {
 namespace {

@@ -1,6 +1,6 @@
 // The paths for limited grants, logins and audit reports.
+#include "node/http/api_parts.h"
 #include "node/http/compliance_handler.h"
-#include "node/http/path_rows.h"
 
 namespace quadraft::node {
 namespace {
@@ -8,17 +8,17 @@ namespace {
 // The handler shows other users' logins only to admins.
 // clang-format off
 constexpr Path kCompliancePaths[] = {
-    {"/logins", "GET", auth::kSee, auth::kSee, Call<&ComplianceHandler::Page>,
-     "Lists the caller's browser logins. Admins see those of all users.", kPlain,
-     {openapi::OnGet().With("user.logins").Returns("BrowserLogins 400 412 504").See("security.md")}},
-    {"/logins/ID", "DELETE", auth::kSee, auth::kSee, Call<&ComplianceHandler::Page>,
-     "Ends a browser login on all nodes.", kPlain,
-     {openapi::OnDelete().Returns("LoginEnded 404 412 504").See("security.md")}},
-    InOneDataset({"/audit/report", "GET", auth::kAdmin, auth::kAdmin,
-     Call<&ComplianceHandler::Page>,
-     "Reports who has read or changed a graph, from the audit logs of all nodes.", kPlain,
-     {openapi::OnGet().With("graph.report since.report until.report only.report timeout.report")
-          .Returns("AuditReport 400 412 422").See("audit.md")}}),
+    Path("/logins", auth::kSee, "Lists the caller's browser logins. Admins see those of all users.",
+         {OnGet().With("user.logins").Returns("BrowserLogins 400 412 504").See("security.md")})
+        .StreamedBy<&ComplianceHandler::Page>(),
+    Path("/logins/ID", auth::kSee, "Ends a browser login on all nodes.",
+         {OnDelete().Returns("LoginEnded 404 412 504").See("security.md")})
+        .StreamedBy<&ComplianceHandler::Page>(),
+    Path("/audit/report", auth::kAdmin,
+         "Reports who has read or changed a graph, from the audit logs of all nodes.",
+         {OnGet().With("graph.report since.report until.report only.report timeout.report")
+              .Returns("AuditReport 400 412 422").See("audit.md")})
+        .In(DatasetScope::kOne).StreamedBy<&ComplianceHandler::Page>(),
 };
 // clang-format on
 

@@ -1,34 +1,30 @@
 #include "node/http/console_handler.h"
 
-#include <utility>
-
 #include "core/base/bytes.h"
+#include "node/api/call.h"
+#include "node/auth/logins.h"
 #include "node/http/openapi.h"
-#include "node/http/paths.h"
-#include "node/http/responses.h"
 
 namespace quadraft::node {
-namespace {
 
-constexpr size_t kNonceBytes = 16;
-
-}  // namespace
-
-void ConsoleHandler::Greeting(http::Request request, http::ResponseWriter writer) {
-  if (WantsPage(request) && !parts_.console.empty())
-    return SendResponse(writer, {.status = 303, .headers = {{"location", "/console/"}}});
-  SendResponse(writer,
-               TextResponse(200, StrCat("QuadRaft node ", parts_.id, "; ", PathsInShort(), "\n")));
+HttpAnswer Greet(const Call& call) {
+  const auto& parts = call.Get<ConsoleParts>();
+  if (!WantsPage(call.request) || parts.console.empty())
+    co_return TextResponse(200,
+                           StrCat("QuadRaft node ", parts.id, "; ", call.node.api.InShort(), "\n"));
+  co_return http::Response{.status = 303, .headers = {{"location", "/console/"}}};
 }
 
-void ConsoleHandler::Console(http::Request request, http::ResponseWriter writer) {
-  SendResponse(writer,
-               ConsolePage(parts_.console, request, HexEncode(parts_.logins.Secret(kNonceBytes))));
+HttpAnswer ShowConsole(const Call& call) {
+  constexpr size_t kNonceBytes = 16;
+  co_return ConsolePage(call.Get<ConsoleParts>().console, call.request,
+                        HexEncode(call.Get<Logins>().Secret(kNonceBytes)));
 }
 
-void ConsoleHandler::OpenApi(http::Request, http::ResponseWriter writer) {
-  if (openapi_.empty()) openapi_ = openapi::DocumentJson();
-  RespondJson(writer, openapi_);
+HttpAnswer ShowOpenApi(const Call& call) {
+  std::string& document = call.Get<ConsoleParts>().openapi;
+  if (document.empty()) document = openapi::DocumentJson(call.node.api);
+  co_return JsonTextResponse(document);
 }
 
 }  // namespace quadraft::node

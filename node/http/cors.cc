@@ -23,15 +23,15 @@ bool Lists(std::string_view origins, std::string_view origin) {
 }
 
 // "GET, HEAD, POST, OPTIONS" of a path; empty when nothing is there.
-std::string MethodsOf(std::string_view path) {
-  const FoundPath found = FindPath(path);
+std::string MethodsOf(std::string_view path, const ApiTable& api) {
+  const FoundPath found = api.Find(path);
   if (path == "*") return "GET, HEAD, OPTIONS";
   return found.path == nullptr ? std::string() : AllowOf(*found.path);
 }
 
 }  // namespace
 
-http::Headers CorsHeaders(const http::Request& request, std::string_view allowed) {
+http::Headers CorsHeaders(const http::Request& request, std::string_view allowed, const ApiTable& api) {
   const std::string_view origin = http::Find(request.headers, "origin");
   if (origin.empty()) return {};
   const bool any = Lists(allowed, "*");
@@ -40,7 +40,7 @@ http::Headers CorsHeaders(const http::Request& request, std::string_view allowed
                            {"access-control-expose-headers", "location, allow, retry-after, etag, quadraft-outcome, quadraft-timestamp, quadraft-mark, quadraft-cursor, quadraft-more, quadraft-warning"}};
   if (!any) headers.emplace_back("vary", "origin");
   if (request.method == "OPTIONS" && !http::Find(request.headers, "access-control-request-method").empty()) {
-    headers.emplace_back("access-control-allow-methods", MethodsOf(request.path));
+    headers.emplace_back("access-control-allow-methods", MethodsOf(request.path, api));
     const std::string_view wanted = http::Find(request.headers, "access-control-request-headers");
     if (!wanted.empty()) headers.emplace_back("access-control-allow-headers", wanted);
     headers.emplace_back("access-control-max-age", kPreflightSeconds);
@@ -48,8 +48,8 @@ http::Headers CorsHeaders(const http::Request& request, std::string_view allowed
   return headers;
 }
 
-http::Headers CommonHeaders(const http::Request& request, std::string_view allowed) {
-  http::Headers headers = CorsHeaders(request, allowed);
+http::Headers CommonHeaders(const http::Request& request, std::string_view allowed, const ApiTable& api) {
+  http::Headers headers = CorsHeaders(request, allowed, api);
   if (request.method != "OPTIONS" && request.path.starts_with("/console/")) return headers;  // These say it themselves.
   headers.reserve(headers.size() + 2);
   headers.emplace_back("cache-control", "no-cache");
@@ -58,8 +58,8 @@ http::Headers CommonHeaders(const http::Request& request, std::string_view allow
   return headers;
 }
 
-http::Response OptionsResponse(const http::Request& request) {
-  const std::string methods = MethodsOf(request.path);
+http::Response OptionsResponse(const http::Request& request, const ApiTable& api) {
+  const std::string methods = MethodsOf(request.path, api);
   if (methods.empty()) return {.status = 404};
   return {.status = 204, .headers = {{"allow", methods}}};
 }

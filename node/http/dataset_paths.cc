@@ -1,92 +1,46 @@
 // The paths that create, list and drop datasets, and their description.
+#include "node/http/api_parts.h"
 #include "node/http/dataset_handler.h"
-#include "node/http/path_rows.h"
 
 namespace quadraft::node {
 namespace {
 
+// clang-format off
 constexpr Path kDatasetPaths[] = {
-    Scoped(DatasetScope::kIgnored,
-           {"/$/datasets",
-            "GET, POST",
-            auth::kSee,
-            auth::kAdmin,
-            Call<&DatasetHandler::DatasetsPage>,
-            "Lists and creates datasets, as Fuseki does.",
-            kPlain,
-            {openapi::OnGet("Lists the datasets in which the caller has a right.")
-                 .Returns("FusekiDatasets")
-                 .See("datasets.md"),
-             openapi::OnPost("Creates a dataset.")
-                 .Takes("DatasetConfiguration")
-                 .Returns("DatasetChanged 400 422 @commit")
-                 .See("datasets.md")}}),
-    Scoped(DatasetScope::kIgnored, {"/$/datasets/NAME",
-                                    "GET, PUT, DELETE",
-                                    auth::kSee,
-                                    auth::kAdmin,
-                                    Call<&DatasetHandler::DatasetsPage>,
-                                    "Shows, changes or drops a dataset.",
-                                    kPlain,
-                                    {openapi::OnGet("Describes a dataset.")
-                                         .Returns("FusekiDataset 400 404")
-                                         .See("datasets.md"),
-                                     openapi::OnPut("Sets the entailment of a dataset.")
-                                         .Takes("DatasetConfiguration")
-                                         .Returns("DatasetChanged 400 404 @commit")
-                                         .See("datasets.md"),
-                                     openapi::OnDelete("Drops a dataset with all of its data.")
-                                         .Returns("DatasetChanged 400 404 @commit")
-                                         .See("datasets.md")}}),
-    {"/$/ping",
-     "GET",
-     auth::kOpen,
-     auth::kOpen,
-     Call<&DatasetHandler::Ping>,
-     "Returns the node's time, as Fuseki does.",
-     kPlain,
-     {openapi::OnGet().Returns("Text")}},
-    {"/$/server",
-     "GET",
-     auth::kSee,
-     auth::kSee,
-     Call<&DatasetHandler::DatasetsPage>,
-     "Returns the node's version and the datasets, as Fuseki does.",
-     kPlain,
-     {openapi::OnGet().Returns("FusekiDatasets")}},
-    Scoped(DatasetScope::kIgnored,
-           {"/rest/repositories",
-            "GET, POST",
-            auth::kSee,
-            auth::kAdmin,
-            Call<&DatasetHandler::DatasetsPage>,
-            "Lists and creates datasets, as GraphDB does.",
-            kPlain,
-            {openapi::OnGet("Lists the datasets in which the caller has a right.")
-                 .Returns("GraphDbRepositories")
-                 .See("datasets.md"),
-             openapi::OnPost("Creates a dataset.")
-                 .Takes("DatasetConfiguration")
-                 .Returns("DatasetCreated 400 422 @commit")
-                 .See("datasets.md")}}),
-    Scoped(DatasetScope::kIgnored, {"/rest/repositories/ID",
-                                    "GET, PUT, DELETE",
-                                    auth::kSee,
-                                    auth::kAdmin,
-                                    Call<&DatasetHandler::DatasetsPage>,
-                                    "Shows, creates or drops a dataset, as GraphDB does.",
-                                    kPlain,
-                                    {openapi::OnGet("Describes a dataset.")
-                                         .Returns("GraphDbRepository 400 404")
-                                         .See("datasets.md"),
-                                     openapi::OnPut("Creates a dataset.")
-                                         .Takes("DatasetConfiguration")
-                                         .Returns("DatasetCreated 400 422 @commit")
-                                         .See("datasets.md"),
-                                     openapi::OnDelete("Drops a dataset with all of its data.")
-                                         .Returns("DatasetChanged 400 404 @commit")
-                                         .See("datasets.md")}}),
+    Path("/$/datasets", auth::kSee, auth::kAdmin, "Lists and creates datasets, as Fuseki does.",
+         {OnGet("Lists the datasets in which the caller has a right.").Returns("FusekiDatasets")
+              .See("datasets.md"),
+          OnPost("Creates a dataset.").Takes("DatasetConfiguration")
+              .Returns("DatasetChanged 400 422 @commit").See("datasets.md")})
+        .In(DatasetScope::kIgnored).StreamedBy<&DatasetHandler::DatasetsPage>(),
+    Path("/$/datasets/NAME", auth::kSee, auth::kAdmin, "Shows, changes or drops a dataset.",
+         {OnGet("Describes a dataset.").Returns("FusekiDataset 400 404").See("datasets.md"),
+          OnPut("Sets the entailment of a dataset.").Takes("DatasetConfiguration")
+              .Returns("DatasetChanged 400 404 @commit").See("datasets.md"),
+          OnDelete("Drops a dataset with all of its data.")
+              .Returns("DatasetChanged 400 404 @commit").See("datasets.md")})
+        .In(DatasetScope::kIgnored).StreamedBy<&DatasetHandler::DatasetsPage>(),
+    Path("/$/ping", auth::kOpen, "Returns the node's time, as Fuseki does.",
+         {OnGet().Returns("Text")}).StreamedBy<&DatasetHandler::Ping>(),
+    Path("/$/server", auth::kSee, "Returns the node's version and the datasets, as Fuseki does.",
+         {OnGet().Returns("FusekiDatasets")}).StreamedBy<&DatasetHandler::DatasetsPage>(),
+    Path("/rest/repositories", auth::kSee, auth::kAdmin,
+         "Lists and creates datasets, as GraphDB does.",
+         {OnGet("Lists the datasets in which the caller has a right.")
+              .Returns("GraphDbRepositories").See("datasets.md"),
+          OnPost("Creates a dataset.").Takes("DatasetConfiguration")
+              .Returns("DatasetCreated 400 422 @commit").See("datasets.md")})
+        .In(DatasetScope::kIgnored).StreamedBy<&DatasetHandler::DatasetsPage>(),
+    Path("/rest/repositories/ID", auth::kSee, auth::kAdmin,
+         "Shows, creates or drops a dataset, as GraphDB does.",
+         {OnGet("Describes a dataset.").Returns("GraphDbRepository 400 404").See("datasets.md"),
+          OnPut("Creates a dataset.").Takes("DatasetConfiguration")
+              .Returns("DatasetCreated 400 422 @commit").See("datasets.md"),
+          OnDelete("Drops a dataset with all of its data.")
+              .Returns("DatasetChanged 400 404 @commit").See("datasets.md")})
+        .In(DatasetScope::kIgnored).StreamedBy<&DatasetHandler::DatasetsPage>(),
 };
+// clang-format on
 
 constexpr openapi::Parameter kDatasetParameters[] = {
     {"Quadraft-Dataset", "header", "string",

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <initializer_list>
-#include <set>
 #include <utility>
 
 #include "core/auth/grants.h"
@@ -20,28 +19,19 @@ std::string_view FirstSegmentOf(std::string_view path) {
   return path.substr(0, path.find('/'));
 }
 
-bool IsOwnSegment(std::string_view segment) {
-  static const auto& own = *new std::set<std::string_view>([] {
-    std::set<std::string_view> segments;
-    for (const Path& path : Paths()) segments.insert(FirstSegmentOf(path.pattern));
-    return segments;
-  }());
-  return own.contains(segment);
-}
-
 bool IsAmong(std::string_view segment, std::initializer_list<std::string_view> segments) {
   return std::ranges::find(segments, segment) != segments.end();
 }
 
 }  // namespace
 
-std::optional<DatasetInPath> FindDatasetInPath(const http::Request& request) {
+std::optional<DatasetInPath> FindDatasetInPath(const http::Request& request, const ApiTable& api) {
   std::string_view path = request.path;
   const bool is_repository = path.starts_with(kRepositoryPaths);
   if (is_repository) path.remove_prefix(kRepositoryPaths.size() - 1);
   const std::string_view name = FirstSegmentOf(path);
   const bool is_first = name == rdf::kFirstDataset;
-  if ((!is_first && !is_repository && IsOwnSegment(name)) || !auth::CheckDatasetName(name).ok())
+  if ((!is_first && !is_repository && api.IsOwnSegment(name)) || !auth::CheckDatasetName(name).ok())
     return std::nullopt;
   const std::string_view rest = path.substr(1 + name.size());
   if (is_repository) {
@@ -54,7 +44,7 @@ std::optional<DatasetInPath> FindDatasetInPath(const http::Request& request) {
     if (is_first) return std::nullopt;
     return DatasetInPath{std::string(name), StrCat("/", rdf::kFirstDataset, rest)};
   }
-  const Path* const own = FindPath(rest).path;
+  const Path* const own = api.Find(rest).path;
   if (own == nullptr ||
       (!IsOfOneDataset(*own) && DatasetScopeOf(*own, request.method) != DatasetScope::kAllOrOne) ||
       IsAmong(FirstSegmentOf(rest), {rdf::kFirstDataset, "repositories"}))
@@ -120,8 +110,8 @@ std::string PathInDataset(const http::Request& request) {
   return StrCat(kRepositoryPaths, request.by->dataset, rest);
 }
 
-Status CheckNameIsFree(std::string_view name) {
-  if (name == rdf::kFirstDataset || name.empty() || !IsOwnSegment(name)) return OkStatus();
+Status CheckNameIsFree(std::string_view name, const ApiTable& api) {
+  if (name == rdf::kFirstDataset || name.empty() || !api.IsOwnSegment(name)) return OkStatus();
   return InvalidArgument("nothing was done: /", name,
                          " is one of the node's own paths; choose another name for the dataset");
 }

@@ -25,7 +25,8 @@ struct DatasetInPath {
 };
 
 // Returns nullopt for the node's own paths, and for one that no dataset could have.
-std::optional<DatasetInPath> FindDatasetInPath(const http::Request& request);
+std::optional<DatasetInPath> FindDatasetInPath(const http::Request& request,
+                                               const ApiTable& api = ProductApi());
 
 // Replaces the path, and names the dataset in the header. Returns InvalidArgument if the header
 // names another one.
@@ -42,7 +43,7 @@ Status NormalizeDatasetHeader(const Path& path, http::Request* request);
 std::string PathInDataset(const http::Request& request);
 
 // Returns InvalidArgument if a dataset with that name would hide one of the node's paths.
-Status CheckNameIsFree(std::string_view name);
+Status CheckNameIsFree(std::string_view name, const ApiTable& api = ProductApi());
 
 }  // namespace quadraft::node
 

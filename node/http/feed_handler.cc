@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "node/api/responses.h"
 #include "node/base/errors.h"
 #include "node/feed/feeds.h"
 #include "node/feed/named_feeds.h"
-#include "node/http/responses.h"
 #include "sparql/protocol/form.h"
 
 namespace quadraft::node {

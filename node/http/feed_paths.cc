@@ -1,64 +1,37 @@
 // The paths of the change feed, and their description.
+#include "node/http/api_parts.h"
 #include "node/http/feed_handler.h"
-#include "node/http/path_rows.h"
 
 namespace quadraft::node {
 namespace {
 
 // The handler checks the owner of a named feed, and that a user who acknowledges may read data.
+// clang-format off
 constexpr Path kFeedPaths[] = {
-    InOneDataset(
-        {"/changes",
-         "GET",
-         auth::kReadData,
-         auth::kReadData,
-         Call<&FeedHandler::ChangesPage>,
+    Path("/changes", auth::kReadData,
          "Returns the committed changes after a cursor, as a page of RDF Patch or as server-sent "
          "events.",
-         kPlain,
-         {openapi::OnGet()
+         {OnGet()
               .With("since.feed initial.feed feed.feed @feed-filter wait.feed limit.feed "
-                    "Last-Event-ID")
-              .Returns("FeedChanges 400 404 406 412 FeedReset")
-              .See("feeds.md")}}),
-    InOneDataset({"/feeds",
-                  "GET",
-                  auth::kSee,
-                  auth::kSee,
-                  Call<&FeedHandler::FeedsPage>,
-                  "Lists the caller's named feeds with their lag. Operators see all feeds.",
-                  kPlain,
-                  {openapi::OnGet().Returns("NamedFeeds 400 412").See("feeds.md")}}),
-    InOneDataset({"/feeds/NAME",
-                  "GET, PUT, DELETE",
-                  auth::kSee,
-                  auth::kReadData,
-                  Call<&FeedHandler::FeedsPage>,
-                  "Describes, creates or drops a named feed, whose cursor the cluster keeps.",
-                  kPlain,
-                  {openapi::OnGet("Describes a named feed.")
-                       .Returns("NamedFeed 400 404 412")
-                       .See("feeds.md"),
-                   openapi::OnPut("Creates a named feed that belongs to the caller.")
-                       .With("since.feed @feed-filter")
-                       .Returns("NamedFeed NamedFeedCreated 400 409 FeedReset 412 422 504")
-                       .See("feeds.md"),
-                   openapi::OnDelete("Drops a named feed, and ends its hold.")
-                       .Returns("Done 400 404 409 412 504")
-                       .See("feeds.md")}}),
-    InOneDataset(
-        {"/feeds/NAME/ack",
-         "POST",
-         auth::kSee,
-         auth::kSee,
-         Call<&FeedHandler::FeedsPage>,
+                    "Last-Event-ID").Returns("FeedChanges 400 404 406 412 FeedReset")})
+        .StreamedBy<&FeedHandler::ChangesPage>(),
+    Path("/feeds", auth::kSee,
+         "Lists the caller's named feeds with their lag. Operators see all feeds.",
+         {OnGet().Returns("NamedFeeds 400 412")}).StreamedBy<&FeedHandler::FeedsPage>(),
+    Path("/feeds/NAME", auth::kSee, auth::kReadData,
+         "Describes, creates or drops a named feed, whose cursor the cluster keeps.",
+         {OnGet("Describes a named feed.").Returns("NamedFeed 400 404 412"),
+          OnPut("Creates a named feed that belongs to the caller.").With("since.feed @feed-filter")
+              .Returns("NamedFeed NamedFeedCreated 400 409 FeedReset 412 422 504")
+              .Audited(kAuditShowsNoQuads),
+          OnDelete("Drops a named feed, and ends its hold.").Returns("Done 400 404 409 412 504")
+              .Audited(kAuditShowsNoQuads)}).StreamedBy<&FeedHandler::FeedsPage>(),
+    Path("/feeds/NAME/ack", auth::kSee,
          "Stores the cursor up to which the consumer of a named feed has processed the changes.",
-         kPlain,
-         {openapi::OnPost()
-              .With("cursor.feed")
-              .Returns("Done 400 404 409 FeedReset 412 504")
-              .See("feeds.md")}}),
+         {OnPost().With("cursor.feed").Returns("Done 400 404 409 FeedReset 412 504")})
+        .StreamedBy<&FeedHandler::FeedsPage>(),
 };
+// clang-format on
 
 constexpr openapi::Group kFeedGroups[] = {
     {"@feed-filter", "subj.feed pred.feed obj.feed graph.feed"},
@@ -123,7 +96,9 @@ ApiPart FeedApi() {
           .headers = kFeedHeaders,
           .schemas = kFeedSchemas,
           .groups = kFeedGroups,
-          .placeholders = kFeedPlaceholders};
+          .placeholders = kFeedPlaceholders,
+          .scope = DatasetScope::kOne,
+          .manual = "feeds.md"};
 }
 
 }  // namespace quadraft::node

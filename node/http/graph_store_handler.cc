@@ -6,11 +6,11 @@
 
 #include "absl/strings/cord.h"
 #include "core/txn/client_write_set.h"
+#include "node/api/responses.h"
 #include "node/auth/graph_use.h"
 #include "node/base/errors.h"
 #include "node/http/cors.h"
 #include "node/http/dataset_routing.h"
-#include "node/http/responses.h"
 #include "node/query/transaction_scope.h"
 #include "node/shard/content_tag.h"
 #include "node/shard/session_http.h"

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "core/rdf/patch.h"
+#include "node/api/responses.h"
 #include "node/base/errors.h"
 #include "node/history/diffs.h"
 #include "node/history/patch_writes.h"
-#include "node/http/responses.h"
 #include "node/http/update_handler.h"
 #include "node/shard/session_http.h"
 #include "sparql/own_limit.h"

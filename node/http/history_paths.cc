@@ -1,20 +1,19 @@
 // The paths of reads of the past, and their description.
 #include <utility>
 
+#include "node/http/api_parts.h"
 #include "node/http/history_handler.h"
-#include "node/http/path_rows.h"
 
 namespace quadraft::node {
 namespace {
 
 // clang-format off
 constexpr Path kHistoryPaths[] = {
-    InOneDataset({"/diff", "GET", auth::kReadData, auth::kReadData, Call<&HistoryHandler::Diff>,
-     "Returns the net difference between two moments, as RDF Patch.", kPlain,
-     {openapi::OnGet()
-          .With("from.diff to.diff graph.diff default.diff subj.diff pred.diff obj.diff timeout "
-                "Accept-Encoding")
-          .Returns("Diff 400 410 412 422 504").See("history.md")}}),
+    Path("/diff", auth::kReadData, "Returns the net difference between two moments, as RDF Patch.",
+         {OnGet()
+              .With("from.diff to.diff graph.diff default.diff subj.diff pred.diff obj.diff "
+                    "timeout Accept-Encoding").Returns("Diff 400 410 412 422 504")})
+        .StreamedBy<&HistoryHandler::Diff>(),
 };
 // clang-format on
 
@@ -57,8 +56,8 @@ constexpr openapi::Schema kHistorySchemas[] = {
 
 }  // namespace
 
-void PatchStore(Handlers& handlers, http::Request request, http::ResponseWriter writer) {
-  handlers.Get<HistoryHandler>().Patch(std::move(request), std::move(writer));
+void PatchStore(ServiceSet& services, http::Request request, http::ResponseWriter writer) {
+  services.Get<HistoryHandler>().Patch(std::move(request), std::move(writer));
 }
 
 ApiPart HistoryApi() {
@@ -66,7 +65,9 @@ ApiPart HistoryApi() {
           .parameters = kHistoryParameters,
           .responses = kHistoryResponses,
           .headers = kHistoryHeaders,
-          .schemas = kHistorySchemas};
+          .schemas = kHistorySchemas,
+          .scope = DatasetScope::kOne,
+          .manual = "history.md"};
 }
 
 }  // namespace quadraft::node

@@ -5,9 +5,9 @@
 
 #include "absl/strings/numbers.h"
 #include "net/http/percent.h"
+#include "node/api/responses.h"
 #include "node/base/errors.h"
 #include "node/http/parameters.h"
-#include "node/http/responses.h"
 #include "node/indexes/indexes.h"
 
 namespace quadraft::node {

@@ -1,48 +1,28 @@
 // The paths of search indexes, and their description.
+#include "node/http/api_parts.h"
 #include "node/http/index_handler.h"
-#include "node/http/path_rows.h"
 
 namespace quadraft::node {
 namespace {
 
+// clang-format off
 constexpr Path kIndexPaths[] = {
-    InOneDataset(
-        {"/indexes",
-         "GET",
-         auth::kSee,
-         auth::kSee,
-         Call<&IndexHandler::IndexesPage>,
+    Path("/indexes", auth::kSee,
          "Lists the text, spatial and vector indexes for a caller who may query or operate.",
-         kPlain,
-         {openapi::OnGet().With("figures.index").Returns("Indexes 400 403").See("indexes.md")},
-         false,
-         {auth::kReadData | auth::kOperate, "read or operate"}}),
-    InOneDataset({"/indexes/NAME",
-                  "PUT, DELETE",
-                  auth::kAdmin,
-                  auth::kAdmin,
-                  Call<&IndexHandler::IndexesPage>,
-                  "Creates or drops an index.",
-                  kPlain,
-                  {openapi::OnPut("Creates an index, which the nodes then build in the background.")
-                       .With("dry-run.change timeout.index")
-                       .Takes("NewIndex")
-                       .Returns("IndexExists IndexCreated 400 422 @commit")
-                       .See("indexes.md"),
-                   openapi::OnDelete("Drops an index.")
-                       .With("dry-run.change")
-                       .Returns("IndexDropped 400 404 @commit")
-                       .See("indexes.md")}}),
-    InOneDataset(
-        {"/indexes/NAME/verify",
-         "POST",
-         auth::kOperate,
-         auth::kOperate,
-         Call<&IndexHandler::IndexesPage>,
+         {OnGet().With("figures.index").Returns("Indexes 400 403")})
+        .AlsoNeeds({auth::kReadData | auth::kOperate, "read or operate"})
+        .StreamedBy<&IndexHandler::IndexesPage>(),
+    Path("/indexes/NAME", auth::kAdmin, "Creates or drops an index.",
+         {OnPut("Creates an index, which the nodes then build in the background.")
+              .With("dry-run.change timeout.index").Takes("NewIndex")
+              .Returns("IndexExists IndexCreated 400 422 @commit"),
+          OnDelete("Drops an index.").With("dry-run.change")
+              .Returns("IndexDropped 400 404 @commit")}).StreamedBy<&IndexHandler::IndexesPage>(),
+    Path("/indexes/NAME/verify", auth::kOperate,
          "Makes every node compare its part of an index with its data, and waits for the result.",
-         kPlain,
-         {openapi::OnPost().Returns("IndexVerified 400 404").See("indexes.md")}}),
+         {OnPost().Returns("IndexVerified 400 404")}).StreamedBy<&IndexHandler::IndexesPage>(),
 };
+// clang-format on
 
 constexpr openapi::Parameter kIndexParameters[] = {
     {"figures.index", "query", "boolean",
@@ -107,7 +87,9 @@ ApiPart IndexApi() {
           .bodies = kIndexBodies,
           .responses = kIndexResponses,
           .schemas = kIndexSchemas,
-          .placeholders = kIndexPlaceholders};
+          .placeholders = kIndexPlaceholders,
+          .scope = DatasetScope::kOne,
+          .manual = "indexes.md"};
 }
 
 }  // namespace quadraft::node

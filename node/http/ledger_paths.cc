@@ -1,55 +1,55 @@
 // The paths of ledgers and of cosigning, and their description.
+#include "node/http/api_parts.h"
 #include "node/http/ledger_handler.h"
-#include "node/http/path_rows.h"
 
 namespace quadraft::node {
 namespace {
 
-constexpr auto kServeLedgers = Call<&LedgerHandler::LedgersPage>;
-
-// The formatter would put each field of a row on a line of its own.
 // clang-format off
 constexpr Path kLedgerPaths[] = {
-    OnlyInDs({"/ledgers", "GET", auth::kSee, auth::kSee, kServeLedgers, "Lists the ledgers.", kPlain,
-     {openapi::OnGet().Returns("Ledgers 400 412").See("ledger.md")}}),
-    OnlyInDs({"/ledgers/NAME", "GET, PUT, DELETE", auth::kSee, auth::kAdmin, kServeLedgers,
-     "Describes, creates or drops a ledger.", kPlain,
-     {openapi::OnGet("Describes a ledger, with its public key.")
-          .Returns("Ledger 400 404 412").See("ledger.md"),
-      openapi::OnPut("Creates a ledger, whose first leaf has the present quads of its graphs.")
-          .Takes("LedgerScope").Returns("Ledger LedgerCreated 400 @commit").See("ledger.md"),
-      openapi::OnDelete("Drops a ledger with its key, its trees and its salts.")
-          .Returns("Done LedgerDropping 400 404 @commit").See("ledger.md")}}),
-    OnlyInDs({"/ledgers/NAME/checkpoint", "GET", auth::kSee, auth::kSee, kServeLedgers,
-     "Returns a signed checkpoint of a ledger.", kPlain,
-     {openapi::OnGet().With("@checkpoint").Returns("Text 400 404 412").See("ledger.md")}}),
-    OnlyInDs({"/ledgers/NAME/extension", "GET", auth::kSee, auth::kSee, kServeLedgers,
-     "Returns a checkpoint with the proof that it extends an older one.", kPlain,
-     {openapi::OnGet().With("old.ledger @checkpoint").Returns("Text 400 404 412").See("ledger.md")}}),
-    OnlyInDs({"/ledgers/NAME/leaves", "GET", auth::kReadData, auth::kReadData, kServeLedgers,
-     "Returns up to 1,000 leaves, one on each line, to a caller who may read all graphs.", kPlain,
-     {openapi::OnGet().With("from.ledger origin.ledger").Returns("Text 400 404 412")
-          .See("ledger.md")}}),
-    OnlyInDs({"/ledgers/NAME/proof", "GET, POST", auth::kReadData, auth::kReadData, kServeLedgers,
-     "Returns a proof that can be verified offline.", kPlain,
-     {openapi::OnGet("Proves a leaf to a caller who may read all graphs.")
-          .With("leaf.ledger @checkpoint").Returns("Text 400 404 412").See("ledger.md"),
-      openapi::OnPost("Proves that a quad came or went, to a caller who may read its graph.")
-          .With("at.ledger @checkpoint").Takes("ProvedQuad").Returns("Text 400 404 410 412")
-          .See("ledger.md")}}),
-    OnlyInDs({"/ledgers/NAME/cosigned", "POST", auth::kOperate, auth::kOperate, kServeLedgers,
-     "Keeps a checkpoint that a peer has cosigned, for later proofs.", kPlain,
-     {openapi::OnPost().Takes("CosignedNote").Returns("Done 400 404 422 @commit").See("ledger.md")}}),
-    {"/cosigner", "GET", auth::kOperate, auth::kOperate, kServeLedgers,
-     "Returns the public key with which this cluster cosigns, and what it has last signed.", kPlain,
-     {openapi::OnGet().Returns("Cosigner 400 412").See("ledger.md")}},
-    {"/cosigner/origins", "POST", auth::kAdmin, auth::kAdmin, kServeLedgers,
-     "Introduces an origin of another cluster's ledger, which this cluster then cosigns.", kPlain,
-     {openapi::OnPost().Takes("IntroducedOrigin").Returns("Done 400 @commit").See("ledger.md")}},
-    {"/cosigner/checkpoints", "POST", auth::kOperate, auth::kOperate, kServeLedgers,
-     "Cosigns a checkpoint that extends the last one that this cluster has signed.", kPlain,
-     {openapi::OnPost().Takes("LedgerExtension").Returns("Text 400 404 422 @commit")
-          .See("ledger.md")}},
+    Path("/ledgers", auth::kSee, "Lists the ledgers.", {OnGet().Returns("Ledgers 400 412")})
+        .In(DatasetScope::kFirst).StreamedBy<&LedgerHandler::LedgersPage>(),
+    Path("/ledgers/NAME", auth::kSee, auth::kAdmin, "Describes, creates or drops a ledger.",
+         {OnGet("Describes a ledger, with its public key.").Returns("Ledger 400 404 412"),
+          OnPut("Creates a ledger, whose first leaf has the present quads of its graphs.")
+              .Takes("LedgerScope").Returns("Ledger LedgerCreated 400 @commit"),
+          OnDelete("Drops a ledger with its key, its trees and its salts.")
+              .Returns("Done LedgerDropping 400 404 @commit")})
+        .In(DatasetScope::kFirst).StreamedBy<&LedgerHandler::LedgersPage>(),
+    Path("/ledgers/NAME/checkpoint", auth::kSee, "Returns a signed checkpoint of a ledger.",
+         {OnGet().With("@checkpoint").Returns("Text 400 404 412")})
+        .In(DatasetScope::kFirst).StreamedBy<&LedgerHandler::LedgersPage>(),
+    Path("/ledgers/NAME/extension", auth::kSee,
+         "Returns a checkpoint with the proof that it extends an older one.",
+         {OnGet().With("old.ledger @checkpoint").Returns("Text 400 404 412")})
+        .In(DatasetScope::kFirst).StreamedBy<&LedgerHandler::LedgersPage>(),
+    Path("/ledgers/NAME/leaves", auth::kReadData,
+         "Returns up to 1,000 leaves, one on each line, to a caller who may read all graphs.",
+         {OnGet().With("from.ledger origin.ledger").Returns("Text 400 404 412")})
+        .In(DatasetScope::kFirst).StreamedBy<&LedgerHandler::LedgersPage>(),
+    Path("/ledgers/NAME/proof", auth::kReadData, "Returns a proof that can be verified offline.",
+         {OnGet("Proves a leaf to a caller who may read all graphs.")
+              .With("leaf.ledger @checkpoint").Returns("Text 400 404 412")
+              .Audited(kAuditWithoutRequest),
+          OnPost("Proves that a quad came or went, to a caller who may read its graph.")
+              .With("at.ledger @checkpoint").Takes("ProvedQuad").Returns("Text 400 404 410 412")
+              .Audited(kAuditWithoutRequest)})
+        .In(DatasetScope::kFirst).StreamedBy<&LedgerHandler::LedgersPage>(),
+    Path("/ledgers/NAME/cosigned", auth::kOperate,
+         "Keeps a checkpoint that a peer has cosigned, for later proofs.",
+         {OnPost().Takes("CosignedNote").Returns("Done 400 404 422 @commit")})
+        .In(DatasetScope::kFirst).StreamedBy<&LedgerHandler::LedgersPage>(),
+    Path("/cosigner", auth::kOperate,
+         "Returns the public key with which this cluster cosigns, and what it has last signed.",
+         {OnGet().Returns("Cosigner 400 412")}).StreamedBy<&LedgerHandler::LedgersPage>(),
+    Path("/cosigner/origins", auth::kAdmin,
+         "Introduces an origin of another cluster's ledger, which this cluster then cosigns.",
+         {OnPost().Takes("IntroducedOrigin").Returns("Done 400 @commit")})
+        .StreamedBy<&LedgerHandler::LedgersPage>(),
+    Path("/cosigner/checkpoints", auth::kOperate,
+         "Cosigns a checkpoint that extends the last one that this cluster has signed.",
+         {OnPost().Takes("LedgerExtension").Returns("Text 400 404 422 @commit")})
+        .StreamedBy<&LedgerHandler::LedgersPage>(),
 };
 // clang-format on
 
@@ -119,7 +119,8 @@ ApiPart LedgerApi() {
           .responses = kLedgerResponses,
           .schemas = kLedgerSchemas,
           .groups = kLedgerGroups,
-          .placeholders = kLedgerPlaceholders};
+          .placeholders = kLedgerPlaceholders,
+          .manual = "ledger.md"};
 }
 
 }  // namespace quadraft::node

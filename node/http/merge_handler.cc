@@ -8,9 +8,9 @@
 #include "core/audit/graph_set.h"
 #include "core/rdf/patch.h"
 #include "net/http/percent.h"
+#include "node/api/responses.h"
 #include "node/base/errors.h"
 #include "node/http/parameters.h"
-#include "node/http/responses.h"
 #include "node/merge/commands.h"
 #include "node/merge/merges.h"
 

@@ -1,42 +1,51 @@
 // The paths of mergeable graphs, and their description.
+#include "node/http/api_parts.h"
 #include "node/http/merge_handler.h"
-#include "node/http/path_rows.h"
 
 namespace quadraft::node {
 namespace {
 
-constexpr auto kMergesPage = Call<&MergeHandler::MergesPage>;
-
-// The formatter would put each field of a row on a line of its own.
 // clang-format off
 constexpr Path kMergePaths[] = {
-    OnlyInDs({"/merges", "GET", auth::kSee, auth::kSee, kMergesPage,
-     "Lists the mergeable graphs that the caller may read, with each peer's lag. An operator sees all.", kPlain,
-     {openapi::OnGet().With("graph.merge digest.merge").Returns("MergeableGraphs 400 403 404").See("merging.md")}}),
-    OnlyInDs({"/merges/create", "POST", auth::kAdmin, auth::kAdmin, kMergesPage,
-     "Creates a mergeable graph with its policies.", kPlain,
-     {openapi::OnPost().Takes("NewMergeableGraph").Returns("MergeableGraph MergeableGraphCreated 400 @commit").See("merging.md")}}),
-    OnlyInDs({"/merges/join", "POST", auth::kAdmin, auth::kAdmin, kMergesPage,
-     "Adds or changes a peer of a mergeable graph, and creates the graph with the peer's policies if it is missing.", kPlain,
-     {openapi::OnPost().Takes("MergePeer").Returns("MergeableGraph 400 502 @commit").See("merging.md")}}),
-    OnlyInDs({"/merges/sync", "POST", auth::kOperate, auth::kOperate, kMergesPage,
-     "Pulls from the peers and pushes to them, and waits for the result.", kPlain,
-     {openapi::OnPost().Takes("MergeChoice").Returns("MergeRounds 400 404 409 412").See("merging.md")}}),
-    OnlyInDs({"/merges/leave", "POST", auth::kAdmin, auth::kAdmin, kMergesPage,
-     "Removes this site's copy of a mergeable graph, or forgets one peer. It deletes nothing at other sites.", kPlain,
-     {openapi::OnPost().Takes("MergeLeave").Returns("MergeLeft 400 404 @commit").See("merging.md")}}),
-    OnlyInDs({"/merges/differences", "POST", auth::kAdmin, auth::kAdmin, kMergesPage,
-     "Returns the patch that turns a peer's copy of a mergeable graph into this site's.", kPlain,
-     {openapi::OnPost().Takes("MergeChoice").Returns("MergeDifferences 400 404 409 412 422 502").See("merging.md")}}),
-    OnlyInDs({"/merges/rejoin", "POST", auth::kAdmin, auth::kAdmin, kMergesPage,
-     "Replaces this site's copy of a mergeable graph by a peer's, under a new name of the site.", kPlain,
-     {openapi::OnPost().Takes("MergeRejoin").Returns("MergeRounds 400 404 502 @commit").See("merging.md")}}),
-    OnlyInDs({"/merges/conflicts", "GET", auth::kReadData, auth::kReadData, kMergesPage,
-     "Lists the values of a mergeable graph that are in conflict.", kPlain,
-     {openapi::OnGet().With("graph.merge limit.merge").Returns("MergeConflicts 400 404 412").See("merging.md")}}),
-    OnlyInDs({"/merges/round", "POST", auth::kReadData, auth::kReadData, kMergesPage,
-     "Takes one step of a round for another site. A push also needs the right to manage the graph.", kPlain,
-     {openapi::OnPost().Takes("MergeStep").Returns("MergeStepAnswer 400 404 410 413 415 422 @commit").See("merging.md")}}),
+    Path("/merges", auth::kSee,
+         "Lists the mergeable graphs that the caller may read, with each peer's lag. An operator "
+         "sees all.",
+         {OnGet().With("graph.merge digest.merge").Returns("MergeableGraphs 400 403 404")})
+        .StreamedBy<&MergeHandler::MergesPage>(),
+    Path("/merges/create", auth::kAdmin, "Creates a mergeable graph with its policies.",
+         {OnPost().Takes("NewMergeableGraph")
+              .Returns("MergeableGraph MergeableGraphCreated 400 @commit")})
+        .StreamedBy<&MergeHandler::MergesPage>(),
+    Path("/merges/join", auth::kAdmin,
+         "Adds or changes a peer of a mergeable graph, and creates the graph with the peer's "
+         "policies if it is missing.",
+         {OnPost().Takes("MergePeer").Returns("MergeableGraph 400 502 @commit")})
+        .StreamedBy<&MergeHandler::MergesPage>(),
+    Path("/merges/sync", auth::kOperate,
+         "Pulls from the peers and pushes to them, and waits for the result.",
+         {OnPost().Takes("MergeChoice").Returns("MergeRounds 400 404 409 412")})
+        .StreamedBy<&MergeHandler::MergesPage>(),
+    Path("/merges/leave", auth::kAdmin,
+         "Removes this site's copy of a mergeable graph, or forgets one peer. It deletes nothing "
+         "at other sites.", {OnPost().Takes("MergeLeave").Returns("MergeLeft 400 404 @commit")})
+        .StreamedBy<&MergeHandler::MergesPage>(),
+    Path("/merges/differences", auth::kAdmin,
+         "Returns the patch that turns a peer's copy of a mergeable graph into this site's.",
+         {OnPost().Takes("MergeChoice").Returns("MergeDifferences 400 404 409 412 422 502")})
+        .StreamedBy<&MergeHandler::MergesPage>(),
+    Path("/merges/rejoin", auth::kAdmin,
+         "Replaces this site's copy of a mergeable graph by a peer's, under a new name of the "
+         "site.", {OnPost().Takes("MergeRejoin").Returns("MergeRounds 400 404 502 @commit")})
+        .StreamedBy<&MergeHandler::MergesPage>(),
+    Path("/merges/conflicts", auth::kReadData,
+         "Lists the values of a mergeable graph that are in conflict.",
+         {OnGet().With("graph.merge limit.merge").Returns("MergeConflicts 400 404 412")})
+        .StreamedBy<&MergeHandler::MergesPage>(),
+    Path("/merges/round", auth::kReadData,
+         "Takes one step of a round for another site. A push also needs the right to manage the "
+         "graph.",
+         {OnPost().Takes("MergeStep").Returns("MergeStepAnswer 400 404 410 413 415 422 @commit")})
+        .StreamedBy<&MergeHandler::MergesPage>(),
 };
 // clang-format on
 
@@ -134,7 +143,9 @@ ApiPart MergeApi() {
           .parameters = kMergeParameters,
           .bodies = kMergeBodies,
           .responses = kMergeResponses,
-          .schemas = kMergeSchemas};
+          .schemas = kMergeSchemas,
+          .scope = DatasetScope::kFirst,
+          .manual = "merging.md"};
 }
 
 }  // namespace quadraft::node

@@ -7,10 +7,10 @@
 
 #include "absl/strings/numbers.h"
 #include "core/base/build_info.h"
+#include "node/api/responses.h"
 #include "node/base/errors.h"
 #include "node/base/json.h"
 #include "node/cluster/upgrade.h"
-#include "node/http/responses.h"
 #include "node/monitor/gauges.h"
 #include "sparql/protocol/form.h"
 

@@ -25,27 +25,9 @@ std::vector<std::string_view> SplitAt(char separator, std::string_view text) {
   return parts;
 }
 
-template <typename Piece>
-const Piece* FindPiece(std::span<const Piece> pieces, std::string_view name) {
-  for (const Piece& piece : pieces) {
-    if (piece.name == name) return &piece;
-  }
-  return nullptr;
-}
-
-void ExpandInto(std::string_view list, std::vector<std::string_view>* names) {
-  for (const std::string_view name : SplitAt(' ', list)) {
-    if (const Group* group = FindPiece(Groups(), name)) {
-      ExpandInto(group->members, names);
-    } else if (std::find(names->begin(), names->end(), name) == names->end()) {
-      names->push_back(name);
-    }
-  }
-}
-
-std::vector<TypedName> TypedNames(std::string_view list, char separator) {
+std::vector<TypedName> TypedNames(std::string_view list, char separator, const ApiTable& api) {
   std::vector<TypedName> names;
-  for (const std::string_view item : Expand(list)) {
+  for (const std::string_view item : api.Expand({list})) {
     const size_t end = std::min(item.rfind(separator), item.size());
     TypedName typed{item.substr(0, end), item.substr(std::min(end + 1, item.size()))};
     typed.optional = typed.name.ends_with('?');
@@ -80,34 +62,34 @@ Json TypeJson(std::string_view type) {
   return schema;
 }
 
-Json SchemaJson(const Schema& schema) {
+Json SchemaJson(const Schema& schema, const ApiTable& api) {
   Json out = {{"type", "object"}, {"description", schema.description}};
-  for (const TypedName& member : MembersOf(schema))
+  for (const TypedName& member : MembersOf(schema, api))
     out["properties"][std::string(member.name)] = TypeJson(member.type);
-  for (const TypedName& member : MembersOf(schema)) {
+  for (const TypedName& member : MembersOf(schema, api)) {
     if (!member.optional) out["required"].push_back(member.name);
   }
   return out;
 }
 
-Json ContentJson(std::string_view content) {
+Json ContentJson(std::string_view content, const ApiTable& api) {
   Json out = Json::object();
-  for (const TypedName& media : MediaTypesOf(content)) {
+  for (const TypedName& media : MediaTypesOf(content, api)) {
     Json& entry = out[std::string(media.name)] = Json::object();
     if (!media.type.empty()) entry["schema"] = TypeJson(media.type);
   }
   return out;
 }
 
-Json ResponseJson(const Response& response) {
+Json ResponseJson(const Response& response, const ApiTable& api) {
   Json out = {{"description", response.description}};
-  for (const std::string_view name : Expand(response.headers))
+  for (const std::string_view name : api.Expand({response.headers}))
     out["headers"][std::string(name)] = Reference("headers", name);
-  if (!response.content.empty()) out["content"] = ContentJson(response.content);
+  if (!response.content.empty()) out["content"] = ContentJson(response.content, api);
   return out;
 }
 
-Json ComponentsJson() {
+Json ComponentsJson(const ApiTable& api) {
   Json out;
   out["securitySchemes"]["basic"] = {{"type", "http"}, {"scheme", "basic"}};
   out["securitySchemes"]["bearer"] = {{"type", "http"}, {"scheme", "bearer"}};
@@ -118,26 +100,26 @@ Json ComponentsJson() {
       {"in", "cookie"},
       {"name", "quadraft-session"},
       {"description", "`POST /login` sets it. Over HTTPS its name has the prefix `__Host-`."}};
-  for (const Parameter& parameter : Parameters()) {
+  for (const Parameter& parameter : api.parameters) {
     out["parameters"][std::string(parameter.key)] = {{"name", parameter.name()},
                                                      {"in", parameter.in},
                                                      {"description", parameter.description},
                                                      {"required", parameter.required},
                                                      {"schema", TypeJson(parameter.type)}};
   }
-  for (const RequestBody& body : RequestBodies()) {
+  for (const RequestBody& body : api.bodies) {
     out["requestBodies"][std::string(body.name)] = {{"description", body.description},
                                                     {"required", true},
-                                                    {"content", ContentJson(body.content)}};
+                                                    {"content", ContentJson(body.content, api)}};
   }
-  for (const Response& response : Responses())
-    out["responses"][std::string(response.name)] = ResponseJson(response);
-  for (const ResponseHeader& header : ResponseHeaders()) {
+  for (const Response& response : api.responses)
+    out["responses"][std::string(response.name)] = ResponseJson(response, api);
+  for (const ResponseHeader& header : api.headers) {
     out["headers"][std::string(header.name)] = {{"description", header.description},
                                                 {"schema", TypeJson(header.type)}};
   }
-  for (const Schema& schema : Schemas())
-    out["schemas"][std::string(schema.name)] = SchemaJson(schema);
+  for (const Schema& schema : api.schemas)
+    out["schemas"][std::string(schema.name)] = SchemaJson(schema, api);
   return out;
 }
 
@@ -152,7 +134,7 @@ std::string OperationId(const Path& path, const Operation& operation) {
   return path.pattern.ends_with('/') ? id + "Root" : id;
 }
 
-Json OperationJson(const Path& path, const Operation& operation) {
+Json OperationJson(const Path& path, const Operation& operation, const ApiTable& api) {
   const auth::Right right = RightFor(path, operation.method);
   std::string description = right == auth::kOpen
                                 ? std::string("It needs no login.")
@@ -167,19 +149,19 @@ Json OperationJson(const Path& path, const Operation& operation) {
               {"x-right", auth::NameOf(right)}};
   out["tags"].push_back(segments.empty() ? "console" : segments.front());
   if (right == auth::kOpen) out["security"] = Json::array();
-  for (const std::string_view key : ParametersOf(operation))
+  for (const std::string_view key : ParametersOf(operation, api))
     out["parameters"].push_back(Reference("parameters", key));
   if (IsOnData(right)) out["parameters"].push_back(Reference("parameters", "Quadraft-Purpose"));
   if (DatasetScopeOf(path, operation.method) == DatasetScope::kOne)
     out["parameters"].push_back(Reference("parameters", "Quadraft-Dataset"));
   if (!operation.body.empty()) out["requestBody"] = Reference("requestBodies", operation.body);
-  for (const Response* response : ResponsesOf(path, operation))
+  for (const Response* response : ResponsesOf(path, operation, api))
     out["responses"][StrCat(response->status)] = Reference("responses", response->name);
   out["responses"]["default"] = Reference("responses", "500");
   return out;
 }
 
-Json PathJson(const Path& path) {
+Json PathJson(const Path& path, const ApiTable& api) {
   Json out = {{"summary", path.says}};
   const std::string text = TemplateOf(path);
   std::string_view previous;
@@ -189,26 +171,26 @@ Json PathJson(const Path& path) {
                         {"in", "path"},
                         {"required", true},
                         {"schema", TypeJson("string")}};
-      if (const Placeholder* known = FindPiece(Placeholders(), previous))
+      if (const Placeholder* known = FindPiece(api.placeholders, previous))
         parameter["description"] = known->description;
       out["parameters"].push_back(std::move(parameter));
     }
     previous = segment;
   }
   for (const Operation& operation : OperationsOf(path))
-    out[absl::AsciiStrToLower(std::string(operation.method))] = OperationJson(path, operation);
+    out[absl::AsciiStrToLower(std::string(operation.method))] = OperationJson(path, operation, api);
   return out;
 }
 
 }  // namespace
 
-std::string DocumentJson() {
+std::string DocumentJson(const ApiTable& api) {
   Json out = {{"openapi", "3.1.0"}};
   out["info"] = {{"title", "QuadRaft HTTP API"},
                  {"version", ThisBuild().version},
                  {"description", Introduction()}};
-  for (const Path& path : Paths()) out["paths"][TemplateOf(path)] = PathJson(path);
-  Json components = ComponentsJson();
+  for (const Path& path : api.paths) out["paths"][TemplateOf(path)] = PathJson(path, api);
+  Json components = ComponentsJson(api);
   // The empty requirement stands for a cluster that requires no login.
   out["security"].push_back(Json::object());
   for (const auto& scheme : components["securitySchemes"].items())
@@ -241,24 +223,18 @@ std::string TemplateOf(const Path& path) {
   return path.pattern.ends_with('/') ? text + "/" : text;
 }
 
-std::vector<std::string_view> Expand(std::string_view list) {
-  std::vector<std::string_view> names;
-  ExpandInto(list, &names);
-  return names;
+std::vector<std::string_view> Expand(std::string_view list) { return ProductApi().Expand({list}); }
+
+std::vector<std::string_view> ParametersOf(const Operation& operation, const ApiTable& api) {
+  return api.Expand({operation.more_parameters, operation.parameters});
 }
 
-std::vector<std::string_view> ParametersOf(const Operation& operation) {
-  std::vector<std::string_view> keys = Expand(operation.more_parameters);
-  ExpandInto(operation.parameters, &keys);
-  return keys;
-}
-
-std::vector<const Response*> ResponsesOf(const Path& path, const Operation& operation) {
-  std::vector<std::string_view> names = Expand(operation.responses);
-  if (RightFor(path, operation.method) != auth::kOpen) ExpandInto("@login", &names);
+std::vector<const Response*> ResponsesOf(const Path& path, const Operation& operation,
+                                         const ApiTable& api) {
+  const std::string_view login = RightFor(path, operation.method) == auth::kOpen ? "" : "@login";
   std::vector<const Response*> responses;
-  for (const std::string_view name : names) {
-    responses.push_back(FindPiece(Responses(), name));
+  for (const std::string_view name : api.Expand({operation.responses, login})) {
+    responses.push_back(FindPiece(api.responses, name));
     QR_CHECK(responses.back() != nullptr) << path.pattern << " names the unknown response " << name;
   }
   std::stable_sort(responses.begin(), responses.end(),
@@ -266,8 +242,12 @@ std::vector<const Response*> ResponsesOf(const Path& path, const Operation& oper
   return responses;
 }
 
-std::vector<TypedName> MembersOf(const Schema& schema) { return TypedNames(schema.members, ':'); }
+std::vector<TypedName> MembersOf(const Schema& schema, const ApiTable& api) {
+  return TypedNames(schema.members, ':', api);
+}
 
-std::vector<TypedName> MediaTypesOf(std::string_view content) { return TypedNames(content, '='); }
+std::vector<TypedName> MediaTypesOf(std::string_view content, const ApiTable& api) {
+  return TypedNames(content, '=', api);
+}
 
 }  // namespace quadraft::node::openapi

@@ -14,7 +14,7 @@
 namespace quadraft::node::openapi {
 
 // Returns the OpenAPI document. It is the same on every node that runs this version.
-std::string DocumentJson();
+std::string DocumentJson(const ApiTable& api = ProductApi());
 // Returns the text of docs/http.md.
 std::string ReferencePage();
 
@@ -35,10 +35,12 @@ std::string TemplateOf(const Path& path);
 // Splits a list and expands its groups. Each name appears once, where it first occurs.
 std::vector<std::string_view> Expand(std::string_view list);
 // Returns the keys of the operation's query and header parameters.
-std::vector<std::string_view> ParametersOf(const Operation& operation);
+std::vector<std::string_view> ParametersOf(const Operation& operation,
+                                           const ApiTable& api = ProductApi());
 // Returns the responses in the order of their status codes, with the errors of authorization.
 // A name that refers to no Response is a mistake in the table and fails a CHECK.
-std::vector<const Response*> ResponsesOf(const Path& path, const Operation& operation);
+std::vector<const Response*> ResponsesOf(const Path& path, const Operation& operation,
+                                         const ApiTable& api = ProductApi());
 
 // An element of Schema::members or of a list of media types.
 struct TypedName {
@@ -47,8 +49,8 @@ struct TypedName {
   std::string_view type;
   bool optional = false;
 };
-std::vector<TypedName> MembersOf(const Schema& schema);
-std::vector<TypedName> MediaTypesOf(std::string_view content);
+std::vector<TypedName> MembersOf(const Schema& schema, const ApiTable& api = ProductApi());
+std::vector<TypedName> MediaTypesOf(std::string_view content, const ApiTable& api = ProductApi());
 
 }  // namespace quadraft::node::openapi
 

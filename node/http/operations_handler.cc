@@ -8,9 +8,9 @@
 
 #include "absl/strings/str_split.h"
 #include "net/http/percent.h"
+#include "node/api/responses.h"
 #include "node/base/errors.h"
 #include "node/http/parameters.h"
-#include "node/http/responses.h"
 #include "node/operations/operations.h"
 
 namespace quadraft::node {

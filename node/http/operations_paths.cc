@@ -1,49 +1,51 @@
 // The paths with which one node shows and controls all members, and their description.
+#include "node/http/api_parts.h"
 #include "node/http/operations_handler.h"
-#include "node/http/path_rows.h"
 
 namespace quadraft::node {
 namespace {
 
-// The formatter would put each field of a row on a line of its own.
 // clang-format off
 constexpr Path kOperationsPaths[] = {
-    {"/cluster/queries", "GET", auth::kOperate, auth::kOperate, Call<&OperationsHandler::QueriesPage>,
-     "Lists the queries that are running on all nodes.", kPlain,
-     {openapi::OnGet().With("limit.cluster").Returns("ClusterQueries 400")}},
-    {"/cluster/queries/slow", "GET", auth::kOperate, auth::kOperate, Call<&OperationsHandler::QueriesPage>,
-     "Lists the slowest queries and updates of all nodes in the last hour.", kPlain,
-     {openapi::OnGet().With("limit.cluster").Returns("ClusterQueries 400").See("operations.md")}},
-    {"/cluster/history", "GET", auth::kSee, auth::kSee, Call<&OperationsHandler::HistoryPage>,
-     "Returns the rates, sums and percentiles of metrics over all nodes, for charts.", kPlain,
-     {openapi::OnGet().With("seconds names.charts node.charts by.charts")
-          .Returns("ClusterHistory 400 404").See("metrics.md")}},
-    Scoped(DatasetScope::kIgnored,
-    {"/nodes/ID/queries/QUERY", "DELETE", auth::kOperate, auth::kOperate, Call<&OperationsHandler::CancelQuery>,
-     "Cancels a query that is running on a member.", kPlain,
-     {openapi::OnDelete().Returns("Done 400 404 412 504")}}),
-    {"/nodes/ID/drain", "GET, POST, DELETE", auth::kSee, auth::kOperate, Call<&OperationsHandler::DrainPage>,
-     "Takes a member out of service, or puts it back.", kPlain,
-     {openapi::OnGet("Reports whether a member is being drained.").Returns("Drain 400 404 412 504"),
-      openapi::OnPost("Drains a member: it hands over leadership and reports that it is not ready.")
-          .With("dry-run.change").Returns("Drained 400 404 412 504"),
-      openapi::OnDelete("Puts a member back into service.").Returns("Drain 400 404 412 504")}},
-    {"/nodes/ID/log", "GET", auth::kOperate, auth::kOperate, Call<&OperationsHandler::LogPage>,
-     "Returns the last megabyte of a member's log.", kPlain,
-     {openapi::OnGet().Returns("Text 400 404 412 504")}},
-    {"/members/changes/ID", "DELETE", auth::kOperate, auth::kOperate, Call<&OperationsHandler::CancelMemberChange>,
-     "Cancels a change of a classic cluster's members that `GET /tasks` lists.", kPlain,
-     {openapi::OnDelete().With("dry-run.change").Returns("ChangeCancelled 400 404 @commit")
-          .See("operations.md")}},
-    {"/events", "GET", auth::kOperate, auth::kOperate, Call<&OperationsHandler::EventsPage>,
-     "Lists what has happened in the cluster, with the newest event first.", kPlain,
-     {openapi::OnGet().With("limit.cluster before.events").Returns("Events 400").See("operations.md")}},
-    {"/forecast", "GET", auth::kSee, auth::kSee, Call<&OperationsHandler::ForecastPage>,
-     "Says when disks, memory and processors run out, and which capacity is idle.", kPlain,
-     {openapi::OnGet().With("add.forecast").Returns("Forecast 400").See("capacity.md")}},
-    {"/doctor", "GET", auth::kOperate, auth::kOperate, Call<&OperationsHandler::DoctorPage>,
-     "Flags anomalies, and names their likely causes.", kPlain,
-     {openapi::OnGet().Returns("Diagnosis 400").See("doctor.md")}},
+    Path("/cluster/queries", auth::kOperate, "Lists the queries that are running on all nodes.",
+         {OnGet().With("limit.cluster").Returns("ClusterQueries 400")})
+        .StreamedBy<&OperationsHandler::QueriesPage>(),
+    Path("/cluster/queries/slow", auth::kOperate,
+         "Lists the slowest queries and updates of all nodes in the last hour.",
+         {OnGet().With("limit.cluster").Returns("ClusterQueries 400").See("operations.md")})
+        .StreamedBy<&OperationsHandler::QueriesPage>(),
+    Path("/cluster/history", auth::kSee,
+         "Returns the rates, sums and percentiles of metrics over all nodes, for charts.",
+         {OnGet().With("seconds names.charts node.charts by.charts")
+              .Returns("ClusterHistory 400 404").See("metrics.md")})
+        .StreamedBy<&OperationsHandler::HistoryPage>(),
+    Path("/nodes/ID/queries/QUERY", auth::kOperate, "Cancels a query that is running on a member.",
+         {OnDelete().Returns("Done 400 404 412 504")})
+        .In(DatasetScope::kIgnored).StreamedBy<&OperationsHandler::CancelQuery>(),
+    Path("/nodes/ID/drain", auth::kSee, auth::kOperate,
+         "Takes a member out of service, or puts it back.",
+         {OnGet("Reports whether a member is being drained.").Returns("Drain 400 404 412 504"),
+          OnPost("Drains a member: it hands over leadership and reports that it is not ready.")
+              .With("dry-run.change").Returns("Drained 400 404 412 504"),
+          OnDelete("Puts a member back into service.").Returns("Drain 400 404 412 504")})
+        .StreamedBy<&OperationsHandler::DrainPage>(),
+    Path("/nodes/ID/log", auth::kOperate, "Returns the last megabyte of a member's log.",
+         {OnGet().Returns("Text 400 404 412 504")}).StreamedBy<&OperationsHandler::LogPage>(),
+    Path("/members/changes/ID", auth::kOperate,
+         "Cancels a change of a classic cluster's members that `GET /tasks` lists.",
+         {OnDelete().With("dry-run.change").Returns("ChangeCancelled 400 404 @commit")
+              .See("operations.md")}).StreamedBy<&OperationsHandler::CancelMemberChange>(),
+    Path("/events", auth::kOperate,
+         "Lists what has happened in the cluster, with the newest event first.",
+         {OnGet().With("limit.cluster before.events").Returns("Events 400").See("operations.md")})
+        .StreamedBy<&OperationsHandler::EventsPage>(),
+    Path("/forecast", auth::kSee,
+         "Says when disks, memory and processors run out, and which capacity is idle.",
+         {OnGet().With("add.forecast").Returns("Forecast 400").See("capacity.md")})
+        .StreamedBy<&OperationsHandler::ForecastPage>(),
+    Path("/doctor", auth::kOperate, "Flags anomalies, and names their likely causes.",
+         {OnGet().Returns("Diagnosis 400").See("doctor.md")})
+        .StreamedBy<&OperationsHandler::DoctorPage>(),
 };
 
 constexpr openapi::Parameter kOperationsParameters[] = {

@@ -6,10 +6,10 @@
 
 #include "absl/strings/ascii.h"
 #include "net/http/percent.h"
+#include "node/api/responses.h"
 #include "node/base/errors.h"
 #include "node/http/fuseki.h"
 #include "node/http/paths.h"
-#include "node/http/responses.h"
 #include "node/query/transaction_scope.h"
 #include "node/shard/content_tag.h"
 #include "sparql/gather/id_patterns.h"

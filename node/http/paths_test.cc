@@ -25,7 +25,8 @@ TEST(PathsTest, EachIsFoundOnce) {
     EXPECT_TRUE(patterns.insert(path.pattern).second) << path.pattern;
     EXPECT_EQ(PatternOf(path.pattern), path.pattern);
     EXPECT_FALSE(path.says.empty());
-    EXPECT_NE(path.handle, nullptr);
+    for (const openapi::Operation& operation : openapi::OperationsOf(path))
+      EXPECT_TRUE(operation.function != nullptr || path.handle != nullptr);
   }
 }
 

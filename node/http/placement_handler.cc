@@ -7,9 +7,9 @@
 #include "absl/strings/ascii.h"
 #include "core/proto/placement.pb.h"
 #include "core/shard/partitioner.h"
+#include "node/api/responses.h"
 #include "node/base/errors.h"
 #include "node/http/parameters.h"
-#include "node/http/responses.h"
 #include "sparql/protocol/form.h"
 
 namespace quadraft::node {

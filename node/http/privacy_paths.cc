@@ -1,49 +1,47 @@
 // The paths of erasures and expiring graphs, and their description.
-#include "node/http/path_rows.h"
+#include "node/http/api_parts.h"
 #include "node/http/privacy_handler.h"
 
 namespace quadraft::node {
 namespace {
 
-// The formatter would put each field of a row on a line of its own.
 // clang-format off
 constexpr Path kPrivacyPaths[] = {
-    Scoped(DatasetScope::kIgnored, DatasetScope::kAllOrOne,
-    {"/erasures", "GET, POST", auth::kAdmin, auth::kAdmin, Call<&PrivacyHandler::ErasuresPage>,
-     "Erases an IRI, and reports how far erasures are.", kPlain,
-     {openapi::OnGet("Says for each erasure whether the nodes and the backup places are done.")
-          .Returns("Erasures 400 412").See("privacy.md"),
-      openapi::OnPost("Deletes the quads that name an IRI, and adds it to the erasure list. "
-                      "POST /compact?erase=true then removes their traces.")
-          .With("dataset.erasure force.erasure dry-run.erasure").Takes("ErasedIri")
-          .Returns("Erased 400 404 422 @commit").See("privacy.md")}}),
-    Scoped(DatasetScope::kIgnored, DatasetScope::kAllOrOne,
-    {"/export", "POST", auth::kAdmin, auth::kAdmin, Call<&PrivacyHandler::ExportPage>,
-     "Returns the quads that the erasure of a subject would delete.", kPlain,
-     {openapi::OnPost().With("dataset.erasure").Takes("ExportedIri")
-          .Returns("SubjectQuads 400 404 412 422").See("privacy.md")}}),
-    OnlyInDs({"/expiry", "GET, PUT, DELETE", auth::kAdmin, auth::kAdmin,
-     Call<&PrivacyHandler::ExpiryPage>,
-     "Keeps the rules by which graphs expire.", kPlain,
-     {openapi::OnGet("Lists the rules in the order in which they are due.")
-          .Returns("ExpiryRules 400 412").See("privacy.md"),
-      openapi::OnPut("Sets or replaces the rule of a graph.")
-          .With("graph.expiry after.expiry erase.expiry").Returns("ExpiryRule 400 @commit").See("privacy.md"),
-      openapi::OnDelete("Removes the rule of a graph.")
-          .With("graph.expiry").Returns("Done 400 404 @commit").See("privacy.md")}}),
-    Scoped(DatasetScope::kAll,
-    {"/backup/erasures", "GET", auth::kAdmin, auth::kAdmin, Call<&PrivacyHandler::ListPage>,
-     "Returns the erasure list, as `quadraft backup` stores it. The answer is empty if a place needs "
-     "no list, or no newer one.", kPlain,
-     {openapi::OnGet().With("known.erasure").Returns("ErasureList Done 400 412").See("privacy.md")}}),
-    Scoped(DatasetScope::kAll,
-    {"/backup/place", "PUT, DELETE", auth::kAdmin, auth::kAdmin, Call<&PrivacyHandler::PlacePage>,
-     "Keeps what the cluster knows of a backup place.", kPlain,
-     {openapi::OnPut("Records which erasures and which oldest backup a place has.")
-          .With("name.place cluster.place last.place oldest-backup oldest-time oldest-index")
-          .Returns("Done 400 @commit").See("privacy.md"),
-      openapi::OnDelete("Forgets a place that no longer exists.")
-          .With("name.place").Returns("Done 400 404 @commit").See("privacy.md")}}),
+    Path("/erasures", auth::kAdmin, "Erases an IRI, and reports how far erasures are.",
+         {OnGet("Says for each erasure whether the nodes and the backup places are done.")
+              .Returns("Erasures 400 412").Audited(kAuditWithoutRequest),
+          OnPost("Deletes the quads that name an IRI, and adds it to the erasure list. POST "
+                 "/compact?erase=true then removes their traces.")
+              .With("dataset.erasure force.erasure dry-run.erasure").Takes("ErasedIri")
+              .Returns("Erased 400 404 422 @commit").Audited(kAuditWithoutRequest)})
+        .In(DatasetScope::kIgnored, DatasetScope::kAllOrOne)
+        .StreamedBy<&PrivacyHandler::ErasuresPage>(),
+    Path("/export", auth::kAdmin, "Returns the quads that the erasure of a subject would delete.",
+         {OnPost().With("dataset.erasure").Takes("ExportedIri")
+              .Returns("SubjectQuads 400 404 412 422")
+              .Audited(kAuditWithoutRequest | kAuditShowsQuads)})
+        .In(DatasetScope::kIgnored, DatasetScope::kAllOrOne)
+        .StreamedBy<&PrivacyHandler::ExportPage>(),
+    Path("/expiry", auth::kAdmin, "Keeps the rules by which graphs expire.",
+         {OnGet("Lists the rules in the order in which they are due.")
+              .Returns("ExpiryRules 400 412"),
+          OnPut("Sets or replaces the rule of a graph.")
+              .With("graph.expiry after.expiry erase.expiry").Returns("ExpiryRule 400 @commit"),
+          OnDelete("Removes the rule of a graph.").With("graph.expiry")
+              .Returns("Done 400 404 @commit")})
+        .In(DatasetScope::kFirst).StreamedBy<&PrivacyHandler::ExpiryPage>(),
+    Path("/backup/erasures", auth::kAdmin,
+         "Returns the erasure list, as `quadraft backup` stores it. The answer is empty if a place "
+         "needs no list, or no newer one.",
+         {OnGet().With("known.erasure").Returns("ErasureList Done 400 412")})
+        .In(DatasetScope::kAll).StreamedBy<&PrivacyHandler::ListPage>(),
+    Path("/backup/place", auth::kAdmin, "Keeps what the cluster knows of a backup place.",
+         {OnPut("Records which erasures and which oldest backup a place has.")
+              .With("name.place cluster.place last.place oldest-backup oldest-time oldest-index")
+              .Returns("Done 400 @commit"),
+          OnDelete("Forgets a place that no longer exists.").With("name.place")
+              .Returns("Done 400 404 @commit")})
+        .In(DatasetScope::kAll).StreamedBy<&PrivacyHandler::PlacePage>(),
 };
 // clang-format on
 
@@ -122,7 +120,8 @@ ApiPart PrivacyApi() {
           .parameters = kPrivacyParameters,
           .bodies = kPrivacyBodies,
           .responses = kPrivacyResponses,
-          .schemas = kPrivacySchemas};
+          .schemas = kPrivacySchemas,
+          .manual = "privacy.md"};
 }
 
 }  // namespace quadraft::node

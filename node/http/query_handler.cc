@@ -3,10 +3,10 @@
 #include <charconv>
 #include <utility>
 
+#include "node/api/responses.h"
 #include "node/auth/rights_check.h"
 #include "node/base/errors.h"
 #include "node/base/traces.h"
-#include "node/http/responses.h"
 #include "node/query/query_reading.h"
 #include "node/query/transaction_scope.h"
 #include "sparql/federation/federation.h"

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
+#include "node/api/responses.h"
 #include "node/base/errors.h"
-#include "node/http/responses.h"
 #include "node/query/shapes_json.h"
 #include "node/shard/shards.h"
 #include "sparql/protocol/form.h"

@@ -9,12 +9,12 @@
 
 #include "absl/strings/numbers.h"
 #include "core/rdf/chars.h"
+#include "node/api/responses.h"
 #include "node/auth/access.h"
 #include "node/backup/restore_batches.h"
 #include "node/base/errors.h"
 #include "node/base/json.h"
 #include "node/base/service.h"
-#include "node/http/responses.h"
 #include "node/shard/write_set_shard.h"
 #include "sparql/protocol/form.h"
 

@@ -4,12 +4,13 @@
 #include <utility>
 
 #include "net/http/percent.h"
+#include "node/api/call.h"
+#include "node/api/responses.h"
 #include "node/base/errors.h"
 #include "node/base/traces.h"
 #include "node/http/cors.h"
 #include "node/http/forwarded_scheme.h"
-#include "node/http/handlers.h"
-#include "node/http/responses.h"
+#include "node/http/restore_handler.h"
 #include "node/http/transaction_handler.h"
 #include "node/http/transaction_requests.h"
 #include "sparql/protocol/preconditions.h"
@@ -60,9 +61,11 @@ Status CheckPurposeHeader(const http::Request& request) {
 
 }  // namespace
 
+Routes::Routes(Parts parts) : parts_(parts), api_(parts.dispatcher.api), restore_(parts.dispatcher.services.Get<RestoreHandler>()) {}
+
 void Routes::Handle(http::Request request, http::ResponseWriter writer) {
   TakeForwardedScheme(parts_.settings, &request);
-  std::optional<DatasetInPath> named = FindDatasetInPath(request);
+  std::optional<DatasetInPath> named = FindDatasetInPath(request, api_);
   if (!named || named->name == rdf::kFirstDataset || parts_.authorizer.has_datasets()) return HandleIn(std::move(named), std::move(request), std::move(writer));
   parts_.tasks.Spawn(HandleAfterCatchingUp(*std::move(named), std::move(request), std::move(writer)));
 }
@@ -74,7 +77,7 @@ Task<void> Routes::HandleAfterCatchingUp(DatasetInPath named, http::Request requ
   if (!is_witness) fresh = co_await parts_.authorizer.CatchUp();
   // A 404 would tell the client that its dataset is gone.
   if (!fresh.ok() && !parts_.authorizer.has_datasets()) {
-    writer.AlsoSend(CommonHeaders(request, parts_.settings.Now().cors_origins));
+    writer.AlsoSend(CommonHeaders(request, parts_.settings.Now().cors_origins, api_));
     const Status unknown = Unavailable("nothing was done: this node cannot tell now whether the dataset ", named.name, " exists: ", fresh.message());
     co_return RespondError(writer, unknown, AcceptOf(request));
   }
@@ -85,16 +88,16 @@ Task<void> Routes::HandleAfterCatchingUp(DatasetInPath named, http::Request requ
 
 void Routes::HandleIn(std::optional<DatasetInPath> named, http::Request request, http::ResponseWriter writer) {
   const Status one_dataset = named ? MoveDatasetToHeader(*std::move(named), &request) : OkStatus();
-  writer.AlsoSend(CommonHeaders(request, parts_.settings.Now().cors_origins));
+  writer.AlsoSend(CommonHeaders(request, parts_.settings.Now().cors_origins, api_));
   std::string_view accept = http::Find(request.headers, "accept");
   if (!IsKnownMethod(request.method)) {
     return RespondError(writer, Unimplemented("no path takes the method ", request.method), accept);
   }
-  if (request.method == "OPTIONS") return SendResponse(writer, OptionsResponse(request));
-  if (TransactionHandler::Concerns(request)) parts_.handlers.Get<TransactionHandler>().Watch(request, writer);
-  FoundPath found = FindPath(request.path);
+  if (request.method == "OPTIONS") return SendResponse(writer, OptionsResponse(request, api_));
+  if (TransactionHandler::Concerns(request)) parts_.dispatcher.services.Get<TransactionHandler>().Watch(request, writer);
+  FoundPath found = api_.Find(request.path);
   const auto shown = [&request] { return PathWithoutSecret(request.path); };
-  if (found.path == nullptr) return RespondError(writer, NotFound("nothing is at ", shown(), "; ", PathsInShort()), accept);
+  if (found.path == nullptr) return RespondError(writer, NotFound("nothing is at ", shown(), "; ", api_.InShort()), accept);
   if (!Takes(*found.path, request.method)) {
     return RespondError(writer, sparql::MethodNotAllowed(request.method, AllowOf(*found.path)), accept);
   }
@@ -158,7 +161,7 @@ Task<void> Routes::Admit(const Path& path, http::Request request, AuditTrail::Re
     refused = co_await parts_.audit->Admit(std::move(record), deadline);
   }
   if (!more.empty()) {
-    http::Headers all = CommonHeaders(request, parts_.settings.Now().cors_origins);
+    http::Headers all = CommonHeaders(request, parts_.settings.Now().cors_origins, api_);
     all.insert(all.end(), more.begin(), more.end());
     writer.AlsoSend(std::move(all));
   }
@@ -173,11 +176,11 @@ Task<void> Routes::Admit(const Path& path, http::Request request, AuditTrail::Re
 }
 
 void Routes::Dispatch(const Path& path, http::Request request, http::ResponseWriter writer) {
-  const Status open = parts_.handlers.Get<RestoreHandler>().CheckServesData();
+  const Status open = restore_.CheckServesData();
   if (!open.ok() && IsOnData(RightFor(path, request.method))) return RespondError(writer, open, AcceptOf(request));
   const auto handle = [this, &path](http::Request&& plain, http::ResponseWriter&& to) {
-    if (!TransactionHandler::Concerns(plain)) return path.handle(parts_.handlers, std::move(plain), std::move(to));
-    parts_.handlers.Get<TransactionHandler>().Serve(path, std::move(plain), std::move(to));
+    if (!TransactionHandler::Concerns(plain)) return parts_.dispatcher.Serve(path, std::move(plain), std::move(to));
+    parts_.dispatcher.services.Get<TransactionHandler>().Serve(path, std::move(plain), std::move(to));
   };
   if (!RequestDecoder::IsCoded(request)) return handle(std::move(request), std::move(writer));
   parts_.tasks.Spawn(decoder_.Decode(parts_.env.executor(), std::move(request), std::move(writer), handle));

@@ -21,6 +21,9 @@
 
 namespace quadraft::node {
 
+class RestoreHandler;
+struct Dispatcher;
+
 class Routes {
  public:
   struct Parts {
@@ -29,7 +32,7 @@ class Routes {
     LiveSettings& settings;
     Metrics& metrics;
     Authorizer& authorizer;
-    Handlers& handlers;
+    const Dispatcher& dispatcher;
     // Both are null when they are switched off.
     trace::Tracer* tracer = nullptr;
     AuditTrail* audit = nullptr;
@@ -39,7 +42,7 @@ class Routes {
     const Shards* shards = nullptr;
     const DiskGuard* disk_guard = nullptr;
   };
-  explicit Routes(Parts parts) : parts_(parts) {}
+  explicit Routes(Parts parts);
 
   void Handle(http::Request request, http::ResponseWriter writer);
   static std::span<const Path> Table() { return Paths(); }
@@ -53,6 +56,8 @@ class Routes {
   void Dispatch(const Path& path, http::Request request, http::ResponseWriter writer);
 
   const Parts parts_;
+  const ApiTable& api_;
+  RestoreHandler& restore_;
   RequestDecoder decoder_;
 };
 

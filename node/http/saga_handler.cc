@@ -9,9 +9,9 @@
 
 #include "core/rdf/text.h"
 #include "net/http/percent.h"
+#include "node/api/responses.h"
 #include "node/auth/access.h"
 #include "node/base/errors.h"
-#include "node/http/responses.h"
 #include "node/saga/owners.h"
 #include "node/saga/pages.h"
 #include "node/saga/sagas.h"

@@ -1,59 +1,51 @@
 // The paths of sagas and triggers, and their description.
-#include "node/http/path_rows.h"
+#include "node/http/api_parts.h"
 #include "node/http/saga_handler.h"
 
 namespace quadraft::node {
 namespace {
 
 // The handler checks the rights that depend on who owns a saga or a trigger.
-// The formatter would put each field of a row on a line of its own.
 // clang-format off
 constexpr Path kSagaPaths[] = {
-    OnlyInDs({"/sagas", "GET", auth::kSee, auth::kSee, Call<&SagaHandler::ListPage>,
-     "Lists the definitions, and a page of the caller's sagas. An operator sees all sagas.", kPlain,
-     {openapi::OnGet().With("name.saga state.saga after.saga limit.saga")
-          .Returns("SagaList 400 412").See("sagas.md")}}),
-    OnlyInDs({"/sagas/resume", "POST", auth::kOperate, auth::kOperate,
-     Call<&SagaHandler::ResumePage>,
-     "Lets sagas and triggers go on after a restore or a recovery.", kPlain,
-     {openapi::OnPost().With("scan.saga").Returns("Triggers 400 @commit").See("sagas.md")}}),
-    OnlyInDs({"/sagas/NAME", "GET, PUT, DELETE", auth::kWriteData, auth::kAdmin,
-     Call<&SagaHandler::DefinitionPage>, "Keeps the definition of a saga.", kPlain,
-     {openapi::OnGet("Returns the present version of a definition.")
-          .Returns("SagaDefinition 400 404 412").See("sagas.md"),
-      openapi::OnPut("Defines a saga, or stores the next version of its definition.")
-          .Takes("SagaSteps").Returns("SagaDefinition SagaDefined 400 @commit").See("sagas.md"),
-      openapi::OnDelete("Deletes a definition. Sagas that have started keep theirs.")
-          .Returns("Done 400 404 @commit").See("sagas.md")}}),
-    OnlyInDs({"/sagas/NAME/ID", "GET, PUT", auth::kSee, auth::kWriteData,
-     Call<&SagaHandler::SagaPage>,
-     "Starts and shows one saga.", kPlain,
-     {openapi::OnGet("Shows each step of a saga to its owner or an operator.").With("wait.saga")
-          .Returns("Saga 400 404 412").See("sagas.md"),
-      openapi::OnPut("Starts a saga once, however often the request is repeated.").With("wait.saga")
-          .Takes("SagaParameters").Returns("Saga SagaStarted 400 404 @commit").See("sagas.md")}}),
-    OnlyInDs({"/sagas/NAME/ID/cancel", "POST", auth::kSee, auth::kSee,
-     Call<&SagaHandler::CommandPage>,
-     "Stops a saga and undoes its steps. Its owner or an operator may ask.", kPlain,
-     {openapi::OnPost().Returns("Saga 400 404 @commit").See("sagas.md")}}),
-    OnlyInDs({"/sagas/NAME/ID/retry", "POST", auth::kSee, auth::kSee,
-     Call<&SagaHandler::CommandPage>,
-     "Repeats the undos of a stuck saga now. Its owner or an operator may ask.", kPlain,
-     {openapi::OnPost().Returns("Saga 400 404 @commit").See("sagas.md")}}),
-    OnlyInDs({"/sagas/NAME/ID/skip", "POST", auth::kOperate, auth::kOperate,
-     Call<&SagaHandler::CommandPage>,
-     "Gives up the undos on which a saga is stuck.", kPlain,
-     {openapi::OnPost().With("step.saga").Returns("Saga 400 404 @commit").See("sagas.md")}}),
-    OnlyInDs({"/triggers", "GET", auth::kSee, auth::kSee, Call<&SagaHandler::TriggersPage>,
-     "Lists the caller's triggers. An operator sees all triggers.", kPlain,
-     {openapi::OnGet().Returns("Triggers 400 412").See("sagas.md")}}),
-    OnlyInDs({"/triggers/NAME", "PUT, DELETE", auth::kWriteData, auth::kWriteData,
-     Call<&SagaHandler::TriggerPage>, "Creates and drops a trigger.", kPlain,
-     {openapi::OnPut("Creates a trigger, which starts a saga for each matching insert. The caller "
-                     "must be able to read and to write.")
-          .Takes("NewTrigger").Returns("Trigger TriggerCreated 400 404 @commit").See("sagas.md"),
-      openapi::OnDelete("Drops a trigger. Its owner or an operator may ask.")
-          .Returns("Done 400 404 @commit").See("sagas.md")}}),
+    Path("/sagas", auth::kSee,
+         "Lists the definitions, and a page of the caller's sagas. An operator sees all sagas.",
+         {OnGet().With("name.saga state.saga after.saga limit.saga").Returns("SagaList 400 412")})
+        .StreamedBy<&SagaHandler::ListPage>(),
+    Path("/sagas/resume", auth::kOperate,
+         "Lets sagas and triggers go on after a restore or a recovery.",
+         {OnPost().With("scan.saga").Returns("Triggers 400 @commit")})
+        .StreamedBy<&SagaHandler::ResumePage>(),
+    Path("/sagas/NAME", auth::kWriteData, auth::kAdmin, "Keeps the definition of a saga.",
+         {OnGet("Returns the present version of a definition.")
+              .Returns("SagaDefinition 400 404 412"),
+          OnPut("Defines a saga, or stores the next version of its definition.").Takes("SagaSteps")
+              .Returns("SagaDefinition SagaDefined 400 @commit"),
+          OnDelete("Deletes a definition. Sagas that have started keep theirs.")
+              .Returns("Done 400 404 @commit")}).StreamedBy<&SagaHandler::DefinitionPage>(),
+    Path("/sagas/NAME/ID", auth::kSee, auth::kWriteData, "Starts and shows one saga.",
+         {OnGet("Shows each step of a saga to its owner or an operator.").With("wait.saga")
+              .Returns("Saga 400 404 412"),
+          OnPut("Starts a saga once, however often the request is repeated.").With("wait.saga")
+              .Takes("SagaParameters").Returns("Saga SagaStarted 400 404 @commit")})
+        .StreamedBy<&SagaHandler::SagaPage>(),
+    Path("/sagas/NAME/ID/cancel", auth::kSee,
+         "Stops a saga and undoes its steps. Its owner or an operator may ask.",
+         {OnPost().Returns("Saga 400 404 @commit")}).StreamedBy<&SagaHandler::CommandPage>(),
+    Path("/sagas/NAME/ID/retry", auth::kSee,
+         "Repeats the undos of a stuck saga now. Its owner or an operator may ask.",
+         {OnPost().Returns("Saga 400 404 @commit")}).StreamedBy<&SagaHandler::CommandPage>(),
+    Path("/sagas/NAME/ID/skip", auth::kOperate, "Gives up the undos on which a saga is stuck.",
+         {OnPost().With("step.saga").Returns("Saga 400 404 @commit")})
+        .StreamedBy<&SagaHandler::CommandPage>(),
+    Path("/triggers", auth::kSee, "Lists the caller's triggers. An operator sees all triggers.",
+         {OnGet().Returns("Triggers 400 412")}).StreamedBy<&SagaHandler::TriggersPage>(),
+    Path("/triggers/NAME", auth::kWriteData, "Creates and drops a trigger.",
+         {OnPut("Creates a trigger, which starts a saga for each matching insert. The caller must "
+                "be able to read and to write.").Takes("NewTrigger")
+              .Returns("Trigger TriggerCreated 400 404 @commit"),
+          OnDelete("Drops a trigger. Its owner or an operator may ask.")
+              .Returns("Done 400 404 @commit")}).StreamedBy<&SagaHandler::TriggerPage>(),
 };
 // clang-format on
 
@@ -140,7 +132,10 @@ ApiPart SagaApi() {
           .headers = {},
           .schemas = kSagaSchemas,
           .groups = {},
-          .placeholders = kSagaPlaceholders};
+          .placeholders = kSagaPlaceholders,
+          .scope = DatasetScope::kFirst,
+          .manual = "sagas.md",
+          .audit = kAuditShowsNoQuads};
 }
 
 }  // namespace quadraft::node

@@ -4,9 +4,9 @@
 
 #include "core/rdf/dataset_graph.h"
 #include "net/http/percent.h"
+#include "node/api/responses.h"
 #include "node/base/errors.h"
 #include "node/http/dataset_routing.h"
-#include "node/http/responses.h"
 #include "node/query/inference.h"
 #include "sparql/protocol/description.h"
 #include "sparql/results/result_writer.h"

@@ -5,13 +5,13 @@
 #include <utility>
 #include <vector>
 
+#include "node/api/responses.h"
 #include "node/auth/owner_name.h"
 #include "node/base/errors.h"
 #include "node/http/cors.h"
 #include "node/http/dataset_routing.h"
 #include "node/http/rdf4j.h"
 #include "node/http/rdf4j_transactions.h"
-#include "node/http/responses.h"
 #include "node/http/transaction_requests.h"
 
 namespace quadraft::node {
@@ -156,7 +156,7 @@ void TransactionHandler::Serve(const Path& path, http::Request request,
                         " cannot be part of a transaction; leave out Quadraft-Transaction");
     return RespondError(writer, refusal, AcceptOf(request));
   }
-  path.handle(parts_.handlers, std::move(request), std::move(writer));
+  parts_.dispatcher.Serve(path, std::move(request), std::move(writer));
 }
 
 void TransactionHandler::TransactionPage(http::Request request, http::ResponseWriter writer) {

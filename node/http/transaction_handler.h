@@ -15,6 +15,7 @@
 #include "core/base/task.h"
 #include "core/replica/replica_host.h"
 #include "net/http/server.h"
+#include "node/api/call.h"
 #include "node/http/authorizer.h"
 #include "node/http/paths.h"
 #include "node/interactive/open_transactions.h"
@@ -39,7 +40,7 @@ class TransactionHandler {
     Authorizer& authorizer;
     Mutations& mutations;
     OpenTransactions& transactions;
-    Handlers& handlers;
+    const Dispatcher& dispatcher;
     // How long a request waits for a leader.
     Duration leader_timeout;
   };

@@ -3,10 +3,10 @@
 #include <vector>
 
 #include "core/base/mutant.h"
+#include "node/api/responses.h"
 #include "node/base/errors.h"
 #include "node/http/handlers.h"
 #include "node/http/rdf4j_transactions.h"
-#include "node/http/responses.h"
 #include "node/http/transaction_handler.h"
 #include "node/http/transaction_requests.h"
 #include "node/query/transaction_scope.h"
@@ -140,7 +140,8 @@ Task<void> TransactionHandler::ServeInTurn(TransactionPtr transaction, http::Req
     SendResponse(writer, TextResponse(200, StrCat(OpenTransactions::kIdleMax / milliseconds(1))));
   } else if (step == TransactionStep::kPrepare) {
     const std::shared_ptr<Workspace> workspace = transaction->workspace;
-    const UpdateTime time = parts_.handlers.Get<UpdateHandler>().TimeOf({}, 0, /*evaluated=*/true);
+    const UpdateTime time =
+        parts_.dispatcher.services.Get<UpdateHandler>().TimeOf({}, 0, /*evaluated=*/true);
     const Status tried = co_await workspace->TryCommit(request.by, time.deadline);
     if (!tried.ok()) co_return RespondError(writer, tried, AcceptOf(request));
     SendResponse(writer, http::Response{.status = 200});
@@ -184,7 +185,7 @@ Task<void> TransactionHandler::ServeData(TransactionPtr transaction, http::Reque
     if (action) plain = RequestOfAction(*action, *std::move(plain));
     const Path* const path = plain.ok() ? FindPath(plain->path).path : nullptr;
     if (path != nullptr) {
-      path->handle(parts_.handlers, *std::move(plain), std::move(writer));
+      path->handle(parts_.dispatcher.services, *std::move(plain), std::move(writer));
     } else {
       RespondError(writer, plain.ok() ? NotFound("nothing is at that path") : plain.status(),
                    accept);
@@ -200,7 +201,7 @@ Task<void> TransactionHandler::RemoveStatements(std::shared_ptr<Scope> scope, ht
                                                 http::ResponseWriter writer) {
   const std::string accept = AcceptOf(request);
   const size_t bytes = request.body.size();
-  const UpdateTime time = parts_.handlers.Get<UpdateHandler>().TimeOf({}, bytes, true);
+  const UpdateTime time = parts_.dispatcher.services.Get<UpdateHandler>().TimeOf({}, bytes, true);
   Status done = co_await parts_.authorizer.MayDo(auth::kWriteData, request.by);
   proto::Principal by;
   if (request.by != nullptr) EncodeBy(*request.by, request.client, &by);
@@ -224,7 +225,7 @@ Task<void> TransactionHandler::RemoveStatements(std::shared_ptr<Scope> scope, ht
 
 Task<void> TransactionHandler::Commit(TransactionPtr transaction, http::Request request,
                                       http::ResponseWriter writer) {
-  UpdateHandler& updates = parts_.handlers.Get<UpdateHandler>();
+  UpdateHandler& updates = parts_.dispatcher.services.Get<UpdateHandler>();
   const std::string accept = AcceptOf(request);
   const StatusOr<CommitParameters> parameters = DecodeCommitParameters(transaction->id, request);
   if (!parameters.ok()) co_return RespondError(writer, parameters.status(), accept);
@@ -252,7 +253,7 @@ Task<void> TransactionHandler::Commit(TransactionPtr transaction, http::Request 
 Task<void> TransactionHandler::AnswerLateCommit(InteractiveId id, TransactionEnding ending,
                                                 http::Request request,
                                                 http::ResponseWriter writer) {
-  UpdateHandler& updates = parts_.handlers.Get<UpdateHandler>();
+  UpdateHandler& updates = parts_.dispatcher.services.Get<UpdateHandler>();
   const std::string accept = AcceptOf(request);
   const StatusOr<CommitParameters> parameters = DecodeCommitParameters(id, request);
   if (!parameters.ok()) co_return RespondError(writer, parameters.status(), accept);

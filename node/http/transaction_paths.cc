@@ -1,43 +1,39 @@
 // The paths of transactions over several requests, and their description.
-#include "node/http/path_rows.h"
+#include "node/http/api_parts.h"
 #include "node/http/transaction_handler.h"
 
 namespace quadraft::node {
 namespace {
 
 using auth::kReadOrWrite, auth::kSee;
-using openapi::OnDelete, openapi::OnGet, openapi::OnPost, openapi::OnPut;
 
 // clang-format off
 constexpr Path kTransactionPaths[] = {
-    InOneDataset({"/transactions", "GET, POST", kSee, kReadOrWrite,
-     Call<&TransactionHandler::TransactionsPage>,
-     "Lists and begins transactions over several requests.", kPlain,
-     {OnGet("Lists the caller's open transactions on all nodes, or everybody's for an operator.")
-          .Returns("OpenTransactions").See("transactions.md"),
-      OnPost("Begins a transaction.").With("read-only at.transaction")
-          .Returns("TransactionBegun 400 410 412").See("transactions.md")}}),
-    InOneDataset({"/transactions/ID", "DELETE", kSee, kSee,
-     Call<&TransactionHandler::TransactionPage>,
-     "Rolls a transaction back.", kPlain,
-     {OnDelete().Returns("Done 400 404 410").See("transactions.md")}}),
-    InOneDataset({"/transactions/ID/commit", "POST", kReadOrWrite, kReadOrWrite,
-     Call<&TransactionHandler::TransactionPage>, "Commits a transaction.", kPlain,
-     {OnPost().With("timeout @session").Returns("UpdateResult @written").See("transactions.md")}}),
-    InOneDataset({"/repositories/ID/transactions", "POST", kReadOrWrite, kReadOrWrite,
-     Call<&TransactionHandler::Rdf4jBegin>, "Begins a transaction for RDF4J and GraphDB clients.",
-     kPlain,
-     {OnPost().With("isolation-level").Returns("TransactionBegun 400 404 412")
-          .See("transactions.md")}}),
-    InOneDataset({"/repositories/ID/transactions/TRANSACTION", "PUT, POST, DELETE", kReadOrWrite, kReadOrWrite,
-     Call<&TransactionHandler::Rdf4jTransaction>,
-     "Reads, writes, commits and rolls back in a transaction of RDF4J's protocol.", kPlain,
-     {OnPut("Does what `action` says in the transaction.").With("action @pattern baseURI")
-          .Returns("ActionDone 406 @written").See("transactions.md"),
-      OnPost("Does the same as PUT.").With("action @pattern baseURI")
-          .Returns("ActionDone 406 @written").See("transactions.md"),
-      OnDelete("Rolls the transaction back, and succeeds even if it is not open.")
-          .Returns("Done 404").See("transactions.md")}}),
+    Path("/transactions", kSee, kReadOrWrite,
+         "Lists and begins transactions over several requests.",
+         {OnGet("Lists the caller's open transactions on all nodes, or everybody's for an "
+                "operator.").Returns("OpenTransactions"),
+          OnPost("Begins a transaction.").With("read-only at.transaction")
+              .Returns("TransactionBegun 400 410 412").Audited(kAuditShowsNoQuads)})
+        .StreamedBy<&TransactionHandler::TransactionsPage>(),
+    Path("/transactions/ID", kSee, "Rolls a transaction back.",
+         {OnDelete().Returns("Done 400 404 410")})
+        .StreamedBy<&TransactionHandler::TransactionPage>(),
+    Path("/transactions/ID/commit", kReadOrWrite, "Commits a transaction.",
+         {OnPost().With("timeout @session").Returns("UpdateResult @written")
+              .Audited(kAuditShowsNoQuads)}).StreamedBy<&TransactionHandler::TransactionPage>(),
+    Path("/repositories/ID/transactions", kReadOrWrite,
+         "Begins a transaction for RDF4J and GraphDB clients.",
+         {OnPost().With("isolation-level").Returns("TransactionBegun 400 404 412")})
+        .StreamedBy<&TransactionHandler::Rdf4jBegin>(),
+    Path("/repositories/ID/transactions/TRANSACTION", kReadOrWrite,
+         "Reads, writes, commits and rolls back in a transaction of RDF4J's protocol.",
+         {OnPut("Does what `action` says in the transaction.").With("action @pattern baseURI")
+              .Returns("ActionDone 406 @written"),
+          OnPost("Does the same as PUT.").With("action @pattern baseURI")
+              .Returns("ActionDone 406 @written"),
+          OnDelete("Rolls the transaction back, and succeeds even if it is not open.")
+              .Returns("Done 404")}).StreamedBy<&TransactionHandler::Rdf4jTransaction>(),
 };
 
 constexpr openapi::Parameter kTransactionParameters[] = {
@@ -88,7 +84,9 @@ ApiPart TransactionApi() {
           .parameters = kTransactionParameters,
           .responses = kTransactionResponses,
           .schemas = kTransactionSchemas,
-          .placeholders = kTransactionPlaceholders};
+          .placeholders = kTransactionPlaceholders,
+          .scope = DatasetScope::kOne,
+          .manual = "transactions.md"};
 }
 
 }  // namespace quadraft::node

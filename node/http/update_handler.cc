@@ -6,10 +6,10 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "core/audit/graph_set.h"
+#include "node/api/responses.h"
 #include "node/base/errors.h"
 #include "node/base/json.h"
 #include "node/base/traces.h"
-#include "node/http/responses.h"
 #include "node/query/transaction_scope.h"
 #include "node/shard/content_tag.h"
 #include "node/shard/session_http.h"

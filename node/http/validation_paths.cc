@@ -1,25 +1,20 @@
 // The path of SHACL validation, and its description.
-#include "node/http/path_rows.h"
+#include "node/http/api_parts.h"
 #include "node/http/validation_handler.h"
 
 namespace quadraft::node {
 namespace {
 
+// clang-format off
 constexpr Path kValidationPaths[] = {
-    InOneDataset({"/ds/shacl",
-                  "POST",
-                  auth::kReadData,
-                  auth::kReadData,
-                  Call<&ValidationHandler::Validate>,
-                  "Validates a graph against the SHACL shapes in the body, as Fuseki does.",
-                  kPlain,
-                  {openapi::OnPost()
-                       .With("graph.shacl target union-default-graph explain @freshness timeout")
-                       .With("Accept-Encoding Quadraft-Transaction")
-                       .Takes("Shapes")
-                       .Returns("ValidationReport 413 415 @read")
-                       .See("shacl.md")}}),
+    Path("/ds/shacl", auth::kReadData,
+         "Validates a graph against the SHACL shapes in the body, as Fuseki does.",
+         {OnPost().With("graph.shacl target union-default-graph explain @freshness timeout")
+              .With("Accept-Encoding Quadraft-Transaction").Takes("Shapes")
+              .Returns("ValidationReport 413 415 @read")})
+        .StreamedBy<&ValidationHandler::Validate>(),
 };
+// clang-format on
 
 constexpr openapi::Parameter kValidationParameters[] = {
     {"graph.shacl", "query", "string",
@@ -51,7 +46,9 @@ ApiPart ValidationApi() {
           .parameters = kValidationParameters,
           .bodies = kValidationBodies,
           .responses = kValidationResponses,
-          .headers = kValidationHeaders};
+          .headers = kValidationHeaders,
+          .scope = DatasetScope::kOne,
+          .manual = "shacl.md"};
 }
 
 }  // namespace quadraft::node

@@ -1,48 +1,25 @@
-// A small tree for the JSON that clients and services send to sagas. Unlike the library's own tree,
-// it keeps the digits of numbers and the order of members, refuses a repeated member, and has a
-// bounded depth.
+// The released names of node/base/json_value.h.
 #ifndef QUADRAFT_NODE_SAGA_JSON_VALUE_H_
 #define QUADRAFT_NODE_SAGA_JSON_VALUE_H_
 
-#include <cstddef>
-#include <cstdint>
-#include <initializer_list>
-#include <string>
-#include <string_view>
-#include <vector>
-
-#include "core/base/status.h"
+#include "node/base/json.h"
+#include "node/base/json_value.h"
 
 namespace quadraft::node::saga {
 
-inline constexpr size_t kJsonDepthMax = 32;
+using node::JsonValue, node::kJsonDepthMax, node::ParseJson;
 
-struct JsonValue {
-  enum class Kind : uint8_t { kNull, kBoolean, kNumber, kString, kArray, kObject };
+inline std::string JsonString(std::string_view text) {
+  std::string quoted;
+  sparql::AppendJsonString(&quoted, text);
+  return quoted;
+}
 
-  Kind kind = Kind::kNull;
-  // The name of this value in the object that has it.
-  std::string name;
-  // A string's value, or a number or a boolean as it was written.
+inline std::string JsonArray(const std::vector<std::string>& elements) {
   std::string text;
-  // The elements of an array, or the members of an object.
-  std::vector<JsonValue> children;
-
-  // Returns null if there is no such member.
-  const JsonValue* Find(std::string_view member) const;
-  // Returns InvalidArgument unless this is an object whose members are all among `known`.
-  Status CheckMembers(std::initializer_list<std::string_view> known) const;
-  // Returns the string `member`, or "" if it is absent. Any other value is InvalidArgument.
-  StatusOr<std::string> TextOf(std::string_view member) const;
-};
-
-// Returns InvalidArgument, with the line and the column of a syntax error.
-StatusOr<JsonValue> ParseJson(std::string_view text, size_t bytes_max);
-
-// Returns `text` as a JSON string, with its quotes.
-std::string JsonString(std::string_view text);
-// Returns a JSON array of elements that are JSON already.
-std::string JsonArray(const std::vector<std::string>& elements);
+  for (const std::string& element : elements) StrAppend(&text, text.empty() ? "" : ", ", element);
+  return StrCat("[", text, "]");
+}
 
 }  // namespace quadraft::node::saga
 

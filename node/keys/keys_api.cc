@@ -1,28 +1,29 @@
 // The paths for the keys of encryption at rest, and their description.
-#include "node/http/keys_handler.h"
-#include "node/http/path_rows.h"
+#include "node/api/call.h"
+#include "node/keys/keys.h"
 
 namespace quadraft::node {
 namespace {
 
+HttpAnswer ReportKeys(const Call& call) {
+  co_return JsonTextResponse(co_await call.Get<Keys>().Report());
+}
+
+HttpAnswer RotateKeys(const Call& call) {
+  QR_CO_RETURN_IF_ERROR(co_await call.Get<Keys>().RequestRotation(call.Deadline()));
+  co_return co_await ReportKeys(call);
+}
+
+// clang-format off
 constexpr Path kKeysPaths[] = {
-    {"/keys",
-     "GET",
-     auth::kOperate,
-     auth::kOperate,
-     Call<&KeysHandler::KeysPage>,
-     "Reports how each node's folder is encrypted, and which master keys may be destroyed.",
-     kPlain,
-     {openapi::OnGet().Returns("Keys").See("encryption.md")}},
-    {"/keys/rotate",
-     "POST",
-     auth::kOperate,
-     auth::kOperate,
-     Call<&KeysHandler::KeysPage>,
-     "Makes every node draw a new data key and encrypt its files anew.",
-     kPlain,
-     {openapi::OnPost().Returns("Keys @commit").See("encryption.md")}},
+    Path("/keys", auth::kOperate,
+         "Reports how each node's folder is encrypted, and which master keys may be destroyed.",
+         {OnGet(ReportKeys).Returns("Keys")}),
+    Path("/keys/rotate", auth::kOperate,
+         "Makes every node draw a new data key and encrypt its files anew.",
+         {OnPost(RotateKeys).Returns("Keys @commit")}),
 };
+// clang-format on
 
 constexpr openapi::Response kKeysResponses[] = {
     {"Keys", 200, "The body describes the keys of all members.", "application/json=Keys"},
@@ -44,7 +45,11 @@ constexpr openapi::Schema kKeysSchemas[] = {
 }  // namespace
 
 ApiPart KeysApi() {
-  return {.paths = kKeysPaths, .responses = kKeysResponses, .schemas = kKeysSchemas};
+  return {.paths = kKeysPaths,
+          .responses = kKeysResponses,
+          .schemas = kKeysSchemas,
+          .manual = "encryption.md",
+          .rules = &kIgnoresUnknown};
 }
 
 }  // namespace quadraft::node

@@ -1,6 +1,6 @@
 // Small functions that all HTTP handlers use.
-#ifndef QUADRAFT_NODE_HTTP_RESPONSES_H_
-#define QUADRAFT_NODE_HTTP_RESPONSES_H_
+#ifndef QUADRAFT_NODE_API_RESPONSES_H_
+#define QUADRAFT_NODE_API_RESPONSES_H_
 
 #include <algorithm>
 #include <string>
@@ -61,4 +61,4 @@ inline rdf::ReadLimits BodyLimits(const Clock& clock, LiveSettings& settings,
 
 }  // namespace quadraft::node
 
-#endif  // QUADRAFT_NODE_HTTP_RESPONSES_H_
+#endif  // QUADRAFT_NODE_API_RESPONSES_H_

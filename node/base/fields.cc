@@ -1,8 +1,8 @@
-#include "node/saga/fields.h"
+#include "node/base/fields.h"
 
 #include <charconv>
 
-namespace quadraft::node::saga {
+namespace quadraft::node {
 namespace {
 
 // An owner that has stated a purpose has this field and the purpose before its groups.
@@ -59,4 +59,4 @@ Status FieldReader::Finish(std::string_view what) const {
   return failed_ ? DataLoss("the stored ", what, " is malformed") : OkStatus();
 }
 
-}  // namespace quadraft::node::saga
+}  // namespace quadraft::node

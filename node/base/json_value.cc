@@ -1,14 +1,14 @@
-#include "node/saga/json_value.h"
+#include "node/base/json_value.h"
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "core/rdf/text.h"
-#include "sparql/results/escape.h"
 
-namespace quadraft::node::saga {
+namespace quadraft::node {
 namespace {
 
 // Receives the events of the library's parser, which dictates the names of the methods.
@@ -114,6 +114,32 @@ StatusOr<std::string> JsonValue::TextOf(std::string_view member) const {
   return value->text;
 }
 
+StatusOr<bool> JsonValue::FlagOf(std::string_view member) const {
+  const JsonValue* const value = Find(member);
+  if (value == nullptr) return false;
+  if (value->kind == Kind::kBoolean) return value->text == "true";
+  return InvalidArgument("\"", member, "\" must be true or false");
+}
+
+StatusOr<uint64_t> JsonValue::NumberOf(std::string_view member, uint64_t otherwise) const {
+  const JsonValue* const value = Find(member);
+  uint64_t number = otherwise;
+  if (value == nullptr || (value->kind == Kind::kNumber && absl::SimpleAtoi(value->text, &number)))
+    return number;
+  return InvalidArgument("\"", member, "\" must be a whole number");
+}
+
+StatusOr<std::vector<std::string>> JsonValue::TextsOf(std::string_view member) const {
+  const JsonValue* const value = Find(member);
+  std::vector<std::string> texts;
+  if (value == nullptr) return texts;
+  for (const JsonValue& child : value->children) {
+    if (child.kind == Kind::kString) texts.push_back(child.text);
+  }
+  if (value->kind == Kind::kArray && texts.size() == value->children.size()) return texts;
+  return InvalidArgument("\"", member, "\" must be an array of strings");
+}
+
 StatusOr<JsonValue> ParseJson(std::string_view text, size_t bytes_max) {
   if (text.size() > bytes_max)
     return InvalidArgument("the JSON has ", text.size(), " bytes, and may have ", bytes_max);
@@ -128,16 +154,4 @@ StatusOr<JsonValue> ParseJson(std::string_view text, size_t bytes_max) {
   return builder.Take();
 }
 
-std::string JsonString(std::string_view text) {
-  std::string quoted;
-  sparql::AppendJsonString(&quoted, text);
-  return quoted;
-}
-
-std::string JsonArray(const std::vector<std::string>& elements) {
-  std::string text;
-  for (const std::string& element : elements) StrAppend(&text, text.empty() ? "" : ", ", element);
-  return StrCat("[", text, "]");
-}
-
-}  // namespace quadraft::node::saga
+}  // namespace quadraft::node
