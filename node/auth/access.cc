@@ -103,7 +103,11 @@ Access::RightsPtr Access::RightsOf(const auth::Principal& by) {
 
 Access::RightsPtr Access::RightsOfCaller(const PrincipalPtr& by) {
   if (by != nullptr) return RightsOf(*by);
-  return has_datasets() && !QR_MUTANT("union-crosses-datasets") ? AllRightsIn("") : nullptr;
+  if (!has_datasets() || QR_MUTANT("union-crosses-datasets")) return nullptr;
+  // No login has the empty key.
+  RightsPtr& all = rights_[std::string()];
+  if (all == nullptr) all = AllRightsIn("");
+  return all;
 }
 
 bool Access::has_datasets() {

@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/rdf/dataset_state.h"
 #include "node/auth/access.h"
 #include "node/auth/readable_graphs.h"
 
@@ -61,9 +62,7 @@ class RequestScope {
   }
 
   // Returns the key of `name` in a catalog that all datasets share.
-  std::string Key(std::string_view name) const {
-    return StrCat(dataset_id(), dataset_id().empty() ? "" : "/", name);
-  }
+  std::string Key(std::string_view name) const { return rdf::KeyInDataset(dataset_id(), name); }
 
  private:
   PrincipalPtr by_;

@@ -15,6 +15,7 @@
 #include "node/privacy/shared_erasures.h"
 #include "node/update/dot_writes.h"
 #include "node/update/mutations.h"
+#include "node/update/shape_checks.h"
 #include "node/update/stored_names.h"
 #include "sparql/protocol/errors.h"
 #include "sparql/protocol/shape_refusal.h"

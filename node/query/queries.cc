@@ -89,6 +89,12 @@ struct Queries::Answering {
   std::shared_ptr<sparql::ShapeCounts> moved = nullptr;
   Timestamp at = request.at;
   std::shared_ptr<const ReadMoment> moment = nullptr;
+  std::shared_ptr<TransactionScope> transaction = nullptr;
+
+  // Returns true if the read barrier has brought other settings than the query was parsed with.
+  bool MustParseAgain() const {
+    return transaction == nullptr && request.reading != nullptr && request.reading->IsOutdated() && !QR_MUTANT("query-keeps-stale-regime");
+  }
 
   // Returns what the finished query adds to the counts of its shape.
   sparql::ShapeCounts Counts(Duration took, bool failed) const {
@@ -274,6 +280,35 @@ sparql::QueryLimits Queries::Limits(const QueryRequest& request, const Running& 
   return limits;
 }
 
+Task<StatusOr<DatasetView>> Queries::SnapshotFor(const sparql::Query& query, bool lookup, Answering& a) {
+  // A stream reaches its last shard only when its client has read all others.
+  const bool opens_all = snapshots_.uses_read_set() && !lookup && sparql::IsStreamed(query);
+  a.transaction = TransactionOf(a.writer);
+  if (a.transaction != nullptr) return a.transaction->Read(PatternsReadBy(query), a.request.freshness, a.limits.deadline, opens_all);
+  std::vector<txn::ReadPattern> read_set;
+  if (snapshots_.uses_read_set()) read_set = ReadSetOf(query, snapshots_.shard_count());
+  if (!lookup) snapshots_.CountJoin(snapshots_.has_families() ? PatternsReadBy(query) : read_set);
+  const bool infers = sparql::IsOnDemand(query.entailment);  // It needs the digest, too.
+  return ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(read_set), opens_all, !opens_all && !infers);
+}
+
+void Queries::NoteSnapshot(const sparql::Query& query, const DatasetView& content, bool plans, Answering& a) {
+  if (a.writer.notes().audited) a.writer.notes().read = GraphsReadBy(query, content.rights.get());
+  a.at = content.at;
+  a.moment = content.moment;
+  // A transaction's own writes must stay out of the node's caches.
+  if (std::exchange(a.transaction, nullptr) != nullptr) return;
+  if (sparql::IsOnDemand(query.entailment)) a.limits.ontologies = OntologiesOf(resources_.ontologies, content);
+  if (plans && a.request.learns) a.limits.plan_memory = resources_.PlanMemoryFor(query, content);
+}
+
+void Queries::CompleteLimits(const DatasetView& content, sparql::QueryLimits* limits) const {
+  limits->now = env_.clock().WallNow();
+  // The read barrier may have brought another catalog.
+  if (limits->indexes != resources_.indexes) limits->indexes = resources_.indexes;
+  UseIndexesOfDataset(content.rights.get(), limits);
+}
+
 Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_bytes, Answering& a) {
   const bool has_service = !lookup && query.pattern != nullptr && sparql::HasService(*query.pattern);
   const trace::Context traced = TraceOf(a.writer);
@@ -281,38 +316,20 @@ Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_
   DatasetView content = a.request.gathered.value_or(DatasetView{.view = a.request.view});
   if (content.view == nullptr && content.shards == nullptr) {
     const trace::Span span(resources_.tracer, traced, "read barrier");
-    // A stream reaches its last shard only when its client has read all others.
-    const bool opens_all = snapshots_.uses_read_set() && !lookup && sparql::IsStreamed(query);
-    const std::shared_ptr<TransactionScope> transaction = TransactionOf(a.writer);
-    if (transaction != nullptr) {
-      QR_CO_ASSIGN_OR_RETURN(content, co_await transaction->Read(PatternsReadBy(query), a.request.freshness, a.limits.deadline, opens_all));
-    } else {
-      std::vector<txn::ReadPattern> read_set;
-      if (snapshots_.uses_read_set()) read_set = ReadSetOf(query, snapshots_.shard_count());
-      if (!lookup) snapshots_.CountJoin(snapshots_.has_families() ? PatternsReadBy(query) : read_set);
-      const bool infers = sparql::IsOnDemand(query.entailment);  // It needs the digest, too.
-      QR_CO_ASSIGN_OR_RETURN(content, co_await ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(read_set), opens_all, !opens_all && !infers));
-      if (a.request.reading != nullptr && a.request.reading->IsOutdated() && !QR_MUTANT("query-keeps-stale-regime")) {
-        QR_CO_ASSIGN_OR_RETURN(query, a.request.reading->Parse(a.running.text));
-        co_return co_await Evaluate(query, /*lookup=*/false, piece_bytes, a);
-      }
-      if (infers) a.limits.ontologies = OntologiesOf(resources_.ontologies, content);
+    QR_CO_ASSIGN_OR_RETURN(content, co_await SnapshotFor(query, lookup, a));
+    if (a.MustParseAgain()) {
+      QR_CO_ASSIGN_OR_RETURN(query, a.request.reading->Parse(a.running.text));
+      co_return co_await Evaluate(query, /*lookup=*/false, piece_bytes, a);
     }
-    if (a.writer.notes().audited) a.writer.notes().read = GraphsReadBy(query, content.rights.get());
-    a.at = content.at;
-    a.moment = content.moment;
     if (lookup && content.rights != nullptr && !content.rights->graphs.SeesStoreAsItIs()) {
       // To pass over what is hidden may take long.
       auto direct = store::ViewForLookup(content.view.get());
       lookup = direct != nullptr;
       if (lookup) content.view = std::move(direct);
     }
-    if (!lookup && !has_service && a.request.learns && transaction == nullptr) a.limits.plan_memory = resources_.PlanMemoryFor(query, content);
+    NoteSnapshot(query, content, /*plans=*/!lookup && !has_service, a);
   }
-  a.limits.now = env_.clock().WallNow();
-  // The read barrier may have brought another catalog.
-  if (a.limits.indexes != resources_.indexes) a.limits.indexes = resources_.indexes;
-  UseIndexesOfDataset(content.rights.get(), &a.limits);
+  CompleteLimits(content, &a.limits);
   const MonotonicTime has_snapshot = env_.clock().Now();
   metrics_.SecondsOf(QueryPhase::kSnapshot).Observe(has_snapshot - began);
 

@@ -163,6 +163,11 @@ class Queries {
   Task<Status> Answer(sparql::Query& query, bool lookup, Answering& answering);
   // Takes a snapshot and makes the first piece, whose error is in the step.
   Task<Status> Evaluate(sparql::Query& query, bool lookup, size_t* piece_bytes, Answering& answering);
+  // These three are all that Evaluate knows of features. The first begins to take the snapshot, and
+  // the second adapts the query's limits and notes to it. The third also serves a caller's snapshot.
+  Task<StatusOr<DatasetView>> SnapshotFor(const sparql::Query& query, bool lookup, Answering& answering);
+  void NoteSnapshot(const sparql::Query& query, const DatasetView& content, bool plans, Answering& answering);
+  void CompleteLimits(const DatasetView& content, sparql::QueryLimits* limits) const;
   Task<Status> BeginGathered(sparql::Query query, const DatasetView& dataset, size_t piece_bytes, Answering& answering);
   Task<void> AwaitTurn(Answering& answering);
   Task<Status> AnswerServices(sparql::Query& query, std::shared_ptr<const store::ReadView> view, Answering& answering);

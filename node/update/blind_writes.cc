@@ -14,7 +14,7 @@ bool IsSmallWriteSet(const proto::MutationRequest& request) {
 }  // namespace
 
 bool BlindWrites::Allows(const PendingUpdate& update) const {
-  if (!IsSmallWriteSet(*update.request) || update.shapes.reads_data ||
+  if (!IsSmallWriteSet(*update.request) || update.stages_have_read ||
       shards_.system().formats() < replica::kWireVersionElastic)
     return false;
   if (update.change && update.change->ok() && (**update.change)->names_mergeable_graph)

@@ -6,6 +6,7 @@
 #include "node/auth/readable_graphs.h"
 #include "node/update/dot_writes.h"
 #include "node/update/shape_checks.h"
+#include "node/update/stored_names.h"
 
 namespace quadraft::node {
 namespace {
@@ -13,11 +14,15 @@ namespace {
 Task<StatusOr<QuadCounts>> CountAt(UpdateEvaluation& evaluation, Queries& queries, ChangePtr change,
                                    DatasetView dataset, bool commits, MonotonicTime deadline) {
   QR_CO_ASSIGN_OR_RETURN(Evaluated done, co_await evaluation.Evaluate(change, dataset, deadline));
-  if (DatasetIdIn(dataset.rights.get()).empty() && evaluation.dots().Concerns(*change, done)) {
+  const std::string_view id = DatasetIdIn(dataset.rights.get());
+  const bool renames = !id.empty() && WritesMergeableGraph(done.effect.writes);
+  if (renames) done = InStoredNames(id, std::move(done));
+  if (evaluation.dots().Concerns(*change, done)) {
     DotWrites::Source source{nullptr, dataset.at, dataset.rights};
     QR_CO_ASSIGN_OR_RETURN(done, co_await evaluation.dots().Complete(change, std::move(done),
                                                                      std::move(source), deadline));
   }
+  if (renames) done = PartInDataset(id, done);
   if (commits && evaluation.shapes() != nullptr)
     QR_CO_RETURN_IF_ERROR(co_await evaluation.shapes()->DryRun(done, dataset.rights, deadline));
   if (HasPlainRemoteShards(dataset)) {

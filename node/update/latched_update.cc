@@ -72,7 +72,7 @@ Task<StatusOr<DatasetView>> LatchedUpdate::Begin() {
   const Change* const change = update_.change->ok() ? (*update_.change)->get() : nullptr;
   if (change != nullptr &&
       (!IsDataOnly(change->update) || request_.has_condition() || change->optimistic != nullptr ||
-       change->names_mergeable_graph || update_.shapes.enforced)) {
+       change->names_mergeable_graph || update_.stages_read)) {
     if (!turn_) turn_.emplace(env_.executor(), &shard_.evaluating(), &shard_.latches());
     if (!co_await turn_->Begin()) {
       co_return ResourceExhausted("more than ", FifoLock::kWaitingMax,
@@ -96,7 +96,7 @@ Task<StatusOr<DatasetView>> LatchedUpdate::Begin() {
     pinned_ = state.applied_index();
     shard_.latches().Pin(*pinned_);
   }
-  if (change == nullptr || (!ReadsDataset(*change) && !update_.shapes.enforced))
+  if (change == nullptr || (!ReadsDataset(*change) && !update_.stages_read))
     co_return DatasetView{.at = state.newest()};
   DatasetView dataset = DatasetView::Of(state);
   dataset.at = state.newest();

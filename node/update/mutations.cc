@@ -1,14 +1,11 @@
 #include "node/update/mutations.h"
 
-#include <map>
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/strip.h"
 #include "core/base/mutant.h"
-#include "core/rdf/internal_graph.h"
-#include "node/auth/graph_use.h"
-#include "node/auth/readable_graphs.h"
 #include "node/auth/write_rights.h"
 #include "node/base/traces.h"
 #include "node/cluster/cluster_metadata.h"
@@ -16,16 +13,15 @@
 #include "node/shard/write_set_shard.h"
 #include "node/txn/changes.h"
 #include "node/update/cross_shard_update.h"
-#include "node/update/dot_writes.h"
 #include "node/update/latched_update.h"
 #include "node/update/prepared_commit.h"
 #include "node/update/session_change.h"
+#include "node/update/shape_checks.h"
 #include "node/update/shard_update.h"
-#include "node/update/stored_names.h"
 #include "node/update/update_dialect.h"
 #include "node/update/update_parts.h"
 #include "node/update/update_text.h"
-#include "sparql/protocol/shape_refusal.h"
+#include "node/update/write_stages.h"
 
 namespace quadraft::node {
 namespace {
@@ -33,12 +29,6 @@ namespace {
 constexpr std::string_view kNoDirectory = "this node does not know yet where the shards lie";
 
 bool ChangesSession(const proto::MutationRequest& request) { return request.has_session() && !InSession(request); }
-
-// An erasure rewrites the state of sagas, and must do so on the full disk that it is to free.
-bool OnlyReplacesInternalQuads(const txn::WriteSet& writes) {
-  const auto is_internal = [](const rdf::Quad& quad) { return rdf::IsInternalGraph(quad.graph); };
-  return writes.inserts.size() <= std::max<size_t>(writes.deletes.size(), 1) && std::ranges::all_of(writes.inserts, is_internal);
-}
 
 bool IsPlainWriteSet(const proto::MutationRequest& request) {
   return request.update().empty() && request.optimistic().empty() && !request.has_session() && !request.has_condition();
@@ -85,20 +75,27 @@ std::optional<Status> LostToOthers(const PendingUpdate& update, const Status& at
                  update.aborts, " attempts (the last: ", CauseOf(attempt), "); retry, or raise `timeout`");
 }
 
-// Returns the part of the response that the audit log wants, if the request asks for it.
-proto::MutationResponse GraphsUsedBy(const proto::MutationRequest& request, const StatusOr<Evaluated>& result, const auth::Rights* rights) {
-  proto::MutationResponse graphs;
-  if (!request.wants_graphs() || !result.ok()) return graphs;
-  graphs.set_graphs_read(GraphsReadBy(result->effect.reads, rights));
-  graphs.set_graphs_written(GraphsWrittenBy(result->effect.writes, result->clear));
-  return graphs;
+// Makes the update a transaction that also sees `more`. The first widening adds the subjects that
+// were missing, and any later one all shards.
+void Widen(PendingUpdate& update, std::vector<txn::ReadPattern> more, const Shards& shards) {
+  if (update.route == UpdateRoute::kOneShard) {
+    update.read_set = ReadSetOf(***update.change, shards.partitioner().has_families(), shards.size());
+    update.route = UpdateRoute::kCrossShard;
+  }
+  if (more.empty()) return;
+  const auto lacks_subject = [](const txn::ReadPattern& pattern) { return !pattern.subject; };
+  if (std::exchange(update.widened, true) || std::ranges::any_of(more, lacks_subject) ||
+      std::ranges::any_of(update.read_set, lacks_subject)) {
+    update.read_set = WholeDataset();
+    return;
+  }
+  for (txn::ReadPattern& pattern : more)
+    update.read_set.push_back({std::move(pattern.subject), std::move(pattern.predicate)});
 }
 
-Task<Evaluated> MoveToStoredNames(Executor& executor, Access::RightsPtr rights, Evaluated own) {
-  const auto done = std::make_shared<Evaluated>(std::move(own));
-  Closure rename = [done, rights] { *done = InStoredNames(DatasetIdIn(rights.get()), std::move(*done)); };
-  co_await RunOverWriteSets(executor, done->encoded.size(), std::move(rename));
-  co_return std::move(*done);
+Task<StatusOr<proto::MutationResponse>> FinishStages(StagedWrite& write, StatusOr<proto::MutationResponse> response) {
+  for (WriteStage* const stage : write.unfinished) co_await stage->Finish(write, &response);
+  co_return response;
 }
 
 // Counts one update for as long as it is set.
@@ -120,13 +117,17 @@ class Counted {
 
 Mutations::Mutations(Parts parts)
     : parts_(parts),
-      shapes_({parts.env, parts.shards, parts.snapshots, parts.resources, parts.changes, parts.metadata}, parts.metrics),
-      evaluation_(parts.env, parts.shards, parts.remote, parts.resources, parts.changes, &shapes_),
+      shapes_(std::make_shared<ShapeChecks>(
+          SchemaCache::Parts{parts.env, parts.shards, parts.snapshots, parts.resources, parts.changes, parts.metadata}, parts.metrics)),
+      evaluation_(parts.env, parts.shards, parts.remote, parts.resources, parts.changes, shapes_.get()),
+      stages_(MakeWriteStages(parts_, evaluation_.dots(), shapes_)),
       forwarding_(parts.env, parts.shards, parts.rpc, parts.tasks, parts.resources, parts.sessions_known,
                   [this](PendingUpdate& update) { return Serve(update); }),
       batcher_({parts.env, parts.tasks, parts.shards, parts.metrics, parts.resources.rules, parts.batches},
                [this](PendingUpdate update, Duration leader_timeout) { return RunAlone(std::move(update), leader_timeout); }),
       pause_random_(parts.env.random("transaction/pause")) {}
+
+void Mutations::ForgetErased() { shapes_->ForgetSchema(); }
 
 Task<Mutations::Response> Mutations::Run(proto::MutationRequest request, MonotonicTime deadline, Duration leader_timeout,
                                          std::function<bool()> client_gone) {
@@ -306,7 +307,7 @@ std::unique_ptr<UpdateAttempt> Mutations::NewAttempt(PendingUpdate& update, Shar
                                       .blind_writes = blind_writes_,
                                       .evaluation = evaluation_,
                                       .resources = parts_.resources,
-                                      .check_room = [this](const txn::WriteSet& writes) { return CheckRoom(writes); },
+                                      .check_room = [this](const txn::WriteSet& writes) { return CheckRoomFor(writes, parts_); },
                                       .batches = parts_.batches};
   return std::make_unique<CrossShardUpdate>(parts, update);
 }
@@ -319,47 +320,41 @@ Task<Mutations::Response> Mutations::RunHere(PendingUpdate& update, Shard& shard
     auto prepared = co_await evaluation_.Prepare(update.request, update.deadline);
     QR_CO_RETURN_IF_ERROR(KeepPrepared(std::move(prepared), update));
   }
-  Response response = co_await Execute(update, *attempt, shard);
+  Response response = co_await Execute(update, attempt, shard);
   attempt->End();
-  while (update.shapes.more_reads) {
-    attempt = nullptr;
-    shapes_.Widen(update);
-    attempt = NewAttempt(update, shard);
-    response = co_await Execute(update, *attempt, shard);
-    attempt->End();
-  }
   if (update.restated != nullptr) {
     attempt = nullptr;
     update.request = std::exchange(update.restated, nullptr);
     update.change.reset();
     co_return co_await Dispatch(update);
   }
-  if (update.shapes.reads_data && sparql::IsShapeRefusal(response.ok() ? SessionError(*response) : response.status()))
-    parts_.metrics.commit_refusals_total.Add();
-  // The rights that the next attempt finds may call for another preparation (Authorize).
+  // The rights that the next attempt finds may call for another preparation (ScopeOf).
   if (!response.ok() && update.change->ok() && (**update.change)->clear) update.change.reset();
   co_return response;
 }
 
-Task<StatusOr<Evaluated>> Mutations::Evaluate(const PendingUpdate& update, DatasetView dataset, Shard& shard, Access::RightsPtr* rights) {
+Task<StatusOr<WriteStage::Next>> Mutations::Evaluate(StagedWrite& write, DatasetView dataset) {
+  const PendingUpdate& update = write.update;
   QR_CO_RETURN_IF_ERROR(update.change->status());
   const ChangePtr& change = **update.change;
-  QR_CO_ASSIGN_OR_RETURN(DatasetView allowed, Authorize(*change, std::move(dataset)));
-  if (change->optimistic != nullptr) QR_CO_RETURN_IF_ERROR(co_await CheckEarlierReads(update, allowed));
-  *rights = allowed.rights;
-  const Timestamp at = allowed.at;
-  const bool coordinates = update.route == UpdateRoute::kCrossShard;
-  const bool renames = !DatasetIdIn(rights->get()).empty();
-  const QuadsNeeded needed = coordinates || renames ? QuadsNeeded::kAll : QuadsNeeded::kRepresentatives;
-  StatusOr<Evaluated> result = co_await evaluation_.Evaluate(change, std::move(allowed), update.deadline, needed);
-  if (result.ok() && renames) co_return co_await MoveToStoredNames(parts_.env.executor(), *rights, *std::move(result));
-  if (!result.ok() || !evaluation_.dots().Concerns(*change, *result)) co_return result;
-  DotWrites::Source source{coordinates ? nullptr : &shard, at, *rights};
-  co_return co_await evaluation_.dots().Complete(change, *std::move(result), std::move(source), update.deadline);
+  QR_CO_ASSIGN_OR_RETURN(write.scope, ScopeOf(*change));
+  if (update.stages_read) write.store = dataset;
+  if (write.scope.rights() != nullptr) dataset = write.scope.View(std::move(dataset));
+  if (change->optimistic != nullptr) QR_CO_RETURN_IF_ERROR(co_await CheckEarlierReads(update, dataset));
+  const bool keeps_bytes = update.route != UpdateRoute::kCrossShard && write.scope.dataset_id().empty();
+  const QuadsNeeded needed = keeps_bytes ? QuadsNeeded::kRepresentatives : QuadsNeeded::kAll;
+  write.result = co_await evaluation_.Evaluate(change, std::move(dataset), update.deadline, needed);
+  if (!write.result.ok()) co_return write.result.status();
+  for (const auto& stage : stages_) {
+    if (!stage->Concerns(write)) continue;
+    QR_CO_ASSIGN_OR_RETURN(const WriteStage::Next next, co_await stage->Apply(write));
+    if (next != WriteStage::Next::kProceed) co_return next;
+  }
+  co_return WriteStage::Next::kProceed;
 }
 
-// If the update needs another attempt, this sets `more_reads` or `restated` and returns Unavailable.
-Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, UpdateAttempt& attempt, Shard& shard) {
+// If the update must start over as another request, this sets `restated` and returns Unavailable.
+Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, std::unique_ptr<UpdateAttempt>& attempt, Shard& shard) {
   const bool takes_long = update.change->ok() && !IsShortData(***update.change);
   trace::Tracer* const tracer = parts_.resources.tracer;
   const trace::Context traced = TraceOf(*update.request);
@@ -368,62 +363,48 @@ Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, UpdateAttemp
   while (true) {
     evaluating.Set(takes_long);
     trace::Span evaluation(takes_long ? tracer : nullptr, traced, "evaluate");
-    update.shapes.enforced = shapes_.enabled();
-    QR_CO_ASSIGN_OR_RETURN(DatasetView dataset, co_await attempt.Begin());
-    if (auto known = attempt.KnownAnswer()) co_return *std::move(known);
+    for (const auto& stage : stages_) stage->BeforeAttempt(update);
+    QR_CO_ASSIGN_OR_RETURN(DatasetView dataset, co_await attempt->Begin());
+    if (auto known = attempt->KnownAnswer()) co_return *std::move(known);
     update.restated = WithPresentDefaults(*update.request, *parts_.resources.rules, *parts_.resources.access);
     if (update.restated != nullptr) co_return Unavailable("the settings have changed");
-    const Timestamp at = dataset.at;
-    DatasetView unrestricted = update.shapes.enforced ? dataset : DatasetView();
-    Access::RightsPtr rights;
-    StatusOr<Evaluated> result = co_await Evaluate(update, std::move(dataset), shard, &rights);
-    // What a validation reads is not the user's doing.
-    proto::MutationResponse extras = GraphsUsedBy(*update.request, result, rights.get());
-    if (result.ok() && ShapeChecks::Concerns(update, *result)) {
-      const StatusOr<ShapeChecks::Next> next = co_await shapes_.Check(update, attempt, std::move(unrestricted), rights, &*result);
-      if (next.ok() && *next == ShapeChecks::Next::kWiderAttempt) co_return Unavailable("the validation reads further shards");
-      if (next.ok() && *next == ShapeChecks::Next::kEvaluateAgain) continue;
-      if (!next.ok()) {
-        result = next.status();
-        extras.Clear();
-        extras.set_report(sparql::ReportOfRefusal(next.status()));
-      }
+    StagedWrite write{update, *attempt, shard, dataset.at};
+    const StatusOr<WriteStage::Next> next = co_await Evaluate(write, std::move(dataset));
+    write.store.reset();
+    if (next.ok() && *next == WriteStage::Next::kWiden) {
+      std::exchange(attempt, nullptr)->End();
+      Widen(update, std::move(write.more_reads), parts_.shards);
+      attempt = NewAttempt(update, shard);
     }
-    unrestricted = {};
-    evaluation.End(result.status());
-    QR_CO_ASSIGN_OR_RETURN(const UpdateAttempt::Verdict verdict, co_await attempt.Validate(result));
+    if (next.ok() && *next != WriteStage::Next::kProceed) continue;
+    if (!next.ok()) write.result = next.status();
+    evaluation.End(next.status());
+    QR_CO_ASSIGN_OR_RETURN(const UpdateAttempt::Verdict verdict, co_await attempt->Validate(write.result));
     if (verdict == UpdateAttempt::Verdict::kConflict) metrics.update_conflicts_total.Add();
-    if (verdict != UpdateAttempt::Verdict::kValid) continue;
-    if (result.ok() && (!evaluation_.dots().SparesAll(*result) || update.shapes.enforced != shapes_.enabled())) continue;
-    if (result.ok() && !update.request->by().dataset().empty()) {
-      // The dataset may have been dropped during a long evaluation.
-      const auto record = FindDataset(parts_.shards.system().state().records(), update.request->by().dataset());
-      if (!record || record->id != DatasetIdIn(rights.get())) continue;
-    }
+    const StatusOr<bool> admitted = verdict == UpdateAttempt::Verdict::kValid ? Admit(write) : false;
+    if (!admitted.ok()) co_return co_await FinishStages(write, admitted.status());
+    if (!*admitted) continue;
     evaluating.Set(false);
 
-    QR_CO_RETURN_IF_ERROR(Admit(update, result));
-    if (result.ok()) parts_.shards.system().ExpectUpdateOf(result->encoded.size());
+    if (write.result.ok()) parts_.shards.system().ExpectUpdateOf(write.result->encoded.size());
     const MonotonicTime begun = Now();
     trace::Span commit(tracer, traced, "commit");
-    Response response = co_await attempt.Commit(std::move(result));
-    if (response.ok() && extras.has_graphs_written()) response->MergeFrom(extras);
-    if (response.ok() && !extras.report().empty() && sparql::IsShapeRefusal(SessionError(*response))) response->set_report(extras.report());
+    Response response = co_await attempt->Commit(std::move(write.result));
     if (response.ok() && !update.request->wants_unchanged()) response->clear_unchanged();
     if (response.ok()) commit.Set("quadraft.log_index", uint64_t{response->log_index()});
     commit.End(response.status());
     if (response.ok()) {
       metrics.commit_seconds.Observe(Now() - begun);
-      if (!update.shapes.changed.empty()) co_await shapes_.AfterCommit(update, Timestamp(response->log_index()));
     } else if (!absl::IsAborted(response.status())) {
       metrics.ProposalsFailed(response.status().code()).Add();
     } else if (!update.IsGivenUp(Now())) {
       metrics.update_conflicts_total.Add();
       ++update.aborts;
-      update.shapes.aborted_at = at;
+      update.aborted_at = write.at;
       continue;
     }
-    co_return response;
+    if (write.unfinished.empty()) co_return response;
+    co_return co_await FinishStages(write, std::move(response));
   }
 }
 
@@ -440,45 +421,27 @@ Task<Status> Mutations::CheckEarlierReads(const PendingUpdate& update, const Dat
   co_return co_await CheckReadsUnchanged(*parts_.changes, parts_.env.clock(), commit, until, dataset.rights, update.deadline);
 }
 
-StatusOr<DatasetView> Mutations::Authorize(const Change& change, DatasetView dataset) const {
-  if (!change.request->has_by() && change.optimistic != nullptr && change.optimistic->IsOnlyInternal()) return dataset;
-  QR_ASSIGN_OR_RETURN(Access::RightsPtr rights, parts_.resources.access->RightsFor(*change.request));
-  if (rights == nullptr) return dataset;
+StatusOr<RequestScope> Mutations::ScopeOf(const Change& change) const {
+  Access::RightsPtr rights;
+  if (change.request->has_by() || change.optimistic == nullptr || !change.optimistic->IsOnlyInternal()) {
+    QR_ASSIGN_OR_RETURN(rights, parts_.resources.access->RightsFor(*change.request));
+  }
   if (change.clear && !(MayClear(rights) && StaysInDataset(rights, *change.clear))) return Unavailable("the user's rights have changed since the update was prepared");
-  if (dataset.view != nullptr || dataset.shards != nullptr) return RestrictTo(std::move(dataset), std::move(rights));
-  dataset.rights = std::move(rights);
-  return dataset;
+  RequestScope scope(std::move(rights));
+  if (change.optimistic != nullptr && HasLostItsDataset(change, scope, parts_.shards.system().state().records())) return DatasetWasDropped();
+  return scope;
 }
 
 // An error that is an outcome of an update in a session is committed, too.
-Status Mutations::Admit(const PendingUpdate& update, const StatusOr<Evaluated>& result) const {
-  if (!result.ok()) return InSession(*update.request) && IsOutcome(result.status()) ? OkStatus() : result.status();
-  if (update.route == UpdateRoute::kOneShard && QR_MUTANT("shard-update-ignores-full-disk")) return OkStatus();
-  const Change* const change = update.change && update.change->ok() ? (*update.change)->get() : nullptr;
-  if (change != nullptr && change->exempt.room) return OkStatus();
-  return CheckRoom(result->effect.writes);
-}
-
-Status Mutations::CheckRoom(const txn::WriteSet& writes) const {
-  if (writes.inserts.empty() || !parts_.resources.check_room || OnlyReplacesInternalQuads(writes)) return OkStatus();
-  return parts_.shards.elastic() ? CheckRoomOfShards(writes.inserts) : parts_.resources.check_room();
-}
-
-// An abridged update lies in one shard, so any of its quads leads to that shard.
-Status Mutations::CheckRoomOfShards(const std::vector<rdf::Quad>& inserts) const {
-  if (parts_.disk_guard.AllHaveRoom()) return OkStatus();
-  const Shards& shards = parts_.shards;
-  std::map<size_t, Status> full;
-  for (size_t i = 0; i < shards.size(); ++i) {
-    const placement::ShardRow& row = shards.directory().shards[i];
-    Status room = parts_.disk_guard.CheckRoomOf(row.id, row.voters, shards[i].leader());
-    if (!room.ok()) full.emplace(i, std::move(room));
+StatusOr<bool> Mutations::Admit(const StagedWrite& write) const {
+  if (!write.result.ok()) {
+    if (InSession(*write.update.request) && IsOutcome(write.result.status())) return true;
+    return write.result.status();
   }
-  for (size_t i = 0; i < inserts.size() && !full.empty(); ++i) {
-    if (i > 0 && shards.partitioner().KeepsTogether(inserts[i], inserts[i - 1])) continue;
-    if (const auto found = full.find(shards.map().Of(inserts[i])); found != full.end()) return found->second;
+  for (const auto& stage : stages_) {
+    if (StatusOr<bool> holds = stage->StillHolds(write); !holds.ok() || !*holds) return holds;
   }
-  return OkStatus();
+  return true;
 }
 
 }  // namespace quadraft::node

@@ -4,10 +4,8 @@
 //   1. prepare   parse, fetch LOAD and SERVICE (update_evaluation.h)
 //   2. route     choose the node and the kind of commit (update_attempt.h)
 //   3. forward   send it to the shard's leader, which goes on at step 1 (update_forwarding.h)
-//   4. evaluate  compute the write set with the user's rights, and again after a conflict; a write
-//                to a mergeable graph then gets its dots (dot_writes.h), and any other is
-//                validated against the stored shapes (shape_checks.h)
-//   5. admit     refuse new data while the disk is nearly full
+//   4. evaluate  compute the write set with the user's rights, and again after a conflict
+//   5. stages    let each feature complete, judge or refuse the write set (write_stages.h)
 //   6. commit    by one of the implementations of UpdateAttempt
 //   7. respond   retry if nothing was done, or if a session makes that safe
 //
@@ -28,6 +26,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "core/base/task.h"
 #include "core/env/env.h"
@@ -41,10 +40,10 @@
 #include "node/txn/transactions.h"
 #include "node/update/blind_writes.h"
 #include "node/update/hot_subjects.h"
-#include "node/update/shape_checks.h"
 #include "node/update/update_attempt.h"
 #include "node/update/update_batcher.h"
 #include "node/update/update_forwarding.h"
+#include "node/update/write_stage.h"
 
 namespace quadraft::node {
 
@@ -71,7 +70,7 @@ class Mutations {
     class Changes* changes = nullptr;
     BatchOptions batches = {};
     // Without it, no shapes can be stored.
-    ClusterMetadata* metadata = nullptr;
+    class ClusterMetadata* metadata = nullptr;
   };
   explicit Mutations(Parts parts);
 
@@ -84,7 +83,7 @@ class Mutations {
   std::string FreshBlankPrefix() { return evaluation_.FreshBlankPrefix(); }
   UpdateEvaluation& evaluation() { return evaluation_; }
   // Drops what this object remembers of quads, after an erasure.
-  void ForgetErased() { shapes_.ForgetSchema(); }
+  void ForgetErased();
   // The updates that are being evaluated on this node or wait for that. Short data is not counted.
   size_t evaluating() const { return evaluating_; }
 
@@ -104,22 +103,23 @@ class Mutations {
   StatusOr<Shard*> ShardOf(const PendingUpdate& update) const;
   std::unique_ptr<UpdateAttempt> NewAttempt(PendingUpdate& update, Shard& shard);
   Task<Response> RunHere(PendingUpdate& update, Shard& shard);
-  Task<Response> Execute(PendingUpdate& update, UpdateAttempt& attempt, Shard& shard);
-  // Computes the writes of the update at `dataset`. `*rights` become those of its user.
-  Task<StatusOr<Evaluated>> Evaluate(const PendingUpdate& update, DatasetView dataset, Shard& shard, Access::RightsPtr* rights);
-  // Returns `dataset` with the rights of the update's user.
-  StatusOr<DatasetView> Authorize(const Change& change, DatasetView dataset) const;
+  // A stage may have `attempt` replaced by a wider one.
+  Task<Response> Execute(PendingUpdate& update, std::unique_ptr<UpdateAttempt>& attempt, Shard& shard);
+  // Computes the writes of the update at `dataset`, and applies the stages that they concern.
+  Task<StatusOr<WriteStage::Next>> Evaluate(StagedWrite& write, DatasetView dataset);
+  // Resolves the present rights and the dataset of the update's user.
+  StatusOr<RequestScope> ScopeOf(const Change& change) const;
   // Returns an error for which IsChangedRead is true if what an optimistic commit has read is
   // different in `dataset`.
   Task<Status> CheckEarlierReads(const PendingUpdate& update, const DatasetView& dataset);
-  Status Admit(const PendingUpdate& update, const StatusOr<Evaluated>& result) const;
-  Status CheckRoom(const txn::WriteSet& writes) const;
-  Status CheckRoomOfShards(const std::vector<rdf::Quad>& inserts) const;
+  // Returns true if the write may be committed now, and false if it must be evaluated again.
+  StatusOr<bool> Admit(const StagedWrite& write) const;
   MonotonicTime Now() const { return parts_.env.clock().Now(); }
 
   const Parts parts_;
-  ShapeChecks shapes_;
+  const std::shared_ptr<ShapeChecks> shapes_;
   UpdateEvaluation evaluation_;
+  const std::vector<std::shared_ptr<WriteStage>> stages_;
   UpdateForwarding forwarding_;
   UpdateBatcher batcher_;
   Random& pause_random_;

@@ -94,9 +94,10 @@ Task<Status> CheckReadsUnchanged(Changes& changes, const Clock& clock,
                                  Access::RightsPtr rights, MonotonicTime deadline) {
   // If the evaluation is behind the snapshot, its route validates the reads over both spans.
   if (until <= commit.snapshot || commit.reads.empty()) co_return OkStatus();
+  const RequestScope scope(std::move(rights));
   ChangesRequest request{.since = commit.snapshot,
                          .until = until,
-                         .patterns = StoredPatterns(DatasetIdIn(rights.get()), commit.reads),
+                         .patterns = scope.Stored(commit.reads),
                          .order = ChangeOrder::kNet};
   request.shard_timeout = std::min<Duration>(request.shard_timeout, deadline - clock.Now());
   const std::unique_ptr<ChangeStream> stream = changes.Read(std::move(request));
@@ -117,7 +118,7 @@ Task<Status> CheckReadsUnchanged(Changes& changes, const Clock& clock,
       const bool always_counts =
           ExemptionsOf(commit.origin).rights || rdf::IsInternalGraph(toggle.quad.graph);
       const rdf::Quad* const shown =
-          always_counts ? &toggle.quad : ShownQuad(rights.get(), toggle.quad, &renamed);
+          always_counts ? &toggle.quad : scope.Shown(toggle.quad, &renamed);
       if (shown == nullptr) continue;
       co_return TransactionAborted(StrCat("another update has ",
                                           toggle.added ? "inserted " : "deleted ",
@@ -126,6 +127,15 @@ Task<Status> CheckReadsUnchanged(Changes& changes, const Clock& clock,
   }
   co_return Unavailable(
       "nothing was done: the reads of the transaction were not validated in time");
+}
+
+bool HasLostItsDataset(const Change& change, const RequestScope& scope,
+                       const txn::RecordTable& records) {
+  const OptimisticCommit& commit = change.optimistic->commit;
+  if (commit.dataset_id.empty() || commit.origin == Origin::kDroppedDataset) return false;
+  if (change.request->has_by()) return scope.dataset_id() != commit.dataset_id;
+  // Without a user, this node may not have heard of the dataset's creation yet.
+  return records.Find(StrCat(kDroppedDatasetRecords, commit.dataset_id)) != nullptr;
 }
 
 StatusOr<Evaluated> EvaluateCommit(const Change& change, const DatasetView& dataset,

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/base/task.h"
-#include "node/auth/access.h"
+#include "node/auth/request_scope.h"
 #include "node/update/optimistic_commit.h"
 #include "node/update/update_evaluation.h"
 #include "sparql/algebra/algebra.h"
@@ -46,6 +46,11 @@ uint64_t ReadRightsFingerprint(const Access::RightsPtr& rights);
 Task<Status> CheckReadsUnchanged(Changes& changes, const Clock& clock,
                                  const OptimisticCommit& commit, Timestamp until,
                                  Access::RightsPtr rights, MonotonicTime deadline);
+
+// Returns true if `change`, which must be an optimistic commit, was made for a dataset that has been
+// dropped since. `scope` is what its user has now, and `records` are those of the system group.
+bool HasLostItsDataset(const Change& change, const RequestScope& scope,
+                       const txn::RecordTable& records);
 
 // Does the work of EvaluateChange for a change that has `optimistic` set.
 StatusOr<Evaluated> EvaluateCommit(const Change& change, const DatasetView& dataset,

@@ -14,9 +14,8 @@
 #include "node/base/service.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/query/dataset_work.h"
-#include "node/update/prepared_commit.h"
+#include "node/shard/session_http.h"
 #include "node/update/stored_names.h"
-#include "node/update/update_parts.h"
 #include "sparql/protocol/shape_refusal.h"
 #include "sparql/shacl/commit/commit_check.h"
 
@@ -92,11 +91,12 @@ Status MayChangeShapes(const auth::Rights* rights, const shacl::Schema& before,
       "on the whole dataset");
 }
 
-StatusOr<ShapeChecks::Next> AskForMore(PendingUpdate& update, std::vector<txn::ReadPattern> reads) {
+StatusOr<ShapeChecks::Next> AskForMore(StagedWrite& write, std::vector<txn::ReadPattern> reads) {
+  const PendingUpdate& update = write.update;
   const bool needs_other_shards = update.route == UpdateRoute::kOneShard || !reads.empty();
   if (IsBatch(update) && needs_other_shards) return MembersMustGoAlone();
-  update.shapes.more_reads = std::move(reads);
-  return ShapeChecks::Next::kWiderAttempt;
+  write.more_reads = std::move(reads);
+  return ShapeChecks::Next::kWiden;
 }
 
 }  // namespace
@@ -146,7 +146,14 @@ struct ShapeChecks::Job {
 ShapeChecks::ShapeChecks(const SchemaCache::Parts& parts, Metrics& metrics)
     : parts_(parts), metrics_(metrics), random_(parts.env.random("shapes")) {}
 
-bool ShapeChecks::Concerns(const PendingUpdate& update, const Evaluated& done) {
+void ShapeChecks::BeforeAttempt(PendingUpdate& update) {
+  update.shapes.enforced = enabled();
+  update.stages_read |= update.shapes.enforced;
+}
+
+bool ShapeChecks::Concerns(const StagedWrite& write) const {
+  const PendingUpdate& update = write.update;
+  const Evaluated& done = *write.result;
   if (update.shapes.enforced) return true;
   if (update.request->by().dataset().empty())
     return shacl::InsertsIntoShapesRoot(done.effect.writes);
@@ -184,7 +191,7 @@ ShapeChecks::JobPtr ShapeChecks::NewJob(const std::string& dataset_id, DatasetVi
           .memory_bytes_max = parts_.resources.rules->Now().query_memory_bytes_max});
   const bool has_data = job->store.view != nullptr || job->store.shards != nullptr;
   if (has_data && HasDatasets(parts_.shards.system().state().records()))
-    job->dataset = RestrictTo(job->store, AllRightsIn(dataset_id));
+    job->dataset = RequestScope::OfCluster(dataset_id).View(job->store);
   return job;
 }
 
@@ -200,15 +207,18 @@ sparql::QueryLimits ShapeChecks::LimitsOf(const Job& job) {
   return limits;
 }
 
-Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Check(PendingUpdate& update, UpdateAttempt& attempt,
-                                                     DatasetView dataset,
-                                                     std::shared_ptr<const auth::Rights> rights,
-                                                     Evaluated* done) {
-  if (IsExemptFromShapes(*update.request, *done) || (**update.change)->exempt.shapes) {
+Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Apply(StagedWrite& write) {
+  PendingUpdate& update = write.update;
+  Evaluated* const done = &*write.result;
+  const Access::RightsPtr& rights = write.scope.rights();
+  if (IsExemptFromShapes(*update.request, *done) || write.change().exempt.shapes) {
     done->claim = SchemaClaim::Exempt();
-    co_return Next::kCommit;
+    co_return Next::kProceed;
   }
-  if (!update.shapes.enforced) co_return co_await Enable(update, rights.get());
+  if (!update.shapes.enforced) {
+    const StatusOr<Next> next = co_await Enable(update, rights.get());
+    co_return next.ok() ? next : Refuse(write, next.status());
+  }
   // Only an erasure writes to several datasets.
   const std::set<std::string> written = DatasetsWrittenBy(*done);
   const bool renames = written != std::set<std::string>{""};
@@ -221,10 +231,11 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Check(PendingUpdate& update, Upda
     if (!id.empty() && parts_.shards.system().state().records().Find(
                            StrCat(kDroppedDatasetRecords, id)) != nullptr)
       continue;
-    const JobPtr job = NewJob(id, dataset, rights, update.read_deadline());
+    const JobPtr job = NewJob(id, *write.store, rights, update.read_deadline());
     job->done = renames ? PartInDataset(id, *done) : std::move(*done);
-    QR_CO_ASSIGN_OR_RETURN(const Next next, co_await CheckInDataset(update, attempt, job));
-    if (next != Next::kCommit) co_return next;
+    const StatusOr<Next> next = co_await CheckInDataset(write, job);
+    if (!next.ok()) co_return Refuse(write, next.status());
+    if (*next != Next::kProceed) co_return next;
     if (renames) {
       std::ranges::move(StoredPatterns(id, std::move(job->done.effect.reads)),
                         std::back_inserter(done->effect.reads));
@@ -239,16 +250,17 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Check(PendingUpdate& update, Upda
     if (job->changes_schema) replaced_versions = job->known->version;
     first_dataset_waits &= job->known->first_dataset_waits && !(id.empty() && job->changes_schema);
   }
+  if (!update.shapes.changed.empty()) write.unfinished.push_back(this);
   if (replaced_versions)
     *done = co_await WithNewVersion(std::move(*done), *replaced_versions, first_dataset_waits);
   done->claim = {.seen_at = seen_at.value_or(SchemaClaim::Exempt().seen_at),
                  .changes = replaced_versions.has_value()};
-  co_return Next::kCommit;
+  co_return Next::kProceed;
 }
 
-Task<StatusOr<ShapeChecks::Next>> ShapeChecks::CheckInDataset(PendingUpdate& update,
-                                                              UpdateAttempt& attempt, JobPtr job) {
-  QR_CO_ASSIGN_OR_RETURN(job->known, co_await SchemaFor(update, attempt, job));
+Task<StatusOr<ShapeChecks::Next>> ShapeChecks::CheckInDataset(StagedWrite& write, JobPtr job) {
+  const PendingUpdate& update = write.update;
+  QR_CO_ASSIGN_OR_RETURN(job->known, co_await SchemaFor(update, write.attempt, job));
   job->request = update.request;
   job->is_batch = IsBatch(update);
   if (update.route == UpdateRoute::kSystemShard && !QR_MUTANT("write-passes-new-shapes"))
@@ -256,8 +268,8 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::CheckInDataset(PendingUpdate& upd
   Closure classify = [job] { job->classified = job->Classify(); };
   co_await RunOverWriteSets(parts_.env.executor(), job->done.encoded.size(), std::move(classify));
   QR_CO_RETURN_IF_ERROR(job->classified);
-  if (!job->concerned) co_return Next::kCommit;
-  co_return co_await Judge(update, attempt, job);
+  if (!job->concerned) co_return Next::kProceed;
+  co_return co_await Judge(write, job);
 }
 
 Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Enable(const PendingUpdate& update,
@@ -266,7 +278,7 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Enable(const PendingUpdate& updat
   const Status fresh = co_await parts_.shards.system().Freshen(update.deadline);
   if (!fresh.ok()) co_return Unavailable(fresh.message());
   if (enabled()) co_return Next::kEvaluateAgain;
-  if (IsOrdinaryGraph(parts_)) co_return Next::kCommit;
+  if (IsOrdinaryGraph(parts_)) co_return Next::kProceed;
   if (rights != nullptr && !rights->graphs.Anywhere(auth::kManage))
     co_return GraphRefusal(rights->graphs, auth::kManage, shacl::kShapesRoot);
   const std::shared_ptr<SchemaCache> cache = CacheOf("");
@@ -283,34 +295,35 @@ Task<StatusOr<SchemaCache::Ptr>> ShapeChecks::SchemaFor(const PendingUpdate& upd
     co_return co_await cache.AsOf(attempt.SchemaFloor(), deadline);
   // A coordinator is not told why a prepare was turned away, so it looks at the version after each
   // abort. If that fails, the leaders may still admit the schema that it has.
-  StatusOr<SchemaCache::Ptr> known = co_await cache.AsOf(update.shapes.aborted_at, deadline);
+  StatusOr<SchemaCache::Ptr> known = co_await cache.AsOf(update.aborted_at, deadline);
   if (!known.ok() && cache.Latest() != nullptr) known = cache.Latest();
   co_return known;
 }
 
-Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Judge(PendingUpdate& update, UpdateAttempt& attempt,
-                                                     JobPtr job) {
-  update.shapes.reads_data = true;
+Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Judge(StagedWrite& write, JobPtr job) {
+  PendingUpdate& update = write.update;
+  const UpdateAttempt& attempt = write.attempt;
+  update.stages_have_read = true;
   if (job->is_batch && (job->changes_schema || !update.request->subjects_apart()))
     co_return MembersMustGoAlone();
   // The state of one shard's leader is not confirmed, so only a transaction may refuse an update.
   const bool is_local = update.route == UpdateRoute::kOneShard;
   const auto sees_all = [&] { return !is_local && attempt.Sees(WholeDataset()); };
-  if (job->changes_schema && !sees_all()) co_return AskForMore(update, WholeDataset());
-  if ((**update.change)->exempt.violations) co_return Next::kCommit;
-  if (!attempt.Sees({})) co_return AskForMore(update, {});
+  if (job->changes_schema && !sees_all()) co_return AskForMore(write, WholeDataset());
+  if (write.change().exempt.violations) co_return Next::kProceed;
+  if (!attempt.Sees({})) co_return AskForMore(write, {});
 
   co_await Validate(job);
   const Status error = AsFailedValidation(job->verdict.status());
   if (absl::IsUnavailable(error) || absl::IsAborted(error)) co_return error;
-  if (!error.ok() && !sees_all()) co_return AskForMore(update, WholeDataset());
+  if (!error.ok() && !sees_all()) co_return AskForMore(write, WholeDataset());
   if (error.ok()) {
     shacl::CommitVerdict& verdict = *job->verdict;
     if (verdict.gave_up) co_return MembersMustGoAlone();
     const bool stays = is_local && verdict.reads_only_written_subjects &&
                        !parts_.shards.partitioner().has_families();
     if ((is_local && verdict.violations) || (!stays && !attempt.Sees(verdict.reads)))
-      co_return AskForMore(update, std::move(verdict.reads));
+      co_return AskForMore(write, std::move(verdict.reads));
     if (!verdict.violations) {
       if (job->known->damaged) {
         const shacl::Scope all{.source = rdf::Term::Iri(shacl::kShapesRoot)};
@@ -318,7 +331,7 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Judge(PendingUpdate& update, Upda
         QR_CO_RETURN_IF_ERROR(co_await job->cache->Accept(verdict.digest, job->deadline));
       }
       std::ranges::move(verdict.reads, std::back_inserter(job->done.effect.reads));
-      co_return Next::kCommit;
+      co_return Next::kProceed;
     }
   }
   QR_CO_ASSIGN_OR_RETURN(const bool stands, co_await HadRightSchema(update, job));
@@ -407,35 +420,27 @@ Task<Evaluated> ShapeChecks::WithNewVersion(Evaluated done, std::string old_vers
   co_return std::move(*shared);
 }
 
-// After a failure, the next update of the dataset reads them.
-Task<void> ShapeChecks::AfterCommit(const PendingUpdate& update, Timestamp at) {
-  const MonotonicTime deadline =
-      std::min(update.deadline, parts_.env.clock().Now() + kRereadTimeout);
-  for (const std::string& id : update.shapes.changed) {
-    const std::shared_ptr<SchemaCache> cache = CacheOf(id);
-    (co_await cache->AsOf(at, deadline)).IgnoreError();
-  }
+Status ShapeChecks::Refuse(StagedWrite& write, Status error) {
+  write.extras.emplace().set_report(sparql::ReportOfRefusal(error));
+  write.update.shapes.changed.clear();
+  write.unfinished.push_back(this);
+  return error;
 }
 
-// The first widening adds the subjects that were missing, and any later one all shards.
-void ShapeChecks::Widen(PendingUpdate& update) const {
-  std::vector<txn::ReadPattern> more = std::move(update.shapes.more_reads).value_or(WholeDataset());
-  update.shapes.more_reads.reset();
-  if (update.route == UpdateRoute::kOneShard) {
-    const Shards& shards = parts_.shards;
-    update.read_set =
-        ReadSetOf(***update.change, shards.partitioner().has_families(), shards.size());
-    update.route = UpdateRoute::kCrossShard;
+Task<void> ShapeChecks::Finish(StagedWrite& write, StatusOr<proto::MutationResponse>* response) {
+  if (sparql::IsShapeRefusal(response->ok() ? SessionError(**response) : response->status())) {
+    metrics_.commit_refusals_total.Add();
+    if (response->ok() && write.extras) (*response)->set_report(write.extras->report());
   }
-  if (more.empty()) return;
-  const auto lacks_subject = [](const txn::ReadPattern& pattern) { return !pattern.subject; };
-  if (std::exchange(update.shapes.widened, true) || std::ranges::any_of(more, lacks_subject) ||
-      std::ranges::any_of(update.read_set, lacks_subject)) {
-    update.read_set = WholeDataset();
-    return;
+  if (!response->ok()) co_return;
+  const Timestamp at((*response)->log_index());
+  const MonotonicTime deadline =
+      std::min(write.update.deadline, parts_.env.clock().Now() + kRereadTimeout);
+  for (const std::string& id : write.update.shapes.changed) {
+    const std::shared_ptr<SchemaCache> cache = CacheOf(id);
+    // After a failure, the next update of the dataset reads them.
+    (co_await cache->AsOf(at, deadline)).IgnoreError();
   }
-  for (txn::ReadPattern& pattern : more)
-    update.read_set.push_back({std::move(pattern.subject), std::move(pattern.predicate)});
 }
 
 Task<Status> ShapeChecks::DryRun(Evaluated done, std::shared_ptr<const auth::Rights> rights,

@@ -1,50 +1,42 @@
-// The step of an update that enforces SHACL shapes (docs/adr/0053-shapes-at-commit.md). It follows
+// The stage of an update that enforces SHACL shapes (docs/adr/0053-shapes-at-commit.md). It follows
 // the evaluation. It validates the state that the update would leave, adds what it has read to the
 // update's reads, and gives the update its claim (node/txn/schema_guard.h).
 //
 // An update begins on the route and with the snapshot that it needs by itself. If the validation
-// reads more than that attempt sees, the step asks for a new one.
+// reads more than that attempt sees, the stage asks for a new one.
 #ifndef QUADRAFT_NODE_UPDATE_SHAPE_CHECKS_H_
 #define QUADRAFT_NODE_UPDATE_SHAPE_CHECKS_H_
 
-#include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
 
 #include "core/base/task.h"
 #include "node/update/schema_cache.h"
-#include "node/update/update_attempt.h"
+#include "node/update/write_stage.h"
 
 namespace quadraft::node {
 
-class ShapeChecks {
+class ShapeChecks final : public WriteStage {
  public:
-  enum class Next : uint8_t {
-    kCommit,
-    // The attempt must begin again.
-    kEvaluateAgain,
-    // The attempt must end. Widen then prepares the update for the next one.
-    kWiderAttempt,
-  };
-
   // The references must outlive this object.
   ShapeChecks(const SchemaCache::Parts& parts, Metrics& metrics);
 
   bool enabled() const { return EnforcesShapes(parts_.shards.system().state().records()); }
-  // Returns true if `done` must pass through Check.
-  static bool Concerns(const PendingUpdate& update, const Evaluated& done);
 
-  // `dataset` is what the attempt has begun with, before any rights were applied. The error is the
-  // update's result, and IsShapeRefusal recognizes a violation. A batch gets Aborted unless each of
-  // its members is valid by itself.
-  Task<StatusOr<Next>> Check(PendingUpdate& update, UpdateAttempt& attempt, DatasetView dataset,
-                             std::shared_ptr<const auth::Rights> rights, Evaluated* done);
-  // Reads the shapes that a transaction has just committed, so that their digest is noted.
-  Task<void> AfterCommit(const PendingUpdate& update, Timestamp at);
-  void Widen(PendingUpdate& update) const;
+  void BeforeAttempt(PendingUpdate& update) override;
+  bool Concerns(const StagedWrite& write) const override;
+  // IsShapeRefusal recognizes a violation. A batch gets Aborted unless each of its members is valid
+  // by itself.
+  Task<StatusOr<Next>> Apply(StagedWrite& write) override;
+  StatusOr<bool> StillHolds(const StagedWrite& write) override {
+    return write.update.shapes.enforced == enabled();
+  }
+  // Adds the report to a refusal, or reads the shapes that were just committed, so that their
+  // digest is noted.
+  Task<void> Finish(StagedWrite& write, StatusOr<proto::MutationResponse>* response) override;
 
-  // Returns the error that Check would give for the present data, and changes nothing. Here `done`
+  // Returns the error that Apply would give for the present data, and changes nothing. Here `done`
   // has the own graph names of the dataset of `rights`.
   Task<Status> DryRun(Evaluated done, std::shared_ptr<const auth::Rights> rights,
                       MonotonicTime deadline);
@@ -56,15 +48,17 @@ class ShapeChecks {
   using JobPtr = std::shared_ptr<Job>;
 
   Task<StatusOr<Next>> Enable(const PendingUpdate& update, const auth::Rights* rights);
+  // Returns `error`, and keeps its report for Finish.
+  Status Refuse(StagedWrite& write, Status error);
   std::shared_ptr<SchemaCache> CacheOf(const std::string& dataset_id);
   // Returns a job without writes, whose view has only that dataset.
   JobPtr NewJob(const std::string& dataset_id, DatasetView dataset,
                 std::shared_ptr<const auth::Rights> rights, MonotonicTime deadline);
-  // Does Check for the writes of `job`, which belong to one dataset and have its own names.
-  Task<StatusOr<Next>> CheckInDataset(PendingUpdate& update, UpdateAttempt& attempt, JobPtr job);
+  // Does Apply for the writes of `job`, which belong to one dataset and have its own names.
+  Task<StatusOr<Next>> CheckInDataset(StagedWrite& write, JobPtr job);
   Task<StatusOr<SchemaCache::Ptr>> SchemaFor(const PendingUpdate& update, UpdateAttempt& attempt,
                                              JobPtr job);
-  Task<StatusOr<Next>> Judge(PendingUpdate& update, UpdateAttempt& attempt, JobPtr job);
+  Task<StatusOr<Next>> Judge(StagedWrite& write, JobPtr job);
   // Sets the verdict of the job.
   Task<void> Validate(JobPtr job);
   // Returns true if the job's schema was that of its dataset, which no leader checks for a refusal.

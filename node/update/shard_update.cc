@@ -70,7 +70,7 @@ Task<StatusOr<DatasetView>> ShardUpdate::Begin() {
   if (!fresh.ok() && until < update_.deadline && parts_.env.clock().Now() >= until)
     fresh = co_await AwaitSystemGroup();
   QR_CO_RETURN_IF_ERROR(fresh);
-  if (!ReadsDataset(***update_.change) && !update_.shapes.enforced) co_return DatasetView();
+  if (!ReadsDataset(***update_.change) && !update_.stages_read) co_return DatasetView();
   if (!parts_.shard.holds_data()) co_return Unavailable("the shard has left this node");
   co_return DatasetView::Of(parts_.shard.state());
 }

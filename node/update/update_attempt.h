@@ -56,6 +56,14 @@ struct PendingUpdate {
   std::vector<txn::ReadPattern> read_set;
   // How many of its commits were aborted and tried again.
   int aborts = 0;
+  // The snapshot of the last attempt that was aborted.
+  Timestamp aborted_at;
+  // A stage has added to `read_set` (write_stage.h).
+  bool widened = false;
+  // A stage may read the data, so each attempt has a view.
+  bool stages_read = false;
+  // A stage has needed the data, so the update must not be written blindly.
+  bool stages_have_read = false;
   // The timestamp of its first snapshot, which is its age in a conflict of transactions.
   Timestamp first_snapshot;
 
@@ -64,15 +72,8 @@ struct PendingUpdate {
 
   // This is the update's state in shape_checks.h.
   struct Shapes {
-    // The cluster enforced shapes when the attempt began. The attempt then always has a view.
+    // The cluster enforced shapes when the attempt began.
     bool enforced = false;
-    // A validation has needed the data, so the update must not be written blindly.
-    bool reads_data = false;
-    // The validation needs an attempt that also sees these quads.
-    std::optional<std::vector<txn::ReadPattern>> more_reads;
-    bool widened = false;
-    // This is the snapshot of the last attempt that was aborted.
-    Timestamp aborted_at;
     // These are the ids of the datasets whose shapes the update may change.
     std::vector<std::string> changed;
   } shapes = {};

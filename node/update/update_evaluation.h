@@ -44,7 +44,7 @@ struct Evaluated {
   bool abridged = false;
   // This is true once the result has passed through DotWrites::Complete.
   bool keeps_dots = false;
-  // ShapeChecks::Check sets these two. The schema is null if the update has needed none.
+  // ShapeChecks::Apply sets these two. The schema is null if the update has needed none.
   SchemaClaim claim = {};
   std::shared_ptr<const sparql::shacl::Schema> schema = nullptr;
 };

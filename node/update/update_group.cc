@@ -5,8 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/mutant.h"
-#include "node/auth/access.h"
-#include "node/auth/readable_graphs.h"
+#include "node/auth/request_scope.h"
 #include "node/query/dataset_work.h"
 #include "node/update/dot_writes.h"
 #include "node/update/stored_names.h"
@@ -99,8 +98,8 @@ StatusOr<UpdateGroup> EvaluateGroup(const Evaluated& first, const std::vector<Gr
   if (undoing == Undoing::kEndsGroup) AddUnlessUndoing(first.effect.writes, &written);
   QR_RETURN_IF_ERROR(group.Add(first));
   for (const GroupMember& member : members) {
-    DatasetView dataset{.view = group.view(), .exact = false};
-    if (member.rights != nullptr) dataset = RestrictTo(std::move(dataset), member.rights);
+    const RequestScope scope(member.rights);
+    const DatasetView dataset = scope.View({.view = group.view(), .exact = false});
     sparql::QueryLimits limits = member.limits;
     UseIndexesOfDataset(member.rights.get(), &limits);
     StatusOr<Evaluated> one = EvaluateChange(*member.change, dataset, member.blank_prefix, limits);
@@ -108,8 +107,7 @@ StatusOr<UpdateGroup> EvaluateGroup(const Evaluated& first, const std::vector<Gr
         NeedsValidation(one->effect.writes, first.schema.get()) ||
         !group.HasRoomFor(*one, bytes_max))
       break;
-    if (const std::string_view id = DatasetIdIn(member.rights.get()); !id.empty())
-      one = InStoredNames(id, *std::move(one));
+    if (!scope.dataset_id().empty()) one = InStoredNames(scope.dataset_id(), *std::move(one));
     if (undoing == Undoing::kEndsGroup && !AddUnlessUndoing(one->effect.writes, &written)) break;
     QR_RETURN_IF_ERROR(group.Add(*one));
   }
