@@ -48,7 +48,7 @@ StatusOr<RunGraphs> ReadGraphsOfRun(RunCursor cursor, const Dictionary& dictiona
 // Fills an empty `slot` with `read`, and returns its content. That lives as long as the run.
 const RunGraphs* CachedGraphs(std::shared_ptr<const RunGraphs>& slot,
                               std::shared_ptr<const RunGraphs> read = nullptr) {
-  static std::mutex mutex;
+  static std::mutex mutex;  // lint: allow determinism: a lock carries no state between nodes
   const std::lock_guard lock(mutex);
   if (slot == nullptr) slot = std::move(read);
   return slot.get();
