@@ -8,7 +8,6 @@
 #include "node/http/api_parts.h"
 #include "node/http/handlers.h"
 #include "node/http/routes.h"
-#include "node/http/validation_handler.h"
 #include "node/monitor/cluster_view.h"
 #include "node/monitor/monitoring.h"
 #include "node/node.h"
@@ -149,8 +148,6 @@ void Node::AddDataHandlers() {
                                                   .mutations = *mutations_,
                                                   .query_handler = queries,
                                                   .update_handler = updates});
-  services_.Add<ValidationHandler>(
-      {.env = env_, .tasks = tasks_, .settings = *live_settings_, .query_handler = queries});
   services_.Add<OtherStoresHandler>({.env = env_,
                                      .tasks = tasks_,
                                      .settings = *live_settings_,

@@ -58,18 +58,18 @@ constexpr Path kPaths[] = {
          {api::kReadGraph, api::kReplaceGraph, api::kAddToGraph, api::kDeleteGraph})
         .In(DatasetScope::kOne).Conditional().StreamedBy<&GraphStoreHandler::Store>(),
     Path("/sessions", kWriteData, "Opens a session, in which each update is applied exactly once.",
-         {OnPost().Returns("SessionOpened @commit").See("sessions.md").Audited(kAuditShowsNoQuads)})
-        .In(DatasetScope::kOne).StreamedBy<&UpdateHandler::SessionsPage>(),
+         {OnPost(OpenUpdateSession).Under(kUndecoded).Returns("SessionOpened @commit")
+              .See("sessions.md").Audited(kAuditShowsNoQuads)})
+        .In(DatasetScope::kOne),
     Path("/sessions/ID", kWriteData, "Closes a session.",
-         {OnDelete().Returns("Done 400 410 @commit").See("sessions.md")
-              .Audited(kAuditShowsNoQuads)})
-        .In(DatasetScope::kOne).StreamedBy<&UpdateHandler::SessionsPage>(),
+         {OnDelete(CloseUpdateSession).Under(kUndecoded).Returns("Done 400 410 @commit")
+              .See("sessions.md").Audited(kAuditShowsNoQuads)})
+        .In(DatasetScope::kOne),
     Path("/queries", kOperate, "Lists the queries that are running on this node.",
-         {OnGet().Returns("RunningQueries")}).StreamedBy<&QueryHandler::QueriesPage>(),
+         {OnGet(ListRunningQueries).Under(kUndecoded).Returns("RunningQueries")}),
     Path("/queries/slow", kOperate,
          "Lists this node's slowest queries and updates of the last hour.",
-         {OnGet().Returns("SlowQueries").See("operations.md")})
-        .StreamedBy<&QueryHandler::QueriesPage>(),
+         {OnGet(ListSlowQueries).Under(kUndecoded).Returns("SlowQueries").See("operations.md")}),
     Path("/queries/shapes", kOperate,
          "Lists the costliest query shapes of the cluster, or resets their counts.",
          {OnGet("Lists the costliest query shapes of the whole cluster.").With("sort limit.shapes")
@@ -77,8 +77,8 @@ constexpr Path kPaths[] = {
           OnDelete("Resets the counts of query shapes on all nodes.").Returns("ShapesReset 400")})
         .StreamedBy<&QueryShapesHandler::ShapesPage>(),
     Path("/queries/ID", kOperate, "Cancels a query that is running on this node.",
-         {OnDelete().Returns("Done 404")})
-        .In(DatasetScope::kIgnored).StreamedBy<&QueryHandler::QueriesPage>(),
+         {OnDelete(CancelQuery).Under(kUndecoded).Returns("Done 404")})
+        .In(DatasetScope::kIgnored),
     Path("/livez", kOpen, "Answers 200 as long as the node's event loop runs.",
          {OnGet().Returns("Text")}).StreamedBy<&MonitoringHandler::Live>(),
     Path("/readyz", kOpen, "Reports whether clients should be sent to this node.",

@@ -3,7 +3,7 @@
 #include <charconv>
 #include <utility>
 
-#include "node/api/responses.h"
+#include "node/api/call.h"
 #include "node/auth/rights_check.h"
 #include "node/base/errors.h"
 #include "node/base/traces.h"
@@ -16,11 +16,6 @@
 #include "sparql/results/result_writer.h"
 
 namespace quadraft::node {
-namespace {
-
-constexpr std::string_view kQueryPrefix = "/queries/";
-
-}  // namespace
 
 QueryRequest QueryHandler::NewQuery(sparql::ResultFormat format,
                                     const sparql::RequestOptions& options) const {
@@ -117,22 +112,22 @@ Task<void> QueryHandler::ServeAboutCluster(sparql::Query query, QueryRequest req
   co_await parts_.queries.Serve(std::move(*shared), std::move(request), std::move(writer));
 }
 
-void QueryHandler::QueriesPage(http::Request request, http::ResponseWriter writer) {
-  const bool with_counts = parts_.access.CheckReadsAll(request.by).ok();
-  if (request.path == "/queries/slow")
-    return RespondJson(writer, parts_.queries.slow().Json(with_counts));
-  if (request.path == "/queries") return RespondJson(writer, parts_.queries.Json(with_counts));
-  const std::string accept = AcceptOf(request);
-  const std::string_view text = std::string_view(request.path).substr(kQueryPrefix.size());
+HttpAnswer ListRunningQueries(const Call& call) {
+  co_return JsonTextResponse(call.Get<QueryHandler>().queries().Json(call.MayReadAll()));
+}
+
+HttpAnswer ListSlowQueries(const Call& call) {
+  co_return JsonTextResponse(call.Get<QueryHandler>().queries().slow().Json(call.MayReadAll()));
+}
+
+HttpAnswer CancelQuery(const Call& call) {
+  const std::string& text = call.segment();
   uint64_t id = 0;
   const auto parsed = std::from_chars(text.data(), text.data() + text.size(), id);
   if (parsed.ec != std::errc() || parsed.ptr != text.data() + text.size() ||
-      !parts_.queries.Cancel(id)) {
-    return RespondError(
-        writer, NotFound("no query ", text, " is running on this node; GET /queries lists them"),
-        accept);
-  }
-  SendResponse(writer, http::Response{.status = 204});
+      !call.Get<QueryHandler>().queries().Cancel(id))
+    co_return NotFound("no query ", text, " is running on this node; GET /queries lists them");
+  co_return NoContent();
 }
 
 }  // namespace quadraft::node

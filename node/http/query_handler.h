@@ -9,6 +9,7 @@
 #include "core/base/task.h"
 #include "core/env/env.h"
 #include "net/http/server.h"
+#include "node/api/pieces.h"
 #include "node/auth/access.h"
 #include "node/cluster/live_settings.h"
 #include "node/http/system_graph.h"
@@ -47,7 +48,8 @@ class QueryHandler {
   using LiveQueries = std::function<void(sparql::Query, QueryRequest, http::ResponseWriter)>;
   void ServeLiveQueriesWith(LiveQueries serve) { live_ = std::move(serve); }
 
-  void QueriesPage(http::Request request, http::ResponseWriter writer);
+  LiveSettings& settings() { return parts_.settings; }
+  Queries& queries() { return parts_.queries; }
 
  private:
   Task<void> LongQuery(sparql::ProtocolRequest request, bool head_only, http::ResponseWriter writer,
@@ -59,6 +61,10 @@ class QueryHandler {
   LiveQueries live_;
   sparql::LookupCache lookups_;
 };
+
+HttpAnswer ListRunningQueries(const Call& call);
+HttpAnswer ListSlowQueries(const Call& call);
+HttpAnswer CancelQuery(const Call& call);
 
 }  // namespace quadraft::node
 

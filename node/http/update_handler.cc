@@ -6,7 +6,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "core/audit/graph_set.h"
-#include "node/api/responses.h"
+#include "node/api/call.h"
 #include "node/base/errors.h"
 #include "node/base/json.h"
 #include "node/base/traces.h"
@@ -31,7 +31,6 @@ constexpr std::string_view kUnionWarning =
     "union-in-updates.";
 // An update that knows at its deadline that it did nothing gets this long to say so.
 constexpr Duration kOpenCommitGrace = milliseconds(100);
-constexpr std::string_view kSessionPrefix = "/sessions/";
 
 // A session refuses a sequence number that comes again with another fingerprint.
 uint64_t RequestFingerprint(const sparql::ProtocolRequest& request, std::string_view base) {
@@ -288,39 +287,32 @@ void UpdateHandler::Respond(const StatusOr<proto::MutationResponse>& response,
   SendResponse(writer, std::move(answer));
 }
 
-void UpdateHandler::SessionsPage(http::Request request, http::ResponseWriter writer) {
-  const std::string accept = AcceptOf(request);
-  proto::SessionRequest session;
-  if (request.path == "/sessions") {
-    session.set_kind(proto::SessionRequest::REGISTER);
-  } else {
-    const auto id = DecodeSessionId(std::string_view(request.path).substr(kSessionPrefix.size()));
-    if (!id.ok()) return RespondError(writer, id.status(), accept);
-    session.set_kind(proto::SessionRequest::CLOSE);
-    session.set_number(id->index.value());
-    session.set_key(id->key);
-  }
-  parts_.tasks.Spawn(ChangeSession(std::move(session), std::move(request), std::move(writer)));
-}
-
-Task<void> UpdateHandler::ChangeSession(proto::SessionRequest session, http::Request from,
-                                        http::ResponseWriter writer) {
-  const std::string accept = AcceptOf(from);
+HttpAnswer UpdateHandler::ChangeSession(const Call& call, proto::SessionRequest session) {
   const bool registers = session.kind() == proto::SessionRequest::REGISTER;
   const Duration timeout = std::min(parts_.settings.Now().update_timeout, parts_.leader_timeout);
   proto::MutationRequest request;
   *request.mutable_session() = std::move(session);
-  if (from.by != nullptr) EncodeBy(*from.by, from.client, request.mutable_by());
-  const auto response = co_await parts_.mutations.Run(std::move(request),
-                                                      parts_.env.clock().Now() + timeout, timeout);
-  const Status failed = response.ok() ? SessionError(*response) : response.status();
-  if (!failed.ok()) {
-    RespondError(writer, failed, accept);
-  } else if (registers) {
-    SendResponse(writer, TextResponse(201, SessionJson(*response) + "\n", "application/json"));
-  } else {
-    SendResponse(writer, http::Response{.status = 204});
-  }
+  if (call.by() != nullptr) EncodeBy(*call.by(), call.request.client, request.mutable_by());
+  QR_CO_ASSIGN_OR_RETURN(
+      const proto::MutationResponse response,
+      co_await parts_.mutations.Run(std::move(request), call.Now() + timeout, timeout));
+  QR_CO_RETURN_IF_ERROR(SessionError(response));
+  co_return registers ? JsonTextResponse(SessionJson(response), 201) : NoContent();
+}
+
+HttpAnswer OpenUpdateSession(const Call& call) {
+  proto::SessionRequest session;
+  session.set_kind(proto::SessionRequest::REGISTER);
+  return call.Get<UpdateHandler>().ChangeSession(call, std::move(session));
+}
+
+HttpAnswer CloseUpdateSession(const Call& call) {
+  QR_CO_ASSIGN_OR_RETURN(const auto id, DecodeSessionId(call.segment()));
+  proto::SessionRequest session;
+  session.set_kind(proto::SessionRequest::CLOSE);
+  session.set_number(id.index.value());
+  session.set_key(id.key);
+  co_return co_await call.Get<UpdateHandler>().ChangeSession(call, std::move(session));
 }
 
 }  // namespace quadraft::node

@@ -9,6 +9,7 @@
 #include "core/base/task.h"
 #include "core/env/env.h"
 #include "net/http/server.h"
+#include "node/api/pieces.h"
 #include "node/base/metrics.h"
 #include "node/http/authorizer.h"
 #include "node/http/graph_store.h"
@@ -64,7 +65,8 @@ class UpdateHandler {
   // gets only the time to find a leader and to travel, and an `evaluated` update gets more.
   UpdateTime TimeOf(const sparql::RequestOptions& options, size_t bytes, bool evaluated) const;
 
-  void SessionsPage(http::Request request, http::ResponseWriter writer);
+  // Opens or closes a session.
+  HttpAnswer ChangeSession(const Call& call, proto::SessionRequest session);
 
   LiveSettings& settings() { return parts_.settings; }
 
@@ -73,11 +75,12 @@ class UpdateHandler {
   void Submit(UpdateText& text, const http::Request& request, http::ResponseWriter writer);
   void NoteDuration(Duration took, const StatusOr<proto::MutationResponse>& response,
                     const std::string& text);
-  Task<void> ChangeSession(proto::SessionRequest session, http::Request from,
-                           http::ResponseWriter writer);
 
   const Parts parts_;
 };
+
+HttpAnswer OpenUpdateSession(const Call& call);
+HttpAnswer CloseUpdateSession(const Call& call);
 
 }  // namespace quadraft::node
 

@@ -1,5 +1,4 @@
-#include "node/http/validation_handler.h"
-
+// Validates a graph against the SHACL shapes in a request's body (docs/shacl.md).
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -10,9 +9,10 @@
 #include "core/rdf/iri.h"
 #include "core/rdf/syntax.h"
 #include "net/http/percent.h"
-#include "node/api/responses.h"
-#include "node/base/errors.h"
+#include "node/api/call.h"
+#include "node/http/api_parts.h"
 #include "node/http/cors.h"
+#include "node/http/query_handler.h"
 #include "node/http/rdf4j.h"
 #include "sparql/algebra/graph_sets.h"
 #include "sparql/dialect/graph_names.h"
@@ -139,45 +139,87 @@ void AddWarnings(std::span<const std::string> warnings, http::Headers* headers) 
                         StrCat("There are ", warnings.size() - shown, " more warnings."));
 }
 
-}  // namespace
-
-void ValidationHandler::Validate(http::Request request, http::ResponseWriter writer) {
+HttpAnswer ValidateGraph(const Call& call) {
+  http::Request& request = call.request;
+  QueryHandler& queries = call.Get<QueryHandler>();
   UseRegisteredTypes(&request.headers);
-  parts_.tasks.Spawn(Serve(std::move(request), std::move(writer)));
-}
-
-Task<void> ValidationHandler::Serve(http::Request request, http::ResponseWriter writer) {
-  const std::string accept = AcceptOf(request);
-  StatusOr<ValidationRequest> decoded = DecodeValidation(request);
-  if (!decoded.ok()) co_return RespondError(writer, decoded.status(), accept);
+  QR_CO_ASSIGN_OR_RETURN(ValidationRequest asked, DecodeValidation(request));
   const auto shapes = std::make_shared<StatusOr<ShapesPtr>>();
   const sparql::QueryLimits limits{
-      .clock = &parts_.env.clock(),
-      .deadline = DeadlineOf(parts_.env.clock(), decoded->query.options,
-                             parts_.settings.Now().query_timeout),
-      .memory_bytes_max = parts_.settings.Now().query_memory_bytes_max};
-  Closure read = [shapes, limits, syntax = decoded->syntax, base = sparql::RequestUrl(request),
+      .clock = &call.node.env.clock(),
+      .deadline = DeadlineOf(call.node.env.clock(), asked.query.options,
+                             queries.settings().Now().query_timeout),
+      .memory_bytes_max = queries.settings().Now().query_memory_bytes_max};
+  Closure read = [shapes, limits, syntax = asked.syntax, base = sparql::RequestUrl(request),
                   body = std::move(request.body)] {
     *shapes = ReadShapesDocument(syntax, base, body, limits);
   };
-  co_await RunOffloaded(parts_.env.executor(), std::move(read));
-  if (!shapes->ok()) co_return RespondError(writer, shapes->status(), accept);
+  co_await RunOffloaded(call.node.env.executor(), std::move(read));
+  QR_CO_RETURN_IF_ERROR(shapes->status());
 
+  http::ResponseWriter writer = call.TakeWriter();
   if (!(**shapes)->warnings.empty()) {
-    http::Headers headers = CommonHeaders(request, parts_.settings.Now().cors_origins);
+    http::Headers headers = CommonHeaders(request, queries.settings().Now().cors_origins);
     AddWarnings((**shapes)->warnings, &headers);
     writer.AlsoSend(std::move(headers));
   }
-  const bool merges_all = decoded->query.options.union_default_graph.value_or(
-      parts_.settings.Now().union_default_graph);
-  if (!decoded->names_graph && merges_all) {
-    decoded->options.dataset.union_default_graph = true;
-  } else if (!decoded->names_graph) {
-    decoded->options.dataset = {.default_graphs = {rdf::Term::DefaultGraph()}, .set = true};
+  const bool merges_all = asked.query.options.union_default_graph.value_or(
+      queries.settings().Now().union_default_graph);
+  if (!asked.names_graph && merges_all) {
+    asked.options.dataset.union_default_graph = true;
+  } else if (!asked.names_graph) {
+    asked.options.dataset = {.default_graphs = {rdf::Term::DefaultGraph()}, .set = true};
   }
-  sparql::Query query = sparql::shacl::ValidationQuery(**shapes, std::move(decoded->options));
-  parts_.query_handler.Answer(std::move(query), std::move(decoded->query), /*head_only=*/false,
-                              std::move(writer));
+  sparql::Query query = sparql::shacl::ValidationQuery(**shapes, std::move(asked.options));
+  queries.Answer(std::move(query), std::move(asked.query), /*head_only=*/false, std::move(writer));
+  co_return http::Response();
+}
+
+// clang-format off
+constexpr Path kValidationPaths[] = {
+    Path("/ds/shacl", auth::kReadData,
+         "Validates a graph against the SHACL shapes in the body, as Fuseki does.",
+         {OnPost(ValidateGraph)
+              .With("graph.shacl target union-default-graph explain @freshness timeout")
+              .With("Accept-Encoding Quadraft-Transaction").Takes("Shapes")
+              .Returns("ValidationReport 413 415 @read")}),
+};
+// clang-format on
+
+constexpr openapi::Parameter kValidationParameters[] = {
+    {"graph.shacl", "query", "string",
+     "The graph to validate: its IRI, `default`, or `union` for the merge of all named graphs. "
+     "Without it, the default graph is that of a query."},
+    {"target", "query", "string",
+     "Only the node with this IRI is validated, against the shapes that target it."},
+};
+
+constexpr openapi::RequestBody kValidationBodies[] = {
+    {"Shapes", "The body is the shapes graph. The graphs of a document of quads are merged.",
+     "@rdf"},
+};
+
+constexpr openapi::Response kValidationResponses[] = {
+    {"ValidationReport", 200, "The body is the `sh:ValidationReport`, also if the graph conforms.",
+     "@graphs", "Quadraft-Timestamp Quadraft-Mark Quadraft-Warning Content-Encoding"},
+};
+
+constexpr openapi::ResponseHeader kValidationHeaders[] = {
+    {"Quadraft-Warning", "string",
+     "Says what the shapes ask for but was not done, such as an import. It may be repeated."},
+};
+
+}  // namespace
+
+ApiPart ValidationApi() {
+  return {.paths = kValidationPaths,
+          .parameters = kValidationParameters,
+          .bodies = kValidationBodies,
+          .responses = kValidationResponses,
+          .headers = kValidationHeaders,
+          .scope = DatasetScope::kOne,
+          .manual = "shacl.md",
+          .rules = &kUndecoded};
 }
 
 }  // namespace quadraft::node
