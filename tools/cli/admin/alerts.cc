@@ -12,8 +12,8 @@
 #include "net/http/percent.h"
 #include "re2/re2.h"
 #include "tools/cli/backup/catalog.h"
-#include "tools/cli/common/cluster_client.h"
-#include "tools/cli/common/table.h"
+#include "tools/cli/common/json_output.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/world.h"
 
 namespace quadraft::cli {
@@ -136,8 +136,7 @@ class AlertsCommand {
     if (!body.empty()) request.headers.emplace_back("content-type", "application/json");
     QR_CO_ASSIGN_OR_RETURN(
         const http::Response response,
-        co_await client_.Send(std::move(request), seconds(options_.common.timeout_s)));
-    QR_CO_RETURN_IF_ERROR(ErrorOf(response));
+        co_await Fetch(client_, std::move(request), seconds(options_.common.timeout_s)));
     Json answer = Json::parse(response.body, nullptr, /*allow_exceptions=*/false);
     if (!answer.is_object())
       co_return DataLoss("the answer to ", path, " is not from a QuadRaft node");
@@ -217,9 +216,7 @@ void AddAlerts(CLI::App* app, const AddCommonOptions& common, AlertsOptions* opt
   sub->add_option("--for", options->lasts, "silence: for how long, such as 30m, 2h or 7d")
       ->capture_default_str();
   sub->add_option("--comment", options->comment, "silence: why");
-  sub->add_option("--output,-o", options->output, "table or json")
-      ->capture_default_str()
-      ->check(CLI::IsMember({"table", "json"}));
+  AddOutputOption(sub, &options->output);
 }
 
 int RunAlerts(const AlertsOptions& options) {

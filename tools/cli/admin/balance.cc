@@ -6,6 +6,8 @@
 #include "absl/strings/numbers.h"
 #include "core/placement/placer.h"
 #include "tools/cli/admin/placement_client.h"
+#include "tools/cli/common/dry_run.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/quantity.h"
 #include "tools/cli/common/table.h"
 #include "tools/cli/common/world.h"
@@ -16,12 +18,6 @@ namespace {
 using nlohmann::json;
 
 constexpr std::string_view kMoveKinds = "copies, decommission, zone, disk, size, load or merge";
-
-void AddOutputOption(CLI::App* command, std::string* output) {
-  command->add_option("--output,-o", *output, "table or json")
-      ->capture_default_str()
-      ->check(CLI::IsMember({"table", "json"}));
-}
 
 void ExplainGrowth(uint32_t replicas) {
   std::cout
@@ -44,9 +40,8 @@ Task<int> Grow(Env& env, std::vector<std::string> endpoints, const GrowOptions& 
   if (!options.yes && options.output != "json") ExplainGrowth(options.replicas);
   const StatusOr<json> grown = co_await client.Send("POST", "/cluster/grow", std::move(query));
   if (!grown.ok()) co_return Complain(grown.status());
-  if (options.output == "json") {
-    std::cout << grown->dump(2) << "\n";
-  } else if (!options.yes) {
+  if (PrintsJson(options.output, *grown)) co_return 0;
+  if (!options.yes) {
     std::cout << "Nothing blocks that: the cluster has "
               << Quantity(NumberAt(*grown, "shards"), "shard") << ", and its "
               << Quantity(NumberAt(*grown, "nodes"), "node")
@@ -91,21 +86,20 @@ void PrintBalanceSummary(const json& balance) {
 
 void PrintBalance(const json& balance) {
   PrintBalanceSummary(balance);
-  std::vector<std::vector<std::string>> moves = {
-      {"MOVE", "SHARD", "FROM", "TO", "KIND", "PROGRESS"}};
-  for (const json& move : ArrayAt(balance, "moves")) {
-    moves.push_back({TextAt(move, "id"), TextAt(move, "shard"), TextAt(move, "from"),
-                     TextAt(move, "to"), TextAt(move, "kind"), StageText(move)});
-  }
+  auto moves = TableOf(ArrayAt(balance, "moves"), {{"MOVE", "id"},
+                                                   {"SHARD", "shard"},
+                                                   {"FROM", "from"},
+                                                   {"TO", "to"},
+                                                   {"KIND", "kind"},
+                                                   {"PROGRESS", StageText}});
   std::vector<std::vector<std::string>> cuts = {{"CUT", "SHARDS", "WHAT", "KIND", "PROGRESS"}};
   for (const json& cut : ArrayAt(balance, "cuts")) {
     cuts.push_back({TextAt(cut, "id"), ShardsText(ArrayAt(cut, "shards")),
                     cut.contains("at") ? CutText(cut) : "merge", TextAt(cut, "kind"),
                     StageText(cut)});
   }
-  std::vector<std::vector<std::string>> waits = {{"SHARD", "KIND", "WAITS BECAUSE"}};
-  for (const json& wait : ArrayAt(balance, "waiting"))
-    waits.push_back({TextAt(wait, "shard"), TextAt(wait, "kind"), TextAt(wait, "why")});
+  auto waits = TableOf(ArrayAt(balance, "waiting"),
+                       {{"SHARD", "shard"}, {"KIND", "kind"}, {"WAITS BECAUSE", "why"}});
   for (const auto* rows : {&moves, &cuts, &waits}) {
     if (rows->size() == 1) continue;
     std::cout << "\n";
@@ -113,14 +107,10 @@ void PrintBalance(const json& balance) {
   }
 }
 
-struct BalanceRequest {
-  std::string method, path, query;
-};
-
-StatusOr<BalanceRequest> BalanceRequestOf(const BalanceOptions& options) {
+StatusOr<http::Request> BalanceRequestOf(const BalanceOptions& options) {
   if (options.verb == "status") {
     if (!options.words.empty()) return InvalidArgument("balance status takes no argument");
-    return BalanceRequest{"GET", "/balance", ""};
+    return RequestTo("GET", "/balance", "");
   }
   if (options.verb == "cancel") {
     uint64_t id = 0;
@@ -129,7 +119,7 @@ StatusOr<BalanceRequest> BalanceRequestOf(const BalanceOptions& options) {
           "balance cancel takes the number of one move, split or merge; `quadraft balance status` "
           "shows them");
     }
-    return BalanceRequest{"DELETE", StrCat("/balance/moves/", id), ""};
+    return RequestTo("DELETE", StrCat("/balance/moves/", id), "");
   }
   std::string query;
   for (const std::string& kind : options.words) {
@@ -139,19 +129,15 @@ StatusOr<BalanceRequest> BalanceRequestOf(const BalanceOptions& options) {
     }
     StrAppend(&query, query.empty() ? "" : "&", "kind=", kind);
   }
-  return BalanceRequest{"POST", "/balance/" + options.verb, query};
+  return RequestTo("POST", "/balance/" + options.verb, query);
 }
 
-Task<int> Balance(Env& env, std::vector<std::string> endpoints, BalanceRequest request,
+Task<int> Balance(Env& env, std::vector<std::string> endpoints, http::Request request,
                   const BalanceOptions& options) {
   PlacementClient client(env, std::move(endpoints), options.common);
-  const StatusOr<json> balance = co_await client.Send(request.method, request.path, request.query);
+  const StatusOr<json> balance = co_await client.Send(std::move(request));
   if (!balance.ok()) co_return Complain(balance.status());
-  if (options.output == "json") {
-    std::cout << balance->dump(2) << "\n";
-  } else {
-    PrintBalance(*balance);
-  }
+  if (!PrintsJson(options.output, *balance)) PrintBalance(*balance);
   co_return 0;
 }
 
@@ -174,9 +160,8 @@ void AddCluster(CLI::App* app, const AddCommonOptions& common, GrowOptions* opti
 }
 
 int RunCluster(const GrowOptions& options) {
-  auto endpoints = ParseEndpoints(options.common.endpoint);
-  if (!endpoints.ok()) return Complain(endpoints.status()), 2;
-  return RunFlow(options.common, [&](Env& env) { return Grow(env, *endpoints, options); });
+  return RunOnCluster(options.common,
+                      [&](Env& env, const auto& nodes) { return Grow(env, nodes, options); });
 }
 
 void AddBalance(CLI::App* app, const AddCommonOptions& common, BalanceOptions* options) {

@@ -11,8 +11,8 @@
 #include "sparql/parser/redact.h"
 #include "tools/cli/admin/placement_client.h"
 #include "tools/cli/backup/catalog.h"
-#include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/version.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/common/zip_file.h"
@@ -192,9 +192,8 @@ Task<int> Gather(Env& env, std::vector<std::string> endpoints, const BundleOptio
 }  // namespace
 
 int RunBundle(const BundleOptions& options) {
-  auto endpoints = ParseEndpoints(options.common.endpoint);
-  if (!endpoints.ok()) return Complain(endpoints.status()), 2;
-  return RunFlow(options.common, [&](Env& env) { return Gather(env, *endpoints, options); });
+  return RunOnCluster(options.common,
+                      [&](Env& env, const auto& nodes) { return Gather(env, nodes, options); });
 }
 
 }  // namespace quadraft::cli

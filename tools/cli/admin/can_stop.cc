@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "net/http/percent.h"
 #include "tools/cli/common/cluster_client.h"
+#include "tools/cli/common/dry_run.h"
 #include "tools/cli/common/terminal.h"
 #include "tools/cli/common/world.h"
 
@@ -29,10 +30,7 @@ Task<StopAnswer> AskWhetherNodeCanStop(Env& env, const std::vector<std::string>&
   StopAnswer answer{.text = StrCat("it is not known whether node ", node, " can stop:")};
   for (const std::string& endpoint : endpoints) {
     ClusterClient client(env, std::vector<std::string>(1, endpoint));
-    http::Request request;
-    request.method = "GET";
-    request.path = "/stopz";
-    request.query = StrCat("node=", node);
+    http::Request request = RequestTo("GET", "/stopz", StrCat("node=", node));
     const StatusOr<http::Response> response = co_await client.Send(std::move(request), timeout);
     std::string text = response.ok() ? response->body : Message(response.status());
     absl::StripTrailingAsciiWhitespace(&text);

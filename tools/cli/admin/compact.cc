@@ -8,6 +8,7 @@
 
 #include "tools/cli/admin/placement_client.h"
 #include "tools/cli/admin/plan_check.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/table.h"
 #include "tools/cli/common/world.h"
 
@@ -219,15 +220,12 @@ void AddCompact(CLI::App* app, const AddCommonOptions& common, CompactOptions* o
           ->capture_default_str();
   command->add_flag("--no-wait", options->wait.no_wait, "Return as soon as the work has begun")
       ->excludes(limit);
-  command->add_option("--output,-o", options->output, "table or json")
-      ->capture_default_str()
-      ->check(CLI::IsMember({"table", "json"}));
+  AddOutputOption(command, &options->output);
 }
 
 int RunCompact(const CompactOptions& options) {
-  auto endpoints = ParseEndpoints(options.common.endpoint);
-  if (!endpoints.ok()) return Complain(endpoints.status()), 2;
-  return RunFlow(options.common, [&](Env& env) { return Compact(env, *endpoints, options); });
+  return RunOnCluster(options.common,
+                      [&](Env& env, const auto& nodes) { return Compact(env, nodes, options); });
 }
 
 }  // namespace quadraft::cli

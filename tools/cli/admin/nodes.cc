@@ -5,8 +5,8 @@
 #include <set>
 #include <utility>
 
+#include "tools/cli/common/json_output.h"
 #include "tools/cli/common/quantity.h"
-#include "tools/cli/common/table.h"
 #include "tools/cli/common/world.h"
 
 namespace quadraft::cli {
@@ -40,10 +40,7 @@ void AddRegionColumn(const json& nodes, std::vector<std::vector<std::string>>* r
 Task<int> ListNodes(PlacementClient& client, const UpkeepOptions& options) {
   const StatusOr<json> page = co_await client.Get("/nodes");
   if (!page.ok()) co_return ComplainOfRead(page.status());
-  if (options.output == "json") {
-    std::cout << page->dump(2) << "\n";
-    co_return 0;
-  }
+  if (PrintsJson(options.output, *page)) co_return 0;
   std::vector<std::vector<std::string>> rows = {{"NODE", "STATE", "ZONE", "RACK", "WEIGHT",
                                                  "REPLICAS", "LEADS", "SIZE", "FREE", "SYSTEM",
                                                  "ADDRESS"}};

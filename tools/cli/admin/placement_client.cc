@@ -9,6 +9,8 @@
 #include "core/env/executor.h"
 #include "core/env/network.h"
 #include "net/http/percent.h"
+#include "tools/cli/common/dry_run.h"
+#include "tools/cli/common/json_request.h"
 
 namespace quadraft::cli {
 namespace {
@@ -44,10 +46,7 @@ const std::string& MostSecureOf(const std::vector<std::string>& endpoints) {
 
 Task<StatusOr<json>> PlacementClient::Send(std::string method, std::string path,
                                            std::string query) {
-  http::Request request;
-  request.method = std::move(method);
-  request.path = std::move(path);
-  request.query = std::move(query);
+  http::Request request = RequestTo(std::move(method), std::move(path), std::move(query));
   return Send(std::move(request));
 }
 
@@ -60,10 +59,7 @@ Task<StatusOr<json>> PlacementClient::Send(http::Request request) {
         "the node runs a program that is too old for this command (it has no ", path,
         "): upgrade the nodes as docs/upgrading.md describes");
   }
-  QR_CO_RETURN_IF_ERROR(ErrorOf(response));
-  json answer = json::parse(response.body, nullptr, /*allow_exceptions=*/false);
-  if (!answer.is_structured()) co_return DataLoss("the answer is not JSON");
-  co_return answer;
+  co_return JsonOf(response);
 }
 
 Task<Status> PlacementClient::Await(Look look, Duration wait) {
@@ -131,24 +127,6 @@ Task<bool> AddElasticMembers(Env& env, const ClientCommon& common, std::vector<u
     if (std::ranges::count(*endpoints, address) == 0) endpoints->push_back(std::move(address));
   }
   co_return true;
-}
-
-uint64_t NumberAt(const json& object, const char* key) {
-  const auto found = object.find(key);
-  return found != object.end() && found->is_number_unsigned() ? found->get<uint64_t>() : 0;
-}
-
-std::string TextAt(const json& object, const char* key) {
-  const auto found = object.find(key);
-  if (found == object.end() || found->is_null()) return "-";
-  const std::string text = found->is_string() ? found->get<std::string>() : found->dump();
-  return text.empty() ? "-" : text;
-}
-
-const json& ArrayAt(const json& object, const char* key) {
-  static const json& none = *new json(json::value_t::array);
-  const auto found = object.find(key);
-  return found != object.end() && found->is_array() ? *found : none;
 }
 
 void ReportUnknownNodes(const json& page) {

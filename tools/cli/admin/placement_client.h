@@ -15,6 +15,7 @@
 
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
+#include "tools/cli/common/json_output.h"
 
 namespace quadraft::cli {
 
@@ -58,11 +59,6 @@ Task<std::string> FindLeaderAddress(Env& env, const ClientCommon& common,
 // node that answers is one of `leaving`, those of the members that stay come first.
 Task<bool> AddElasticMembers(Env& env, const ClientCommon& common, std::vector<uint64_t> leaving,
                              std::vector<std::string>* endpoints);
-
-// These read a member of an answer, whatever its type is. A missing one is 0, "-" or empty.
-uint64_t NumberAt(const nlohmann::json& object, const char* key);
-std::string TextAt(const nlohmann::json& object, const char* key);
-const nlohmann::json& ArrayAt(const nlohmann::json& object, const char* key);
 
 // The pages about all members return at most this many rows at once.
 inline constexpr uint64_t kClusterRowsMax = 1000;

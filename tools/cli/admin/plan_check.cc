@@ -7,7 +7,7 @@
 #include "core/rdf/iri.h"
 #include "core/shard/partition_plan.h"
 #include "tools/cli/admin/placement_client.h"
-#include "tools/cli/common/cluster_client.h"
+#include "tools/cli/common/json_request.h"
 
 namespace quadraft::cli {
 namespace {
@@ -45,14 +45,6 @@ std::string UsedPlanIrisQuery(const PartitionPlan& plan, const std::set<std::str
                   "\", \"$1\") AS ?key) FILTER(isIRI(?s)) } }");
   }
   return StrCat("SELECT DISTINCT ?key { VALUES ?key {", values, " } ", uses, " }");
-}
-
-Task<StatusOr<std::string>> FetchBody(ClusterClient& client, http::Request request,
-                                      Duration timeout) {
-  QR_CO_ASSIGN_OR_RETURN(http::Response response,
-                         co_await client.Send(std::move(request), timeout));
-  QR_CO_RETURN_IF_ERROR(ErrorOf(response));
-  co_return std::move(response.body);
 }
 
 }  // namespace

@@ -9,9 +9,9 @@
 #include "tools/cli/admin/placement_client.h"
 #include "tools/cli/admin/shard_cut.h"
 #include "tools/cli/admin/shard_recover.h"
-#include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/dry_run.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/table.h"
 #include "tools/cli/common/world.h"
 
@@ -23,23 +23,12 @@ using nlohmann::json;
 Task<StatusOr<json>> Get(Env& env, std::vector<std::string> endpoints, std::string query,
                          const ShardOptions& options) {
   ClusterClient client(env, std::move(endpoints));
-  http::Request request;
-  request.method = "GET";
-  request.path = "/shards";
-  request.query = std::move(query);
+  http::Request request = RequestTo("GET", "/shards", std::move(query));
   auto response = co_await client.Send(std::move(request), seconds(options.common.timeout_s));
   if (!response.ok()) co_return response.status();
   if (response->status == 404)
     co_return Unimplemented("the node runs a release that predates shards: upgrade it");
-  QR_CO_RETURN_IF_ERROR(ErrorOf(*response));
-  json answer = json::parse(response->body, nullptr, /*allow_exceptions=*/false);
-  if (answer.is_discarded()) co_return DataLoss("the answer is not JSON");
-  co_return answer;
-}
-
-std::string Cell(const json& row, const char* key) {
-  const auto found = row.find(key);
-  return found == row.end() ? "-" : found->dump();
+  co_return JsonOf(*response);
 }
 
 // A shard of an elastic cluster has no numbers while none of its replicas reports.
@@ -73,15 +62,16 @@ void PrintShards(const std::vector<json>& shards) {
   if (elastic) rows[0].insert(rows[0].end(), {"READS/S", "WRITES/S", "WORK"});
   for (const json& row : shards) {
     const auto measured = [&row](const char* key) {
-      return IsReported(row) ? Cell(row, key) : "-";
+      return IsReported(row) ? ValueAt(row, key) : "-";
     };
     std::string members;
     for (const json& node : row["members"])
       StrAppend(&members, members.empty() ? "" : ",", node.dump());
-    rows.push_back(
-        {Cell(row, "shard"), StrCat(row["buckets"][0].dump(), "-", row["buckets"][1].dump()),
-         Cell(row, "epoch"), Cell(row, "leader"), members, measured("quads"), measured("bytes"),
-         Cell(row, "lag"), measured("open_transactions"), Cell(row, "group")});
+    rows.push_back({ValueAt(row, "shard"),
+                    StrCat(row["buckets"][0].dump(), "-", row["buckets"][1].dump()),
+                    ValueAt(row, "epoch"), ValueAt(row, "leader"), members, measured("quads"),
+                    measured("bytes"), ValueAt(row, "lag"), measured("open_transactions"),
+                    ValueAt(row, "group")});
     if (!elastic) continue;
     rows.back().insert(rows.back().end(), {measured("reads_per_second"),
                                            measured("writes_per_second"), WorkText(row)});
@@ -89,7 +79,7 @@ void PrintShards(const std::vector<json>& shards) {
   PrintTable(std::cout, rows);
   for (const json& row : shards) {
     if (IsReported(row)) continue;
-    std::cout << "No replica of shard " << Cell(row, "shard")
+    std::cout << "No replica of shard " << ValueAt(row, "shard")
               << " has reported, so its numbers are unknown.\n";
   }
 }
@@ -137,12 +127,10 @@ Task<int> Explain(Env& env, std::vector<std::string> endpoints, const ShardOptio
   const auto answer = co_await Get(env, std::move(endpoints),
                                    "subject=" + http::PercentEncode(options.subject), options);
   if (!answer.ok()) co_return Complain(answer.status());
-  if (options.output == "json") {
-    std::cout << answer->dump(2) << "\n";
-  } else {
-    const std::string leader = Cell(*answer, "leader");
+  if (!PrintsJson(options.output, *answer)) {
+    const std::string leader = ValueAt(*answer, "leader");
     std::cout << (*answer)["subject"].get<std::string>() << " has bucket "
-              << Cell(*answer, "bucket") << ", which is in shard " << Cell(*answer, "shard")
+              << ValueAt(*answer, "bucket") << ", which is in shard " << ValueAt(*answer, "shard")
               << (leader == "-" ? ", whose leader is not known" : ", led by node " + leader)
               << "\n";
     if (answer->contains("shards"))
@@ -202,9 +190,7 @@ Task<int> MoveShard(Env& env, std::vector<std::string> endpoints, uint64_t shard
     if (!moved.ok()) co_return Complain(moved);
     report["outcome"] = "done";
   }
-  if (options.output == "json") {
-    std::cout << report.dump(2) << "\n";
-  } else {
+  if (!PrintsJson(options.output, report)) {
     std::cout << "Shard " << shard << (waits ? " has moved" : " is moving") << " from node "
               << options.from << " to node " << options.to << " (move " << id << ").\n";
   }

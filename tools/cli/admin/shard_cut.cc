@@ -94,11 +94,8 @@ Task<int> CutShard(Env& env, std::vector<std::string> endpoints, uint64_t shard,
     const Status done = co_await client.Await(std::move(look), seconds(options.wait.wait_s));
     if (!done.ok()) co_return Complain(done);
   }
-  if (options.output == "json") {
-    std::cout << cut->dump(2) << "\n";
-  } else {
+  if (!PrintsJson(options.output, *cut))
     std::cout << CutOutcomeText(*cut) << " (" << CutName(*cut) << ").\n";
-  }
   co_return 0;
 }
 

@@ -106,10 +106,7 @@ void PrintTornTransactions(const json& recovery, bool planned) {
 }
 
 void PrintRecovery(const json& recovery, const ShardOptions& options) {
-  if (options.output == "json") {
-    std::cout << recovery.dump(2) << "\n";
-    return;
-  }
+  if (PrintsJson(options.output, recovery)) return;
   const std::string state = TextAt(recovery, "state");
   const bool planned = state == "planned";
   PrintSurvivingReplicas(recovery);

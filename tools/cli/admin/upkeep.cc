@@ -7,10 +7,10 @@
 #include "node/shard/folder_layout.h"
 #include "tools/cli/admin/can_stop.h"
 #include "tools/cli/admin/nodes.h"
-#include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/dry_run.h"
-#include "tools/cli/common/table.h"
+#include "tools/cli/common/json_output.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/world.h"
 
 namespace quadraft::cli {
@@ -27,13 +27,8 @@ constexpr Duration kProgressTimeout = seconds(2);
 
 Task<StatusOr<json>> Ask(ClusterClient& client, std::string method, std::string path,
                          Duration timeout) {
-  http::Request request;
-  request.method = std::move(method);
-  request.path = std::move(path);
-  auto response = co_await client.Send(std::move(request), timeout);
-  if (!response.ok()) co_return response.status();
-  if (const Status failed = ErrorOf(*response); !failed.ok()) co_return failed;
-  json answer = json::parse(response->body, nullptr, /*allow_exceptions=*/false);
+  http::Request request = RequestTo(std::move(method), std::move(path));
+  QR_CO_ASSIGN_OR_RETURN(json answer, co_await FetchJson(client, std::move(request), timeout));
   if (!answer.is_object()) co_return DataLoss("the answer is not a JSON object");
   co_return answer;
 }
@@ -136,10 +131,7 @@ Status CheckAnsweredByNewestProgram(const json& state) {
 }
 
 void PrintUpgrade(const json& state, const UpkeepOptions& options) {
-  if (options.output == "json") {
-    std::cout << state.dump(2) << "\n";
-    return;
-  }
+  if (PrintsJson(options.output, state)) return;
   std::vector<std::vector<std::string>> rows = {{"NODE", "KNOWS FORMATS", "LAYOUT"}};
   for (const json& member : state["members"]) {
     const std::string speaks = member["speaks"] == 0 ? "not heard yet" : member["speaks"].dump();
@@ -167,9 +159,7 @@ Task<void> PrintProgress(Env& env, std::vector<std::string> endpoints) {
   constexpr std::string_view kProgress = "[-]serving failed: ";
   for (const std::string& endpoint : endpoints) {
     ClusterClient client(env, std::vector<std::string>(1, endpoint));
-    http::Request request;
-    request.method = "GET";
-    request.path = "/readyz";
+    http::Request request = RequestTo("GET", "/readyz");
     const auto answer = co_await client.Send(std::move(request), kProgressTimeout);
     if (answer.ok() && answer->body.starts_with(kProgress))
       std::cout << endpoint << ": " << answer->body.substr(kProgress.size());

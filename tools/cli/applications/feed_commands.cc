@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "net/http/percent.h"
-#include "tools/cli/common/cluster_client.h"
-#include "tools/cli/common/table.h"
+#include "tools/cli/common/json_output.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/world.h"
 
 namespace quadraft::cli {
@@ -34,46 +34,34 @@ http::Request NamedFeedRequest(const NamedFeedOptions& options) {
   return {.method = "PUT", .path = path, .query = std::move(query)};
 }
 
-std::string FeedCell(const nlohmann::json& feed, const char* key) {
-  const auto found = feed.find(key);
-  if (found == feed.end() || found->empty()) return "-";
-  const std::string text = found->is_string() ? found->get<std::string>() : found->dump();
-  return text.empty() ? "-" : text;
+std::string FeedFilterText(const nlohmann::json& feed) {
+  return feed.contains("filter") && feed["filter"].empty() ? "-" : TextAt(feed, "filter");
 }
 
 void PrintFeeds(const nlohmann::json& page) {
-  std::vector<std::vector<std::string>> rows = {
-      {"NAME", "OWNER", "STATE", "LAG (S)", "CURSOR", "FILTER"}};
-  for (const nlohmann::json& feed : page.value("feeds", nlohmann::json::array())) {
-    std::vector<std::string>& row = rows.emplace_back();
-    for (const char* const key : {"name", "owner", "state", "lag_seconds", "cursor", "filter"})
-      row.push_back(FeedCell(feed, key));
-  }
-  PrintTable(std::cout, rows);
+  PrintTable(std::cout, TableOf(ArrayAt(page, "feeds"), {{"NAME", "name"},
+                                                         {"OWNER", "owner"},
+                                                         {"STATE", "state"},
+                                                         {"LAG (S)", "lag_seconds"},
+                                                         {"CURSOR", "cursor"},
+                                                         {"FILTER", FeedFilterText}}));
 }
 
-Task<int> ChangeOrListFeeds(Env& env, std::vector<std::string> endpoints,
-                            const NamedFeedOptions& options) {
-  ClusterClient client(env, std::move(endpoints));
-  const StatusOr<http::Response> response =
-      co_await client.Send(NamedFeedRequest(options), seconds(options.common.timeout_s));
-  const Status status = response.ok() ? ErrorOf(*response) : response.status();
-  if (!status.ok()) co_return options.verb == "list" ? ComplainOfRead(status) : Complain(status);
+Task<StatusOr<int>> ChangeOrListFeeds(CommandClient& client, const NamedFeedOptions& options) {
+  QR_CO_ASSIGN_OR_RETURN(const auto response, co_await client.Fetch(NamedFeedRequest(options)));
   if (options.verb == "ack") co_return 0;
   if (options.verb == "drop") {
     std::cout << "Dropped the feed " << options.name << ".\n";
     co_return 0;
   }
-  const auto page = nlohmann::json::parse(response->body, nullptr, /*allow_exceptions=*/false);
-  if (!page.is_object()) co_return ComplainOfRead(DataLoss("the node's answer is not JSON"));
-  if (options.output == "json") {
-    std::cout << page.dump(2) << "\n";
-  } else if (options.verb == "list") {
+  QR_CO_ASSIGN_OR_RETURN(const nlohmann::json page, JsonOf(response));
+  if (PrintsJson(options.output, page)) co_return 0;
+  if (options.verb == "list") {
     PrintFeeds(page);
   } else {
     std::cout << "The feed " << options.name
-              << (response->status == 201 ? " was created at " : " exists already, and is at ")
-              << FeedCell(page, "cursor") << ".\n";
+              << (response.status == 201 ? " was created at " : " exists already, and is at ")
+              << TextAt(page, "cursor") << ".\n";
   }
   co_return 0;
 }
@@ -91,10 +79,8 @@ Status CheckFeedWords(const NamedFeedOptions& options) {
 
 int RunNamedFeed(const NamedFeedOptions& options) {
   if (const Status words = CheckFeedWords(options); !words.ok()) return Complain(words), 2;
-  const auto endpoints = ParseEndpoints(options.common.endpoint);
-  if (!endpoints.ok()) return Complain(endpoints.status()), 2;
-  return RunFlow(options.common,
-                 [&](Env& env) { return ChangeOrListFeeds(env, *endpoints, options); });
+  return RunCommand(options.common, options.verb == "list",
+                    [&](CommandClient& client) { return ChangeOrListFeeds(client, options); });
 }
 
 }  // namespace
@@ -142,9 +128,7 @@ void AddFeedCommands(CLI::App* app, const AddCommonOptions& common, CommandRunne
   options->filter.AddTo(feed);
   feed->add_option("--since", options->since,
                    "create: a cursor or a timestamp; the default is now");
-  feed->add_option("--output,-o", options->output, "table or json")
-      ->capture_default_str()
-      ->check(CLI::IsMember({"table", "json"}));
+  AddOutputOption(feed, &options->output);
   (*runners)["feed"] = [options] { return RunNamedFeed(*options); };
 }
 

@@ -16,7 +16,7 @@
 #include "node/base/wakeup.h"
 #include "node/feed/cursor.h"
 #include "tools/cli/applications/feed_commands.h"
-#include "tools/cli/common/cluster_client.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/login.h"
 #include "tools/cli/common/world.h"
 
@@ -217,10 +217,9 @@ void AddWatchCommand(CLI::App* app, const AddCommonOptions& common, CommandRunne
       ->needs(feed);
   watch->add_option("--count", options->count, "End after this many changes; 0 means never");
   (*runners)["watch"] = [options] {
-    const auto endpoints = ParseEndpoints(options->common.endpoint);
-    if (!endpoints.ok()) return Complain(endpoints.status()), 2;
-    return RunFlow(options->common,
-                   [&](Env& env) { return WatchChanges(env, *endpoints, *options); });
+    return RunOnCluster(options->common, [&](Env& env, const auto& nodes) {
+      return WatchChanges(env, nodes, *options);
+    });
   };
 }
 

@@ -10,7 +10,8 @@
 #include "net/http/percent.h"
 #include "tools/cli/applications/commands.h"
 #include "tools/cli/applications/saga_client.h"
-#include "tools/cli/common/table.h"
+#include "tools/cli/common/json_output.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/terminal.h"
 #include "tools/cli/common/world.h"
 
@@ -69,21 +70,21 @@ Status CheckSagaUsage(const SagaOptions& options) {
 }
 
 void PrintSaga(const nlohmann::json& saga) {
-  std::cout << SagaField(saga, "name") << "/" << SagaField(saga, "id") << " (version "
-            << SagaField(saga, "version") << "): " << SagaField(saga, "state");
-  if (saga.contains("reason")) std::cout << ", because " << Printable(SagaField(saga, "reason"));
+  std::cout << ValueAt(saga, "name") << "/" << ValueAt(saga, "id") << " (version "
+            << ValueAt(saga, "version") << "): " << ValueAt(saga, "state");
+  if (saga.contains("reason")) std::cout << ", because " << Printable(ValueAt(saga, "reason"));
   if (saga.contains("paused")) std::cout << "; sagas are paused until `quadraft saga resume`";
   std::cout << "\n";
   if (saga.contains("parameters") && !saga["parameters"].empty())
-    std::cout << "parameters: " << SagaField(saga, "parameters") << "\n";
-  std::vector<std::vector<std::string>> rows = {{"STEP", "STATE", "ERROR"}};
-  for (const nlohmann::json& step : SagaArray(saga, "steps"))
-    rows.push_back({SagaField(step, "name"), SagaField(step, "state"), SagaField(step, "error")});
-  PrintTable(std::cout, rows);
+    std::cout << "parameters: " << ValueAt(saga, "parameters") << "\n";
+  PrintTable(std::cout,
+             TableOf(ArrayAt(saga, "steps"),
+                     {{"STEP", "name"}, {"STATE", "state"}, {"ERROR", "error"}}, ValueAt));
 }
 
 // With --wait, the exit code says whether the saga has reached the end that the command asked for.
-Task<StatusOr<int>> RunOnOneSaga(SagaClient& client, const SagaOptions& options, std::string path) {
+Task<StatusOr<int>> RunOnOneSaga(CommandClient& client, const SagaOptions& options,
+                                 std::string path) {
   StatusOr<nlohmann::json> saga;
   if (options.verb == "start") {
     saga = co_await client.Send("PUT", path, "", options.body);
@@ -96,25 +97,20 @@ Task<StatusOr<int>> RunOnOneSaga(SagaClient& client, const SagaOptions& options,
   }
   QR_CO_RETURN_IF_ERROR(saga.status());
   for (uint64_t left = options.wait_s; left > 0;) {
-    const std::string state = SagaField(*saga, "state");
+    const std::string state = ValueAt(*saga, "state");
     if (state != "running" && state != "undoing") break;
     const uint64_t step = std::min(left, kSagaWaitStepSeconds);
     left -= step;
     saga = co_await client.Send("GET", path, StrCat("wait=", step), "", seconds(step));
     QR_CO_RETURN_IF_ERROR(saga.status());
   }
-  if (options.output == "json") {
-    std::cout << saga->dump(2) << "\n";
-  } else {
-    PrintSaga(*saga);
-  }
+  if (!PrintsJson(options.output, *saga)) PrintSaga(*saga);
   const bool forward = options.verb == "start" || options.verb == "show";
-  co_return options.wait_s == 0 || SagaField(*saga, "state") == (forward ? "done" : "undone") ? 0
-                                                                                              : 1;
+  co_return options.wait_s == 0 || ValueAt(*saga, "state") == (forward ? "done" : "undone") ? 0 : 1;
 }
 
 // Prints each page as it comes, so that a list of any length needs the memory of one page.
-Task<StatusOr<int>> ListSagas(SagaClient& client, const SagaOptions& options) {
+Task<StatusOr<int>> ListSagas(CommandClient& client, const SagaOptions& options) {
   const std::string filter = StrCat("limit=1000&name=", http::PercentEncode(options.name),
                                     "&state=", options.state, "&after=");
   const bool as_json = options.output == "json";
@@ -124,32 +120,36 @@ Task<StatusOr<int>> ListSagas(SagaClient& client, const SagaOptions& options) {
         const nlohmann::json page,
         co_await client.Send("GET", "/sagas", filter + http::PercentEncode(after)));
     if (after.empty() && as_json) {
-      std::cout << "{\"paused\": " << SagaField(page, "paused")
-                << ", \"definitions\": " << SagaField(page, "definitions") << ", \"sagas\": [";
+      std::cout << "{\"paused\": " << ValueAt(page, "paused")
+                << ", \"definitions\": " << ValueAt(page, "definitions") << ", \"sagas\": [";
     } else if (after.empty()) {
-      if (SagaField(page, "paused") == "true")
+      if (ValueAt(page, "paused") == "true")
         std::cout << "Sagas are paused after a restore or a recovery; `quadraft saga resume` lets "
                      "them go on.\n";
       std::cout << "Defined:";
-      for (const nlohmann::json& defined : SagaArray(page, "definitions"))
-        std::cout << " " << SagaField(defined, "name");
+      for (const nlohmann::json& defined : ArrayAt(page, "definitions"))
+        std::cout << " " << ValueAt(defined, "name");
       std::cout << "\n";
     }
-    std::vector<std::vector<std::string>> rows = {{"SAGA", "ID", "STATE", "USER", "CHANGED"}};
-    for (const nlohmann::json& saga : SagaArray(page, "sagas")) {
-      if (as_json) std::cout << (count++ == 0 ? "\n  " : ",\n  ") << saga.dump();
-      std::vector<std::string>& row = rows.emplace_back();
-      for (const char* name : {"name", "id", "state", "user", "changed"})
-        row.push_back(SagaField(saga, name));
+    const nlohmann::json& sagas = ArrayAt(page, "sagas");
+    if (as_json) {
+      for (const auto& saga : sagas) std::cout << (count++ == 0 ? "\n  " : ",\n  ") << saga.dump();
+    } else {
+      PrintTable(std::cout, TableOf(sagas,
+                                    {{"SAGA", "name"},
+                                     {"ID", "id"},
+                                     {"STATE", "state"},
+                                     {"USER", "user"},
+                                     {"CHANGED", "changed"}},
+                                    ValueAt));
     }
-    if (!as_json) PrintTable(std::cout, rows);
-    after = SagaField(page, "next");
+    after = ValueAt(page, "next");
   }
   if (as_json) std::cout << "]}\n";
   co_return 0;
 }
 
-Task<StatusOr<int>> RunSagaVerb(SagaClient& client, const SagaOptions& options) {
+Task<StatusOr<int>> RunSagaVerb(CommandClient& client, const SagaOptions& options) {
   const std::string& verb = options.verb;
   const std::string path = StrCat("/sagas/", http::PercentEncode(options.name));
   if (verb == "list") co_return co_await ListSagas(client, options);
@@ -167,13 +167,13 @@ Task<StatusOr<int>> RunSagaVerb(SagaClient& client, const SagaOptions& options) 
   if (options.output == "json" || verb == "show") {
     std::cout << answer->dump(2) << "\n";
   } else if (verb == "define") {
-    std::cout << "The saga " << options.name << " has version " << SagaField(*answer, "version")
+    std::cout << "The saga " << options.name << " has version " << ValueAt(*answer, "version")
               << ".\n";
   } else if (verb == "undefine") {
     std::cout << "The definition " << options.name << " is deleted. Its sagas go on.\n";
   } else {
     std::cout << "Sagas and triggers are running.\n";
-    if (!SagaArray(*answer, "triggers").empty()) PrintTriggers(*answer);
+    if (!ArrayAt(*answer, "triggers").empty()) PrintTriggers(*answer);
   }
   co_return 0;
 }
@@ -182,8 +182,8 @@ int RunSaga(SagaOptions options) {
   Status usable = CheckSagaUsage(options);
   if (usable.ok() && options.verb == "define") usable = ReadSagaFile(options.id, &options.body);
   if (!usable.ok()) return Complain(usable), 2;
-  return RunSagaCommand(options.common, options.verb == "list" || options.verb == "show",
-                        [&options](SagaClient& client) { return RunSagaVerb(client, options); });
+  return RunCommand(options.common, options.verb == "list" || options.verb == "show",
+                    [&options](CommandClient& client) { return RunSagaVerb(client, options); });
 }
 
 }  // namespace
@@ -213,9 +213,7 @@ void AddSagaCommands(CLI::App* app, const AddCommonOptions& common, CommandRunne
   sub->add_flag("--scan", options->scan,
                 "resume: a trigger that has missed inserts starts a saga for each present match "
                 "that has none");
-  sub->add_option("--output,-o", options->output, "table or json")
-      ->capture_default_str()
-      ->check(CLI::IsMember({"table", "json"}));
+  AddOutputOption(sub, &options->output);
   (*runners)["saga"] = [options] { return RunSaga(*options); };
   AddTriggerCommand(app, common, &(*runners)["trigger"]);
 }

@@ -7,7 +7,8 @@
 
 #include "net/http/percent.h"
 #include "tools/cli/applications/saga_client.h"
-#include "tools/cli/common/table.h"
+#include "tools/cli/common/json_output.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/world.h"
 
 namespace quadraft::cli {
@@ -37,7 +38,7 @@ std::string TriggerBody(const TriggerOptions& options) {
   return body.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
-Task<StatusOr<int>> RunTriggerVerb(SagaClient& client, const TriggerOptions& options) {
+Task<StatusOr<int>> RunTriggerVerb(CommandClient& client, const TriggerOptions& options) {
   const std::string path = StrCat("/triggers/", http::PercentEncode(options.name));
   StatusOr<nlohmann::json> answer;
   if (options.verb == "list") {
@@ -48,9 +49,8 @@ Task<StatusOr<int>> RunTriggerVerb(SagaClient& client, const TriggerOptions& opt
     answer = co_await client.Send("DELETE", path, "");
   }
   QR_CO_RETURN_IF_ERROR(answer.status());
-  if (options.output == "json") {
-    std::cout << answer->dump(2) << "\n";
-  } else if (options.verb == "list") {
+  if (PrintsJson(options.output, *answer)) co_return 0;
+  if (options.verb == "list") {
     PrintTriggers(*answer);
   } else if (options.verb == "create") {
     std::cout << "The trigger " << options.name << " starts the saga " << options.saga
@@ -71,30 +71,34 @@ int RunTrigger(const TriggerOptions& options) {
                         "--saga SAGA` with --subject, --predicate, --object or --graph"));
     return 2;
   }
-  return RunSagaCommand(options.common, lists,
-                        [&options](SagaClient& client) { return RunTriggerVerb(client, options); });
+  return RunCommand(options.common, lists,
+                    [&options](CommandClient& client) { return RunTriggerVerb(client, options); });
 }
 
 }  // namespace
 
 void PrintTriggers(const nlohmann::json& page) {
-  std::vector<std::vector<std::string>> rows = {
-      {"TRIGGER", "SAGA", "SUBJECT", "PREDICATE", "OBJECT", "GRAPH", "USER", "STATE"}};
+  const nlohmann::json& triggers = ArrayAt(page, "triggers");
+  PrintTable(std::cout, TableOf(triggers,
+                                {{"TRIGGER", "name"},
+                                 {"SAGA", "saga"},
+                                 {"SUBJECT", "subject"},
+                                 {"PREDICATE", "predicate"},
+                                 {"OBJECT", "object"},
+                                 {"GRAPH", "graph"},
+                                 {"USER", "user"},
+                                 {"STATE", "state"}},
+                                ValueAt));
   std::string notes;
-  for (const nlohmann::json& trigger : SagaArray(page, "triggers")) {
-    std::vector<std::string>& row = rows.emplace_back();
-    for (const char* name :
-         {"name", "saga", "subject", "predicate", "object", "graph", "user", "state"})
-      row.push_back(SagaField(trigger, name));
+  for (const nlohmann::json& trigger : triggers) {
     if (trigger.contains("problem")) {
-      StrAppend(&notes, row.front(), ": ", SagaField(trigger, "problem"), "\n");
-    } else if (SagaField(trigger, "gap") == "true" && row.back() != "scanning") {
-      StrAppend(&notes, row.front(),
+      StrAppend(&notes, ValueAt(trigger, "name"), ": ", ValueAt(trigger, "problem"), "\n");
+    } else if (ValueAt(trigger, "gap") == "true" && ValueAt(trigger, "state") != "scanning") {
+      StrAppend(&notes, ValueAt(trigger, "name"),
                 ": it has missed inserts; `quadraft saga resume --scan` starts a saga for each "
                 "present match that has none\n");
     }
   }
-  PrintTable(std::cout, rows);
   std::cout << notes;
 }
 
@@ -114,9 +118,7 @@ void AddTriggerCommand(CLI::App* app, const AddCommonOptions& common,
   sub->add_option("--object", options->object,
                   "create: the IRI, or the literal as in N-Triples, that an object must be");
   sub->add_option("--graph", options->graph, "create: the IRI of the graph, or `default`");
-  sub->add_option("--output,-o", options->output, "table or json")
-      ->capture_default_str()
-      ->check(CLI::IsMember({"table", "json"}));
+  AddOutputOption(sub, &options->output);
   *runner = [options] { return RunTrigger(*options); };
 }
 

@@ -13,8 +13,8 @@
 #include "absl/strings/str_format.h"
 #include "net/http/percent.h"
 #include "tools/cli/applications/commands.h"
-#include "tools/cli/common/cluster_client.h"
-#include "tools/cli/common/table.h"
+#include "tools/cli/common/json_output.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/world.h"
 
 namespace quadraft::cli {
@@ -57,13 +57,6 @@ http::Request TransactionRequestOf(const TransactionCommand& command) {
   return {.method = "POST", .path = "/transactions", .query = std::move(query)};
 }
 
-// Returns a string or a number as a cell of a table.
-std::string TransactionCell(const nlohmann::json& row, const char* name) {
-  const auto found = row.find(name);
-  if (found == row.end()) return "-";
-  return found->is_string() ? found->get<std::string>() : found->dump();
-}
-
 std::string TransactionSeconds(const nlohmann::json& row, const char* name) {
   const auto found = row.find(name);
   if (found == row.end() || !found->is_number()) return "-";
@@ -71,15 +64,17 @@ std::string TransactionSeconds(const nlohmann::json& row, const char* name) {
 }
 
 void PrintTransactions(nlohmann::json list) {
-  std::vector<std::vector<std::string>> rows = {
-      {"NAME", "USER", "CLIENT", "STATE", "READ-ONLY", "SNAPSHOT", "AGE", "IDLE", "REQUESTS"}};
-  for (const nlohmann::json& row : list["transactions"]) {
-    rows.push_back({TransactionCell(row, "name"), TransactionCell(row, "user"),
-                    TransactionCell(row, "client"), TransactionCell(row, "state"),
-                    TransactionCell(row, "read_only"), TransactionCell(row, "snapshot"),
-                    TransactionSeconds(row, "age_ms"), TransactionSeconds(row, "idle_ms"),
-                    TransactionCell(row, "requests")});
-  }
+  const auto rows = TableOf(list["transactions"],
+                            {{"NAME", "name"},
+                             {"USER", "user"},
+                             {"CLIENT", "client"},
+                             {"STATE", "state"},
+                             {"READ-ONLY", "read_only"},
+                             {"SNAPSHOT", "snapshot"},
+                             {"AGE", "age_ms", TransactionSeconds},
+                             {"IDLE", "idle_ms", TransactionSeconds},
+                             {"REQUESTS", "requests"}},
+                            ValueAt);
   if (rows.size() == 1) {
     std::cout << "No transaction is open.\n";
   } else {
@@ -91,38 +86,29 @@ void PrintTransactions(nlohmann::json list) {
     std::cerr << "quadraft: node " << node << " did not answer, so its transactions are missing\n";
 }
 
-Task<int> SendTransactionCommand(Env& env, std::vector<std::string> endpoints,
-                                 const TransactionCommand& command) {
-  ClusterClient client(env, std::move(endpoints));
-  const Duration timeout = seconds(command.common.timeout_s) + kCommitAnswerGrace;
-  const StatusOr<http::Response> response =
-      co_await client.Send(TransactionRequestOf(command), timeout);
-  if (const Status status = response.ok() ? ErrorOf(*response) : response.status(); !status.ok())
-    co_return command.verb == "commit" ? Complain(status) : ComplainOfRead(status);
+Task<StatusOr<int>> SendTransactionCommand(CommandClient& client,
+                                           const TransactionCommand& command) {
+  QR_CO_ASSIGN_OR_RETURN(const http::Response response,
+                         co_await client.Fetch(TransactionRequestOf(command), kCommitAnswerGrace));
   if (command.verb == "commit" || command.verb == "rollback" || command.output == "json") {
-    std::cout << response->body << std::flush;
+    std::cout << response.body << std::flush;
     co_return 0;
   }
-  nlohmann::json answer = nlohmann::json::parse(response->body, nullptr, false);
+  nlohmann::json answer = nlohmann::json::parse(response.body, nullptr, false);
   if (!answer.is_object() || !answer.contains(command.verb == "list" ? "open" : "transaction"))
-    co_return ComplainOfRead(DataLoss("the endpoint does not answer as a node of QuadRaft does"));
+    co_return DataLoss("the endpoint does not answer as a node of QuadRaft does");
   if (command.verb == "list") {
     PrintTransactions(std::move(answer));
   } else {
-    std::cout << TransactionCell(answer, "transaction") << '\n';
+    std::cout << ValueAt(answer, "transaction") << '\n';
   }
   co_return 0;
 }
 
 int RunTransactionCommand(const TransactionCommand& command) {
-  const Status valid = CheckTransactionCommand(command);
-  const auto endpoints = valid.ok() ? ParseEndpoints(command.common.endpoint) : valid;
-  if (!endpoints.ok()) {
-    Complain(endpoints.status());
-    return 2;
-  }
-  return RunFlow(command.common,
-                 [&](Env& env) { return SendTransactionCommand(env, *endpoints, command); });
+  if (const Status valid = CheckTransactionCommand(command); !valid.ok()) return Complain(valid), 2;
+  return RunCommand(command.common, command.verb != "commit",
+                    [&](CommandClient& client) { return SendTransactionCommand(client, command); });
 }
 
 }  // namespace

@@ -15,10 +15,10 @@
 #include "tools/cli/backup/dataset_extract.h"
 #include "tools/cli/backup/erasure_place.h"
 #include "tools/cli/backup/restore_world.h"
-#include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/datasets.h"
 #include "tools/cli/common/dry_run.h"
 #include "tools/cli/common/interrupt.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/login.h"
 #include "tools/cli/data/load_batches.h"
 #include "tools/cli/data/load_sender.h"
@@ -28,14 +28,6 @@ namespace {
 
 constexpr size_t kDatasetBatchBytes = 4u << 20;
 constexpr Duration kDatasetProgressInterval = milliseconds(500);
-
-Task<StatusOr<std::string>> AskTargetCluster(ClusterClient& client, http::Request request,
-                                             Duration timeout) {
-  QR_CO_ASSIGN_OR_RETURN(http::Response response,
-                         co_await client.Send(std::move(request), timeout));
-  QR_CO_RETURN_IF_ERROR(ErrorOf(response));
-  co_return std::move(response.body);
-}
 
 // This spares the user the wait for the backup. The creation itself decides a race.
 Task<Status> CheckDatasetIsNew(Env& env, const DatasetRestoreOptions& options, Duration timeout) {
@@ -112,9 +104,8 @@ class DatasetFiller {
  private:
   // A wrong guess at the shards costs only speed, so failures are ignored.
   Task<LoadBatches> BatchesForShards() {
-    const auto shards = co_await AskTargetCluster(client_, RequestTo("GET", "/shards"), timeout_);
-    const auto plan =
-        co_await AskTargetCluster(client_, RequestTo("GET", "/partitioner"), timeout_);
+    const auto shards = co_await FetchBody(client_, RequestTo("GET", "/shards"), timeout_);
+    const auto plan = co_await FetchBody(client_, RequestTo("GET", "/partitioner"), timeout_);
     const std::string listed = shards.value_or("");
     co_return LoadBatches(kDatasetBatchBytes, LoadSender::StoredBlankPrefix(),
                           FirstBucketsIn(listed),
@@ -172,7 +163,7 @@ class DatasetFiller {
     http::Request request = RequestTo("PUT", std::move(path));
     request.headers.emplace_back("content-type", type);
     request.body = std::move(body);
-    const auto answer = co_await AskTargetCluster(client_, std::move(request), timeout_);
+    const auto answer = co_await FetchBody(client_, std::move(request), timeout_);
     if (!answer.ok()) result_->refused.push_back(Annotate(answer.status(), what));
     co_return answer.ok();
   }
@@ -205,8 +196,8 @@ Task<Status> CreateAndFillDataset(Env& env, const store::GraphState& state,
                          OutlineOfDataset(state.records(), options.name));
   ClusterClient client(env, options.endpoints);
   const auto created =
-      co_await AskTargetCluster(client, DatasetCreation(options.new_name, outline.entailment),
-                                seconds(request.common.timeout_s));
+      co_await FetchBody(client, DatasetCreation(options.new_name, outline.entailment),
+                         seconds(request.common.timeout_s));
   QR_CO_RETURN_IF_ERROR(Annotate(created.status(), "no quad was restored"));
   SelectDataset(options.new_name);
   DatasetFiller filler(env, request, options, outline, result);

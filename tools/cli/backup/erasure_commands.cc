@@ -13,7 +13,7 @@
 #include "tools/cli/backup/erasure_place.h"
 #include "tools/cli/backup/place.h"
 #include "tools/cli/backup/prune.h"
-#include "tools/cli/common/cluster_client.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/quantity.h"
 #include "tools/cli/common/world.h"
 
@@ -107,8 +107,7 @@ class BackupExpiry {
     http::Request request{.method = "GET", .path = "/erasures"};
     const Duration timeout = seconds(options_.common.timeout_s);
     QR_CO_ASSIGN_OR_RETURN(const http::Response response,
-                           co_await client.Send(std::move(request), timeout));
-    QR_CO_RETURN_IF_ERROR(ErrorOf(response));
+                           co_await Fetch(client, std::move(request), timeout));
     // A member that is missing reads as null, which equals no number.
     nlohmann::json report = nlohmann::json::parse(response.body, nullptr, false);
     if (!report.is_object()) co_return DataLoss("the node's answer is not a JSON object");

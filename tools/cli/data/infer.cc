@@ -8,7 +8,7 @@
 #include "core/rdf/iri.h"
 #include "sparql/entailment/entailment.h"
 #include "sparql/entailment/regimes.h"
-#include "tools/cli/common/cluster_client.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/world.h"
 
 namespace quadraft::cli {
@@ -79,9 +79,8 @@ int RunInfer(const InferOptions& options) {
                       options.into.find_first_of("<>\"{}|^`\\ \t\r\n") == std::string::npos;
   if (!options.check && !is_iri)
     return Complain(InvalidArgument("--into is '", options.into, "', expected an absolute IRI")), 2;
-  const StatusOr<std::vector<std::string>> endpoints = ParseEndpoints(options.common.endpoint);
-  if (!endpoints.ok()) return Complain(endpoints.status()), 2;
-  return RunFlow(options.common, [&](Env& env) { return Infer(env, *endpoints, options); });
+  return RunOnCluster(options.common,
+                      [&](Env& env, const auto& nodes) { return Infer(env, nodes, options); });
 }
 
 }  // namespace quadraft::cli

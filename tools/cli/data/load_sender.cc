@@ -7,6 +7,7 @@
 #include "core/rdf/syntax.h"
 #include "core/txn/write_set.h"
 #include "sparql/protocol/protocol.h"
+#include "tools/cli/common/dry_run.h"
 
 namespace quadraft::cli {
 namespace {
@@ -44,9 +45,7 @@ LoadSender::LoadSender(Env& env, const LoadOptions& options,
 std::string LoadSender::StoredBlankPrefix() { return StrCat("s", kBlankScope, "x"); }
 
 http::Request LoadSender::NewRequest(std::string_view type, std::string body) const {
-  http::Request request;
-  request.method = "POST";
-  request.path = "/store";
+  http::Request request = RequestTo("POST", "/store");
   request.query =
       StrCat("blank-scope=", kBlankScope, "&timeout=", options_.common.timeout_s * 1000);
   request.headers = {{"content-type", std::string(type)}};

@@ -9,6 +9,7 @@
 #include "absl/strings/numbers.h"
 #include "tools/cli/admin/placement_client.h"
 #include "tools/cli/backup/catalog.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/operations/reports.h"
 
@@ -34,9 +35,7 @@ Task<int> ShowPage(Env& env, std::vector<std::string> endpoints, const PageComma
   const StatusOr<nlohmann::json> page =
       co_await client.Send("GET", "/" + command.name, command.query);
   if (!page.ok()) co_return ComplainOfRead(page.status());
-  if (command.output == "json") {
-    std::cout << page->dump(2) << "\n";
-  } else {
+  if (!PrintsJson(command.output, *page)) {
     command.print(*page);
     ReportUnknownNodes(*page);
   }
@@ -44,9 +43,8 @@ Task<int> ShowPage(Env& env, std::vector<std::string> endpoints, const PageComma
 }
 
 int RunPageCommand(const PageCommand& command) {
-  auto endpoints = ParseEndpoints(command.common.endpoint);
-  if (!endpoints.ok()) return Complain(endpoints.status()), 2;
-  return RunFlow(command.common, [&](Env& env) { return ShowPage(env, *endpoints, command); });
+  return RunOnCluster(command.common,
+                      [&](Env& env, const auto& nodes) { return ShowPage(env, nodes, command); });
 }
 
 void AddNumberFlag(CLI::App* app, PageCommand* command, const std::string& name,

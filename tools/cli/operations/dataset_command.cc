@@ -9,8 +9,8 @@
 
 #include "core/rdf/dataset_graph.h"
 #include "tools/cli/admin/placement_client.h"
-#include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/datasets.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/table.h"
 #include "tools/cli/common/world.h"
 
@@ -31,10 +31,8 @@ int PrintDatasets(std::string_view answer, const DatasetOptions& options) {
     std::cout << rows->dump(2) << "\n";
     return 0;
   }
-  std::vector<std::vector<std::string>> table = {{"NAME", "ENTAILMENT"}};
-  for (const nlohmann::ordered_json& row : *rows)
-    table.push_back({row["name"].get<std::string>(), row["entailment"].get<std::string>()});
-  PrintTable(std::cout, table);
+  PrintTable(std::cout,
+             TableOf(nlohmann::json(*rows), {{"NAME", "name"}, {"ENTAILMENT", "entailment"}}));
   return 0;
 }
 
@@ -61,27 +59,20 @@ void PrintDatasetOutcome(const DatasetOptions& options) {
   std::cout << "\n";
 }
 
-Task<int> SendDatasetCommand(Env& env, std::vector<std::string> endpoints, http::Request request,
-                             const DatasetOptions& options) {
-  const bool reads = request.method == "GET";
-  ClusterClient client(env, std::move(endpoints));
-  const auto response = co_await client.Send(std::move(request), seconds(options.common.timeout_s));
-  if (const Status status = response.ok() ? ErrorOf(*response) : response.status(); !status.ok())
-    co_return reads ? ComplainOfRead(status) : Complain(status);
-  if (options.verb == "list") co_return PrintDatasets(response->body, options);
+Task<StatusOr<int>> SendDatasetCommand(CommandClient& client, http::Request request,
+                                       const DatasetOptions& options) {
+  QR_CO_ASSIGN_OR_RETURN(const http::Response response, co_await client.Fetch(std::move(request)));
+  if (options.verb == "list") co_return PrintDatasets(response.body, options);
   PrintDatasetOutcome(options);
   co_return 0;
 }
 
 int RunDatasetCommand(const DatasetOptions& options) {
   const StatusOr<http::Request> request = RequestOfDatasetCommand(options);
-  const auto endpoints = request.ok() ? ParseEndpoints(options.common.endpoint) : request.status();
-  if (!endpoints.ok()) {
-    Complain(endpoints.status());
-    return 2;
-  }
-  return RunFlow(options.common,
-                 [&](Env& env) { return SendDatasetCommand(env, *endpoints, *request, options); });
+  if (!request.ok()) return Complain(request.status()), 2;
+  return RunCommand(options.common, request->method == "GET", [&](CommandClient& client) {
+    return SendDatasetCommand(client, *request, options);
+  });
 }
 
 }  // namespace
@@ -139,9 +130,7 @@ void AddDatasetCommand(CLI::App* app, const AddCommonOptions& common, CommandRun
       ->check(CLI::IsMember({"none", "rdfs", "owl2-rl", "cluster"}));
   command->add_flag("--yes", options->yes,
                     "drop: delete the dataset; without this flag, only say what would happen");
-  command->add_option("--output,-o", options->output, "table or json")
-      ->capture_default_str()
-      ->check(CLI::IsMember({"table", "json"}));
+  AddOutputOption(command, &options->output);
   (*runners)["dataset"] = [options] { return RunDatasetCommand(*options); };
 }
 

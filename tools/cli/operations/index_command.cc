@@ -8,6 +8,7 @@
 
 #include "tools/cli/admin/placement_client.h"
 #include "tools/cli/common/dry_run.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/operations/index_output.h"
 #include "tools/cli/operations/predicate_argument.h"
@@ -29,10 +30,7 @@ Task<StatusOr<nlohmann::json>> AskAboutIndexes(ClusterClient& client, http::Requ
         "the node runs a program that has no indexes: upgrade the nodes as docs/upgrading.md "
         "describes");
   }
-  QR_CO_RETURN_IF_ERROR(ErrorOf(response));
-  nlohmann::json page = nlohmann::json::parse(response.body, nullptr, /*allow_exceptions=*/false);
-  if (!page.is_structured()) co_return DataLoss("the node's answer is not JSON");
-  co_return page;
+  co_return JsonOf(response);
 }
 
 Task<StatusOr<http::Request>> IndexCreationRequest(ClusterClient& client,

@@ -5,7 +5,8 @@
 
 #include "core/search/definition.h"
 #include "node/indexes/index_request.h"
-#include "tools/cli/common/cluster_client.h"
+#include "tools/cli/common/json_output.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/operations/index_command.h"
 
@@ -83,10 +84,9 @@ Status CheckIndexWords(const CLI::App& command, const IndexOptions& options) {
 int RunIndexWords(const CLI::App& command, const IndexOptions& options) {
   if (const Status words = CheckIndexWords(command, options); !words.ok())
     return Complain(words), 2;
-  const auto endpoints = ParseEndpoints(options.common.endpoint);
-  if (!endpoints.ok()) return Complain(endpoints.status()), 2;
-  return RunFlow(options.common,
-                 [&](Env& env) { return RunIndexCommand(env, *endpoints, options); });
+  return RunOnCluster(options.common, [&](Env& env, const auto& nodes) {
+    return RunIndexCommand(env, nodes, options);
+  });
 }
 
 }  // namespace
@@ -112,9 +112,7 @@ void AddIndexCommand(CLI::App* app, const AddCommonOptions& common, CommandRunne
       ->add_flag("--no-wait", options->wait.no_wait,
                  "create: return as soon as queries use the definition")
       ->excludes(limit);
-  command->add_option("--output,-o", options->output, "table or json")
-      ->capture_default_str()
-      ->check(CLI::IsMember({"table", "json"}));
+  AddOutputOption(command, &options->output);
   AddIndexDefinitionFlags(command, options.get());
   (*runners)["index"] = [command, options] { return RunIndexWords(*command, *options); };
 }

@@ -12,14 +12,8 @@
 namespace quadraft::cli {
 namespace {
 
-// Returns a negative number if the member is missing.
-double IndexNumberAt(const nlohmann::json& object, const char* key) {
-  const auto found = object.find(key);
-  return found != object.end() && found->is_number() ? found->get<double>() : -1;
-}
-
 std::string IndexPercentText(const nlohmann::json& object) {
-  const double progress = std::min(IndexNumberAt(object, "progress"), 1.0);
+  const double progress = std::min(RealAt(object, "progress", -1), 1.0);
   return progress < 0 ? "-" : StrCat(static_cast<int>(progress * 100), " %");
 }
 
@@ -41,7 +35,7 @@ std::string IndexOptionsText(const nlohmann::json& index) {
   if (!index.contains("analyzer")) return TextAt(index, "relations") == "true" ? "relations" : "-";
   std::ostringstream length;
   length.precision(4);
-  length << IndexNumberAt(index, "mean_length");
+  length << RealAt(index, "mean_length", -1);
   return StrCat(TextAt(index, "analyzer"),
                 TextAt(index, "fold_accents") == "true" ? ", folds accents" : "", ", mean length ",
                 length.str());
@@ -49,7 +43,7 @@ std::string IndexOptionsText(const nlohmann::json& index) {
 
 }  // namespace
 
-bool IsIndexBuilt(const nlohmann::json& object) { return IndexNumberAt(object, "progress") >= 1; }
+bool IsIndexBuilt(const nlohmann::json& object) { return RealAt(object, "progress", -1) >= 1; }
 
 std::string IndexProgressText(const nlohmann::json& index) {
   std::string text;

@@ -9,6 +9,7 @@
 #include "tools/cli/admin/placement_client.h"
 #include "tools/cli/backup/catalog.h"
 #include "tools/cli/common/dry_run.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/quantity.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/operations/merge_differences.h"
@@ -43,9 +44,10 @@ class MergeCommand {
     std::string query = StrCat("digest=", options_.digest ? "true" : "false");
     if (!options_.graph.empty()) StrAppend(&query, "&graph=", http::PercentEncode(options_.graph));
     const Duration timeout = options_.digest ? long_ : brief_;
-    QR_CO_ASSIGN_OR_RETURN(const nlohmann::json list,
-                           co_await Ask(RequestTo("GET", "/merges", std::move(query)), timeout));
-    if (!PrintsJson(list)) PrintMergeableGraphs(list);
+    QR_CO_ASSIGN_OR_RETURN(
+        const nlohmann::json list,
+        co_await FetchJson(client_, RequestTo("GET", "/merges", std::move(query)), timeout));
+    if (!PrintsJson(options_.output, list)) PrintMergeableGraphs(list);
     co_return 0;
   }
 
@@ -54,8 +56,9 @@ class MergeCommand {
         StrCat("graph=", http::PercentEncode(options_.graph), "&limit=", options_.limit);
     QR_CO_ASSIGN_OR_RETURN(
         const nlohmann::json page,
-        co_await Ask(RequestTo("GET", "/merges/conflicts", std::move(query)), long_));
-    if (!PrintsJson(page)) PrintMergeConflicts(page);
+        co_await FetchJson(client_, RequestTo("GET", "/merges/conflicts", std::move(query)),
+                           long_));
+    if (!PrintsJson(options_.output, page)) PrintMergeConflicts(page);
     co_return 0;
   }
 
@@ -69,8 +72,10 @@ class MergeCommand {
         body[policy].push_back(*iri);
       }
     }
-    QR_CO_ASSIGN_OR_RETURN(const nlohmann::json graph, co_await Ask(Post("create", body), brief_));
-    if (!PrintsJson(graph)) std::cout << "The graph " << options_.graph << " is mergeable.\n";
+    QR_CO_ASSIGN_OR_RETURN(const nlohmann::json graph,
+                           co_await FetchJson(client_, Post("create", body), brief_));
+    if (!PrintsJson(options_.output, graph))
+      std::cout << "The graph " << options_.graph << " is mergeable.\n";
     co_return 0;
   }
 
@@ -78,7 +83,7 @@ class MergeCommand {
     nlohmann::json body = Body();
     body["every_seconds"] = static_cast<double>(options_.every_ms) / 1000;
     body["pull_only"] = options_.pull_only;
-    QR_CO_RETURN_IF_ERROR((co_await Ask(Post("join", body), long_)).status());
+    QR_CO_RETURN_IF_ERROR((co_await FetchJson(client_, Post("join", body), long_)).status());
     if (options_.output != "json")
       std::cout << "This site has joined " << options_.graph << " at " << options_.peer << ".\n";
     std::cout.flush();
@@ -95,8 +100,9 @@ class MergeCommand {
     nlohmann::json body = Body();
     if (!options_.visitor.empty()) body["visitor"] = options_.visitor;
     if (options_.force) body["force"] = true;
-    QR_CO_ASSIGN_OR_RETURN(const nlohmann::json left, co_await Ask(Post("leave", body), long_));
-    if (PrintsJson(left)) co_return 0;
+    QR_CO_ASSIGN_OR_RETURN(const nlohmann::json left,
+                           co_await FetchJson(client_, Post("leave", body), long_));
+    if (PrintsJson(options_.output, left)) co_return 0;
     if (!options_.visitor.empty()) {
       std::cout << "This site has forgotten the visitor " << options_.visitor
                 << ", whose login stays valid.\n";
@@ -125,8 +131,9 @@ class MergeCommand {
   }
 
   Task<StatusOr<int>> RunRounds(std::string verb, nlohmann::json body) {
-    QR_CO_ASSIGN_OR_RETURN(const nlohmann::json page, co_await Ask(Post(verb, body), long_));
-    if (!PrintsJson(page)) PrintMergeRounds(page);
+    QR_CO_ASSIGN_OR_RETURN(const nlohmann::json page,
+                           co_await FetchJson(client_, Post(verb, body), long_));
+    if (!PrintsJson(options_.output, page)) PrintMergeRounds(page);
     ReportFailedMergeRounds(page);
     co_return TextAt(page, "ok") == "true" ? 0 : 1;
   }
@@ -162,21 +169,6 @@ class MergeCommand {
     request.headers.emplace_back("content-type", "application/json");
     request.body = body.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
     return request;
-  }
-
-  Task<StatusOr<nlohmann::json>> Ask(http::Request request, Duration timeout) {
-    QR_CO_ASSIGN_OR_RETURN(const http::Response response,
-                           co_await client_.Send(std::move(request), timeout));
-    QR_CO_RETURN_IF_ERROR(ErrorOf(response));
-    nlohmann::json page = nlohmann::json::parse(response.body, nullptr, /*allow_exceptions=*/false);
-    if (!page.is_structured()) co_return DataLoss("the node's answer is not JSON");
-    co_return page;
-  }
-
-  // Prints the page if the user has asked for JSON, and returns whether it did.
-  bool PrintsJson(const nlohmann::json& page) const {
-    if (options_.output == "json") std::cout << page.dump(2) << "\n";
-    return options_.output == "json";
   }
 
   Env& env_;

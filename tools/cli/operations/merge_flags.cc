@@ -7,7 +7,8 @@
 #include "core/promql/parser.h"
 #include "core/rdf/checked_term.h"
 #include "core/rdf/internal_graph.h"
-#include "tools/cli/common/cluster_client.h"
+#include "tools/cli/common/json_output.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/operations/merge_command.h"
 
@@ -135,10 +136,9 @@ int RunMergeWords(const CLI::App& command, MergeWords* words) {
   if (const Status checked = CheckMergeWords(command, words); !checked.ok())
     return Complain(checked), 2;
   const MergeOptions& options = words->options;
-  const auto endpoints = ParseEndpoints(options.common.endpoint);
-  if (!endpoints.ok()) return Complain(endpoints.status()), 2;
-  return RunFlow(options.common,
-                 [&](Env& env) { return RunMergeCommand(env, *endpoints, options); });
+  return RunOnCluster(options.common, [&](Env& env, const auto& nodes) {
+    return RunMergeCommand(env, nodes, options);
+  });
 }
 
 }  // namespace
@@ -160,9 +160,7 @@ void AddMergeCommand(CLI::App* app, const AddCommonOptions& common, CommandRunne
                       "An IRI below urn:quadraft:merge:; without it, status and sync take all");
   AddMergeSetupFlags(command, words.get());
   AddMergeUpkeepFlags(command, words.get());
-  command->add_option("--output,-o", options.output, "table or json")
-      ->capture_default_str()
-      ->check(CLI::IsMember({"table", "json"}));
+  AddOutputOption(command, &options.output);
   (*runners)["merge"] = [command, words] { return RunMergeWords(*command, words.get()); };
 }
 

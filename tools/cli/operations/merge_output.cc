@@ -24,8 +24,7 @@ std::string MergeLineAt(const nlohmann::json& object, const char* key) {
 
 // Returns a negative number if the member is missing.
 double MergeSecondsAt(const nlohmann::json& object, const char* key) {
-  const auto found = object.find(key);
-  return found != object.end() && found->is_number() ? std::max(found->get<double>(), 0.0) : -1;
+  return object.contains(key) && object[key].is_number() ? std::max(RealAt(object, key), 0.0) : -1;
 }
 
 std::string MergeAgeText(const nlohmann::json& object, const char* key, std::string_view suffix) {

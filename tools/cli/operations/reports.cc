@@ -18,10 +18,6 @@ namespace {
 
 using ReportRows = std::vector<std::vector<std::string>>;
 
-double RealAt(const nlohmann::json& object, const char* key) {
-  return object.contains(key) && object[key].is_number() ? object[key].get<double>() : 0;
-}
-
 std::string SpanText(const nlohmann::json& object, const char* key) {
   return diagnosis::TimeText(RealAt(object, key));
 }

@@ -51,10 +51,7 @@ std::string EndedChangeText(const json& last) {
 }
 
 void PrintChange(const PartitionOptions& options, const json& status) {
-  if (options.output == "json") {
-    std::cout << status.dump(2) << "\n";
-    return;
-  }
+  if (PrintsJson(options.output, status)) return;
   std::cout << "The cluster has " << Quantity(NumberAt(status, "shards"), "shard")
             << " and the partitioner " << TextAt(status, "by") << ".\n";
   if (status.contains("running")) {

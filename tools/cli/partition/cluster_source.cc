@@ -7,8 +7,9 @@
 
 #include "absl/strings/str_format.h"
 #include "sparql/workload/shape_survey.h"
-#include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/download.h"
+#include "tools/cli/common/dry_run.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/quantity.h"
 
 namespace quadraft::cli {
@@ -40,13 +41,7 @@ http::Request WholeDatasetRequest() {
 
 Task<StatusOr<nlohmann::json>> GetJsonPage(ClusterClient& client, std::string path,
                                            std::string query, Duration timeout) {
-  http::Request request{.method = "GET", .path = path, .query = std::move(query)};
-  QR_CO_ASSIGN_OR_RETURN(const http::Response response,
-                         co_await client.Send(std::move(request), timeout));
-  QR_CO_RETURN_IF_ERROR(ErrorOf(response));
-  nlohmann::json page = nlohmann::json::parse(response.body, nullptr, /*allow_exceptions=*/false);
-  if (!page.is_structured()) co_return DataLoss("the answer to ", path, " is not JSON");
-  co_return page;
+  return FetchJson(client, RequestTo("GET", std::move(path), std::move(query)), timeout);
 }
 
 }  // namespace

@@ -7,7 +7,7 @@
 
 #include "core/base/strings.h"
 #include "core/rdf/text.h"
-#include "tools/cli/common/table.h"
+#include "tools/cli/common/json_output.h"
 
 namespace quadraft::cli {
 namespace {
@@ -15,12 +15,8 @@ namespace {
 using ReportTable = std::vector<std::vector<std::string>>;
 
 std::string ReportCell(const nlohmann::json& row, const char* name) {
-  const auto found = row.find(name);
-  if (found == row.end()) return "-";
-  if (found->is_boolean()) return *found == true ? "yes" : "no";
-  if (!found->is_string()) return found->dump();
-  const std::string text = found->get<std::string>();
-  return text.empty() ? "-" : rdf::Visible(text);
+  if (row.contains(name) && row[name].is_boolean()) return row[name] == true ? "yes" : "no";
+  return rdf::Visible(TextAt(row, name));
 }
 
 // Leaves out the fraction of the second.
@@ -30,12 +26,6 @@ std::string ReportTime(const nlohmann::json& row, const char* name) {
   return dot == std::string::npos ? time : time.substr(0, dot) + "Z";
 }
 
-const nlohmann::json& ReportRows(const nlohmann::json& object, const char* name) {
-  static const auto* const kNone = new nlohmann::json(nlohmann::json::value_t::array);
-  const auto found = object.find(name);
-  return found != object.end() && found->is_array() ? *found : *kNone;
-}
-
 void PrintReportSection(std::ostream& out, std::string_view title, const ReportTable& table) {
   out << "\n" << title << (table.size() == 1 ? ": none\n" : "\n");
   if (table.size() > 1) PrintTable(out, table);
@@ -43,7 +33,7 @@ void PrintReportSection(std::ostream& out, std::string_view title, const ReportT
 
 ReportTable UsesTable(const nlohmann::json& report) {
   ReportTable table = {{"USER", "PURPOSE", "ACTION", "REQUESTS", "WITHOUT TLS", "FIRST", "LAST"}};
-  for (const nlohmann::json& use : ReportRows(report, "uses")) {
+  for (const nlohmann::json& use : ArrayAt(report, "uses")) {
     const std::string_view doubt = ReportCell(use, "certain") == "yes" ? "" : "perhaps ";
     table.push_back({ReportCell(use, "user"), ReportCell(use, "purpose"),
                      StrCat(doubt, ReportCell(use, "action")), ReportCell(use, "requests"),
@@ -55,7 +45,7 @@ ReportTable UsesTable(const nlohmann::json& report) {
 
 ReportTable EventsTable(const nlohmann::json& report, std::string_view section) {
   ReportTable table = {{"TIME", "NODE", "USER", "WHAT"}};
-  for (const nlohmann::json& event : ReportRows(report, "events")) {
+  for (const nlohmann::json& event : ArrayAt(report, "events")) {
     if (ReportCell(event, "section") != section) continue;
     table.push_back({ReportTime(event, "time"), ReportCell(event, "node"),
                      ReportCell(event, "user"), ReportCell(event, "what")});
@@ -65,9 +55,9 @@ ReportTable EventsTable(const nlohmann::json& report, std::string_view section) 
 
 ReportTable AuditedNodesTable(const nlohmann::json& report) {
   ReportTable table = {{"NODE", "AUDIT", "RECORDS", "VERIFIED", "TLS CERTIFICATES"}};
-  for (const nlohmann::json& node : ReportRows(report, "nodes")) {
+  for (const nlohmann::json& node : ArrayAt(report, "nodes")) {
     std::string certificates;
-    for (const nlohmann::json& certificate : ReportRows(node, "certificates")) {
+    for (const nlohmann::json& certificate : ArrayAt(node, "certificates")) {
       StrAppend(&certificates, certificates.empty() ? "" : ", ", ReportCell(certificate, "name"),
                 " until ", ReportCell(certificate, "ends"));
     }
@@ -84,9 +74,8 @@ void PrintAuditReport(std::ostream& out, const nlohmann::json& report) {
   out << "Graph " << ReportCell(report, "graph") << ", from " << ReportTime(report, "since")
       << " until " << (report.contains("until") ? ReportTime(report, "until") : "now") << "\n";
   PrintReportSection(out, "Reads and changes", UsesTable(report));
-  ReportTable rights = {{"ACCOUNT", "RIGHT"}};
-  for (const nlohmann::json& held : ReportRows(report, "rights"))
-    rights.push_back({ReportCell(held, "account"), ReportCell(held, "right")});
+  const ReportTable rights =
+      TableOf(ArrayAt(report, "rights"), {{"ACCOUNT", "account"}, {"RIGHT", "right"}}, ReportCell);
   PrintReportSection(out, "Present rights", rights);
   PrintReportSection(out, "Changes of rights", EventsTable(report, "grants"));
   PrintReportSection(out, "Erasures", EventsTable(report, "erasures"));
@@ -99,7 +88,7 @@ void PrintAuditReport(std::ostream& out, const nlohmann::json& report) {
 
 std::string AuditGapsText(const nlohmann::json& report) {
   std::string text;
-  for (const nlohmann::json& gap : ReportRows(report, "gaps")) {
+  for (const nlohmann::json& gap : ArrayAt(report, "gaps")) {
     text += gap.contains("node") ? StrCat("  node ", ReportCell(gap, "node")) : "  the cluster";
     if (gap.contains("since")) StrAppend(&text, " from ", ReportTime(gap, "since"));
     if (gap.contains("until")) StrAppend(&text, " until ", ReportTime(gap, "until"));

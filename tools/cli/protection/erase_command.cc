@@ -15,11 +15,11 @@
 #include "core/rdf/text.h"
 #include "net/http/percent.h"
 #include "tools/cli/admin/compact.h"
-#include "tools/cli/applications/saga_client.h"
 #include "tools/cli/backup/erasure_place.h"
 #include "tools/cli/common/dataset_flag.h"
+#include "tools/cli/common/json_output.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/quantity.h"
-#include "tools/cli/common/table.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/protection/privacy_commands.h"
 
@@ -123,9 +123,9 @@ std::string ViolationsText(const nlohmann::json& answer, bool dry_run) {
     StrAppend(
         &violations,
         dry_run ? "\nIt needs --force in the dataset " : "\nIt has overridden this in the dataset ",
-        SagaField(one, "dataset"), ": ", SagaField(one, "message"));
+        ValueAt(one, "dataset"), ": ", ValueAt(one, "message"));
     for (const absl::string_view line :
-         absl::StrSplit(SagaField(one, "report"), '\n', absl::SkipEmpty()))
+         absl::StrSplit(ValueAt(one, "report"), '\n', absl::SkipEmpty()))
       StrAppend(&violations, "\n  ", rdf::Visible(Std(line)));
   }
   return violations;
@@ -137,10 +137,10 @@ std::string ErasedText(const EraseTarget& target, const nlohmann::json& answer, 
     return Quantity(known ? answer[name].get<uint64_t>() : 0, noun);
   };
   return StrCat(
-      dry_run ? "Would delete " : StrCat("Erasure ", SagaField(answer, "number"), " has deleted "),
+      dry_run ? "Would delete " : StrCat("Erasure ", ValueAt(answer, "number"), " has deleted "),
       target.kind == "graph" ? "the graph, and outside it " : "", count("quads", "quad"), " with ",
       count("blank_nodes", "blank node"), ", and ", count("sagas", "ended saga"), ".",
-      dry_run ? "" : StrCat(" Its hash is ", SagaField(answer, "hash"), "."),
+      dry_run ? "" : StrCat(" Its hash is ", ValueAt(answer, "hash"), "."),
       ViolationsText(answer, dry_run));
 }
 
@@ -174,7 +174,7 @@ Task<StatusOr<bool>> IsNamedByQuad(Env& env, const EraseOptions& options, std::s
   const EraseTarget target{.kind = "subject", .iri = std::move(iri)};
   QR_CO_ASSIGN_OR_RETURN(const nlohmann::json answer,
                          co_await SendErasure(env, options, target, /*dry_run=*/true, endpoints));
-  co_return SagaField(answer, "quads") != "0";
+  co_return ValueAt(answer, "quads") != "0";
 }
 
 // Returns why the target must not be erased as it is written, or nothing. An IRI without quads is
@@ -243,7 +243,7 @@ Task<int> SendErasures(Env& env, const EraseOptions& options,
         co_await SendErasure(env, options, targets[done], options.dry_run, endpoints);
     if (answer.ok()) {
       std::cout << ErasedText(targets[done], *answer, options.dry_run) << std::endl;
-      if (targets[done].kind == "subject" && SagaField(*answer, "quads") == "0") {
+      if (targets[done].kind == "subject" && ValueAt(*answer, "quads") == "0") {
         std::cerr << "quadraft: no quad names IRI " << done + 1 << " of " << targets.size()
                   << "; check its spelling, and that it is written without a prefix\n";
       }
@@ -261,38 +261,38 @@ Task<int> SendErasures(Env& env, const EraseOptions& options,
 }
 
 std::string ErasureStateText(const nlohmann::json& erasure) {
-  if (SagaField(erasure, "done") == "true") return "done";
-  if (SagaField(erasure, "nodes_done") != "true") return "on the nodes";
-  return SagaArray(erasure, "unconfirmed").empty() ? "in old backups" : "not confirmed";
+  if (ValueAt(erasure, "done") == "true") return "done";
+  if (ValueAt(erasure, "nodes_done") != "true") return "on the nodes";
+  return ArrayAt(erasure, "unconfirmed").empty() ? "in old backups" : "not confirmed";
 }
 
 // Prints what is left to do.
 void PrintErasureDebts(const nlohmann::json& report) {
-  if (SagaField(report, "on_nodes") != "0")
+  if (ValueAt(report, "on_nodes") != "0")
     std::cout << "The nodes still have traces: run `quadraft compact --erase`.\n";
-  for (const nlohmann::json& site : SagaArray(report, "sites")) {
+  for (const nlohmann::json& site : ArrayAt(report, "sites")) {
     const bool is_peer = site.contains("url");
     std::cout
-        << (is_peer ? SagaField(site, "url") : "Site " + SagaField(site, "site"))
-        << " has not confirmed " << SagaField(site, "unconfirmed") << " of the erasures of <"
-        << SagaField(site, "graph") << ">: "
+        << (is_peer ? ValueAt(site, "url") : "Site " + ValueAt(site, "site"))
+        << " has not confirmed " << ValueAt(site, "unconfirmed") << " of the erasures of <"
+        << ValueAt(site, "graph") << ">: "
         << (is_peer
                 ? "run `quadraft merge sync`.\n"
                 : "let it sync, or run `quadraft merge leave --visitor` if it no longer exists.\n");
   }
-  for (const nlohmann::json& place : SagaArray(report, "places")) {
-    const std::string name = SagaField(place, "name");
-    const bool foreign = SagaField(place, "foreign") == "true";
-    if (SagaField(place, "unconfirmed") != "0") {
-      std::cout << name << " has not confirmed " << SagaField(place, "unconfirmed")
+  for (const nlohmann::json& place : ArrayAt(report, "places")) {
+    const std::string name = ValueAt(place, "name");
+    const bool foreign = ValueAt(place, "foreign") == "true";
+    if (ValueAt(place, "unconfirmed") != "0") {
+      std::cout << name << " has not confirmed " << ValueAt(place, "unconfirmed")
                 << " of the erasures, so a restore from there brings that data back: run `quadraft "
                    "backup confirm"
                 << (foreign ? " --foreign" : "") << "` on it.\n";
     }
-    if (SagaField(place, "holds") == "0") continue;
-    std::cout << name << " holds the text of " << SagaField(place, "holds")
-              << " of the erasures, from backup " << SagaField(place, "oldest_backup")
-              << (place.contains("oldest_time") ? " of " + SagaField(place, "oldest_time") : "")
+    if (ValueAt(place, "holds") == "0") continue;
+    std::cout << name << " holds the text of " << ValueAt(place, "holds")
+              << " of the erasures, from backup " << ValueAt(place, "oldest_backup")
+              << (place.contains("oldest_time") ? " of " + ValueAt(place, "oldest_time") : "")
               << (foreign ? " on. It belongs to an earlier cluster: delete it, and run `quadraft "
                             "erase forget`.\n"
                           : " on: wait until that is pruned, or run `quadraft backup expire "
@@ -302,43 +302,40 @@ void PrintErasureDebts(const nlohmann::json& report) {
 
 void PrintErasures(const nlohmann::json& report) {
   std::vector<std::vector<std::string>> rows = {{"ERASURE", "KIND", "HASH", "TIME", "STATE"}};
-  for (const nlohmann::json& one : SagaArray(report, "erasures")) {
-    const std::string time = SagaField(one, "time");
-    const std::string limit = one.contains("dataset") ? "/" + SagaField(one, "dataset") : "";
-    rows.push_back({SagaField(one, "number"), SagaField(one, "kind") + limit,
-                    SagaField(one, "hash"), time.substr(0, time.find('.')) + "Z",
-                    ErasureStateText(one)});
+  for (const nlohmann::json& one : ArrayAt(report, "erasures")) {
+    const std::string time = ValueAt(one, "time");
+    const std::string limit = one.contains("dataset") ? "/" + ValueAt(one, "dataset") : "";
+    rows.push_back({ValueAt(one, "number"), ValueAt(one, "kind") + limit, ValueAt(one, "hash"),
+                    time.substr(0, time.find('.')) + "Z", ErasureStateText(one)});
   }
   PrintTable(std::cout, rows);
   std::vector<std::string> places;
-  for (const nlohmann::json& place : SagaArray(report, "places"))
-    places.push_back(SagaField(place, "name"));
-  if (report.contains("lost") && SagaField(report, "lost") != "0") {
+  for (const nlohmann::json& place : ArrayAt(report, "places"))
+    places.push_back(ValueAt(place, "name"));
+  if (report.contains("lost") && ValueAt(report, "lost") != "0") {
     std::cout
-        << "A recovery has lost the entries of " << SagaField(report, "lost")
+        << "A recovery has lost the entries of " << ValueAt(report, "lost")
         << " erasures, whose numbers are missing. The audit log has their hashes. Erase those "
            "IRIs again, unless the list has them under new numbers.\n";
   }
-  std::cout << "Erasures: " << SagaField(report, "count")
-            << ", of which unfinished: " << SagaField(report, "unfinished")
+  std::cout << "Erasures: " << ValueAt(report, "count")
+            << ", of which unfinished: " << ValueAt(report, "unfinished")
             << ".\nKnown backup places: " << (places.empty() ? "none" : absl::StrJoin(places, ", "))
             << ".\n";
 }
 
-Task<StatusOr<int>> ShowErasures(SagaClient& client, const EraseOptions& options) {
+Task<StatusOr<int>> ShowErasures(CommandClient& client, const EraseOptions& options) {
   QR_CO_ASSIGN_OR_RETURN(const nlohmann::json report, co_await client.Send("GET", "/erasures", ""));
   const bool asked = options.verb == "status";
-  if (options.output == "json") {
-    std::cout << report.dump(2) << "\n";
-  } else {
+  if (!PrintsJson(options.output, report)) {
     if (asked) PrintErasures(report);
     PrintErasureDebts(report);
   }
-  const bool finished = SagaField(report, "unfinished") == "0" && !report.contains("sites");
+  const bool finished = ValueAt(report, "unfinished") == "0" && !report.contains("sites");
   co_return (asked && !finished) ? 1 : 0;
 }
 
-Task<StatusOr<int>> ForgetPlace(SagaClient& client, const EraseOptions& options) {
+Task<StatusOr<int>> ForgetPlace(CommandClient& client, const EraseOptions& options) {
   std::string query = StrCat("name=", http::PercentEncode(PlaceNameOf(options.place)));
   QR_CO_RETURN_IF_ERROR(
       (co_await client.Send("DELETE", "/backup/place", std::move(query))).status());
@@ -357,11 +354,11 @@ int RunErase(const EraseOptions& options) {
         "give `erase` with --subject, --subjects or --graph, `erase status [-o json]`, or `erase "
         "forget PLACE`"));
   }
-  const SagaCommand show = [&](SagaClient& client) { return ShowErasures(client, options); };
-  if (options.verb == "status") return RunSagaCommand(common, /*only_reads=*/true, show);
+  const ClientCommand show = [&](CommandClient& client) { return ShowErasures(client, options); };
+  if (options.verb == "status") return RunCommand(common, /*only_reads=*/true, show);
   if (options.verb == "forget") {
-    return RunSagaCommand(common, /*only_reads=*/false,
-                          [&](SagaClient& client) { return ForgetPlace(client, options); });
+    return RunCommand(common, /*only_reads=*/false,
+                      [&](CommandClient& client) { return ForgetPlace(client, options); });
   }
   if (const Status valid = ParseEndpoints(common.endpoint).status(); !valid.ok())
     return ComplainOfPrivacyUse(valid);
@@ -373,7 +370,7 @@ int RunErase(const EraseOptions& options) {
   compact.erase = true;
   compact.common.endpoint = absl::StrJoin(endpoints, ",");
   const int compacted = options.no_compact ? 0 : RunCompact(compact);
-  return std::max(compacted, RunSagaCommand(common, /*only_reads=*/true, show));
+  return std::max(compacted, RunCommand(common, /*only_reads=*/true, show));
 }
 
 }  // namespace

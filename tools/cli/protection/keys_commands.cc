@@ -9,7 +9,7 @@
 
 #include "core/crypto/aead.h"
 #include "tools/cli/admin/placement_client.h"
-#include "tools/cli/common/cluster_client.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/table.h"
 #include "tools/cli/common/terminal.h"
 #include "tools/cli/common/world.h"
@@ -64,10 +64,7 @@ std::string KeysProblemsText(const nlohmann::json& page) {
 }
 
 void PrintKeys(const nlohmann::json& page, const KeysOptions& options) {
-  if (options.output == "json") {
-    std::cout << page.dump(2) << "\n";
-    return;
-  }
+  if (PrintsJson(options.output, page)) return;
   PrintKeysTable(page);
   std::cerr << KeysProblemsText(page);
   if (TextAt(page, "done") != "true")
@@ -79,17 +76,6 @@ void PrintKeys(const nlohmann::json& page, const KeysOptions& options) {
   }
 }
 
-Task<StatusOr<nlohmann::json>> AskForKeys(ClusterClient& client, bool rotates, Duration timeout) {
-  http::Request request;
-  request.method = rotates ? "POST" : "GET";
-  request.path = rotates ? "/keys/rotate" : "/keys";
-  const StatusOr<http::Response> response = co_await client.Send(std::move(request), timeout);
-  QR_CO_RETURN_IF_ERROR(response.ok() ? ErrorOf(*response) : response.status());
-  nlohmann::json page = nlohmann::json::parse(response->body, nullptr, /*allow_exceptions=*/false);
-  if (!page.is_object()) co_return DataLoss("the node's answer is not JSON");
-  co_return page;
-}
-
 bool AnyNodeSays(const nlohmann::json& page, const char* name, std::string_view value) {
   for (const nlohmann::json& node : ArrayAt(page, "nodes")) {
     if (TextAt(node, name) == value) return true;
@@ -98,7 +84,7 @@ bool AnyNodeSays(const nlohmann::json& page, const char* name, std::string_view 
 }
 
 // Nodes may restart meanwhile, so their errors end the wait only if they last.
-Task<Status> AwaitKeys(Env& env, ClusterClient& client, Duration timeout, nlohmann::json* page) {
+Task<Status> AwaitKeys(Env& env, CommandClient& client, nlohmann::json* page) {
   MonotonicTime working_at = env.clock().Now();
   std::string said;
   while (TextAt(*page, "done") != "true") {
@@ -110,7 +96,7 @@ Task<Status> AwaitKeys(Env& env, ClusterClient& client, Duration timeout, nlohma
       co_return Unavailable(
           "not all nodes are done; each finishes its part once it runs and has a key");
     co_await Sleep(env.executor(), kKeysPollInterval);
-    StatusOr<nlohmann::json> next = co_await AskForKeys(client, /*rotates=*/false, timeout);
+    StatusOr<nlohmann::json> next = co_await client.Send("GET", "/keys", "");
     if (absl::IsUnavailable(next.status()) || absl::IsDeadlineExceeded(next.status())) continue;
     QR_CO_ASSIGN_OR_RETURN(*page, std::move(next));
     for (const char* const state : {"encrypting", "rotating", "decrypting"}) {
@@ -120,16 +106,13 @@ Task<Status> AwaitKeys(Env& env, ClusterClient& client, Duration timeout, nlohma
   co_return OkStatus();
 }
 
-Task<int> RotateOrReportKeys(Env& env, std::vector<std::string> endpoints,
-                             const KeysOptions& options) {
-  ClusterClient client(env, std::move(endpoints));
-  const Duration timeout = seconds(options.common.timeout_s);
+Task<StatusOr<int>> RotateOrReportKeys(CommandClient& client, const KeysOptions& options) {
   const bool rotates = options.verb == "rotate";
-  StatusOr<nlohmann::json> page = co_await AskForKeys(client, rotates, timeout);
-  if (!page.ok()) co_return rotates ? Complain(page.status()) : ComplainOfRead(page.status());
+  const std::string method = rotates ? "POST" : "GET", path = rotates ? "/keys/rotate" : "/keys";
+  QR_CO_ASSIGN_OR_RETURN(nlohmann::json page, co_await client.Send(method, path, ""));
   Status waited;
-  if (options.wait) waited = co_await AwaitKeys(env, client, timeout, &*page);
-  PrintKeys(*page, options);
+  if (options.wait) waited = co_await AwaitKeys(client.env(), client, &page);
+  PrintKeys(page, options);
   co_return waited.ok() ? 0 : ComplainOfRead(waited);
 }
 
@@ -146,10 +129,8 @@ int RunKeys(const KeysOptions& options) {
       return Complain(InvalidArgument("`keys generate` takes no --wait and no --output")), 2;
     return RunFlow(ClientCommon(), PrintNewMasterKey);
   }
-  const auto endpoints = ParseEndpoints(options.common.endpoint);
-  if (!endpoints.ok()) return Complain(endpoints.status()), 2;
-  return RunFlow(options.common,
-                 [&](Env& env) { return RotateOrReportKeys(env, *endpoints, options); });
+  return RunCommand(options.common, options.verb != "rotate",
+                    [&](CommandClient& client) { return RotateOrReportKeys(client, options); });
 }
 
 }  // namespace
@@ -166,9 +147,7 @@ void AddKeysCommands(CLI::App* app, const AddCommonOptions& common, CommandRunne
       ->check(CLI::IsMember({"status", "rotate", "generate"}));
   keys->add_flag("--wait", options->wait,
                  "status, rotate: wait until every node is done; fail if one stalls");
-  keys->add_option("--output,-o", options->output, "table or json")
-      ->capture_default_str()
-      ->check(CLI::IsMember({"table", "json"}));
+  AddOutputOption(keys, &options->output);
   (*runners)["keys"] = [options] { return RunKeys(*options); };
 }
 

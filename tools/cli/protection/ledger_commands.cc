@@ -8,8 +8,9 @@
 
 #include "node/ledger/records.h"
 #include "tools/cli/applications/feed_commands.h"
-#include "tools/cli/applications/saga_client.h"
-#include "tools/cli/common/table.h"
+#include "tools/cli/common/dry_run.h"
+#include "tools/cli/common/json_output.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/protection/commands.h"
 
@@ -50,9 +51,9 @@ std::string ChoiceQuery(const LedgerOptions& options) {
 
 std::string CoveredGraphs(const nlohmann::json& ledger) {
   if (!ledger.contains("graph_prefixes")) return "-";
-  if (SagaField(ledger, "all_graphs") == "true") return "all";
-  std::string text = SagaField(ledger, "default_graph") == "true" ? "default" : "";
-  for (const nlohmann::json& prefix : SagaArray(ledger, "graph_prefixes"))
+  if (ValueAt(ledger, "all_graphs") == "true") return "all";
+  std::string text = ValueAt(ledger, "default_graph") == "true" ? "default" : "";
+  for (const nlohmann::json& prefix : ArrayAt(ledger, "graph_prefixes"))
     StrAppend(&text, text.empty() ? "" : " ", prefix.is_string() ? prefix.get<std::string>() : "",
               "*");
   return text;
@@ -60,23 +61,22 @@ std::string CoveredGraphs(const nlohmann::json& ledger) {
 
 Task<Status> ListLedgers(LedgerClient& client, const LedgerOptions& options) {
   QR_CO_ASSIGN_OR_RETURN(const nlohmann::json page, co_await client.GetJson("/ledgers"));
-  if (options.output == "json") {
-    std::cout << page.dump(2) << "\n";
-    co_return OkStatus();
-  }
-  std::vector<std::vector<std::string>> rows(1);
-  for (const char* title :
-       {"NAME", "STATE", "LEAVES", "NEWEST LEAF", "GAPS", "COSIGNERS", "GRAPHS"})
-    rows[0].emplace_back(title);
-  for (const nlohmann::json& ledger : SagaArray(page, "ledgers")) {
-    std::vector<std::string>& row = rows.emplace_back();
-    for (const char* member : {"name", "state"}) row.push_back(SagaField(ledger, member));
-    row.push_back(ledger.contains("tree") ? SagaField(ledger["tree"], "size") : "-");
-    for (const char* member : {"time", "gaps"}) row.push_back(SagaField(ledger, member));
-    row.push_back(StrCat(SagaArray(ledger, "cosigned").size()));
-    row.push_back(CoveredGraphs(ledger));
-  }
-  PrintTable(std::cout, rows);
+  if (PrintsJson(options.output, page)) co_return OkStatus();
+  const auto leaves = [](const nlohmann::json& ledger) {
+    return ledger.contains("tree") ? ValueAt(ledger["tree"], "size") : "-";
+  };
+  const auto cosigners = [](const nlohmann::json& ledger) {
+    return StrCat(ArrayAt(ledger, "cosigned").size());
+  };
+  PrintTable(std::cout, TableOf(ArrayAt(page, "ledgers"),
+                                {{"NAME", "name"},
+                                 {"STATE", "state"},
+                                 {"LEAVES", leaves},
+                                 {"NEWEST LEAF", "time"},
+                                 {"GAPS", "gaps"},
+                                 {"COSIGNERS", cosigners},
+                                 {"GRAPHS", CoveredGraphs}},
+                                ValueAt));
   co_return OkStatus();
 }
 
@@ -93,7 +93,7 @@ Task<Status> CreateLedger(LedgerClient& client, const LedgerOptions& options) {
   std::cout << "The ledger " << options.name
             << (response.status == 201 ? " was created" : " exists already")
             << ". Auditors need its public key:\n"
-            << SagaField(ledger, "key") << "\n";
+            << ValueAt(ledger, "key") << "\n";
   co_return OkStatus();
 }
 
@@ -111,7 +111,7 @@ Task<Status> PrintKey(LedgerClient& client, const LedgerOptions& options) {
   if (!page.contains("key"))
     co_return NotFound(
         "this cluster has no key for cosigning yet; `ledger key NAME` prints a ledger's");
-  std::cout << SagaField(page, "key") << "\n";
+  std::cout << ValueAt(page, "key") << "\n";
   co_return OkStatus();
 }
 
@@ -160,11 +160,11 @@ Task<Status> PrintLeaves(LedgerClient& client, const LedgerOptions& options) {
 Task<Status> PrintProof(LedgerClient& client, LedgerOptions options) {
   if (options.name.empty()) {
     QR_CO_ASSIGN_OR_RETURN(const nlohmann::json page, co_await client.GetJson("/ledgers"));
-    const nlohmann::json ledgers = SagaArray(page, "ledgers");
+    const nlohmann::json& ledgers = ArrayAt(page, "ledgers");
     if (ledgers.size() != 1)
       co_return InvalidArgument("the cluster has ", ledgers.size(),
                                 " ledgers, so name one of them");
-    options.name = SagaField(ledgers[0], "name");
+    options.name = ValueAt(ledgers[0], "name");
   }
   std::string query = ChoiceQuery(options);
   AddFeedParameter(&query, "at", options.at);
@@ -287,29 +287,18 @@ std::vector<CLI::Option*> AddLedgerFlags(CLI::App* command, LedgerOptions* optio
 Task<StatusOr<http::Response>> LedgerClient::Send(std::string method, std::string path,
                                                   std::string query, std::string type,
                                                   std::string body) {
-  http::Request request;
-  request.method = std::move(method);
-  request.path = std::move(path);
-  request.query = std::move(query);
+  http::Request request = RequestTo(std::move(method), std::move(path), std::move(query));
   if (!body.empty()) request.headers.emplace_back("content-type", std::move(type));
   request.body = std::move(body);
-  QR_CO_ASSIGN_OR_RETURN(http::Response response,
-                         co_await cluster_.Send(std::move(request), timeout_));
-  QR_CO_RETURN_IF_ERROR(ErrorOf(response));
-  co_return response;
+  return Fetch(cluster_, std::move(request), timeout_);
 }
 
 Task<StatusOr<std::string>> LedgerClient::Get(std::string path, std::string query) {
-  QR_CO_ASSIGN_OR_RETURN(http::Response response,
-                         co_await Send("GET", std::move(path), std::move(query), "", ""));
-  co_return std::move(response.body);
+  return FetchBody(cluster_, RequestTo("GET", std::move(path), std::move(query)), timeout_);
 }
 
 Task<StatusOr<nlohmann::json>> LedgerClient::GetJson(std::string path) {
-  QR_CO_ASSIGN_OR_RETURN(const std::string body, co_await Get(std::move(path), ""));
-  nlohmann::json page = nlohmann::json::parse(body, nullptr, /*allow_exceptions=*/false);
-  if (!page.is_object()) co_return DataLoss("the node's answer is not a JSON object");
-  co_return page;
+  return FetchJson(cluster_, RequestTo("GET", std::move(path)), timeout_);
 }
 
 void AddLedgerCommand(CLI::App* app, const AddCommonOptions& common, CommandRunners* runners) {

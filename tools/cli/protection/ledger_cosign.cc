@@ -3,7 +3,7 @@
 #include <iostream>
 
 #include "core/ledger/words.h"
-#include "tools/cli/applications/saga_client.h"
+#include "tools/cli/common/json_output.h"
 #include "tools/cli/common/login.h"
 #include "tools/cli/protection/ledger_commands.h"
 
@@ -28,9 +28,9 @@ Task<StatusOr<ledger::Note>> AskPeer(LedgerClient& own, LedgerClient& peer, std:
   const StatusOr<nlohmann::json> cosigner = co_await peer.GetJson("/cosigner");
   QR_CO_RETURN_IF_ERROR(Annotate(cosigner.status(), "the peer"));
   uint64_t signed_size = 0;
-  for (const nlohmann::json& known : SagaArray(*cosigner, "origins")) {
-    if (SagaField(known, "origin") == origin)
-      signed_size = ledger::NumberOfText(SagaField(known, "size")).value_or(0);
+  for (const nlohmann::json& known : ArrayAt(*cosigner, "origins")) {
+    if (ValueAt(known, "origin") == origin)
+      signed_size = ledger::NumberOfText(ValueAt(known, "size")).value_or(0);
   }
   QR_CO_ASSIGN_OR_RETURN(std::string extension,
                          co_await own.Get(path + "/extension", StrCat("old=", signed_size)));
@@ -60,7 +60,7 @@ Task<Status> CosignLedger(Env& env, LedgerClient& own, const LedgerOptions& opti
   if (options.introduce) {
     QR_CO_ASSIGN_OR_RETURN(const nlohmann::json ledger, co_await own.GetJson(path));
     const Status introduced =
-        co_await PostKeyAnd(peer, "/cosigner/origins", SagaField(ledger, "key"), "origin", origin);
+        co_await PostKeyAnd(peer, "/cosigner/origins", ValueAt(ledger, "key"), "origin", origin);
     QR_CO_RETURN_IF_ERROR(Annotate(introduced, "the peer"));
   }
   StatusOr<ledger::Note> note = co_await AskPeer(own, peer, path, origin);
@@ -69,7 +69,7 @@ Task<Status> CosignLedger(Env& env, LedgerClient& own, const LedgerOptions& opti
   QR_CO_RETURN_IF_ERROR(note.status());
   const StatusOr<nlohmann::json> cosigner = co_await peer.GetJson("/cosigner");
   QR_CO_RETURN_IF_ERROR(Annotate(cosigner.status(), "the peer"));
-  QR_CO_RETURN_IF_ERROR(co_await PostKeyAnd(own, path + "/cosigned", SagaField(*cosigner, "key"),
+  QR_CO_RETURN_IF_ERROR(co_await PostKeyAnd(own, path + "/cosigned", ValueAt(*cosigner, "key"),
                                             "checkpoint", note->Text()));
   std::cout << note->signatures.back().key_name << " has cosigned the checkpoint with "
             << note->checkpoint.tree.size << " leaves.\n";

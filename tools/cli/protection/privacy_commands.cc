@@ -12,8 +12,8 @@
 #include "core/rdf/checked_term.h"
 #include "core/rdf/text.h"
 #include "net/http/percent.h"
-#include "tools/cli/applications/saga_client.h"
-#include "tools/cli/common/table.h"
+#include "tools/cli/common/json_output.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/world.h"
 
 namespace quadraft::cli {
@@ -48,25 +48,24 @@ StatusOr<std::string> ExpiryQueryOf(const GraphOptions& options) {
 void PrintExpiryRules(const nlohmann::json& rules) {
   std::vector<std::vector<std::string>> rows = {{"GRAPH", "EXPIRES", "THEN"}};
   for (const nlohmann::json& rule : rules) {
-    const std::string time = SagaField(rule, "expires");
-    rows.push_back({SagaField(rule, "graph"), time.substr(0, time.find('.')) + "Z",
-                    SagaField(rule, "erase") == "true" ? "erased" : "dropped"});
+    const std::string time = ValueAt(rule, "expires");
+    rows.push_back({ValueAt(rule, "graph"), time.substr(0, time.find('.')) + "Z",
+                    ValueAt(rule, "erase") == "true" ? "erased" : "dropped"});
   }
   PrintTable(std::cout, rows);
 }
 
-Task<StatusOr<int>> SendGraphCommand(SagaClient& client, const GraphOptions& options,
+Task<StatusOr<int>> SendGraphCommand(CommandClient& client, const GraphOptions& options,
                                      std::string query) {
   const bool lists = query.empty();
   std::string method = lists ? "GET" : (options.cancel ? "DELETE" : "PUT");
   QR_CO_ASSIGN_OR_RETURN(const nlohmann::json answer,
                          co_await client.Send(std::move(method), "/expiry", std::move(query)));
-  if (options.output == "json") {
-    std::cout << answer.dump(2) << "\n";
-  } else if (options.cancel) {
+  if (PrintsJson(options.output, answer)) co_return 0;
+  if (options.cancel) {
     std::cout << "The graph no longer expires.\n";
   } else {
-    PrintExpiryRules(lists ? SagaArray(answer, "rules") : nlohmann::json::array({answer}));
+    PrintExpiryRules(lists ? ArrayAt(answer, "rules") : nlohmann::json::array({answer}));
   }
   co_return 0;
 }
@@ -74,7 +73,7 @@ Task<StatusOr<int>> SendGraphCommand(SagaClient& client, const GraphOptions& opt
 int RunGraphCommand(const GraphOptions& options) {
   const StatusOr<std::string> query = ExpiryQueryOf(options);
   if (!query.ok()) return ComplainOfPrivacyUse(query.status());
-  return RunSagaCommand(options.common, query->empty(), [&](SagaClient& client) {
+  return RunCommand(options.common, query->empty(), [&](CommandClient& client) {
     return SendGraphCommand(client, options, *query);
   });
 }
@@ -94,9 +93,7 @@ void AddGraphCommand(CLI::App* app, const AddCommonOptions& common, CommandRunne
   graph->add_flag("--erase", options->erase, "expire: erase the graph, also from later restores")
       ->needs("--after");
   graph->add_flag("--cancel", options->cancel, "expire: remove the graph's rule");
-  graph->add_option("--output,-o", options->output, "table or json")
-      ->capture_default_str()
-      ->check(CLI::IsMember({"table", "json"}));
+  AddOutputOption(graph, &options->output);
   (*runners)["graph"] = [options] { return RunGraphCommand(*options); };
 }
 

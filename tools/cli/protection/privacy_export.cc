@@ -12,9 +12,9 @@
 #include "absl/strings/ascii.h"
 #include "core/privacy/anonymizer.h"
 #include "core/rdf/syntax.h"
-#include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/dataset_flag.h"
 #include "tools/cli/common/download.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/quantity.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/protection/privacy_commands.h"
@@ -41,8 +41,7 @@ Task<Status> ExportSubject(Env& env, std::vector<std::string> endpoints,
   http::Request request = RequestWithIri("/export", "subject", iri);
   if (!options.dataset.empty()) request.query = "dataset=" + options.dataset;
   QR_CO_ASSIGN_OR_RETURN(const http::Response response,
-                         co_await client.Send(std::move(request), seconds(options.wait_s)));
-  QR_CO_RETURN_IF_ERROR(ErrorOf(response));
+                         co_await Fetch(client, std::move(request), seconds(options.wait_s)));
   if (response.body.empty()) std::cerr << "quadraft: no quad names that IRI\n";
   std::cout << response.body;
   co_return FlushExport();

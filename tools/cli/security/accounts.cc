@@ -14,11 +14,11 @@
 #include "core/rdf/text.h"
 #include "net/http/percent.h"
 #include "node/http/dataset_routing.h"
-#include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/datasets.h"
+#include "tools/cli/common/json_output.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/login.h"
-#include "tools/cli/common/table.h"
 #include "tools/cli/common/world.h"
 
 namespace quadraft::cli {
@@ -44,10 +44,7 @@ Task<StatusOr<http::Response>> Send(Env& env, const AccountOptions& options,
   auto endpoints = ParseEndpoints(options.common.endpoint);
   if (!endpoints.ok()) co_return endpoints.status();
   ClusterClient client(env, *std::move(endpoints));
-  auto response = co_await client.Send(std::move(request), seconds(options.common.timeout_s));
-  if (!response.ok()) co_return response.status();
-  if (const Status failed = ErrorOf(*response); !failed.ok()) co_return failed;
-  co_return response;
+  co_return co_await Fetch(client, std::move(request), seconds(options.common.timeout_s));
 }
 
 std::string Cell(const json& row, const char* key) {
@@ -67,10 +64,7 @@ std::string EndText(int64_t unix_s) {
 }
 
 void Print(const json& rows, const AccountOptions& options) {
-  if (options.output == "json") {
-    std::cout << rows.dump(2) << "\n";
-    return;
-  }
+  if (PrintsJson(options.output, rows)) return;
   std::vector<const char*> columns = {"name", "role"};
   if (options.command == "user") columns.insert(columns.end(), {"groups", "password"});
   if (options.command == "token") columns.insert(columns.end(), {"user", "ends"});
@@ -274,10 +268,7 @@ Task<int> WhoAmI(Env& env, const AccountOptions& options) {
   const auto response = co_await Send(env, options, std::move(request));
   if (!response.ok()) co_return ComplainOfRead(response.status());
   const json me = json::parse(response->body, nullptr, /*allow_exceptions=*/false);
-  if (options.output == "json") {
-    std::cout << me.dump(2) << "\n";
-    co_return 0;
-  }
+  if (PrintsJson(options.output, me)) co_return 0;
   const std::string name = Cell(me, "name");
   std::cout << (name.empty() ? "nobody: logging in is not asked for" : name) << "\n";
   for (const char* const key : {"proof", "roles", "groups", "rights", "grants", "purposes"}) {
@@ -300,10 +291,7 @@ Task<int> CheckRights(Env& env, const AccountOptions& options) {
   const auto response = co_await Send(env, options, std::move(request));
   if (!response.ok()) co_return ComplainOfRead(response.status());
   const json needs = json::parse(response->body, nullptr, /*allow_exceptions=*/false);
-  if (options.output == "json") {
-    std::cout << needs.dump(2) << "\n";
-    co_return 0;
-  }
+  if (PrintsJson(options.output, needs)) co_return 0;
   std::vector<std::vector<std::string>> table = {{"RIGHT", "GRAPH", "ALLOWED", "BECAUSE"}};
   for (const json& row : needs) {
     const std::string graph = row.contains("graph") ? Cell(row, "graph") : "(any)";
@@ -324,9 +312,7 @@ void AddCheck(CLI::App* app, const AddCommonOptions& common, AccountOptions* opt
       ->check(CLI::IsMember({"check"}));
   sub->add_option("name", options->name, "The user")->required();
   sub->add_option("text", options->text, "The query or update")->required();
-  sub->add_option("--output,-o", options->output, "table or json")
-      ->capture_default_str()
-      ->check(CLI::IsMember({"table", "json"}));
+  AddOutputOption(sub, &options->output);
 }
 
 void AddAccount(CLI::App* app, const AddCommonOptions& common, AccountOptions* options,
@@ -434,9 +420,7 @@ void AddAccounts(CLI::App* app, const AddCommonOptions& common, AccountOptions* 
       app->add_subcommand("whoami", "Show who you are to the cluster, and what you may do");
   who->parse_complete_callback([options] { options->command = "whoami"; });
   common(who, &options->common);
-  who->add_option("--output,-o", options->output, "table or json")
-      ->capture_default_str()
-      ->check(CLI::IsMember({"table", "json"}));
+  AddOutputOption(who, &options->output);
 }
 
 int RunAccounts(const AccountOptions& options) {

@@ -8,8 +8,8 @@
 
 #include "core/audit/record.h"
 #include "net/http/percent.h"
-#include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/kept_login.h"
 #include "tools/cli/common/login.h"
 #include "tools/cli/common/world.h"
@@ -39,8 +39,7 @@ Task<StatusOr<json>> AskNode(Env& env, const ClientCommon& common, std::string p
   ClusterClient client(env, std::move(endpoints));
   http::Request request{.method = "GET", .path = std::move(path)};
   QR_CO_ASSIGN_OR_RETURN(const http::Response response,
-                         co_await client.Send(std::move(request), seconds(common.timeout_s)));
-  QR_CO_RETURN_IF_ERROR(ErrorOf(response));
+                         co_await Fetch(client, std::move(request), seconds(common.timeout_s)));
   co_return json::parse(response.body, nullptr, /*allow_exceptions=*/false);
 }
 

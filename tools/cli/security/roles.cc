@@ -7,7 +7,7 @@
 
 #include "core/auth/roles.h"
 #include "tools/cli/common/cluster_client.h"
-#include "tools/cli/common/table.h"
+#include "tools/cli/common/json_output.h"
 #include "tools/cli/common/world.h"
 
 namespace quadraft::cli {
@@ -55,11 +55,7 @@ Task<int> Run(Env& env, const RoleOptions& options) {
   const Status failed = response.ok() ? ErrorOf(*response) : response.status();
   if (!failed.ok()) co_return ComplainOfRead(failed);
   const json roles = json::parse(response->body, nullptr, /*allow_exceptions=*/false);
-  if (options.output == "json") {
-    std::cout << roles.dump(2) << "\n";
-  } else {
-    Print(roles);
-  }
+  if (!PrintsJson(options.output, roles)) Print(roles);
   co_return 0;
 }
 
@@ -84,9 +80,7 @@ void AddRoles(CLI::App* app, const AddCommonOptions& common, RoleOptions* option
         },
         StrCat("limit: ", field.says));
   }
-  sub->add_option("--output,-o", options->output, "table or json")
-      ->capture_default_str()
-      ->check(CLI::IsMember({"table", "json"}));
+  AddOutputOption(sub, &options->output);
 }
 
 int RunRoles(const RoleOptions& options) {

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "net/http/percent.h"
-#include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/dry_run.h"
-#include "tools/cli/common/table.h"
+#include "tools/cli/common/json_output.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/server/settings_file.h"
 #include "tools/cli/server/start.h"
@@ -31,13 +31,7 @@ Task<StatusOr<json>> Ask(Env& env, const ConfigOptions& options, std::string met
   if (!endpoints.ok()) co_return endpoints.status();
   ClusterClient client(env, *std::move(endpoints));
   http::Request request = SettingsRequest(std::move(method), std::move(path), std::move(body));
-  auto response = co_await client.Send(std::move(request), seconds(options.common.timeout_s));
-  if (!response.ok()) co_return response.status();
-  if (const Status failed = ErrorOf(*response); !failed.ok()) co_return failed;
-  json answer = json::parse(response->body, nullptr, /*allow_exceptions=*/false);
-  if (answer.is_discarded())
-    co_return DataLoss("the answer is not JSON: ", response->body.substr(0, 80));
-  co_return answer;
+  co_return co_await FetchJson(client, std::move(request), seconds(options.common.timeout_s));
 }
 
 std::string Cell(const json& row, const char* key) {
@@ -46,10 +40,7 @@ std::string Cell(const json& row, const char* key) {
 }
 
 void Print(const json& settings, const ConfigOptions& options) {
-  if (options.output == "json") {
-    std::cout << settings.dump(2) << "\n";
-    return;
-  }
+  if (PrintsJson(options.output, settings)) return;
   std::vector<std::vector<std::string>> rows = {{"SETTING", "VALUE", "FROM"}};
   for (const json& row : settings) {
     if (options.verb == "show" || Cell(row, "origin") == "cluster")

@@ -1,0 +1,66 @@
+#include "tools/cli/common/json_request.h"
+
+#include "tools/cli/common/dry_run.h"
+#include "tools/cli/common/world.h"
+
+namespace quadraft::cli {
+namespace {
+
+Task<int> ExitCodeOfCommand(CommandClient client, bool only_reads, const ClientCommand& command) {
+  const StatusOr<int> code = co_await command(client);
+  if (code.ok()) co_return *code;
+  co_return only_reads ? ComplainOfRead(code.status()) : Complain(code.status());
+}
+
+}  // namespace
+
+StatusOr<nlohmann::json> JsonOf(const http::Response& response) {
+  QR_RETURN_IF_ERROR(ErrorOf(response));
+  if (response.body.empty() && response.status != 200) return nlohmann::json::object();
+  nlohmann::json answer = nlohmann::json::parse(response.body, nullptr, /*allow_exceptions=*/false);
+  if (!answer.is_structured()) return DataLoss("the node's answer is not JSON");
+  return answer;
+}
+
+Task<StatusOr<http::Response>> Fetch(ClusterClient& client, http::Request request,
+                                     Duration timeout) {
+  QR_CO_ASSIGN_OR_RETURN(auto response, co_await client.Send(std::move(request), timeout));
+  QR_CO_RETURN_IF_ERROR(ErrorOf(response));
+  co_return response;
+}
+
+Task<StatusOr<std::string>> FetchBody(ClusterClient& client, http::Request request,
+                                      Duration timeout) {
+  QR_CO_ASSIGN_OR_RETURN(auto response, co_await Fetch(client, std::move(request), timeout));
+  co_return std::move(response.body);
+}
+
+Task<StatusOr<nlohmann::json>> FetchJson(ClusterClient& client, http::Request request,
+                                         Duration timeout) {
+  QR_CO_ASSIGN_OR_RETURN(const auto response, co_await client.Send(std::move(request), timeout));
+  co_return JsonOf(response);
+}
+
+Task<StatusOr<nlohmann::json>> CommandClient::Send(std::string method, std::string path,
+                                                   std::string query, std::string body,
+                                                   Duration wait) {
+  http::Request request = RequestTo(std::move(method), std::move(path), std::move(query));
+  if (!body.empty()) request.headers.emplace_back("content-type", "application/json");
+  request.body = std::move(body);
+  return FetchJson(cluster_, std::move(request), timeout_ + wait);
+}
+
+int RunOnCluster(const ClientCommon& common,
+                 const std::function<Task<int>(Env&, std::vector<std::string>)>& flow) {
+  const auto endpoints = ParseEndpoints(common.endpoint);
+  if (!endpoints.ok()) return Complain(endpoints.status()), 2;
+  return RunFlow(common, [&](Env& env) { return flow(env, *endpoints); });
+}
+
+int RunCommand(const ClientCommon& common, bool only_reads, const ClientCommand& command) {
+  return RunOnCluster(common, [&](Env& env, std::vector<std::string> endpoints) {
+    return ExitCodeOfCommand({env, std::move(endpoints), common}, only_reads, command);
+  });
+}
+
+}  // namespace quadraft::cli
