@@ -17,8 +17,6 @@ enum class Reach {
   kChosen,
   // Its own flag --dataset is an argument, which the path of --endpoint may supply.
   kArgument,
-  // It works only in ds, and refuses another dataset.
-  kFirst,
   // It erases or discloses the quads of all datasets, unless the flag or the path names one. It
   // refuses the variable alone, which the user may have forgotten.
   kAllOrOne,
@@ -62,27 +60,27 @@ constexpr DatasetRule kDatasetRules[] = {
     {"forecast", Reach::kNone},
     {"gen", Reach::kNone},
     {"grant", Reach::kArgument},
-    {"graph", Reach::kFirst},
+    {"graph", Reach::kChosen},
     {"group", Reach::kCluster, "--role", kRoleWarning},
     {"index", Reach::kChosen},
     {"infer", Reach::kChosen},
     {"keys", Reach::kNone, "generate"},
-    {"ledger", Reach::kFirst},
+    {"ledger", Reach::kChosen},
     {"load", Reach::kChosen},
     {"login", Reach::kNone},
     {"logout", Reach::kNone},
-    {"merge", Reach::kFirst},
+    {"merge", Reach::kChosen},
     {"partition", Reach::kCluster, "", "a plan from a cluster reads only ds, and applies to all"},
     {"patch", Reach::kChosen},
     {"query", Reach::kChosen},
     {"revoke", Reach::kArgument},
-    {"saga", Reach::kFirst},
+    {"saga", Reach::kChosen},
     {"status", Reach::kNone},
     {"tasks", Reach::kNone},
     {"token", Reach::kCluster, "--role", kRoleWarning},
     {"transaction", Reach::kChosen, "list", "the list has the transactions of all datasets"},
     {"transaction", Reach::kChosen},
-    {"trigger", Reach::kFirst},
+    {"trigger", Reach::kChosen},
     {"update", Reach::kChosen},
     {"upgrade", Reach::kNone, "status"},
     {"user", Reach::kCluster, "--role", kRoleWarning},
@@ -135,13 +133,11 @@ Status CheckAgreement(const NamedDataset& path, const NamedDataset& other) {
 }
 
 // Returns InvalidArgument if a command that cannot be limited to `named` must not go on.
-Status CheckUnlimited(const CLI::App& command, Reach reach, const NamedDataset& named) {
+Status CheckUnlimited(const CLI::App& command, const NamedDataset& named) {
   if (named.name.empty() || named.name == rdf::kFirstDataset) return OkStatus();
-  const std::string_view scope =
-      reach == Reach::kFirst ? "works only in the dataset ds" : "cannot be limited to one dataset";
-  return InvalidArgument("this form of `quadraft ", command.get_name(), "` ", scope, ", but ",
-                         named.source, " names ", named.name, "; leave that out if you mean ",
-                         reach == Reach::kFirst ? "ds" : "the whole cluster");
+  return InvalidArgument("this form of `quadraft ", command.get_name(),
+                         "` cannot be limited to one dataset, but ", named.source, " names ",
+                         named.name, "; leave that out if you mean the whole cluster");
 }
 
 }  // namespace
@@ -191,15 +187,10 @@ StatusOr<std::string> ChosenDataset(const CLI::App& command, std::string_view va
       return InvalidArgument(kDatasetVariable, " does not limit this form of `quadraft ",
                              command.get_name(), "`; give --dataset ", named.name,
                              ", or unset the variable if you mean all datasets");
-    case Reach::kFirst:
-      if (has_flag) QR_RETURN_IF_ERROR(Annotate(CheckDatasetArgument(named.name), named.source));
-      QR_RETURN_IF_ERROR(CheckUnlimited(command, reach, named));
-      QR_RETURN_IF_ERROR(CheckUnlimited(command, reach, path));
-      break;
     case Reach::kCluster:
       if (const DatasetRule* const other = RuleWithFlag(command); other != nullptr && has_flag)
         return InvalidArgument("--dataset goes with ", other->command, " ", other->form, " only");
-      QR_RETURN_IF_ERROR(CheckUnlimited(command, reach, path));
+      QR_RETURN_IF_ERROR(CheckUnlimited(command, path));
       break;
     case Reach::kNone:
       break;

@@ -54,9 +54,9 @@ TEST(DatasetFlagTest, CommandsAboutTheClusterRefuseFlagAndIgnoreVariable) {
   EXPECT_EQ(ChoiceOf("export --anonymize rules", "books"), "books");
 }
 
-TEST(DatasetFlagTest, CommandsOfTheFirstDatasetRefuseVariable) {
-  EXPECT_EQ(ChoiceOf("saga", "books"), "refused");
-  EXPECT_EQ(ChoiceOf("saga", "ds"), "");
+TEST(DatasetFlagTest, SagasWorkInTheChosenDataset) {
+  EXPECT_EQ(ChoiceOf("saga", "books"), "books");
+  EXPECT_EQ(ChoiceOf("saga -e http://h:1/books"), "books");
   EXPECT_EQ(ChoiceOf("saga"), "");
 }
 
@@ -83,7 +83,7 @@ TEST(DatasetFlagTest, PathThatCannotBeObeyedIsRefused) {
         "/books --dataset films"})
     EXPECT_EQ(ChoiceOf("query -e http://h:1" + path), "refused") << path;
   EXPECT_EQ(ChoiceOf("query -e http://h:1/ds/sparql", "films"), "refused");
-  for (const std::string command : {"backup create", "saga", "audit show"}) {
+  for (const std::string command : {"backup create", "audit show"}) {
     EXPECT_EQ(ChoiceOf(command + " -e http://h:1/books"), "refused") << command;
     EXPECT_EQ(ChoiceOf(command + " -e http://h:1/ds/sparql"), "") << command;
   }
