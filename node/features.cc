@@ -3,6 +3,7 @@
 
 #include "node/feature/context.h"
 #include "node/feature/feature.h"
+#include "node/feature/placement_terms.h"
 #include "node/feature/write_hints.h"
 #include "node/node.h"
 
@@ -37,6 +38,7 @@ void Node::InstallFeatures() {
                      .holds_changed = [this] { ConfigureStates(); },
                      .on_fatal = [this](const Status& status) { Fatal(status); }});
   services_.Lend(*context_);
+  services_.Add<PlacementTerms>(*context_, *placement_);
   services_.Add<WriteHints>(env_, tasks_, *rpc_, *shards_);
   services_.Lend(*logins_);
   services_.Lend(*account_records_);

@@ -11,7 +11,7 @@
 #include "node/monitor/cluster_view.h"
 #include "node/monitor/monitoring.h"
 #include "node/node.h"
-#include "node/privacy/record_versions.h"
+#include "node/restore/record_versions.h"
 #include "node/update/dot_writes.h"
 
 namespace quadraft::node {
@@ -82,7 +82,6 @@ void Node::MakeRoutes() {
   });
   InstallFeatures();
   if (!storage_->is_witness()) {
-    // This comes last, because the other services change records before an erasure.
     AddService<RecordVersions>(
         RecordVersions::Parts{shards_->system(), *metadata_, *oracle_, *backups_});
     ConfigureStates();

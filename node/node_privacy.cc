@@ -8,21 +8,7 @@
 namespace quadraft::node {
 
 void Node::MakePrivacy() {
-  const PrivacyParts parts{.env = env_,
-                           .self = options_.id,
-                           .tasks = tasks_,
-                           .rpc = *rpc_,
-                           .replicas = *replicas_,
-                           .shards = *shards_,
-                           .changes = *changes_,
-                           .mutations = *mutations_,
-                           .metadata = *metadata_,
-                           .holds = *holds_,
-                           .compaction = *compaction_,
-                           .sagas = *sagas_,
-                           .settings = *live_settings_,
-                           .audit = audit_ == nullptr ? nullptr : &audit_->log()};
-  privacy_ = AddService<Privacy>(parts);
+  privacy_ = AddService<Privacy>(*context_);
   services_.Add<PrivacyHandler>(
       {.tasks = tasks_, .privacy = *privacy_, .access = *access_, .unconfirmed_sites = [this] {
          return merges_->UnconfirmedSites();

@@ -3,9 +3,9 @@
 #include <memory>
 
 #include "node/backup/version_holds.h"
+#include "node/feature/context.h"
+#include "node/feature/term_holder.h"
 #include "node/node.h"
-#include "node/placement/plan_redaction.h"
-#include "node/placement/recovery_records.h"
 #include "node/txn/change_reader.h"
 
 namespace quadraft::node {
@@ -33,20 +33,14 @@ std::optional<Timestamp> Node::HeldFrom() {
 }
 
 Task<StatusOr<bool>> Node::BeforeErasure(ErasureRequest request) {
-  const MonotonicTime deadline = request.deadline;
-  const Duration allowed = deadline - env_.clock().Now();
-  const Shard& system = shards_->system();
-  QR_CO_ASSIGN_OR_RETURN(bool found, co_await RedactRecoveryReports(system, *metadata_, deadline));
-  // The copy would keep the erased rows, and its plan may name them.
-  QR_CO_ASSIGN_OR_RETURN(const bool copied,
-                         co_await placement_->EndRepartition("an erasure has begun", deadline));
-  found |= copied;
-  QR_CO_ASSIGN_OR_RETURN(const bool plan,
-                         co_await RedactPartitionPlan(system, *metadata_, deadline));
-  found |= plan;
-  for (const auto& service : services_.hooks()) {
+  const Duration allowed = request.deadline - env_.clock().Now();
+  Shard& system = shards_->system();
+  if (!system.is_witness() && system.formats() >= kFormatsWithApplications)
+    QR_CO_RETURN_IF_ERROR(co_await system.Freshen(context_->Deadline()));
+  bool found = false;
+  for (TermHolder* const holder : TermHoldersIn(services_.hooks())) {
     request.deadline = env_.clock().Now() + allowed;
-    QR_CO_ASSIGN_OR_RETURN(const bool more, co_await service->BeforeErasure(request));
+    QR_CO_ASSIGN_OR_RETURN(const bool more, co_await holder->BeforeCompaction(request));
     found |= more;
   }
   co_return found;

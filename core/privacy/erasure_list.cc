@@ -47,7 +47,7 @@ std::string_view VersionOf(const ErasureList& list) {
 }  // namespace
 
 DatasetLimit LimitOf(const Erasure& erasure) {
-  if (erasure.kind == ErasureKind::kExpiry || !erasure.only_in.empty())
+  if (!erasure.dataset && (erasure.kind == ErasureKind::kExpiry || !erasure.only_in.empty()))
     return ErasedDataset{.name = std::string(rdf::kFirstDataset)};
   return erasure.dataset;
 }

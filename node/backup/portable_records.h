@@ -16,7 +16,7 @@ namespace quadraft::node {
 // The name of a hold on versions (version_holds.h) is this, followed by its timestamp in decimal.
 inline constexpr std::string_view kHoldRecords = "backup/hold/";
 
-// Increments also carry the old versions of some records (node/privacy/record_versions.h).
+// Increments also carry the old versions of some records (node/restore/record_versions.h).
 inline constexpr uint32_t kFormatsWithRecordVersions = 17;
 inline constexpr std::string_view kRecordVersions = "record-version/";
 // These names sort by their timestamps.

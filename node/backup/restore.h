@@ -82,13 +82,14 @@ class Restore {
   // the state instead of this folder (reshard.h).
   StatusOr<Restored> Result() const;
 
-  // These two change the restored state, as erasures need (node/privacy/restore_erasures.h). Each
+  // These two change the restored state, as erasures need (node/restore/restore_erasures.h). Each
   // raises its index. Write applies the payload of a log entry, and returns that entry's error.
   Status Write(std::string payload);
   // Replaces the side tables, and raises the index to at least `index`.
   Status ReplaceTables(const store::SideTables& tables, LogIndex index);
 
   const store::GraphState& state() const { return storage_->state(kGroup); }
+  const StateKinds& kinds() const { return options_.kinds; }
 
  private:
   static constexpr GroupId kGroup = meta::MetaData::kFirstGroup;

@@ -68,10 +68,6 @@ class Service {
   // node asks after each change of the cluster metadata, and in Node::ConfigureStates.
   virtual std::optional<Timestamp> HeldFrom() { return std::nullopt; }
 
-  // The node that coordinates an erasure calls this before the replicas erase, and again
-  // afterwards. The service deletes its replicated copies of users' terms, and returns true if it
-  // found any, in which case the second call makes the erasure begin again.
-  virtual Task<StatusOr<bool>> BeforeErasure(ErasureRequest request) { co_return false; }
   // Every node calls this during an erasure. The service drops the terms that it has in memory.
   virtual void ForgetErased() {}
 

@@ -31,9 +31,8 @@ void Datasets::Start() {
   parts_.shards.system().OnChange([this] { sweeper_.Review(); });
 }
 
-Task<StatusOr<bool>> Datasets::BeforeErasure(ErasureRequest) {
+Task<StatusOr<bool>> Datasets::BeforeCompaction(ErasureRequest) {
   if (!parts_.shards.CheckServesData().ok()) co_return false;
-  // The service of sagas comes earlier, and has brought the records up to date.
   co_return co_await sweeper_.SweepNow();
 }
 

@@ -12,14 +12,14 @@
 #include <vector>
 
 #include "node/auth/access.h"
-#include "node/base/service.h"
 #include "node/cluster/dataset_records.h"
 #include "node/datasets/parts.h"
 #include "node/datasets/sweeper.h"
+#include "node/feature/term_holder.h"
 
 namespace quadraft::node {
 
-class Datasets : public Service {
+class Datasets : public TermHolder {
  public:
   // This counts `ds` too.
   static constexpr size_t kDatasetsMax = 10'000;
@@ -29,7 +29,8 @@ class Datasets : public Service {
   explicit Datasets(const DatasetParts& parts) : parts_(parts), sweeper_(parts_) {}
 
   void Start() override;
-  Task<StatusOr<bool>> BeforeErasure(ErasureRequest request) override;
+  Task<StatusOr<bool>> BeforeCompaction(ErasureRequest request) override;
+  Holder holder() const override { return Holder::kDatasets; }
   void AddGauges(std::vector<Gauge>* out) const override;
   void AddStatusOfData(JsonObject* status) const override;
 

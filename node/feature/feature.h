@@ -12,7 +12,7 @@ namespace quadraft::node {
 
 struct ApiPart;
 struct FeatureContext;
-class RestoredDataset;
+struct RestoredDataset;
 
 struct Feature {
   // Adds the feature's services to `context.services`. The kernel exists, but has not started.

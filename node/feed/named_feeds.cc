@@ -10,6 +10,8 @@
 #include "node/auth/owner_name.h"
 #include "node/base/json.h"
 #include "node/cluster/cluster_metadata.h"
+#include "node/cluster/dataset_records.h"
+#include "node/feature/term_holder.h"
 #include "node/shard/shards.h"
 #include "node/txn/changes.h"
 #include "sparql/protocol/errors.h"
@@ -363,6 +365,22 @@ double NamedFeeds::HoldUsed() {
     if (IsCurrent(feed)) oldest = std::max(oldest, AgeOf(feed));
   }
   return static_cast<double>(oldest.count()) / static_cast<double>(length.count());
+}
+
+// The filter keeps the digest of a removed term, so the feed matches the same quads.
+Task<Status> EraseFromRestoredFeeds(RestoredDataset& dataset) {
+  if (dataset.ever.empty()) co_return OkStatus();
+  const auto is_erased = [&dataset](const rdf::Term& node) { return dataset.ever.Contains(node); };
+  VisitRecords(dataset.records, kFeedRecords, [&](std::string_view key, const std::string& record) {
+    proto::NamedFeed feed;
+    if (rdf::SplitDatasetKey(key).dataset != dataset.id || !feed.ParseFromString(record)) return;
+    for (proto::FeedFilterTerm& stored : *feed.mutable_filter()) {
+      const StatusOr<rdf::Term> term = rdf::DecodeTerm(stored.term());
+      if (term.ok() && privacy::AnyNodeIn(*term, is_erased)) stored.clear_term();
+    }
+    dataset.changes.push_back({StrCat(kFeedRecords, key), feed.SerializeAsString()});
+  });
+  co_return OkStatus();
 }
 
 }  // namespace quadraft::node

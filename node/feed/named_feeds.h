@@ -115,6 +115,9 @@ class NamedFeeds {
   std::optional<MonotonicTime> timer_at_;
 };
 
+struct RestoredDataset;
+Task<Status> EraseFromRestoredFeeds(RestoredDataset& dataset);
+
 }  // namespace quadraft::node
 
 #endif  // QUADRAFT_NODE_FEED_NAMED_FEEDS_H_

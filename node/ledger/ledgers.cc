@@ -111,13 +111,12 @@ bool Ledgers::MayHaveQuads() {
 
 // The coordinator calls this before it takes its timestamp, which is when entries are deleted, and
 // again without a `blocked_timeout`, which only moves the ledgers past that timestamp.
-Task<StatusOr<bool>> Ledgers::BeforeErasure(ErasureRequest request) {
+Task<StatusOr<bool>> Ledgers::BeforeCompaction(ErasureRequest request) {
   const Shards& shards = store_.parts().shards;
   if (shards.system().is_witness() || shards.system().formats() < kFormatsWithApplications ||
       !shards.CheckServesData().ok()) {
     co_return false;
   }
-  // The service of sagas comes earlier, and has brought the records up to date.
   std::vector<std::string> names;
   for (const auto& [name, record] : store_.all()) names.push_back(name);
   for (const std::string& name : names) {

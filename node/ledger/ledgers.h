@@ -7,13 +7,13 @@
 #include <string>
 #include <vector>
 
-#include "node/base/service.h"
+#include "node/feature/term_holder.h"
 #include "node/ledger/cosigner.h"
 #include "node/ledger/driver.h"
 
 namespace quadraft::node {
 
-class Ledgers : public Service {
+class Ledgers : public TermHolder {
  public:
   // A drop waits this long for the ledger's quads to be deleted.
   static constexpr Duration kDropWait = seconds(10);
@@ -25,7 +25,8 @@ class Ledgers : public Service {
   void Start() override { driver_.Review(); }
   void OnRecordsChanged() override { driver_.Review(); }
   std::optional<Timestamp> HeldFrom() override { return driver_.HeldFrom(); }
-  Task<StatusOr<bool>> BeforeErasure(ErasureRequest request) override;
+  Task<StatusOr<bool>> BeforeCompaction(ErasureRequest request) override;
+  Holder holder() const override { return Holder::kLedgers; }
   void AddGauges(std::vector<Gauge>* out) const override;
   void AddStatus(JsonObject* status) const override;
   void AddTasks(proto::NodeReport* report) const override;

@@ -9,13 +9,13 @@
 #include <string>
 #include <vector>
 
-#include "node/base/service.h"
+#include "node/merge/mergeable_copies.h"
 #include "node/merge/pages.h"
 #include "node/privacy/pages.h"
 
 namespace quadraft::node::merging {
 
-class Merges : public Service {
+class Merges : public TermHolder {
  public:
   // A leave repeats its last push this often if the graph keeps changing.
   static constexpr int kLeaveAttemptsMax = 3;
@@ -51,6 +51,14 @@ class Merges : public Service {
 
   void Start() override { peers_.Review(); }
   void OnRecordsChanged() override { peers_.Review(); }
+  Holder holder() const override { return Holder::kMergeableGraphs; }
+  std::unique_ptr<HiddenQuads> Hidden(std::string_view only_in,
+                                      const privacy::DatasetLimit& limit) override {
+    return std::make_unique<MergeableCopies>(context_.graphs.All(), only_in, limit);
+  }
+  Task<Status> AddToErasure(ErasureAttempt& attempt) override {
+    return ShareErasure(context_.graphs, attempt);
+  }
   void ForgetErased() override;
   void AddGauges(std::vector<Gauge>* out) const override;
   void AddStatus(JsonObject* status) const override;

@@ -226,7 +226,7 @@ Task<StatusOr<bool>> SiteErasures::PerformSome(const SiteStore& store) {
     }
     performed = (co_await store.Commit(commit)).status();
   } else {
-    ClusterQuads quads(context_.privacy.store().parts(), nullptr,
+    ClusterQuads quads(context_.privacy.store().context(), nullptr,
                        merge::GraphIdOf(store.graph()->iri()));
     const privacy::ErasedTerms erased(entries);
     QR_CO_RETURN_IF_ERROR(co_await quads.MoveTo(commit.snapshot));

@@ -1,5 +1,5 @@
 // This site's part in passing on the erasures of a mergeable graph
-// (node/privacy/shared_erasures.h).
+// (node/merge/shared_erasures.h).
 //
 // An erasure from another site takes two commits. The first adds it as pending, which ends the
 // rounds that are under way and holds up new ones. The site then searches its dots for the hashes,
@@ -13,8 +13,8 @@
 #include <memory>
 
 #include "node/base/signal.h"
+#include "node/merge/shared_erasures.h"
 #include "node/merge/site_store.h"
-#include "node/privacy/shared_erasures.h"
 
 namespace quadraft::node::merging {
 

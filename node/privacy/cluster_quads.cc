@@ -5,8 +5,6 @@
 
 #include "node/backup/version_holds.h"
 #include "node/txn/changes.h"
-#include "node/update/dot_writes.h"
-#include "node/update/mutations.h"
 
 namespace quadraft::node {
 namespace {
@@ -16,29 +14,35 @@ constexpr size_t kRecentTermsMax = 256;
 
 }  // namespace
 
-ClusterQuads::ClusterQuads(const PrivacyParts& parts, std::function<bool()> given_up,
-                           std::string_view only_in, privacy::DatasetLimit limit)
-    : parts_(parts),
-      given_up_(std::move(given_up)),
-      copies_(parts.mutations.evaluation().dots().graphs().All(), only_in, std::move(limit)) {}
+ClusterQuads::ClusterQuads(const FeatureContext& context, std::function<bool()> given_up,
+                           std::string_view only_in, const privacy::DatasetLimit& limit)
+    : context_(context), given_up_(std::move(given_up)) {
+  for (TermHolder* const holder : TermHoldersIn(context.services.hooks())) {
+    std::unique_ptr<HiddenQuads> hidden = holder->Hidden(only_in, limit);
+    if (hidden == nullptr) continue;
+    QR_CHECK(copies_ == nullptr);
+    copies_ = std::move(hidden);
+  }
+  QR_CHECK(copies_ != nullptr);
+}
 
 std::vector<rdf::Quad> ClusterQuads::Nested() const {
   std::vector<rdf::Quad> quads;
   for (const rdf::Quad& stored : nested_) {
-    if (std::optional<rdf::Quad> quad = copies_.Translate(stored))
+    if (std::optional<rdf::Quad> quad = copies_->Translate(stored))
       quads.push_back(*std::move(quad));
   }
   return quads;
 }
 
 Task<Status> ClusterQuads::Visit(ChangesRequest request, std::function<Status(Toggle&)> visit) {
-  const MonotonicTime begun = parts_.env.clock().Now();
+  const MonotonicTime begun = context_.env.clock().Now();
   const Timestamp needed = request.from_nothing ? request.until : request.since;
-  const std::unique_ptr<ChangeStream> stream = parts_.changes.Read(std::move(request));
+  const std::unique_ptr<ChangeStream> stream = context_.changes.Read(std::move(request));
   while (given_up_ == nullptr || !given_up_()) {
     // Without the hold the read goes on, and fails only if its versions do go.
-    if (parts_.env.clock().Now() - begun >= kHoldAfter)
-      (co_await parts_.holds.Hold(needed)).IgnoreError();
+    if (context_.env.clock().Now() - begun >= kHoldAfter)
+      (co_await context_.holds.Hold(needed)).IgnoreError();
     QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> toggles, co_await stream->Next());
     if (toggles.empty()) co_return OkStatus();
     for (Toggle& toggle : toggles) QR_CO_RETURN_IF_ERROR(visit(toggle));
@@ -49,7 +53,7 @@ Task<Status> ClusterQuads::Visit(ChangesRequest request, std::function<Status(To
 Task<Status> ClusterQuads::FollowNested(ChangesRequest request) {
   std::function<Status(Toggle&)> follow = [this](Toggle& toggle) {
     if (toggle.quad.graph == skipped_ || !privacy::NestsAny(toggle.quad, searched_) ||
-        !copies_.Translate(toggle.quad))
+        !copies_->Translate(toggle.quad))
       return OkStatus();
     if (toggle.added) {
       nested_.insert(std::move(toggle.quad));
@@ -59,7 +63,7 @@ Task<Status> ClusterQuads::FollowNested(ChangesRequest request) {
     if (nested_.size() <= kQuadsMax) return OkStatus();
     return ResourceExhausted("more than ", kQuadsMax, " quads name that IRI in triple terms");
   };
-  request.patterns = copies_.Widen(std::move(request.patterns));
+  request.patterns = copies_->Widen(std::move(request.patterns));
   const Status followed = co_await Visit(std::move(request), std::move(follow));
   if (!followed.ok()) {
     searched_.clear();
@@ -79,7 +83,7 @@ Task<Status> ClusterQuads::AddMatches(std::vector<txn::ReadPattern> patterns,
                                       privacy::Selection* selection) {
   // The store has an index for one pattern, and for a list of subjects. For any other list it
   // passes over the ids of all quads, which pays only if the list is long.
-  patterns = copies_.Widen(std::move(patterns));
+  patterns = copies_->Widen(std::move(patterns));
   const bool few = patterns.size() <= kPatternsReadSinglyMax;
   std::vector<std::vector<txn::ReadPattern>> lists(2);
   for (txn::ReadPattern& pattern : patterns) {
@@ -88,7 +92,7 @@ Task<Status> ClusterQuads::AddMatches(std::vector<txn::ReadPattern> patterns,
     lists[list].push_back(std::move(pattern));
   }
   const std::function<Status(Toggle&)> add = [this, selection](Toggle& toggle) {
-    std::optional<rdf::Quad> quad = copies_.Translate(std::move(toggle.quad));
+    std::optional<rdf::Quad> quad = copies_->Translate(std::move(toggle.quad));
     return quad ? selection->Add(*std::move(quad)) : OkStatus();
   };
   for (std::vector<txn::ReadPattern>& list : lists) {
@@ -125,7 +129,7 @@ Task<StatusOr<privacy::TermSet>> ClusterQuads::FindErased(const privacy::ErasedT
     return OkStatus();
   };
   ChangesRequest everything{.until = at_, .from_nothing = true};
-  everything.patterns = copies_.Widen(std::move(everything.patterns));
+  everything.patterns = copies_->Widen(std::move(everything.patterns));
   QR_CO_RETURN_IF_ERROR(co_await Visit(std::move(everything), std::move(examine)));
   co_return found;
 }

@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string_view>
@@ -16,7 +17,7 @@
 #include <vector>
 
 #include "core/privacy/selection.h"
-#include "node/privacy/mergeable_copies.h"
+#include "node/feature/term_holder.h"
 #include "node/privacy/privacy_store.h"
 
 namespace quadraft::node {
@@ -32,11 +33,11 @@ class ClusterQuads : public privacy::QuadSource {
   static constexpr Duration kHoldAfter = seconds(5);
 
   // The reads return Cancelled once `given_up` returns true. It may be null.
-  // The last two arguments limit what the selection sees, as in MergeableCopies.
-  ClusterQuads(const PrivacyParts& parts, std::function<bool()> given_up,
-               std::string_view only_in = {}, privacy::DatasetLimit limit = std::nullopt);
+  // The last two arguments limit the selection to one mergeable graph, or to one dataset.
+  ClusterQuads(const FeatureContext& context, std::function<bool()> given_up,
+               std::string_view only_in = {}, const privacy::DatasetLimit& limit = std::nullopt);
 
-  const MergeableCopies& copies() const { return copies_; }
+  const HiddenQuads& copies() const { return *copies_; }
   // AddNested then keeps no quad of this graph, which the caller drops as a whole.
   void Skip(std::optional<rdf::Term> graph) { skipped_ = std::move(graph); }
 
@@ -58,9 +59,9 @@ class ClusterQuads : public privacy::QuadSource {
   // Applies the request's toggles to `nested_`.
   Task<Status> FollowNested(ChangesRequest request);
 
-  const PrivacyParts& parts_;
+  const FeatureContext& context_;
   const std::function<bool()> given_up_;
-  const MergeableCopies copies_;
+  std::unique_ptr<HiddenQuads> copies_;
   std::optional<rdf::Term> skipped_;
   Timestamp at_;
   privacy::TermSet searched_;

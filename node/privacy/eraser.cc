@@ -11,9 +11,6 @@
 #include "node/cluster/dataset_records.h"
 #include "node/privacy/cluster_quads.h"
 #include "node/privacy/erasure_copies.h"
-#include "node/privacy/saga_copies.h"
-#include "node/privacy/shared_erasures.h"
-#include "node/update/dot_writes.h"
 #include "node/update/mutations.h"
 #include "node/update/shape_checks.h"
 #include "node/update/stored_names.h"
@@ -37,7 +34,7 @@ std::string_view ScopeOf(const EraseRequest& request) {
 }
 
 Status CheckListTakesLimits(PrivacyStore& store) {
-  return CheckApplicationFormats(store.parts().shards.system().formats(), "erasures in one dataset",
+  return CheckApplicationFormats(store.context().system.formats(), "erasures in one dataset",
                                  replica::kWireVersionDatasetErasures);
 }
 
@@ -56,6 +53,15 @@ std::optional<rdf::Term> DroppedGraphOf(const EraseRequest& request) {
   if (request.kind == privacy::ErasureKind::kSubject) return std::nullopt;
   const privacy::DatasetLimit limit = OutlineOf(request).dataset;
   return rdf::StoredGraph(limit ? limit->id : "", rdf::Term::Iri(request.iri));
+}
+
+std::vector<std::string> DatasetsCoveredBy(const privacy::Erasure& entry,
+                                           const txn::RecordTable& records) {
+  if (!entry.only_in.empty()) return {};
+  if (const privacy::DatasetLimit limit = privacy::LimitOf(entry)) return {limit->id};
+  std::vector<std::string> ids;
+  for (const auto& [id, name] : DatasetNamesIn(records)) ids.push_back(id);
+  return ids;
 }
 
 }  // namespace
@@ -82,7 +88,7 @@ struct Eraser::Round {
 Task<StatusOr<privacy::Selected>> Eraser::Select(std::string iri, std::function<bool()> given_up,
                                                  Timestamp* at, privacy::DatasetLimit limit) {
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen("the export of a subject"));
-  ClusterQuads source(store_.parts(), std::move(given_up), {}, std::move(limit));
+  ClusterQuads source(store_.context(), std::move(given_up), {}, std::move(limit));
   privacy::Selected selected;
   std::function<Task<Status>(Timestamp)> select = [&](Timestamp now) -> Task<Status> {
     *at = now;
@@ -110,7 +116,7 @@ Task<StatusOr<EraseOutcome>> Eraser::Erase(EraseRequest request) {
   const auto given_up = [&] {
     return outcome.committed == Timestamp() && request.given_up != nullptr && request.given_up();
   };
-  ClusterQuads source(store_.parts(), given_up, ScopeOf(request),
+  ClusterQuads source(store_.context(), given_up, ScopeOf(request),
                       privacy::LimitOf(OutlineOf(request)));
   source.Skip(DroppedGraphOf(request));
   privacy::TermSet roots = std::move(request.found);
@@ -131,7 +137,7 @@ Task<StatusOr<EraseOutcome>> Eraser::Erase(EraseRequest request) {
     const Status followed = co_await source.MoveTo(Timestamp(round.committed.value() - 1));
     const Status copied = co_await CopyErasure(store_, round.entry);
     if (!copied.ok()) {
-      store_.parts().env.Log(
+      store_.context().env.Log(
           LogLevel::kWarning,
           StrCat("until the next `compact --erase`, the recovery of a shard could lose erasure ",
                  round.entry.number, ": ", Message(copied)));
@@ -165,7 +171,7 @@ Task<Status> Eraser::RunRound(const EraseRequest& request, ClusterQuads& source,
           sparql::ReportOfRefusal(first.refusal));
     }
     if (!IsOutdated(status)) co_return status;
-    co_await Sleep(store_.parts().env.executor(), kConflictPause * attempt);
+    co_await Sleep(store_.context().env.executor(), kConflictPause * attempt);
   }
   co_return Aborted("nothing was erased: other updates changed the quads of that IRI during ",
                     kAttemptsMax, " attempts; stop the application that writes them");
@@ -174,9 +180,9 @@ Task<Status> Eraser::RunRound(const EraseRequest& request, ClusterQuads& source,
 Task<Status> Eraser::Attempt(const EraseRequest& request, ClusterQuads& source, Round* round) {
   OptimisticCommit commit;
   QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store_.Now());
-  const bool in_first = privacy::CoversFirstDataset(OutlineOf(request).dataset);
-  const bool in_all_of_first = in_first && ScopeOf(request).empty();
-  if (!request.iri.empty() && in_all_of_first)
+  round->entry = OutlineOf(request);
+  const std::vector<std::string> datasets = DatasetsCoveredBy(round->entry, store_.records());
+  if (!request.iri.empty() && std::ranges::count(datasets, "") > 0)
     QR_CO_RETURN_IF_ERROR(co_await AddRule(request, &commit));
 
   QR_CO_RETURN_IF_ERROR(co_await source.MoveTo(commit.snapshot));
@@ -184,12 +190,21 @@ Task<Status> Eraser::Attempt(const EraseRequest& request, ClusterQuads& source, 
   privacy::Selection selection(round->roots, ClusterQuads::kQuadsMax, dropped);
   QR_CO_RETURN_IF_ERROR(co_await CompleteInCluster(source, &selection));
   round->selected = selection.Finish();
-  const MonotonicTime until = store_.parts().env.clock().Now() + request.saga_wait;
-  SagaCopies sagas(store_, round->selected.terms,
-                   {.until = until, .force = request.force, .dry_run = request.dry_run});
-  if (in_all_of_first) {
-    QR_CO_ASSIGN_OR_RETURN(round->sagas, co_await sagas.Settle(&commit));
-  }
+  if (!request.dry_run) QR_CO_RETURN_IF_ERROR(co_await AddEntry(request, round, &commit));
+  const FeatureContext& context = store_.context();
+  ErasureAttempt attempt{.context = context,
+                         .selected = round->selected,
+                         .entry = round->entry,
+                         .datasets = datasets,
+                         .repeats = request.repeats != nullptr,
+                         .performs = request.performs,
+                         .until = context.Now() + request.saga_wait,
+                         .force = request.force,
+                         .dry_run = request.dry_run,
+                         .commit = commit};
+  for (TermHolder* const holder : TermHoldersIn(context.services.hooks()))
+    QR_CO_RETURN_IF_ERROR(co_await holder->AddToErasure(attempt));
+  round->sagas = attempt.sagas;
   if (request.dry_run || request.force)
     QR_CO_RETURN_IF_ERROR(co_await FindViolations(request, round));
   if (request.dry_run) co_return OkStatus();
@@ -197,9 +212,6 @@ Task<Status> Eraser::Attempt(const EraseRequest& request, ClusterQuads& source, 
   for (txn::ReadPattern& pattern : source.copies().Widen(selection.AllPatterns()))
     commit.reads.push_back(std::move(pattern));
   commit.writes.deletes = round->selected.quads;
-
-  QR_CO_RETURN_IF_ERROR(co_await AddEntry(request, round, &commit));
-  if (in_first) QR_CO_RETURN_IF_ERROR(co_await AddToMergeableGraphs(request, *round, &commit));
   Task<StatusOr<Timestamp>> run = dropped ? store_.CommitWithDrop(std::move(commit), dropped->value)
                                           : store_.Commit(std::move(commit));
   QR_CO_ASSIGN_OR_RETURN(round->committed, co_await std::move(run));
@@ -208,14 +220,14 @@ Task<Status> Eraser::Attempt(const EraseRequest& request, ClusterQuads& source, 
 
 Task<Status> Eraser::FindViolations(const EraseRequest& request, Round* round) {
   round->violations.clear();
-  ShapeChecks& shapes = *store_.parts().mutations.evaluation().shapes();
+  ShapeChecks& shapes = *store_.context().mutations.evaluation().shapes();
   if (!shapes.enabled()) co_return OkStatus();
   Evaluated erasure;
   erasure.effect.writes.deletes = round->selected.quads;
   if (const std::optional<rdf::Term> dropped = DroppedGraphOf(request))
     erasure.clear = {.target = txn::GraphClear::Target::kGraph, .graph = *dropped};
   std::map<std::string, std::string> names = DatasetNamesIn(store_.records());
-  const MonotonicTime deadline = store_.parts().env.clock().Now() + PrivacyStore::kCommitTimeout;
+  const MonotonicTime deadline = store_.context().env.clock().Now() + PrivacyStore::kCommitTimeout;
   for (const std::string& id : DatasetsWrittenBy(erasure)) {
     if (!names.contains(id)) continue;
     Status verdict = co_await shapes.DryRun(PartInDataset(id, erasure), AllRightsIn(id), deadline);
@@ -252,7 +264,6 @@ Task<StatusOr<Eraser::ListEnd>> Eraser::FindListEnd(Timestamp at) {
 
 Task<Status> Eraser::AddEntry(const EraseRequest& request, Round* round, OptimisticCommit* commit) {
   privacy::Erasure& entry = round->entry;
-  entry = OutlineOf(request);
   // Erase has made sure that no earlier backup has another dataset, which the entry would cover.
   if (request.dataset && !CheckListTakesLimits(store_).ok()) entry.dataset.reset();
   QR_CO_ASSIGN_OR_RETURN(entry.key, co_await store_.EnsureKey());
@@ -261,7 +272,7 @@ Task<Status> Eraser::AddEntry(const EraseRequest& request, Round* round, Optimis
     co_return FailedPrecondition("nothing was erased: the erasure list has its ", kErasuresMax,
                                  " entries; use an update and `quadraft compact --erase`");
   }
-  Env& env = store_.parts().env;
+  Env& env = store_.context().env;
   entry.number = known_end_.last_number + 1;
   entry.id = Fingerprint(env.Secret(sizeof(Hash128)));
   entry.cluster = store_.cluster_id();
@@ -281,45 +292,6 @@ Task<Status> Eraser::AddEntry(const EraseRequest& request, Round* round, Optimis
   // If two erasures choose the same number, this read lets only one of them commit.
   commit->reads.push_back(PatternOfErasure(entry.number));
   commit->internal_writes.inserts.push_back(ErasureQuad(entry));
-  co_return OkStatus();
-}
-
-// A site that is offline may have quads of the IRI although this one has none, so every mergeable
-// graph gets an entry. Only an expired graph, of which there may be many, must be named there.
-Task<Status> Eraser::AddToMergeableGraphs(const EraseRequest& request, const Round& round,
-                                          OptimisticCommit* commit) {
-  QR_CO_RETURN_IF_ERROR(co_await store_.Freshen("erasures of an IRI"));
-  const MergeableGraphs::Map graphs = store_.parts().mutations.evaluation().dots().graphs().All();
-  for (const auto& named : graphs) {
-    if (!ScopeOf(request).empty() && merge::GraphIdOf(named.first) != ScopeOf(request)) continue;
-    // The dots of a graph that is half removed could otherwise outlive the erasure.
-    QR_CO_RETURN_IF_ERROR(named.second->CheckUsable());
-    const SharedErasures shared(named.first);
-    for (const privacy::Erasure& entry : request.performs) {
-      commit->internal_writes.deletes.push_back(shared.QuadOf(entry, /*pending=*/true));
-      commit->internal_writes.inserts.push_back(shared.QuadOf(entry, /*pending=*/false));
-    }
-    if (!request.performs.empty()) {
-      commit->reads.push_back(shared.PatternOfEntry(request.performs.front().id));
-      QR_CO_ASSIGN_OR_RETURN(const auto stored,
-                             co_await store_.Read(commit->reads.back(), commit->snapshot));
-      if (std::ranges::count(stored, shared.QuadOf(request.performs.front(), /*pending=*/true)) ==
-          0)
-        co_return NotFound("another node has performed the erasure");
-    }
-    const auto is_there = [&](const rdf::Quad& quad) {
-      return quad.graph == named.second->definition.graph;
-    };
-    if (request.repeats != nullptr || (request.kind == privacy::ErasureKind::kExpiry &&
-                                       std::ranges::none_of(round.selected.quads, is_there)))
-      continue;
-    QR_CO_ASSIGN_OR_RETURN(auto quads,
-                           co_await store_.Read(shared.PatternOfSummary(), commit->snapshot));
-    QR_CO_ASSIGN_OR_RETURN(const SharedErasures::Summary summary,
-                           SharedErasures::DecodeSummary(std::move(quads)));
-    QR_CO_RETURN_IF_ERROR(shared.Add(summary, {shared.Share(round.entry, round.selected.terms)},
-                                     /*pending=*/false, commit));
-  }
   co_return OkStatus();
 }
 

@@ -1,11 +1,9 @@
 // Erases an IRI from the cluster's data, in one transaction that does all of this:
 //
 // 1. It deletes the selected quads (core/privacy/selection.h), and for a graph drops that graph.
-// 2. It deletes the ended sagas that name the IRI (saga_copies.h), and the IRI's expiry rule.
+// 2. It deletes the IRI's expiry rules.
 // 3. It adds an entry to the erasure list. So a state has the entry exactly if it lacks the quads.
-// 4. It adds an entry to the erasures of each mergeable graph (shared_erasures.h).
-//
-// An erasure that is limited to a further dataset leaves out steps 2 and 4.
+// 4. It does what each holder of users' terms adds to it (node/feature/term_holder.h).
 //
 // The transaction reads the selection's patterns, and begins again if a match has changed. No
 // pattern covers the inside of triple terms, so the eraser afterwards reads the changes up to its
@@ -108,8 +106,6 @@ class Eraser {
   Task<Status> AddRule(const EraseRequest& request, OptimisticCommit* commit);
   Task<StatusOr<ListEnd>> FindListEnd(Timestamp at);
   Task<Status> AddEntry(const EraseRequest& request, Round* round, OptimisticCommit* commit);
-  Task<Status> AddToMergeableGraphs(const EraseRequest& request, const Round& round,
-                                    OptimisticCommit* commit);
 
   PrivacyStore& store_;
   ListEnd known_end_;

@@ -23,7 +23,7 @@ constexpr size_t kCopiesRemovedAtOnce = 500;
 }  // namespace
 
 Task<Status> CopyErasure(PrivacyStore& store, privacy::Erasure entry) {
-  const Shards& shards = store.parts().shards;
+  const Shards& shards = store.context().shards;
   // The erasure of another site comes again when this one rejoins after the recovery.
   if (shards.directory().shards.empty() || shards.system().formats() < kFormatsWithErasureCopies ||
       !entry.only_in.empty())
@@ -63,7 +63,7 @@ Task<Status> RemoveErasureCopies(PrivacyStore& store, std::vector<std::string> n
     for (; !names.empty() && changes.size() < kCopiesRemovedAtOnce; names.pop_back())
       changes.push_back({std::move(names.back()), std::nullopt, std::nullopt});
     QR_CO_RETURN_IF_ERROR(
-        co_await store.parts().metadata.Change(std::move(changes), store.Deadline()));
+        co_await store.context().metadata.Change(std::move(changes), store.Deadline()));
   }
   co_return OkStatus();
 }

@@ -56,29 +56,29 @@ audit::Record RecordOfExpiry(const ExpiryRule& rule, const EraseOutcome& outcome
 }  // namespace
 
 Expiry::Expiry(PrivacyStore& store, Eraser& eraser)
-    : store_(store), eraser_(eraser), wakeup_(store.parts().env) {
-  const PrivacyParts& parts = store.parts();
-  parts.rpc.Handle(RpcMethod::kPrivacy,
-                   [&env = parts.env](NodeId, std::string_view, RpcEndpoint::Reply reply) {
-                     proto::WallClock answer;
-                     answer.set_unix_us(OwnClock(env));
-                     reply(answer.SerializeAsString());
-                   });
+    : store_(store), eraser_(eraser), wakeup_(store.context().env) {
+  const FeatureContext& context = store.context();
+  context.rpc.Handle(RpcMethod::kPrivacy,
+                     [&env = context.env](NodeId, std::string_view, RpcEndpoint::Reply reply) {
+                       proto::WallClock answer;
+                       answer.set_unix_us(OwnClock(env));
+                       reply(answer.SerializeAsString());
+                     });
   // A new leader applies an entry of its own term.
-  parts.shards.system().OnChange([this] { BeginIfLeading(); });
+  context.system.OnChange([this] { BeginIfLeading(); });
 }
 
 // A voter that does not answer counts against both results.
 Task<StatusOr<Expiry::AgreedTime>> Expiry::AskClocks() {
-  const PrivacyParts& parts = store_.parts();
-  const raft::Configuration voters = parts.replicas.raft(kSystemGroup).configuration();
+  const FeatureContext& context = store_.context();
+  const raft::Configuration voters = context.replicas.raft(kSystemGroup).configuration();
   const auto clocks = std::make_shared<VoterClocks>();
-  ParallelSteps steps(parts.env, parts.tasks);
+  ParallelSteps steps(context.env, context.tasks);
   for (const NodeId voter : voters.voters()) {
-    if (voter != parts.self) steps.Add(AskVoterClock(parts.rpc, voter, clocks));
+    if (voter != context.self) steps.Add(AskVoterClock(context.rpc, voter, clocks));
   }
   (co_await steps.AwaitAll(kClockTimeout)).IgnoreError();
-  (*clocks)[parts.self] = OwnClock(parts.env);
+  (*clocks)[context.self] = OwnClock(context.env);
   const uint64_t reached = voters.QuorumValue([&](NodeId voter) { return (*clocks)[voter]; });
   if (reached == 0) co_return Unavailable("no majority of the voters has told its time");
   const uint64_t not_passed = ~voters.QuorumValue(
@@ -111,7 +111,7 @@ Task<StatusOr<std::vector<ExpiryRule>>> Expiry::List() {
 }
 
 Task<Status> Expiry::Announce() {
-  const uint64_t nonce = store_.parts().env.random("privacy/expiry").Next();
+  const uint64_t nonce = store_.context().env.random("privacy/expiry").Next();
   txn::RecordChange change{std::string(kExpiryRecord), StrCat(nonce), std::nullopt};
   co_return co_await store_.ChangeRecord(std::move(change));
 }
@@ -152,28 +152,28 @@ void Expiry::Review() {
 }
 
 void Expiry::BeginIfLeading() {
-  const PrivacyParts& parts = store_.parts();
-  const Shard& system = parts.shards.system();
+  const FeatureContext& context = store_.context();
+  const Shard& system = context.system;
   if (announced_.empty() || !system.leads()) return;
   if (std::exchange(watched_term_, system.term()) == system.term()) return;
   stale_ = true;
-  reread_at_ = parts.env.clock().Now() + kSettleTime;
+  reread_at_ = context.env.clock().Now() + kSettleTime;
   if (std::exchange(looping_, true)) return wakeup_.Wake();
-  parts.tasks.Spawn(Loop());
+  context.tasks.Spawn(Loop());
 }
 
 Task<void> Expiry::Loop() {
-  const PrivacyParts& parts = store_.parts();
+  const FeatureContext& context = store_.context();
   // The loop begins while an entry is applied.
-  co_await Sleep(parts.env.executor(), Duration(0));
+  co_await Sleep(context.env.executor(), Duration(0));
   std::string logged;
-  while (parts.shards.system().leads() &&
+  while (context.system.leads() &&
          (stale_ || reread_at_ || wants_compaction_ || awaits_consent_ || !rules_.empty())) {
     const StatusOr<Duration> pause = co_await Look();
     const std::string error = Message(pause.status());
     if (std::exchange(logged, error) != error && !pause.ok())
-      parts.env.Log(LogLevel::kWarning, StrCat("graphs cannot expire now: ", error));
-    co_await wakeup_.Until(parts.env.clock().Now() + pause.value_or(kRetryPause));
+      context.env.Log(LogLevel::kWarning, StrCat("graphs cannot expire now: ", error));
+    co_await wakeup_.Until(context.env.clock().Now() + pause.value_or(kRetryPause));
   }
   rules_.clear();
   looping_ = false;
@@ -188,20 +188,21 @@ Task<Status> Expiry::ReadRules() {
     of_expiry |= erasure.kind == privacy::ErasureKind::kExpiry;
     of_peer |= !erasure.only_in.empty();
   }
-  const PrivacyParts& parts = store_.parts();
+  const FeatureContext& context = store_.context();
   wants_compaction_ =
-      of_expiry || (of_peer && parts.settings.Switch("compact-after-peer-erasures"));
+      of_expiry || (of_peer && context.settings.Switch("compact-after-peer-erasures"));
   const bool had_warned = std::exchange(awaits_consent_, of_peer && !wants_compaction_);
   if (awaits_consent_ && !had_warned) {
-    parts.env.Log(LogLevel::kWarning,
-                  "an erasure from another site has deleted quads, whose traces stay on the nodes "
-                  "until you run `quadraft compact --erase` or set compact-after-peer-erasures");
+    context.env.Log(
+        LogLevel::kWarning,
+        "an erasure from another site has deleted quads, whose traces stay on the nodes "
+        "until you run `quadraft compact --erase` or set compact-after-peer-erasures");
   }
   co_return OkStatus();
 }
 
 Task<StatusOr<Duration>> Expiry::Look() {
-  Clock& clock = store_.parts().env.clock();
+  Clock& clock = store_.context().env.clock();
   if (reread_at_ && clock.Now() >= *reread_at_) {
     reread_at_.reset();
     stale_ = true;
@@ -274,12 +275,12 @@ Task<Status> Expiry::Expire(ExpiryRule rule) {
 
 // A compaction that is running must not be replaced, and may have begun too early to count.
 Task<void> Expiry::CompactIfWanted() {
-  const PrivacyParts& parts = store_.parts();
-  if (!wants_compaction_ || parts.env.clock().Now() < compact_from_) co_return;
-  const StatusOr<proto::CompactionReport> last = co_await parts.compaction.Report();
+  const FeatureContext& context = store_.context();
+  if (!wants_compaction_ || context.env.clock().Now() < compact_from_) co_return;
+  const StatusOr<proto::CompactionReport> last = co_await context.compaction.Report();
   if (last.ok() && last->state() == proto::COMPACTION_RUNNING) co_return;
-  compact_from_ = parts.env.clock().Now() + kCompactionInterval;
-  parts.compaction.Start({.erase = true});
+  compact_from_ = context.env.clock().Now() + kCompactionInterval;
+  context.compaction.Start({.erase = true});
 }
 
 }  // namespace quadraft::node

@@ -14,9 +14,9 @@ constexpr std::string_view kErasureListFeature = "the erasure list";
 
 }  // namespace
 
-Privacy::Privacy(const PrivacyParts& parts) : store_(parts) {
-  parts.compaction.ObserveErasures({.begins = [this] { return OnCompactionBegins(); },
-                                    .succeeded = [this] { return OnCompactionSucceeded(); }});
+Privacy::Privacy(const FeatureContext& context) : store_(context) {
+  context.compaction.ObserveErasures({.begins = [this] { return OnCompactionBegins(); },
+                                      .succeeded = [this] { return OnCompactionSucceeded(); }});
 }
 
 void Privacy::OnRecordsChanged() {
@@ -57,7 +57,7 @@ Task<StatusOr<StoredErasures>> Privacy::ReadErasures() {
 Task<StatusOr<std::optional<privacy::ErasureList>>> Privacy::ListForPlace(
     std::optional<uint64_t> known) {
   const std::optional<privacy::ErasureList> none;
-  if (known && !store_.parts().shards.system().is_witness()) {
+  if (known && !store_.context().system.is_witness()) {
     if (!store_.used()) co_return none;
     QR_CO_ASSIGN_OR_RETURN(const auto next, co_await store_.ReadNow(PatternOfErasure(*known + 1)));
     // A place without entries may not have the empty list yet.

@@ -23,7 +23,7 @@ class Privacy : public Service {
   // A node runs at most this many erasures and exports at once, because each reads all quads.
   static constexpr size_t kRunningMax = 4;
 
-  explicit Privacy(const PrivacyParts& parts);
+  explicit Privacy(const FeatureContext& context);
 
   void Start() override { OnRecordsChanged(); }
   void OnRecordsChanged() override;

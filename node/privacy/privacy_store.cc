@@ -24,9 +24,7 @@ constexpr size_t kPrivacyQuadsMax = 4 * kErasuresMax;
 
 bool IsOutdated(const Status& status) { return IsChangedRead(status) || OldestLeft(status); }
 
-const txn::RecordTable& PrivacyStore::records() const {
-  return parts_.shards.system().state().records();
-}
+const txn::RecordTable& PrivacyStore::records() const { return context_.system.state().records(); }
 
 std::string PrivacyStore::cluster_id() const {
   const std::string* const id = records().Find(kClusterRecord);
@@ -39,12 +37,12 @@ std::string PrivacyStore::Epoch() const {
 }
 
 Task<Status> PrivacyStore::Freshen(std::string_view feature) {
-  Shard& system = parts_.shards.system();
+  Shard& system = context_.system;
   if (system.is_witness())
-    co_return Unavailable("node ", parts_.self, " is a witness and holds no data; ask another");
+    co_return Unavailable("node ", context_.self, " is a witness and holds no data; ask another");
   QR_CO_RETURN_IF_ERROR(co_await system.Freshen(Deadline()));
   QR_CO_RETURN_IF_ERROR(CheckApplicationFormats(system.formats(), feature));
-  co_return parts_.shards.CheckServesData();
+  co_return context_.shards.CheckServesData();
 }
 
 Task<StatusOr<privacy::DatasetLimit>> PrivacyStore::LimitTo(std::string dataset) {
@@ -58,22 +56,22 @@ Task<StatusOr<privacy::DatasetLimit>> PrivacyStore::LimitTo(std::string dataset)
 Task<Status> PrivacyStore::ChangeRecord(txn::RecordChange change) {
   std::vector<txn::RecordChange> changes;
   changes.push_back(std::move(change));
-  co_return co_await parts_.metadata.Change(std::move(changes), Deadline());
+  co_return co_await context_.metadata.Change(std::move(changes), Deadline());
 }
 
 Task<StatusOr<crypto::Key>> PrivacyStore::EnsureKey() {
   // An entry names its cluster, so that a restored cluster can tell its own erasures.
   if (cluster_id().empty()) {
-    txn::RecordChange id{std::string(kClusterRecord), NewClusterId(parts_.env), std::nullopt};
+    txn::RecordChange id{std::string(kClusterRecord), NewClusterId(context_.env), std::nullopt};
     QR_CO_RETURN_IF_ERROR(co_await ChangeRecord(std::move(id)));
   }
   if (!used()) {
-    txn::RecordChange key{std::string(kErasureKeyRecord), parts_.env.Secret(crypto::kKeyBytes),
+    txn::RecordChange key{std::string(kErasureKeyRecord), context_.env.Secret(crypto::kKeyBytes),
                           Fingerprint("")};
     const Status made = co_await ChangeRecord(std::move(key));
     // Aborted means that another request was first.
     if (!made.ok() && !absl::IsAborted(made)) co_return made;
-    QR_CO_RETURN_IF_ERROR(co_await parts_.shards.system().Freshen(Deadline()));
+    QR_CO_RETURN_IF_ERROR(co_await context_.system.Freshen(Deadline()));
   }
   const std::string* const key = records().Find(kErasureKeyRecord);
   if (key == nullptr) co_return Unavailable("the cluster has no key for its erasure list yet");
@@ -81,22 +79,22 @@ Task<StatusOr<crypto::Key>> PrivacyStore::EnsureKey() {
 }
 
 void PrivacyStore::Audit(audit::Record record, Timestamp committed) {
-  if (parts_.audit == nullptr) return;
-  record.time = parts_.env.clock().WallNow();
-  record.node = parts_.self;
+  if (context_.audit == nullptr) return;
+  record.time = context_.env.clock().WallNow();
+  record.node = context_.self;
   record.from = "node";
   record.right = "erase";
   record.status = 200;
   record.index = LogIndex(committed.value());
-  parts_.audit->Write(record);
+  context_.audit->Write(record);
 }
 
-Task<StatusOr<Timestamp>> PrivacyStore::Now() { return parts_.changes.Now(Deadline()); }
+Task<StatusOr<Timestamp>> PrivacyStore::Now() { return context_.changes.Now(Deadline()); }
 
 Task<StatusOr<std::vector<rdf::Quad>>> PrivacyStore::Read(txn::ReadPattern pattern, Timestamp at) {
   ChangesRequest request{.until = at, .from_nothing = true, .patterns = {std::move(pattern)}};
   QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> toggles,
-                         co_await parts_.changes.ReadAll(std::move(request), kPrivacyQuadsMax));
+                         co_await context_.changes.ReadAll(std::move(request), kPrivacyQuadsMax));
   std::vector<rdf::Quad> quads;
   quads.reserve(toggles.size());
   for (Toggle& toggle : toggles) quads.push_back(std::move(toggle.quad));
@@ -137,16 +135,17 @@ Task<StatusOr<StoredErasures>> PrivacyStore::DecodeErasures(std::vector<rdf::Qua
   // The worker shares this, because it may still run when this frame is destroyed.
   const auto stored = std::make_shared<StatusOr<StoredErasures>>();
   Closure decode = [stored, quads = std::move(quads)] { *stored = DecodeStoredErasures(quads); };
-  co_await RunOffloaded(parts_.env.executor(), std::move(decode));
+  co_await RunOffloaded(context_.env.executor(), std::move(decode));
   co_return std::move(*stored);
 }
 
 Task<StatusOr<Timestamp>> PrivacyStore::Commit(OptimisticCommit commit) {
   if (commit.origin == Origin::kUser) commit.origin = Origin::kCluster;
   proto::MutationRequest request = MutationOf(commit);
-  const MonotonicTime deadline = parts_.env.clock().Now() + kCommitTimeout;
-  QR_CO_ASSIGN_OR_RETURN(const proto::MutationResponse response,
-                         co_await parts_.mutations.Run(std::move(request), deadline, kStepTimeout));
+  const MonotonicTime deadline = context_.env.clock().Now() + kCommitTimeout;
+  QR_CO_ASSIGN_OR_RETURN(
+      const proto::MutationResponse response,
+      co_await context_.mutations.Run(std::move(request), deadline, kStepTimeout));
   co_return Timestamp(response.log_index());
 }
 
@@ -168,7 +167,7 @@ Task<Status> PrivacyStore::DeleteInParts(std::string graph, Timestamp at, size_t
                                          bool overrides_shapes) {
   ChangesRequest request{.until = at, .from_nothing = true};
   request.patterns.front().graph = rdf::Term::Iri(graph);
-  const std::unique_ptr<ChangeStream> stream = parts_.changes.Read(std::move(request));
+  const std::unique_ptr<ChangeStream> stream = context_.changes.Read(std::move(request));
   OptimisticCommit empty;
   empty.snapshot = at;
   if (overrides_shapes) empty.origin = Origin::kForcedErasure;
@@ -176,7 +175,7 @@ Task<Status> PrivacyStore::DeleteInParts(std::string graph, Timestamp at, size_t
   OptimisticCommit part = empty;
   while (true) {
     // Without the hold the read goes on, and fails only if its versions do go.
-    (co_await parts_.holds.Hold(at)).IgnoreError();
+    (co_await context_.holds.Hold(at)).IgnoreError();
     QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> toggles, co_await stream->Next());
     for (Toggle& toggle : toggles) {
       part.writes.deletes.push_back(std::move(toggle.quad));

@@ -14,43 +14,11 @@
 #include "core/crypto/aead.h"
 #include "core/env/env.h"
 #include "core/txn/records.h"
+#include "node/feature/context.h"
 #include "node/privacy/stored_forms.h"
 #include "node/update/optimistic_commit.h"
 
-namespace quadraft::replica {
-class ReplicaHost;
-}  // namespace quadraft::replica
-
 namespace quadraft::node {
-
-class AuditLog;
-class Changes;
-class ClusterMetadata;
-class Compaction;
-class LiveSettings;
-class Mutations;
-class RpcEndpoint;
-class Sagas;
-class Shards;
-class VersionHolds;
-
-struct PrivacyParts {
-  Env& env;
-  NodeId self;
-  TaskScope& tasks;
-  RpcEndpoint& rpc;
-  replica::ReplicaHost& replicas;
-  Shards& shards;
-  Changes& changes;
-  Mutations& mutations;
-  ClusterMetadata& metadata;
-  VersionHolds& holds;
-  Compaction& compaction;
-  Sagas& sagas;
-  LiveSettings& settings;
-  // This is null if the node keeps no audit log.
-  AuditLog* audit = nullptr;
-};
 
 // Returns true if a transaction may begin again after this error, because its reads have changed or
 // a compaction has ended the history of its snapshot.
@@ -64,10 +32,10 @@ class PrivacyStore {
   static constexpr size_t kQuadsPerPart = 50'000;
   static constexpr int kPresentReadsMax = 8;
 
-  explicit PrivacyStore(const PrivacyParts& parts) : parts_(parts) {}
+  explicit PrivacyStore(const FeatureContext& context) : context_(context) {}
 
-  const PrivacyParts& parts() const { return parts_; }
-  MonotonicTime Deadline() const { return parts_.env.clock().Now() + kStepTimeout; }
+  const FeatureContext& context() const { return context_; }
+  MonotonicTime Deadline() const { return context_.env.clock().Now() + kStepTimeout; }
 
   // These describe the records as far as this node has applied them.
   const txn::RecordTable& records() const;
@@ -113,7 +81,7 @@ class PrivacyStore {
  private:
   Task<StatusOr<StoredErasures>> DecodeErasures(std::vector<rdf::Quad> quads);
 
-  const PrivacyParts parts_;
+  const FeatureContext& context_;
 };
 
 }  // namespace quadraft::node

@@ -17,7 +17,7 @@ namespace quadraft::node {
 UndoneErasures::UndoneErasures(PrivacyStore& store, Eraser& eraser)
     : store_(store), eraser_(eraser) {
   // A new leader applies an entry of its own term.
-  store.parts().shards.system().OnChange([this] { BeginIfLeading(); });
+  store.context().system.OnChange([this] { BeginIfLeading(); });
 }
 
 void UndoneErasures::Review() {
@@ -26,18 +26,18 @@ void UndoneErasures::Review() {
 }
 
 void UndoneErasures::BeginIfLeading() {
-  const PrivacyParts& parts = store_.parts();
-  if (looping_ || looked_at_ == epoch_ || !parts.shards.system().leads()) return;
+  const FeatureContext& context = store_.context();
+  if (looping_ || looked_at_ == epoch_ || !context.system.leads()) return;
   looping_ = true;
-  parts.tasks.Spawn(Loop());
+  context.tasks.Spawn(Loop());
 }
 
 Task<void> UndoneErasures::Loop() {
-  const PrivacyParts& parts = store_.parts();
+  const FeatureContext& context = store_.context();
   // The loop begins while an entry is applied.
-  co_await Sleep(parts.env.executor(), Duration(0));
+  co_await Sleep(context.env.executor(), Duration(0));
   Duration pause = kRetryPauseMin;
-  while (parts.shards.system().leads() && looked_at_ != epoch_) {
+  while (context.system.leads() && looked_at_ != epoch_) {
     std::string epoch = epoch_;
     const Status repeated = co_await Repeat();
     if (repeated.ok()) {
@@ -46,11 +46,11 @@ Task<void> UndoneErasures::Loop() {
     }
     // The first failures are usual, because a recovered shard must first elect its leader.
     if (pause * 2 == kRetryPauseMax) {
-      parts.env.Log(
+      context.env.Log(
           LogLevel::kWarning,
           StrCat("the search for erasures that a recovery has undone waits: ", Message(repeated)));
     }
-    co_await Sleep(parts.env.executor(), pause);
+    co_await Sleep(context.env.executor(), pause);
     pause = std::min(pause * 2, kRetryPauseMax);
   }
   looping_ = false;
@@ -82,7 +82,7 @@ Task<Status> UndoneErasures::RepeatAll(privacy::ErasureList erasures, size_t los
   const privacy::ErasedTerms erased(erasures);
   privacy::TermSet found;
   std::function<Task<Status>(Timestamp)> search = [&](Timestamp now) -> Task<Status> {
-    ClusterQuads quads(store_.parts(), nullptr);
+    ClusterQuads quads(store_.context(), nullptr);
     QR_CO_RETURN_IF_ERROR(co_await quads.MoveTo(now));
     QR_CO_ASSIGN_OR_RETURN(found, co_await quads.FindErased(erased));
     co_return OkStatus();
@@ -126,7 +126,7 @@ Task<Status> UndoneErasures::RepeatOne(const privacy::Erasure& erasure, privacy:
   record.path = "/erasures";
   record.text = StrCat("erasure ", outcome.entry.number, " has repeated erasure ", erasure.number,
                        " with the hash ", erasure.terms.front().ToHex(), " after a recovery");
-  store_.parts().env.Log(LogLevel::kWarning, record.text);
+  store_.context().env.Log(LogLevel::kWarning, record.text);
   store_.Audit(std::move(record), outcome.committed);
   co_return OkStatus();
 }

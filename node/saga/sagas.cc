@@ -44,7 +44,7 @@ Task<Status> Sagas::PauseUnrecordedSagas() {
   co_return OkStatus();
 }
 
-Task<StatusOr<bool>> Sagas::BeforeErasure(ErasureRequest request) {
+Task<StatusOr<bool>> Sagas::BeforeCompaction(ErasureRequest request) {
   QR_CO_RETURN_IF_ERROR(co_await PauseUnrecordedSagas());
   saga::Erasure erasure(context_, catalog_, store_, commands_, request);
   QR_CO_RETURN_IF_ERROR(co_await erasure.Run());

@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "node/base/service.h"
+#include "node/feature/term_holder.h"
 #include "node/saga/catalog.h"
 #include "node/saga/commands.h"
 #include "node/saga/driver.h"
@@ -14,7 +14,7 @@
 
 namespace quadraft::node {
 
-class Sagas : public Service {
+class Sagas : public TermHolder {
  public:
   Sagas(saga::Context context, WriteHints& hints);
 
@@ -22,7 +22,9 @@ class Sagas : public Service {
   void OnRecordsChanged() override { Review(); }
   void OnShardsChanged() override { Review(); }
   std::optional<Timestamp> HeldFrom() override { return triggers_.HeldFrom(); }
-  Task<StatusOr<bool>> BeforeErasure(ErasureRequest request) override;
+  Task<StatusOr<bool>> BeforeCompaction(ErasureRequest request) override;
+  Holder holder() const override { return Holder::kSagas; }
+  Task<Status> AddToErasure(ErasureAttempt& attempt) override;
   void EndStreams() override { stopping_ = true; }
   void AddGauges(std::vector<Gauge>* out) const override;
   void AddStatus(JsonObject* status) const override;

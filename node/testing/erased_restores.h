@@ -17,7 +17,7 @@
 #include "core/rdf/syntax.h"
 #include "node/backup/reshard.h"
 #include "node/backup/restore_batches.h"
-#include "node/privacy/streamed_erasures.h"
+#include "node/restore/streamed_erasures.h"
 #include "node/testing/backup_chain.h"
 #include "node/testing/privacy_bed.h"
 #include "sim/world/scratch_env.h"

@@ -8,7 +8,7 @@
 #include "net/http/client.h"
 #include "node/backup/increments.h"
 #include "node/backup/restore.h"
-#include "node/privacy/moment_records.h"
+#include "node/restore/moment_records.h"
 #include "sim/checkers/shard_history.h"
 #include "sim/world/scratch_env.h"
 #include "store/backup/place_testing.h"

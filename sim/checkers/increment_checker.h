@@ -54,7 +54,7 @@ class IncrementChecker {
   struct Moment {
     Timestamp at;
     std::vector<std::string> chunks;
-    // The records come from their versions (node/privacy/record_versions.h).
+    // The records come from their versions (node/restore/record_versions.h).
     bool has_exact_records = false;
   };
   // Returns a drawn moment or the newest one, and NotFound if there is none.

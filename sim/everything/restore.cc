@@ -8,7 +8,7 @@
 
 #include "core/rdf/syntax.h"
 #include "node/backup/restore_batches.h"
-#include "node/privacy/streamed_erasures.h"
+#include "node/restore/streamed_erasures.h"
 #include "sim/cluster/run_on_scratch.h"
 
 namespace quadraft::sim::everything {

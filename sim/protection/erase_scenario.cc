@@ -20,7 +20,7 @@ class EraseScenario : public ClusterScenario {
   }
 
   // The workload compares timestamps, which a new cluster begins again. Restores after erasures
-  // have their own drawn histories (node/privacy/restore_erasures_test.cc).
+  // have their own drawn histories (node/restore/restore_erasures_test.cc).
   bool MovesToNewCluster() const override { return false; }
 
   // A cluster has an erasure list only once no node runs an older program.

@@ -46,6 +46,8 @@ KERNEL = list(NODE_ROOMS)
 # A feature may use the kernel, and no other feature. The one exception is that mergeable graphs start erasures.
 FEATURES = ["history", "interactive", "feed", "saga", "ledger", "keys", "privacy", "compliance", "indexes", "datasets", "merge"]
 NODE_ROOMS |= dict.fromkeys(FEATURES, KERNEL) | {"merge": [*KERNEL, "privacy"]}
+# A restore puts the stored state of all features together, where no node runs.
+NODE_ROOMS["restore"] = [*KERNEL, *FEATURES]
 # The front shows the node to its clients and operators.
 NODE_ROOMS["monitor"] = [*KERNEL, "keys"]
 NODE_ROOMS["operations"] = [*KERNEL, "keys", "monitor"]

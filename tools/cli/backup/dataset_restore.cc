@@ -10,7 +10,7 @@
 #include "core/rdf/dataset_graph.h"
 #include "net/http/percent.h"
 #include "node/indexes/index_request.h"
-#include "node/privacy/restore_erasures.h"
+#include "node/restore/restore_erasures.h"
 #include "store/state/snapshot_chunk.h"
 #include "tools/cli/backup/dataset_extract.h"
 #include "tools/cli/backup/erasure_place.h"

@@ -1,12 +1,12 @@
 // What `backup restore` does with the erasure list of a place. The work itself is in
-// node/privacy/restore_erasures.h and streamed_erasures.h.
+// node/restore/restore_erasures.h and streamed_erasures.h.
 #ifndef QUADRAFT_TOOLS_CLI_BACKUP_ERASURE_RESTORE_H_
 #define QUADRAFT_TOOLS_CLI_BACKUP_ERASURE_RESTORE_H_
 
 #include <optional>
 #include <string>
 
-#include "node/privacy/streamed_erasures.h"
+#include "node/restore/streamed_erasures.h"
 #include "tools/cli/backup/cluster_target.h"
 #include "tools/cli/backup/store.h"
 

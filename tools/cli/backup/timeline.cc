@@ -6,7 +6,7 @@
 #include <tuple>
 #include <utility>
 
-#include "node/privacy/moment_records.h"
+#include "node/restore/moment_records.h"
 #include "store/backup/increment_maker.h"
 
 namespace quadraft::cli {

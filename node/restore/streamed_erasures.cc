@@ -1,4 +1,4 @@
-#include "node/privacy/streamed_erasures.h"
+#include "node/restore/streamed_erasures.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "node/privacy/record_versions.h"
+#include "node/restore/record_versions.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -157,7 +157,7 @@ Task<Status> RecordVersions::AddVersions(std::vector<txn::RecordChange>* changes
 }
 
 // Versions that appear during an erasure are of later changes, so they never restart it.
-Task<StatusOr<bool>> RecordVersions::BeforeErasure(ErasureRequest request) {
+Task<StatusOr<bool>> RecordVersions::BeforeCompaction(ErasureRequest request) {
   if (!parts_.backups.CheckHasIncrements().ok()) co_return false;
   QR_CO_RETURN_IF_ERROR(co_await parts_.system.Freshen(request.deadline));
   const std::vector<RecordVersion> versions = VersionsIn(records());

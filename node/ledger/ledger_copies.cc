@@ -1,4 +1,4 @@
-#include "node/privacy/ledger_copies.h"
+#include "node/ledger/ledger_copies.h"
 
 #include <algorithm>
 #include <iterator>
@@ -43,6 +43,19 @@ void LedgerCopies::Finish(std::vector<rdf::Quad>* doomed) {
   if (names_erased_ || !verdict_.second) std::ranges::move(entries_, std::back_inserter(*doomed));
   entries_.clear();
   verdict_ = {};
+}
+
+Task<Status> EraseFromRestoredLedgers(RestoredDataset& dataset) {
+  if (!dataset.compacts || !dataset.id.empty()) co_return OkStatus();
+  LedgerCopies copies(dataset.unfinished, dataset.selected);
+  const RestoredDataset::Visitor learn = [&](const rdf::Quad& quad) { return copies.Learn(quad); };
+  const RestoredDataset::Visitor judge = [&](rdf::Quad quad) {
+    return copies.Judge(std::move(quad), &dataset.writes.deletes);
+  };
+  QR_CO_RETURN_IF_ERROR(co_await dataset.visit(LedgerGraph(), learn));
+  QR_CO_RETURN_IF_ERROR(co_await dataset.visit(LedgerGraph(), judge));
+  copies.Finish(&dataset.writes.deletes);
+  co_return OkStatus();
 }
 
 }  // namespace quadraft::node

@@ -1,4 +1,4 @@
-#include "node/privacy/shared_erasures.h"
+#include "node/merge/shared_erasures.h"
 
 #include <optional>
 #include <string>

@@ -1,8 +1,8 @@
 // The copies of users' terms that mergeable graphs keep in their dots. Under the policies `last`
 // and `sum`, a dot may have a triple that its graph does not show. A selection sees such a dot as a
 // quad of that graph, so an erasure deletes it like any other.
-#ifndef QUADRAFT_NODE_PRIVACY_MERGEABLE_COPIES_H_
-#define QUADRAFT_NODE_PRIVACY_MERGEABLE_COPIES_H_
+#ifndef QUADRAFT_NODE_MERGE_MERGEABLE_COPIES_H_
+#define QUADRAFT_NODE_MERGE_MERGEABLE_COPIES_H_
 
 #include <optional>
 #include <string_view>
@@ -10,12 +10,13 @@
 
 #include "core/privacy/erasure_list.h"
 #include "core/txn/write_set.h"
+#include "node/feature/term_holder.h"
 #include "node/update/mergeable_graphs.h"
 #include "store/read/read_view.h"
 
 namespace quadraft::node {
 
-class MergeableCopies {
+class MergeableCopies : public HiddenQuads {
  public:
   // This object sees no mergeable graph.
   MergeableCopies() = default;
@@ -26,10 +27,8 @@ class MergeableCopies {
 
   // Returns true if a selection must read dots.
   bool ReadsDots() const { return !read_.empty(); }
-  // Returns the patterns that a selection reads in place of `patterns`.
-  std::vector<txn::ReadPattern> Widen(std::vector<txn::ReadPattern> patterns) const;
-  // Returns the quad as a selection sees it, or nullopt if the selection ignores it.
-  std::optional<rdf::Quad> Translate(rdf::Quad quad) const;
+  std::vector<txn::ReadPattern> Widen(std::vector<txn::ReadPattern> patterns) const override;
+  std::optional<rdf::Quad> Translate(rdf::Quad quad) const override;
 
   // Returns the writes that delete the selected quads with their dots, in a state that is being
   // restored. `view` shows its internal quads.
@@ -44,6 +43,9 @@ class MergeableCopies {
   privacy::DatasetLimit limit_;
 };
 
+// Adds the entries by which other sites learn of the erasure (shared_erasures.h).
+Task<Status> ShareErasure(MergeableGraphs& all, ErasureAttempt& attempt);
+
 }  // namespace quadraft::node
 
-#endif  // QUADRAFT_NODE_PRIVACY_MERGEABLE_COPIES_H_
+#endif  // QUADRAFT_NODE_MERGE_MERGEABLE_COPIES_H_

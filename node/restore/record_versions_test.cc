@@ -1,4 +1,4 @@
-#include "node/privacy/record_versions.h"
+#include "node/restore/record_versions.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 
 #include "node/backup/portable_records.h"
 #include "node/cluster/dataset_records.h"
-#include "node/privacy/moment_records.h"
+#include "node/restore/moment_records.h"
 
 namespace quadraft::node {
 namespace {

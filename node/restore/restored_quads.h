@@ -1,7 +1,7 @@
 // The quads of a state that is being restored, as the source of a selection
 // (core/privacy/selection.h). It also finds the terms that an erasure list has only as hashes.
-#ifndef QUADRAFT_NODE_PRIVACY_RESTORED_QUADS_H_
-#define QUADRAFT_NODE_PRIVACY_RESTORED_QUADS_H_
+#ifndef QUADRAFT_NODE_RESTORE_RESTORED_QUADS_H_
+#define QUADRAFT_NODE_RESTORE_RESTORED_QUADS_H_
 
 #include <functional>
 #include <utility>
@@ -9,7 +9,7 @@
 
 #include "core/privacy/erasure_list.h"
 #include "core/privacy/selection.h"
-#include "node/privacy/mergeable_copies.h"
+#include "node/merge/mergeable_copies.h"
 #include "store/read/read_view.h"
 #include "store/state/graph_state.h"
 
@@ -48,4 +48,4 @@ class RestoredQuads : public privacy::QuadSource {
 
 }  // namespace quadraft::node
 
-#endif  // QUADRAFT_NODE_PRIVACY_RESTORED_QUADS_H_
+#endif  // QUADRAFT_NODE_RESTORE_RESTORED_QUADS_H_

@@ -4,8 +4,8 @@
 // in the erasure list, but a key that is used for this graph alone. An entry from another site is
 // pending until this site has performed it. One further quad sums up the set, so that a round need
 // not read it.
-#ifndef QUADRAFT_NODE_PRIVACY_SHARED_ERASURES_H_
-#define QUADRAFT_NODE_PRIVACY_SHARED_ERASURES_H_
+#ifndef QUADRAFT_NODE_MERGE_SHARED_ERASURES_H_
+#define QUADRAFT_NODE_MERGE_SHARED_ERASURES_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -53,4 +53,4 @@ class SharedErasures {
 
 }  // namespace quadraft::node
 
-#endif  // QUADRAFT_NODE_PRIVACY_SHARED_ERASURES_H_
+#endif  // QUADRAFT_NODE_MERGE_SHARED_ERASURES_H_

@@ -13,8 +13,8 @@
 //
 // The expected count and digest are the backup's, corrected by what the erasures have changed. The
 // cluster's comparison therefore still checks every quad of the backup.
-#ifndef QUADRAFT_NODE_PRIVACY_STREAMED_ERASURES_H_
-#define QUADRAFT_NODE_PRIVACY_STREAMED_ERASURES_H_
+#ifndef QUADRAFT_NODE_RESTORE_STREAMED_ERASURES_H_
+#define QUADRAFT_NODE_RESTORE_STREAMED_ERASURES_H_
 
 #include <functional>
 #include <memory>
@@ -23,7 +23,7 @@
 #include <string_view>
 
 #include "core/privacy/selection.h"
-#include "node/privacy/restore_erasures.h"
+#include "node/restore/restore_erasures.h"
 #include "store/state/side_tables.h"
 #include "store/state/snapshot_chunk.h"
 
@@ -70,4 +70,4 @@ class StreamedErasures {
 
 }  // namespace quadraft::node
 
-#endif  // QUADRAFT_NODE_PRIVACY_STREAMED_ERASURES_H_
+#endif  // QUADRAFT_NODE_RESTORE_STREAMED_ERASURES_H_

@@ -5,8 +5,8 @@
 // older backup, the quads decide: a record is written before the first of its quads, so it existed
 // if one of them does. Nothing then tells when a record without quads came or went, so the moment
 // has the earlier state, and the operator gets a warning.
-#ifndef QUADRAFT_NODE_PRIVACY_MOMENT_RECORDS_H_
-#define QUADRAFT_NODE_PRIVACY_MOMENT_RECORDS_H_
+#ifndef QUADRAFT_NODE_RESTORE_MOMENT_RECORDS_H_
+#define QUADRAFT_NODE_RESTORE_MOMENT_RECORDS_H_
 
 #include <array>
 #include <set>
@@ -52,4 +52,4 @@ class MomentRecords : public store::ChainReader::RecordChooser {
 
 }  // namespace quadraft::node
 
-#endif  // QUADRAFT_NODE_PRIVACY_MOMENT_RECORDS_H_
+#endif  // QUADRAFT_NODE_RESTORE_MOMENT_RECORDS_H_

@@ -4,8 +4,8 @@
 // The triggers first catch up, so that no insert from before the erasure can start a saga later.
 // The unfinished sagas that name an erased term must then end, or are cancelled. Whatever they
 // write meanwhile conflicts with the erasure's transaction, which therefore begins again.
-#ifndef QUADRAFT_NODE_PRIVACY_SAGA_COPIES_H_
-#define QUADRAFT_NODE_PRIVACY_SAGA_COPIES_H_
+#ifndef QUADRAFT_NODE_SAGA_SAGA_COPIES_H_
+#define QUADRAFT_NODE_SAGA_SAGA_COPIES_H_
 
 #include <cstddef>
 #include <set>
@@ -13,9 +13,11 @@
 #include <vector>
 
 #include "core/privacy/selection.h"
-#include "node/privacy/privacy_store.h"
+#include "node/feature/term_holder.h"
 
 namespace quadraft::node {
+
+class Sagas;
 
 class SagaCopies {
  public:
@@ -23,21 +25,11 @@ class SagaCopies {
   static constexpr size_t kEndedMax = 100'000;
   static constexpr Duration kPollInterval = milliseconds(200);
 
-  struct Options {
-    // Triggers and unfinished sagas may take until then.
-    MonotonicTime until;
-    // Unfinished sagas are cancelled at once, and a trigger that is late loses its history.
-    bool force = false;
-    // Nothing is changed, and nothing is waited for.
-    bool dry_run = false;
-  };
+  SagaCopies(Sagas& sagas, ErasureAttempt& attempt);
 
-  // `terms` has the erased blank nodes, and at most one IRI.
-  SagaCopies(PrivacyStore& store, const privacy::TermSet& terms, Options options);
-
-  // The caller has chosen the snapshot of `commit` before. This adds the deletion of the ended
-  // sagas to it, and returns their number. It returns Aborted if a trigger or a saga is in the way.
-  Task<StatusOr<size_t>> Settle(OptimisticCommit* commit);
+  // Adds the deletion of the ended sagas to the attempt. Returns Aborted if a trigger or a saga is
+  // in the way. With `force`, sagas are cancelled at once, and a late trigger loses its history.
+  Task<Status> Settle();
 
  private:
   struct Found {
@@ -49,13 +41,15 @@ class SagaCopies {
   Task<StatusOr<Found>> Find();
   Task<Status> Cancel(std::vector<rdf::Term> sagas);
 
-  PrivacyStore& store_;
-  const Options options_;
+  Sagas& sagas_;
+  ErasureAttempt& attempt_;
   std::string iri_;
   // These are the blank nodes as a saga's parameters spell them.
   std::set<std::string> blank_nodes_;
 };
 
+Task<Status> EraseFromRestoredSagas(RestoredDataset& dataset);
+
 }  // namespace quadraft::node
 
-#endif  // QUADRAFT_NODE_PRIVACY_SAGA_COPIES_H_
+#endif  // QUADRAFT_NODE_SAGA_SAGA_COPIES_H_

@@ -8,8 +8,8 @@
 //
 // A version without a name is a gap, which says that nothing is known up to its timestamp. So no
 // limit on the versions keeps a record from changing.
-#ifndef QUADRAFT_NODE_PRIVACY_RECORD_VERSIONS_H_
-#define QUADRAFT_NODE_PRIVACY_RECORD_VERSIONS_H_
+#ifndef QUADRAFT_NODE_RESTORE_RECORD_VERSIONS_H_
+#define QUADRAFT_NODE_RESTORE_RECORD_VERSIONS_H_
 
 #include <cstddef>
 #include <optional>
@@ -17,8 +17,8 @@
 
 #include "core/base/ids.h"
 #include "core/txn/records.h"
-#include "node/base/service.h"
 #include "node/cluster/state_kinds.h"
+#include "node/feature/term_holder.h"
 
 namespace quadraft::node {
 
@@ -42,7 +42,7 @@ std::optional<std::vector<txn::RecordChange>> ChangesUpTo(Timestamp at,
                                                           const txn::RecordTable& later,
                                                           const StateKinds& kinds = {});
 
-class RecordVersions : public Service {
+class RecordVersions : public TermHolder {
  public:
   // The references must outlive this object.
   struct Parts {
@@ -54,7 +54,8 @@ class RecordVersions : public Service {
   explicit RecordVersions(const Parts& parts);
 
   // Old values can name graphs and hold keys, so they end with the old versions of the quads.
-  Task<StatusOr<bool>> BeforeErasure(ErasureRequest request) override;
+  Task<StatusOr<bool>> BeforeCompaction(ErasureRequest request) override;
+  Holder holder() const override { return Holder::kRecordVersions; }
 
  private:
   const txn::RecordTable& records() const;
@@ -65,4 +66,4 @@ class RecordVersions : public Service {
 
 }  // namespace quadraft::node
 
-#endif  // QUADRAFT_NODE_PRIVACY_RECORD_VERSIONS_H_
+#endif  // QUADRAFT_NODE_RESTORE_RECORD_VERSIONS_H_

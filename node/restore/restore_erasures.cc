@@ -1,14 +1,15 @@
-#include "node/privacy/restore_erasures.h"
+#include "node/restore/restore_erasures.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "core/base/mutant.h"
-#include "core/proto/feed.pb.h"
 #include "core/replica/codec.h"
 #include "core/txn/clear.h"
 #include "node/backup/portable_records.h"
@@ -16,12 +17,10 @@
 #include "node/cluster/cluster_metadata.h"
 #include "node/cluster/dataset_records.h"
 #include "node/feed/named_feeds.h"
-#include "node/privacy/ledger_copies.h"
-#include "node/privacy/restored_quads.h"
+#include "node/ledger/ledger_copies.h"
 #include "node/privacy/stored_forms.h"
-#include "node/saga/definition.h"
-#include "node/saga/state.h"
-#include "node/saga/transitions.h"
+#include "node/restore/restored_quads.h"
+#include "node/saga/saga_copies.h"
 #include "store/backup/view_snapshot.h"
 
 namespace quadraft::node {
@@ -31,41 +30,18 @@ namespace {
 constexpr size_t kRootsPerSelection = 4096, kRestoredSelectionQuadsMax = 20'000'000;
 constexpr size_t kQuadsPerRestoreWrite = 10'000, kCopiedChunkBytes = 1u << 20;
 
+// Returns the ids of all datasets, and of the dropped ones whose data may still be there.
+std::set<std::string> StoredDatasetsIn(const txn::RecordTable& records) {
+  std::set<std::string> ids;
+  for (const auto& [id, name] : DatasetNamesIn(records)) ids.insert(id);
+  VisitRecords(records, kDroppedDatasetRecords, [&ids](auto id, const auto&) { ids.emplace(id); });
+  return ids;
+}
+
 StatusOr<std::vector<ExpiryRule>> ExpiryRulesIn(const store::GraphState& state) {
   const rdf::Term graph = PatternOfExpiryRules().graph.value_or(rdf::Term());
   QR_ASSIGN_OR_RETURN(const auto quads, RestoredQuads(state).InternalQuads(graph));
   return DecodeExpiryRules(quads);
-}
-
-// Does what a forced compaction does to the saga. `definition` is null if the saga has ended.
-Status StripRestoredSaga(const rdf::Quad& quad, const rdf::Quad* definition,
-                         txn::WriteSet* writes) {
-  QR_ASSIGN_OR_RETURN(saga::SagaState state, saga::DecodeState(quad.object.value));
-  if (state.erased) return OkStatus();
-  std::optional<saga::Definition> steps;
-  if (definition != nullptr) {
-    QR_ASSIGN_OR_RETURN(steps, saga::ParseDefinition(definition->object.value));
-    if (steps->steps.size() != state.steps.size()) return DataLoss("a saga lacks its definition");
-  }
-  saga::EraseTexts(&state);
-  saga::Advance(steps ? &*steps : nullptr, state.changed, &state);
-  writes->deletes.push_back(quad);
-  writes->inserts.push_back(saga::StateQuad(state));
-  if (definition != nullptr && state.has_ended()) writes->deletes.push_back(*definition);
-  return OkStatus();
-}
-
-// The filter keeps the digest of a removed term, so the feed matches the same quads.
-std::string WithoutErasedFilterTerms(const std::string& record,
-                                     const privacy::ErasedTerms& erased) {
-  proto::NamedFeed feed;
-  if (!feed.ParseFromString(record)) return record;
-  const auto is_erased = [&erased](const rdf::Term& node) { return erased.Contains(node); };
-  for (proto::FeedFilterTerm& stored : *feed.mutable_filter()) {
-    const StatusOr<rdf::Term> term = rdf::DecodeTerm(stored.term());
-    if (term.ok() && privacy::AnyNodeIn(*term, is_erased)) stored.clear_term();
-  }
-  return feed.SerializeAsString();
 }
 
 // The backup may be older than the upgrade that the list needs. The restore replaces the id.
@@ -94,33 +70,19 @@ class RestoreEraser {
     QR_CO_ASSIGN_OR_RETURN(own_, DecodeStoredErasures(list_quads));
     if (!QR_MUTANT("restore-uses-old-list"))
       later_ = privacy::MissingErasures(own_.list, options_.newest);
-    std::map<Scope, privacy::ErasureList> by_scope;
-    privacy::ErasureList of_this_site;
-    for (const privacy::Erasure& erasure :
-         QR_MUTANT("later-quads-erased") ? options_.newest : later_) {
-      privacy::DatasetLimit limit = privacy::LimitOf(erasure);
-      by_scope[{erasure.only_in, limit}].push_back(erasure);
-      if (erasure.only_in.empty() && privacy::CoversFirstDataset(limit))
-        of_this_site.push_back(erasure);
-      if (!limit) continue;
-      // A dataset that was dropped and restored has another id in its older backups.
-      const auto namesake = FindDataset(restore_.state().records(), limit->name);
-      if (namesake && std::exchange(limit->id, namesake->id) != namesake->id)
-        by_scope[{erasure.only_in, limit}].push_back(erasure);
+    for (const auto& erasure : QR_MUTANT("later-quads-erased") ? options_.newest : later_)
+      AddToScopes(erasure, &InScope::later);
+    for (const privacy::Erasure& erasure : own_.list) {
+      if (!own_.clean.contains(erasure.number)) AddToScopes(erasure, &InScope::uncompacted);
     }
-    const privacy::ErasedTerms erased(of_this_site);
+    own_.list.insert(own_.list.end(), later_.begin(), later_.end());
     applied_.erasures = later_.size();
 
     const uint64_t before = restore_.state().quad_count();
-    for (const auto& scope : by_scope)
-      QR_CO_RETURN_IF_ERROR(co_await DeleteQuads(scope.second, scope.first));
+    for (auto& scope : by_scope_)
+      QR_CO_RETURN_IF_ERROR(co_await DeleteQuads(scope.first, &scope.second));
     applied_.erased_quads = before - restore_.state().quad_count();
-    // The backup may also lie between an erasure and its compaction.
-    if (!later_.empty() || own_.clean.size() < own_.list.size()) {
-      QR_CO_RETURN_IF_ERROR(co_await StripSagas(erased));
-      QR_CO_RETURN_IF_ERROR(co_await StripLedgers());
-    }
-    QR_CO_RETURN_IF_ERROR(co_await ApplyExpiryRules(erased));
+    QR_CO_RETURN_IF_ERROR(co_await EraseFromDatasets());
     QR_CO_RETURN_IF_ERROR(co_await WriteList());
     QR_CO_RETURN_IF_ERROR(CleanTables());
     co_return applied_;
@@ -133,6 +95,25 @@ class RestoreEraser {
     privacy::DatasetLimit limit;
     auto operator<=>(const Scope&) const = default;
   };
+  struct InScope {
+    privacy::ErasureList later, uncompacted;
+    privacy::TermSet selected;
+  };
+  // RestoredDataset explains the fields.
+  struct TermsOfDataset {
+    privacy::ErasedTerms later, unfinished;
+    privacy::TermSet selected;
+  };
+
+  void AddToScopes(const privacy::Erasure& erasure, privacy::ErasureList InScope::* list) {
+    privacy::DatasetLimit limit = privacy::LimitOf(erasure);
+    (by_scope_[{erasure.only_in, limit}].*list).push_back(erasure);
+    if (!limit) return;
+    // A dataset that was dropped and restored has another id in its older backups.
+    const auto namesake = FindDataset(restore_.state().records(), limit->name);
+    if (namesake && std::exchange(limit->id, namesake->id) != namesake->id)
+      (by_scope_[{erasure.only_in, limit}].*list).push_back(erasure);
+  }
 
   // The deletes come first, as in one write set.
   Task<Status> Write(txn::WriteSet writes) {
@@ -154,8 +135,9 @@ class RestoreEraser {
     return restore_.Write(txn::EncodeClear({.graph = graph}, txn::EncodeWriteSet({})));
   }
 
-  Task<Status> DeleteQuads(const privacy::ErasureList& erasures, const Scope& scope) {
-    const privacy::ErasedTerms erased(erasures);
+  Task<Status> DeleteQuads(const Scope& scope, InScope* some) {
+    if (some->later.empty()) co_return OkStatus();
+    const privacy::ErasedTerms erased(some->later);
     const MergeableCopies copies(MergeableGraphs(restore_.state().records()).All(), scope.only_in,
                                  scope.limit);
     if (!scope.only_in.empty() && !copies.ReadsDots()) co_return OkStatus();
@@ -174,58 +156,74 @@ class RestoreEraser {
       privacy::Selected selected = selection.Finish();
       QR_CO_ASSIGN_OR_RETURN(txn::WriteSet writes, copies.Deletion(std::move(selected.quads),
                                                                    *restore_.state().WholeView()));
-      if (privacy::CoversFirstDataset(scope.limit)) selected_.merge(selected.terms);
+      some->selected.merge(selected.terms);
       QR_CO_RETURN_IF_ERROR(co_await Write(std::move(writes)));
     }
     co_return OkStatus();
   }
 
-  // An unfinished saga that names no erased IRI keeps its parameters, which it still needs.
-  Task<Status> StripSagas(const privacy::ErasedTerms& erased) {
-    QR_CO_ASSIGN_OR_RETURN(const auto quads, quads_.InternalQuads(saga::SagaGraph()));
-    std::map<rdf::Term, const rdf::Quad*> definitions;
-    for (const rdf::Quad& quad : quads) {
-      if (saga::IsDefinitionQuad(quad)) definitions[quad.subject] = &quad;
+  // Returns the erasures that are limited to `dataset`, if it is given, and those without a limit.
+  TermsOfDataset TermsOf(std::optional<std::string_view> dataset) const {
+    privacy::ErasureList later, unfinished;
+    privacy::TermSet selected;
+    for (const auto& [scope, some] : by_scope_) {
+      if (scope.limit && scope.limit->id != dataset) continue;
+      if (scope.only_in.empty()) std::ranges::copy(some.later, std::back_inserter(later));
+      for (const privacy::ErasureList* const list : {&some.later, &some.uncompacted})
+        std::ranges::copy(*list, std::back_inserter(unfinished));
+      selected.insert(some.selected.begin(), some.selected.end());
     }
-    txn::WriteSet writes;
-    for (const rdf::Quad& quad : quads) {
-      const bool ended = quad.predicate == saga::PredicateOf(saga::Shelf::kEnded);
-      const bool unfinished = quad.predicate == saga::PredicateOf(saga::Shelf::kOpen) ||
-                              quad.predicate == saga::PredicateOf(saga::Shelf::kStuck);
-      if (!ended && !unfinished) continue;
-      const bool names = erased.AppearsIn(quad.object.value);
-      if (ended && names) {
-        writes.deletes.push_back(quad);
-      } else if (ended || names) {
-        QR_CO_RETURN_IF_ERROR(StripRestoredSaga(quad, definitions[quad.subject], &writes));
-        if (unfinished) ++applied_.cancelled_sagas;
-      }
-    }
-    co_return co_await Write(std::move(writes));
+    return {privacy::ErasedTerms(later), privacy::ErasedTerms(unfinished), std::move(selected)};
   }
 
-  Task<Status> StripLedgers() {
-    privacy::ErasureList unfinished = later_;
-    for (const privacy::Erasure& erasure : own_.list) {
-      if (!own_.clean.contains(erasure.number)) unfinished.push_back(erasure);
+  Task<Status> EraseFromDatasets() {
+    const txn::RecordTable& records = restore_.state().records();
+    const privacy::ErasedTerms ever(own_.list);
+    // Most datasets have no erasures of their own, and share these.
+    const TermsOfDataset common = TermsOf(std::nullopt);
+    std::set<std::string> limited;
+    for (const auto& [scope, some] : by_scope_) {
+      if (scope.limit) limited.insert(scope.limit->id);
     }
-    std::erase_if(unfinished, [](const privacy::Erasure& erasure) {
-      return !privacy::CoversFirstDataset(erasure.dataset);
-    });
-    const privacy::ErasedTerms erased(unfinished);
-    LedgerCopies copies(erased, selected_);
-    txn::WriteSet writes;
-    const std::function<Task<Status>()> write = [&] { return Write(std::exchange(writes, {})); };
-    const std::function<Status(rdf::Quad)> learn = [&](const rdf::Quad& quad) {
-      return copies.Learn(quad);
-    };
-    const std::function<Status(rdf::Quad)> judge = [&](rdf::Quad quad) {
-      return copies.Judge(std::move(quad), &writes.deletes);
-    };
-    QR_CO_RETURN_IF_ERROR(co_await quads_.VisitInternalQuads(LedgerGraph(), learn, write));
-    QR_CO_RETURN_IF_ERROR(co_await quads_.VisitInternalQuads(LedgerGraph(), judge, write));
-    copies.Finish(&writes.deletes);
-    co_return co_await write();
+    for (const std::string& id : StoredDatasetsIn(records)) {
+      std::optional<TermsOfDataset> own;
+      const TermsOfDataset& terms = limited.contains(id) ? own.emplace(TermsOf(id)) : common;
+      // The backup may also lie between an erasure and its compaction.
+      RestoredDataset dataset{.id = id,
+                              .records = records,
+                              .later = terms.later,
+                              .unfinished = terms.unfinished,
+                              .ever = ever,
+                              .selected = terms.selected,
+                              .compacts = own_.clean.size() < own_.list.size(),
+                              .visit = nullptr};
+      dataset.visit = [&](rdf::Term graph, RestoredDataset::Visitor visit) {
+        return quads_.VisitInternalQuads(std::move(graph), std::move(visit),
+                                         [this, &dataset] { return Apply(&dataset); });
+      };
+      QR_CO_RETURN_IF_ERROR(co_await EraseFromFeatures(dataset));
+      if (id.empty()) QR_CO_RETURN_IF_ERROR(co_await ApplyExpiryRules(terms.later));
+      applied_.cancelled_sagas += dataset.cancelled_sagas;
+    }
+    co_return OkStatus();
+  }
+
+  Task<Status> EraseFromFeatures(RestoredDataset& dataset) {
+    std::vector hooks = {EraseFromRestoredFeeds, EraseFromRestoredSagas, EraseFromRestoredLedgers};
+    for (const Feature* feature : options_.further_features)
+      hooks.push_back(feature->erase_from_restored);
+    for (const auto erase : hooks) {
+      if (erase != nullptr) QR_CO_RETURN_IF_ERROR(co_await erase(dataset));
+      QR_CO_RETURN_IF_ERROR(co_await Apply(&dataset));
+    }
+    co_return OkStatus();
+  }
+
+  Task<Status> Apply(RestoredDataset* dataset) {
+    if (const auto changes = std::exchange(dataset->changes, {}); !changes.empty())
+      QR_CO_RETURN_IF_ERROR(restore_.Write(txn::EncodeRecordChanges(changes)));
+    txn::WriteSet writes = std::exchange(dataset->writes, {});
+    co_return co_await Write(std::move(writes));
   }
 
   Task<Status> ApplyExpiryRules(const privacy::ErasedTerms& erased) {
@@ -249,7 +247,6 @@ class RestoreEraser {
   Task<Status> WriteList() {
     txn::WriteSet writes;
     for (const privacy::Erasure& erasure : later_) writes.inserts.push_back(ErasureQuad(erasure));
-    own_.list.insert(own_.list.end(), later_.begin(), later_.end());
     for (const privacy::Erasure& erasure : own_.list) {
       if (!own_.clean.contains(erasure.number))
         writes.inserts.push_back(CleanQuad(erasure.number, Timestamp()));
@@ -260,12 +257,7 @@ class RestoreEraser {
   // The records can be some seconds older than the quads.
   Status CleanTables() {
     const txn::RecordTable& records = restore_.state().records();
-    std::vector<txn::RecordChange> changes = RemovalsOfUnportable(records);
-    const privacy::ErasedTerms all(own_.list);
-    for (const auto& [name, value] : records.records()) {
-      if (name.starts_with(kFeedRecords) && !all.empty())
-        changes.push_back({name, WithoutErasedFilterTerms(value, all)});
-    }
+    std::vector<txn::RecordChange> changes = RemovalsOfUnportable(records, restore_.kinds());
     if (!own_.list.empty() && records.Find(kErasureKeyRecord) == nullptr)
       changes.push_back(
           {std::string(kErasureKeyRecord), std::string(own_.list.back().key.bytes())});
@@ -274,7 +266,7 @@ class RestoreEraser {
     if (!changes.empty()) QR_RETURN_IF_ERROR(restore_.Write(txn::EncodeRecordChanges(changes)));
     for (const store::SideTable* const table : restore_.state().tables().all()) {
       std::optional<std::string> entry = table->RedactionEntry();
-      if (entry && !all.empty()) QR_RETURN_IF_ERROR(restore_.Write(*std::move(entry)));
+      if (entry && !own_.list.empty()) QR_RETURN_IF_ERROR(restore_.Write(*std::move(entry)));
     }
     return OkStatus();
   }
@@ -286,8 +278,7 @@ class RestoreEraser {
   // The list of the restored state, and the erasures after its moment.
   StoredErasures own_;
   privacy::ErasureList later_;
-  // These are the terms whose quads in the first dataset have been deleted.
-  privacy::TermSet selected_;
+  std::map<Scope, InScope> by_scope_;
   bool has_rules_ = false;
   ErasuresApplied applied_;
 };

@@ -1,4 +1,4 @@
-#include "node/privacy/restored_quads.h"
+#include "node/restore/restored_quads.h"
 
 #include <array>
 #include <memory>

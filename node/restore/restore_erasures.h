@@ -10,8 +10,8 @@
 //
 // The changed state still has the erased text in its old versions and its dictionary. It must lie
 // in a scratch folder, and only a copy of its present quads and tables may be kept.
-#ifndef QUADRAFT_NODE_PRIVACY_RESTORE_ERASURES_H_
-#define QUADRAFT_NODE_PRIVACY_RESTORE_ERASURES_H_
+#ifndef QUADRAFT_NODE_RESTORE_RESTORE_ERASURES_H_
+#define QUADRAFT_NODE_RESTORE_RESTORE_ERASURES_H_
 
 #include <functional>
 #include <string>
@@ -22,6 +22,7 @@
 #include "core/env/env.h"
 #include "core/privacy/erasure_list.h"
 #include "node/backup/restore.h"
+#include "node/feature/feature.h"
 
 namespace quadraft::node {
 
@@ -32,6 +33,8 @@ struct RestoreErasureOptions {
   WallTime now;
   // If this is true, those graphs stay instead, and their rules are removed.
   bool keep_expired = false;
+  // These are as in NodeOptions. RestoreOptions::kinds must have their rows.
+  std::vector<const Feature*> further_features = {};
 };
 
 // The caller has checked the state against the backup's digest. Returns Restore::Result with the
@@ -54,4 +57,4 @@ Task<Status> CopyRestored(Env& target, RestoreOptions options, const store::Grap
 
 }  // namespace quadraft::node
 
-#endif  // QUADRAFT_NODE_PRIVACY_RESTORE_ERASURES_H_
+#endif  // QUADRAFT_NODE_RESTORE_RESTORE_ERASURES_H_

@@ -3,8 +3,8 @@
 // behind at the restored moment, so every entry that names an erased term goes too.
 //
 // The caller passes all quads of the ledgers' graph to Learn, and then again to Judge.
-#ifndef QUADRAFT_NODE_PRIVACY_LEDGER_COPIES_H_
-#define QUADRAFT_NODE_PRIVACY_LEDGER_COPIES_H_
+#ifndef QUADRAFT_NODE_LEDGER_LEDGER_COPIES_H_
+#define QUADRAFT_NODE_LEDGER_LEDGER_COPIES_H_
 
 #include <map>
 #include <string>
@@ -12,6 +12,7 @@
 
 #include "core/privacy/erasure_list.h"
 #include "core/privacy/selection.h"
+#include "node/feature/term_holder.h"
 #include "node/ledger/stored_forms.h"
 
 namespace quadraft::node {
@@ -43,6 +44,8 @@ class LedgerCopies {
   bool names_erased_ = false;
 };
 
+Task<Status> EraseFromRestoredLedgers(RestoredDataset& dataset);
+
 }  // namespace quadraft::node
 
-#endif  // QUADRAFT_NODE_PRIVACY_LEDGER_COPIES_H_
+#endif  // QUADRAFT_NODE_LEDGER_LEDGER_COPIES_H_

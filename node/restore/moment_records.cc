@@ -1,4 +1,4 @@
-#include "node/privacy/moment_records.h"
+#include "node/restore/moment_records.h"
 
 #include <algorithm>
 #include <utility>
@@ -7,8 +7,8 @@
 #include "node/cluster/cluster_metadata.h"
 #include "node/cluster/dataset_records.h"
 #include "node/ledger/records.h"
-#include "node/privacy/record_versions.h"
 #include "node/privacy/stored_forms.h"
+#include "node/restore/record_versions.h"
 #include "node/txn/schema_guard.h"
 
 namespace quadraft::node {

@@ -1,5 +1,6 @@
-#include "node/privacy/mergeable_copies.h"
+#include "node/merge/mergeable_copies.h"
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <utility>
@@ -7,6 +8,8 @@
 #include "core/merge/or_set.h"
 #include "core/rdf/dataset_graph.h"
 #include "core/rdf/internal_graph.h"
+#include "node/merge/shared_erasures.h"
+#include "node/privacy/privacy.h"
 #include "node/update/dot_reads.h"
 
 namespace quadraft::node {
@@ -62,6 +65,48 @@ StatusOr<txn::WriteSet> MergeableCopies::Deletion(std::vector<rdf::Quad> selecte
     all.deletes.insert(all.deletes.end(), writes.deletes.begin(), writes.deletes.end());
   }
   return all;
+}
+
+// A site that is offline may have quads of the IRI although this one has none, so every mergeable
+// graph gets an entry. Only an expired graph, of which there may be many, must be named there.
+Task<Status> ShareErasure(MergeableGraphs& all, ErasureAttempt& attempt) {
+  if (attempt.dry_run || !privacy::CoversFirstDataset(attempt.entry.dataset)) co_return OkStatus();
+  PrivacyStore& store = attempt.context.services.Get<Privacy>().store();
+  OptimisticCommit* const commit = &attempt.commit;
+  QR_CO_RETURN_IF_ERROR(co_await store.Freshen("erasures of an IRI"));
+  const MergeableGraphs::Map graphs = all.All();
+  for (const auto& named : graphs) {
+    if (!attempt.entry.only_in.empty() && merge::GraphIdOf(named.first) != attempt.entry.only_in)
+      continue;
+    // The dots of a graph that is half removed could otherwise outlive the erasure.
+    QR_CO_RETURN_IF_ERROR(named.second->CheckUsable());
+    const SharedErasures shared(named.first);
+    for (const privacy::Erasure& entry : attempt.performs) {
+      commit->internal_writes.deletes.push_back(shared.QuadOf(entry, /*pending=*/true));
+      commit->internal_writes.inserts.push_back(shared.QuadOf(entry, /*pending=*/false));
+    }
+    if (!attempt.performs.empty()) {
+      commit->reads.push_back(shared.PatternOfEntry(attempt.performs.front().id));
+      QR_CO_ASSIGN_OR_RETURN(const auto stored,
+                             co_await store.Read(commit->reads.back(), commit->snapshot));
+      if (std::ranges::count(stored, shared.QuadOf(attempt.performs.front(), /*pending=*/true)) ==
+          0)
+        co_return NotFound("another node has performed the erasure");
+    }
+    const auto is_there = [&](const rdf::Quad& quad) {
+      return quad.graph == named.second->definition.graph;
+    };
+    if (attempt.repeats || (attempt.entry.kind == privacy::ErasureKind::kExpiry &&
+                            std::ranges::none_of(attempt.selected.quads, is_there)))
+      continue;
+    QR_CO_ASSIGN_OR_RETURN(auto quads,
+                           co_await store.Read(shared.PatternOfSummary(), commit->snapshot));
+    QR_CO_ASSIGN_OR_RETURN(const SharedErasures::Summary summary,
+                           SharedErasures::DecodeSummary(std::move(quads)));
+    QR_CO_RETURN_IF_ERROR(shared.Add(summary, {shared.Share(attempt.entry, attempt.selected.terms)},
+                                     /*pending=*/false, commit));
+  }
+  co_return OkStatus();
 }
 
 }  // namespace quadraft::node

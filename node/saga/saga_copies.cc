@@ -1,0 +1,166 @@
+#include "node/saga/saga_copies.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "node/feature/context.h"
+#include "node/saga/definition.h"
+#include "node/saga/sagas.h"
+#include "node/saga/state.h"
+#include "node/saga/transitions.h"
+#include "node/txn/changes.h"
+
+namespace quadraft::node {
+namespace {
+
+// Does what a forced compaction does to the saga. `definition` is null if the saga has ended.
+Status StripRestoredSaga(const rdf::Quad& quad, const rdf::Quad* definition,
+                         txn::WriteSet* writes) {
+  QR_ASSIGN_OR_RETURN(saga::SagaState state, saga::DecodeState(quad.object.value));
+  if (state.erased) return OkStatus();
+  std::optional<saga::Definition> steps;
+  if (definition != nullptr) {
+    QR_ASSIGN_OR_RETURN(steps, saga::ParseDefinition(definition->object.value));
+    if (steps->steps.size() != state.steps.size()) return DataLoss("a saga lacks its definition");
+  }
+  saga::EraseTexts(&state);
+  saga::Advance(steps ? &*steps : nullptr, state.changed, &state);
+  writes->deletes.push_back(quad);
+  writes->inserts.push_back(saga::StateQuad(state));
+  if (definition != nullptr && state.has_ended()) writes->deletes.push_back(*definition);
+  return OkStatus();
+}
+
+}  // namespace
+
+SagaCopies::SagaCopies(Sagas& sagas, ErasureAttempt& attempt) : sagas_(sagas), attempt_(attempt) {
+  for (const rdf::Term& term : attempt.selected.terms) {
+    if (term.is_iri()) {
+      iri_ = term.value;
+    } else {
+      blank_nodes_.insert(saga::TextOfTerm(term));
+    }
+  }
+}
+
+// A parameter is in the syntax of N-Triples, so it has an IRI or a string in one of two forms.
+bool SagaCopies::IsNamedIn(const std::string& state) const {
+  const auto has = [&state](const std::string& text) { return state.find(text) != state.npos; };
+  if (!iri_.empty() && (has(StrCat("<", iri_, ">")) || has(StrCat("\"", iri_, "\"")))) return true;
+  if (blank_nodes_.empty() || !has("_:")) return false;
+  const StatusOr<saga::SagaState> decoded = saga::DecodeState(state);
+  return decoded.ok() && std::ranges::any_of(decoded->parameters, [&](const saga::Parameter& one) {
+           return blank_nodes_.contains(one.value);
+         });
+}
+
+Task<StatusOr<SagaCopies::Found>> SagaCopies::Find() {
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp now,
+                         co_await attempt_.context.changes.Now(attempt_.context.Deadline()));
+  ChangesRequest sagas{.until = now, .from_nothing = true, .patterns = {}};
+  for (const saga::Shelf shelf : {saga::Shelf::kOpen, saga::Shelf::kStuck, saga::Shelf::kEnded})
+    sagas.patterns.push_back(saga::PatternOf(shelf));
+  const std::unique_ptr<ChangeStream> stream = attempt_.context.changes.Read(std::move(sagas));
+  const rdf::Term ended = saga::PredicateOf(saga::Shelf::kEnded);
+  Found found;
+  while (true) {
+    QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> toggles, co_await stream->Next());
+    if (toggles.empty()) co_return found;
+    for (Toggle& toggle : toggles) {
+      if (!IsNamedIn(toggle.quad.object.value)) continue;
+      if (toggle.quad.predicate != ended) {
+        found.unfinished.push_back(std::move(toggle.quad.subject));
+      } else if (found.ended.size() < kEndedMax) {
+        found.ended.push_back(std::move(toggle.quad));
+      }
+    }
+  }
+}
+
+Task<Status> SagaCopies::Cancel(std::vector<rdf::Term> sagas) {
+  const saga::Commands::Edit strip = [](saga::SagaState* state) {
+    saga::EraseTexts(state);
+    return OkStatus();
+  };
+  for (rdf::Term& subject : sagas) {
+    const StatusOr<saga::SagaState> changed =
+        co_await sagas_.commands().Change(std::move(subject), strip);
+    QR_CO_RETURN_IF_ERROR(changed.status());
+  }
+  attempt_.context.env.Log(
+      LogLevel::kWarning,
+      StrCat(
+          "a forced erasure has cancelled unfinished sagas (", sagas.size(),
+          "); `quadraft saga list --state stuck` shows those whose steps must be undone by hand"));
+  co_return OkStatus();
+}
+
+// The commit does not read the unfinished sagas, which change all the time. One that a client
+// starts from now on brings new data.
+Task<Status> SagaCopies::Settle() {
+  Found found;
+  while (true) {
+    if (!attempt_.dry_run && !QR_MUTANT("trigger-revives-erased")) {
+      const Status caught_up = co_await sagas_.CatchUpTriggers(attempt_.until, attempt_.force);
+      QR_CO_RETURN_IF_ERROR(Annotate(caught_up, "nothing was erased"));
+    }
+    QR_CO_ASSIGN_OR_RETURN(found, co_await Find());
+    const size_t unfinished = found.unfinished.size();
+    if (unfinished == 0 || attempt_.force) break;
+    if (attempt_.dry_run || attempt_.context.env.clock().Now() >= attempt_.until) {
+      co_return Aborted("nothing was erased: ", unfinished,
+                        unfinished == 1 ? " unfinished saga names" : " unfinished sagas name",
+                        " that IRI (`quadraft saga list --state unfinished`); wait for the end, or "
+                        "erase it with --force, which cancels them");
+    }
+    co_await Sleep(attempt_.context.env.executor(), kPollInterval);
+  }
+  if (!attempt_.dry_run && !found.unfinished.empty() && !QR_MUTANT("forced-erasure-spares-saga"))
+    QR_CO_RETURN_IF_ERROR(co_await Cancel(std::move(found.unfinished)));
+  for (rdf::Quad& quad : found.ended) {
+    attempt_.commit.reads.push_back(saga::PatternOfSubject(quad.subject));
+    attempt_.commit.internal_writes.deletes.push_back(std::move(quad));
+  }
+  attempt_.sagas += found.ended.size();
+  co_return OkStatus();
+}
+
+Task<Status> Sagas::AddToErasure(ErasureAttempt& attempt) {
+  if (std::ranges::count(attempt.datasets, "") == 0) co_return OkStatus();
+  SagaCopies copies(*this, attempt);
+  co_return co_await copies.Settle();
+}
+
+// An unfinished saga that names no erased IRI keeps its parameters, which it still needs.
+Task<Status> EraseFromRestoredSagas(RestoredDataset& dataset) {
+  if (!dataset.compacts || !dataset.id.empty()) co_return OkStatus();
+  std::vector<rdf::Quad> quads;
+  const RestoredDataset::Visitor keep = [&quads](rdf::Quad quad) {
+    quads.push_back(std::move(quad));
+    return OkStatus();
+  };
+  QR_CO_RETURN_IF_ERROR(co_await dataset.visit(saga::SagaGraph(), keep));
+  std::map<rdf::Term, const rdf::Quad*> definitions;
+  for (const rdf::Quad& quad : quads) {
+    if (saga::IsDefinitionQuad(quad)) definitions[quad.subject] = &quad;
+  }
+  for (const rdf::Quad& quad : quads) {
+    const bool ended = quad.predicate == saga::PredicateOf(saga::Shelf::kEnded);
+    const bool unfinished = quad.predicate == saga::PredicateOf(saga::Shelf::kOpen) ||
+                            quad.predicate == saga::PredicateOf(saga::Shelf::kStuck);
+    if (!ended && !unfinished) continue;
+    const bool names = dataset.later.AppearsIn(quad.object.value);
+    if (ended && names) {
+      dataset.writes.deletes.push_back(quad);
+    } else if (ended || names) {
+      QR_CO_RETURN_IF_ERROR(StripRestoredSaga(quad, definitions[quad.subject], &dataset.writes));
+      if (unfinished) ++dataset.cancelled_sagas;
+    }
+  }
+  co_return OkStatus();
+}
+
+}  // namespace quadraft::node
