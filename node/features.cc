@@ -5,6 +5,7 @@
 #include "node/feature/feature.h"
 #include "node/feature/placement_terms.h"
 #include "node/feature/write_hints.h"
+#include "node/interactive/feature.h"
 #include "node/node.h"
 
 namespace quadraft::node {
@@ -51,7 +52,7 @@ void Node::InstallFeatures() {
   const auto install = [this](const Feature& feature) { feature.install(*context_); };
   MakeHistory();
 
-  MakeInteractive();
+  install(kInteractiveFeature);
 
   MakeFeeds();
 

@@ -144,7 +144,6 @@ class Node {
   void InstallFeatures();
   // Each of these makes a service and its handler, in a file of its own such as node_feeds.cc.
   void MakeHistory();
-  void MakeInteractive();
   void MakeFeeds();
   void MakeSagas();
   void MakeLedgers();
@@ -236,7 +235,6 @@ class Node {
   ServiceSet services_;
   class LeaderJobs* jobs_ = nullptr;
   class History* history_ = nullptr;
-  class OpenTransactions* open_transactions_ = nullptr;
   class Feeds* feeds_ = nullptr;
   class Sagas* sagas_ = nullptr;
   class Keys* keys_ = nullptr;

@@ -1,8 +1,6 @@
 // The part of Node that wires its datasets.
 #include "node/datasets/datasets.h"
-#include "node/http/dataset_handler.h"
 #include "node/http/handlers.h"
-#include "node/http/other_stores_handler.h"
 #include "node/http/query_handler.h"
 #include "node/node.h"
 #include "node/txn/change_reader.h"
@@ -12,25 +10,17 @@
 namespace quadraft::node {
 
 void Node::MakeDatasets(Indexes& indexes) {
-  auto* const datasets =
-      AddService<Datasets>(DatasetParts{.env = env_,
-                                        .tasks = tasks_,
-                                        .shards = *shards_,
-                                        .snapshots = *snapshots_,
-                                        .changes = *changes_,
-                                        .holds = *holds_,
-                                        .queries = *queries_,
-                                        .mutations = *mutations_,
-                                        .metadata = *metadata_,
-                                        .resources = resources_,
-                                        .leader_timeout = options_.leader_timeout});
-  services_.Add<DatasetHandler>({.env = env_,
-                                 .tasks = tasks_,
-                                 .access = *access_,
-                                 .datasets = *datasets,
-                                 .indexes = indexes,
-                                 .query_handler = services_.Get<QueryHandler>(),
-                                 .other_stores = services_.Get<OtherStoresHandler>()});
+  AddService<Datasets>(DatasetParts{.env = env_,
+                                    .tasks = tasks_,
+                                    .shards = *shards_,
+                                    .snapshots = *snapshots_,
+                                    .changes = *changes_,
+                                    .holds = *holds_,
+                                    .queries = *queries_,
+                                    .mutations = *mutations_,
+                                    .metadata = *metadata_,
+                                    .resources = resources_,
+                                    .leader_timeout = options_.leader_timeout});
 }
 
 }  // namespace quadraft::node

@@ -7,6 +7,7 @@
 #include "node/http/feed_handler.h"
 #include "node/http/forwarded_scheme.h"
 #include "node/http/handlers.h"
+#include "node/http/query_handler.h"
 #include "node/node.h"
 
 namespace quadraft::node {

@@ -3,6 +3,7 @@
 #include "node/history/history.h"
 #include "node/http/handlers.h"
 #include "node/http/history_handler.h"
+#include "node/http/update_handler.h"
 #include "node/node.h"
 
 namespace quadraft::node {

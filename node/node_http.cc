@@ -2,15 +2,20 @@
 #include <memory>
 
 #include "node/api/call.h"
+#include "node/backup/cluster_restore.h"
 #include "node/base/detours.h"
 #include "node/cluster/members.h"
-#include "node/cluster/strict_profile.h"
 #include "node/http/api_parts.h"
+#include "node/http/graph_store_handler.h"
 #include "node/http/handlers.h"
+#include "node/http/prefixes.h"
 #include "node/http/routes.h"
+#include "node/http/sparql_handler.h"
+#include "node/http/transaction_handler.h"
 #include "node/monitor/cluster_view.h"
 #include "node/monitor/monitoring.h"
 #include "node/node.h"
+#include "node/query/cluster_shapes.h"
 #include "node/restore/record_versions.h"
 #include "node/update/dot_writes.h"
 
@@ -76,11 +81,10 @@ void Node::MakeRoutes() {
   const Dispatcher& dispatcher = services_.Add<Dispatcher>(
       Dispatcher{env_, tasks_, services_, api, system, *access_, options_.leader_timeout});
   AddDataHandlers();
-  AddOperatorHandlers();
-  services_.Get<AdminHandler>().AddSettingCheck([this](txn::RecordChange change) {
-    return CheckProfileAllows(*live_settings_, std::move(change));
-  });
   InstallFeatures();
+  AddOperatorHandlers();
+  http_->OnBrokenBody(std::bind_front(&TransactionHandler::NoteBrokenBody,
+                                      &services_.Add<TransactionHandler>(*context_)));
   if (!storage_->is_witness()) {
     AddService<RecordVersions>(
         RecordVersions::Parts{shards_->system(), *metadata_, *oracle_, *backups_});
@@ -108,7 +112,7 @@ void Node::AddDataHandlers() {
        .replicas = *replicas_,
        .resources = resources_,
        .cluster_page = [this](PrincipalPtr by) { return cluster_view_->JsonFor(std::move(by)); },
-       .shards_page = [this] { return services_.Get<AdminHandler>().AllShardsJson(); },
+       .shards_page = [this] { return AllShardsJson(services_.Get<Front>()); },
        .nodes_page = [this] { return placement_->NodesJson(); },
        .has_mergeable_graphs = [this] { return mutations_->evaluation().dots().HasGraphs(); },
        .conflict_triples = std::bind_front(&Node::ConflictTriples, this)});
@@ -131,102 +135,48 @@ void Node::AddDataHandlers() {
 
                                                 .leader_timeout = options_.leader_timeout,
                                                 .audited = audited});
-  auto& sparql = services_.Add<SparqlHandler>({.tasks = tasks_,
-                                               .settings = *live_settings_,
-                                               .access = *access_,
-                                               .remote = *remote_,
-                                               .server = *http_,
-                                               .queries = queries,
-                                               .updates = updates});
-  auto& store = services_.Add<GraphStoreHandler>({.env = env_,
-                                                  .tasks = tasks_,
-                                                  .settings = *live_settings_,
-                                                  .system = shards_->system(),
-                                                  .access = *access_,
-                                                  .queries = *queries_,
-                                                  .mutations = *mutations_,
-                                                  .query_handler = queries,
-                                                  .update_handler = updates});
-  services_.Add<OtherStoresHandler>({.env = env_,
-                                     .tasks = tasks_,
-                                     .settings = *live_settings_,
-                                     .queries = *queries_,
-                                     .prefixes = *prefixes_,
-                                     .query_handler = queries,
-                                     .sparql_handler = sparql,
-                                     .store_handler = store,
-                                     .leader_timeout = options_.leader_timeout});
+  services_.Add<SparqlHandler>({.tasks = tasks_,
+                                .settings = *live_settings_,
+                                .access = *access_,
+                                .remote = *remote_,
+                                .server = *http_,
+                                .queries = queries,
+                                .updates = updates});
+  services_.Add<GraphStoreHandler>({.env = env_,
+                                    .tasks = tasks_,
+                                    .settings = *live_settings_,
+                                    .system = shards_->system(),
+                                    .access = *access_,
+                                    .queries = *queries_,
+                                    .mutations = *mutations_,
+                                    .query_handler = queries,
+                                    .update_handler = updates});
 }
 
 void Node::AddOperatorHandlers() {
-  services_.Add<AccountsHandler>({.tasks = tasks_,
-                                  .metrics = metrics_,
-                                  .system = shards_->system(),
-                                  .access = *access_,
-                                  .accounts = *accounts_,
-                                  .roles = *roles_,
-                                  .browser_login = *browser_login_,
-                                  .witness = storage_->is_witness()});
-  services_.Add<AdminHandler>({.env = env_,
-                               .tasks = tasks_,
-                               .settings = *live_settings_,
-                               .storage = *storage_,
-                               .replicas = *replicas_,
-                               .shards = *shards_,
-                               .access = *access_,
-                               .metadata = *metadata_,
-                               .members = *members_,
-                               .upgrade = *upgrade_,
-                               .draining = *draining_,
-                               .backups = *backups_,
-                               .leader_timeout = options_.leader_timeout,
-                               .reload = options_.reload,
-                               .placement = placement_.get(),
-                               .snapshots = snapshots_.get(),
-                               .queries = queries_.get()});
-  services_.Add<PlacementHandler>({.env = env_,
-                                   .tasks = tasks_,
-                                   .placement = *placement_,
-                                   .leader_timeout = options_.leader_timeout});
-  services_.Add<CompactionHandler>({.tasks = tasks_, .compaction = *compaction_});
-  services_.Add<QueryShapesHandler>({.tasks = tasks_,
-                                     .id = options_.id,
-                                     .rpc = *rpc_,
-                                     .replicas = *replicas_,
-                                     .access = *access_,
-                                     .table = queries_->shapes(),
-                                     .witness = storage_->is_witness()});
-  services_.Add<RestoreHandler>({.cluster = {.env = env_,
-                                             .tasks = tasks_,
-                                             .rpc = *rpc_,
-                                             .shards = *shards_,
-                                             .snapshots = *snapshots_,
-                                             .metadata = *metadata_,
-                                             .settings = *live_settings_,
-                                             .ranges = ranges_.get()},
-                                 .mutations = *mutations_,
-                                 .access = *access_,
-                                 .leader_timeout = options_.leader_timeout});
-  services_.Add<MonitoringHandler>({.env = env_,
-                                    .tasks = tasks_,
-                                    .id = options_.id,
-                                    .lifecycle = lifecycle_,
-                                    .metrics = metrics_,
-                                    .replicas = *replicas_,
-                                    .shards = *shards_,
-                                    .access = *access_,
-                                    .comparison = *comparison_,
-                                    .draining = *draining_,
-                                    .backups = *backups_,
-                                    .monitoring = *monitoring_,
-                                    .cluster_view = *cluster_view_,
-                                    .snapshots = *snapshots_,
-                                    .remembers_metrics = options_.remembers_metrics,
-                                    .recent_log = options_.recent_log,
-                                    .services = &services_.hooks(),
-                                    .machine = options_.machine,
-                                    .upgrade = upgrade_.get()});
-  services_.Add<ConsoleParts>(ConsoleParts{options_.id, options_.console});
+  services_.Add<Front>(Front{*context_,
+                             lifecycle_,
+                             metrics_,
+                             *accounts_,
+                             *roles_,
+                             *browser_login_,
+                             *members_,
+                             *upgrade_,
+                             *draining_,
+                             *backups_,
+                             *placement_,
+                             *comparison_,
+                             *monitoring_,
+                             *cluster_view_,
+                             *prefixes_,
+                             options_.console,
+                             options_.remembers_metrics,
+                             options_.reload,
+                             options_.recent_log,
+                             options_.machine});
+  services_.Add<ClusterShapes>(options_.id, *rpc_, queries_->shapes());
+  services_.Add<ClusterRestore>(
+      {env_, tasks_, *rpc_, *shards_, *snapshots_, *metadata_, *live_settings_, ranges_.get()});
 }
 
 }  // namespace quadraft::node

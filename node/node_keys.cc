@@ -68,8 +68,6 @@ void Node::MakeKeys() {
                           .on_fatal = [this](const Status& refusal) { Fatal(refusal); }};
   keys_ = AddService<Keys>(parts);
   cluster_view_->stop_check().Consult(*keys_);
-  services_.Get<AdminHandler>().AddSettingCheck(
-      [this](txn::RecordChange change) { return keys_->CheckSetting(std::move(change)); });
 }
 
 }  // namespace quadraft::node

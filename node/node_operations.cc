@@ -29,7 +29,7 @@ void Node::MakeOperations() {
 
 http::Response Node::ReadyResponse() {
   if (!started_) return TextResponse(503, "[-]started failed: the node is starting or joining\n");
-  return services_.Get<MonitoringHandler>().ReadyResponse();
+  return ReadyResponseOf(services_.Get<Front>());
 }
 
 }  // namespace quadraft::node

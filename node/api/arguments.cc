@@ -27,7 +27,7 @@ std::string_view BrokenRule(const Parameter& parameter, const std::string& value
   if (!parameter.type.starts_with("integer")) return {};
   uint64_t number = 0;
   if (!absl::SimpleAtoi(value, &number) || number < parameter.least ||
-      (rules.strict && !std::ranges::all_of(value, absl::ascii_isdigit)))
+      (rules.strict && !rules.loose_numbers && !std::ranges::all_of(value, absl::ascii_isdigit)))
     return rules.number;
   return number > parameter.most ? rules.too_large : "";
 }
@@ -90,11 +90,13 @@ std::string Arguments::Text(std::string_view name, std::string_view otherwise) c
   return texts.empty() ? std::string(otherwise) : std::move(texts.back());
 }
 
-uint64_t Arguments::Number(std::string_view name, uint64_t otherwise) const {
-  uint64_t number = otherwise;
-  const bool valid = !Has(name) || absl::SimpleAtoi(Text(name), &number);
-  QR_CHECK(valid) << name << " is not declared as an integer";
-  return number;
+std::vector<uint64_t> Arguments::Numbers(std::string_view name) const {
+  std::vector<uint64_t> numbers;
+  for (const std::string& text : Texts(name)) {
+    const bool valid = absl::SimpleAtoi(text, &numbers.emplace_back());
+    QR_CHECK(valid) << name << " is not declared as an integer";
+  }
+  return numbers;
 }
 
 bool Arguments::dry_run() const { return std::ranges::count(Texts("dry-run"), "true") > 0; }

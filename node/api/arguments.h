@@ -32,6 +32,8 @@ struct ParameterRules {
   std::string_view malformed = {};
   // If this is true, all text must be UTF-8, and a number may have no sign and no spaces.
   bool strict = false;
+  // This allows a plus sign and spaces around a number in spite of `strict`.
+  bool loose_numbers = false;
   // If this is false, nothing is decoded or checked.
   bool decodes = true;
 };
@@ -51,7 +53,10 @@ class Arguments {
   std::vector<std::string> Texts(std::string_view name) const;
   std::string Text(std::string_view name, std::string_view otherwise = {}) const;
   // The parameter must be declared as an integer, or as a boolean.
-  uint64_t Number(std::string_view name, uint64_t otherwise = 0) const;
+  std::vector<uint64_t> Numbers(std::string_view name) const;
+  uint64_t Number(std::string_view name, uint64_t otherwise = 0) const {
+    return Has(name) ? Numbers(name).back() : otherwise;
+  }
   bool Flag(std::string_view name, bool otherwise = false) const {
     return Has(name) ? Text(name) == "true" : otherwise;
   }

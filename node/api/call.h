@@ -78,8 +78,10 @@ class Call : public Arguments {
   std::function<bool()> gone() const {
     return [this] { return writer_.client_gone(); };
   }
+  // The function may inspect the writer and add headers, but must not respond through it.
+  http::ResponseWriter& writer() const { return writer_; }
   // A function that streams takes the writer. Its result is then ignored, and it may no longer use
-  // notes() and gone().
+  // notes(), gone() and writer().
   http::ResponseWriter TakeWriter() const;
 
  private:
@@ -99,6 +101,8 @@ class Call : public Arguments {
 http::Response JsonResponse(const Json& json, int status = 200);
 // This takes JSON that has been printed already, and passes an error on.
 StatusOr<http::Response> JsonTextResponse(const StatusOr<std::string>& text, int status = 200);
+// A function returns this after it has taken the writer.
+inline http::Response Streamed() { return {}; }
 // Returns 204, or the error.
 StatusOr<http::Response> NoContent(const Status& done = OkStatus());
 

@@ -81,6 +81,7 @@ struct Operation {
     return Set(&Operation::responses, names);
   }
   constexpr Operation See(std::string_view page) const { return Set(&Operation::manual, page); }
+  constexpr Operation By(OperationFunction serve) const { return Set(&Operation::function, serve); }
   constexpr Operation Under(const ParameterRules& own) const {
     return Set(&Operation::rules, &own);
   }

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "node/base/json.h"
+#include "node/base/json_text.h"
 
 namespace quadraft::node {
 
@@ -15,11 +15,7 @@ struct DryRunReport {
   std::vector<std::string> effects, warnings;
 
   std::string Json() const {
-    JsonObject out;
-    out.AddRaw("dry_run", "true");
-    out.AddRaw("effects", JsonStrings(effects));
-    out.AddRaw("warnings", JsonStrings(warnings));
-    return out.Text();
+    return JsonText({{"dry_run", true}, {"effects", effects}, {"warnings", warnings}});
   }
 };
 

@@ -3,7 +3,7 @@
 #include <map>
 #include <utility>
 
-#include "node/base/json.h"
+#include "node/base/json_text.h"
 #include "node/cluster/handover.h"
 
 namespace quadraft::node {
@@ -58,11 +58,9 @@ Draining::Leaderships Draining::CountLeaderships() const {
 
 std::string Draining::Json() const {
   const Leaderships leads = CountLeaderships();
-  JsonObject out;
-  out.AddRaw("draining", on_ ? "true" : "false");
-  out.Add("leads", leads.all);
-  if (on_ && leads.without_successor > 0) out.Add("waits_for", "no other node can lead now");
-  return out.Text();
+  node::Json out = {{"draining", on_}, {"leads", leads.all}};
+  if (on_ && leads.without_successor > 0) out["waits_for"] = "no other node can lead now";
+  return JsonText(out);
 }
 
 }  // namespace quadraft::node

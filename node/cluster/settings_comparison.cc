@@ -5,7 +5,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/hash.h"
-#include "node/base/json.h"
+#include "node/base/json_text.h"
 
 namespace quadraft::node {
 namespace {
@@ -120,17 +120,9 @@ bool SettingsComparison::IsCompared(NodeId node) const {
 }
 
 std::string SettingsComparison::Json() const {
-  std::string rows;
-  for (const auto& [node, names] : different_) {
-    std::string list;
-    for (const std::string& name : names)
-      StrAppend(&list, list.empty() ? "\"" : ", \"", name, "\"");
-    JsonObject row;
-    row.Add("node", node.value());
-    row.AddRaw("settings", StrCat("[", list, "]"));
-    StrAppend(&rows, rows.empty() ? "" : ", ", row.Text());
-  }
-  return StrCat("[", rows, "]");
+  node::Json rows = node::Json::array();
+  for (const auto& [id, names] : different_) rows.push_back({{"node", id}, {"settings", names}});
+  return JsonText(rows);
 }
 
 }  // namespace quadraft::node

@@ -6,7 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "core/base/build_info.h"
 #include "core/replica/codec.h"
-#include "node/base/json.h"
+#include "node/base/json_text.h"
 #include "node/base/service.h"
 #include "node/cluster/live_settings.h"
 #include "node/shard/format_guard.h"
@@ -57,15 +57,15 @@ std::vector<txn::RecordChange> FinalizingChanges(Env& env, const store::GraphSta
   return changes;
 }
 
-void AddLayout(const MemberLayout& layout, bool finalized, JsonObject* row) {
+void AddLayout(const MemberLayout& layout, bool finalized, Json* row) {
   using Kind = MemberLayout::Kind;
   if (layout.kind == Kind::kUnknown) return;
   const char* const stored = layout.kind == Kind::kDense ? "dense" : "bucketed";
-  row->Add("layout", layout.kind == Kind::kNone ? "none" : stored);
-  row->AddRaw("needs_restart", finalized && layout.converts ? "true" : "false");
-  if (!layout.obstacle.empty()) row->Add("obstacle", layout.obstacle);
+  (*row)["layout"] = layout.kind == Kind::kNone ? "none" : stored;
+  (*row)["needs_restart"] = finalized && layout.converts;
+  if (!layout.obstacle.empty()) (*row)["obstacle"] = layout.obstacle;
   if (finalized && KnowsOnlyBucketedLayout(layout))
-    row->Add("obstacle", "it runs an older program, which must be replaced at once");
+    (*row)["obstacle"] = "it runs an older program, which must be replaced at once";
 }
 
 }  // namespace
@@ -153,17 +153,15 @@ Task<std::string> Upgrade::Report() const {
 
 std::string Upgrade::JsonWith(const MemberLayouts::Answers& layouts) const {
   const uint32_t formats = replicas_.formats();
-  JsonObject out;
-  out.Add("program", ThisBuild().version);
-  out.Add("commit", ThisBuild().commit);
-  out.Add("formats", uint64_t{formats});
-  out.Add("newest", uint64_t{replica::kWireVersion});
-  out.AddRaw("finalized", formats >= replica::kWireVersion ? "true" : "false");
-  std::string rows;
+  node::Json out = {{"program", ThisBuild().version},
+                    {"commit", ThisBuild().commit},
+                    {"formats", formats},
+                    {"newest", replica::kWireVersion},
+                    {"finalized", formats >= replica::kWireVersion}};
+  node::Json::array_t rows;
   const raft::NodeSet members = replicas_.raft(shard_.group()).configuration().Members();
   for (const NodeId node : members) {
-    JsonObject row;
-    row.Add("node", node.value());
+    node::Json row = {{"node", node}};
     uint32_t speaks = node == self_ ? replica::kWireVersion : replicas_.Speaks(node);
     const auto answer = layouts.find(node);
     const MemberLayout layout = answer == layouts.end() ? MemberLayout() : answer->second;
@@ -177,12 +175,12 @@ std::string Upgrade::JsonWith(const MemberLayouts::Answers& layouts) const {
     } else if (speaks != 0 && Said()) {
       speaks = std::max(speaks, formats);
     }
-    row.Add("speaks", uint64_t{speaks});
+    row["speaks"] = speaks;
     AddLayout(layout, formats >= kFormatsWithDenseLayout, &row);
-    StrAppend(&rows, rows.empty() ? "" : ", ", row.Text());
+    rows.push_back(std::move(row));
   }
-  out.AddRaw("members", StrCat("[", rows, "]"));
-  return out.Text();
+  out["members"] = rows;
+  return JsonText(out);
 }
 
 Task<Status> Upgrade::CheckFinalize() {

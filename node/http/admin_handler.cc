@@ -1,226 +1,169 @@
-#include "node/http/admin_handler.h"
-
+// The paths with which operators run a cluster: members, shards, settings, upgrades, drains,
+// backups.
 #include <utility>
 
-#include "node/api/responses.h"
-#include "node/base/errors.h"
-#include "node/base/service.h"
+#include "node/auth/access.h"
+#include "node/backup/backups.h"
+#include "node/cluster/cluster_metadata.h"
+#include "node/cluster/draining.h"
+#include "node/cluster/members.h"
+#include "node/cluster/strict_profile.h"
+#include "node/cluster/upgrade.h"
 #include "node/http/dry_runs.h"
-#include "node/http/parameters.h"
+#include "node/http/handlers.h"
 #include "node/http/reserved_graphs.h"
 #include "node/http/settings_page.h"
 #include "node/http/shards_page.h"
+#include "node/keys/keys.h"
+#include "node/placement/controller.h"
 #include "node/placement/replicas_setting.h"
+#include "node/shard/storage.h"
 #include "node/txn/schema_guard.h"
-#include "sparql/protocol/form.h"
 
 namespace quadraft::node {
 namespace {
 
-constexpr std::string_view kSettingPrefix = "/settings/";
+Status CheckSettingFits(const Front& node, std::string_view name, const txn::RecordChange& change) {
+  if (name == "entailment" && change.value && node.system.formats() < kFormatsWithApplications) {
+    return FailedPrecondition(
+        "older programs would answer without inference; run `quadraft upgrade finalize` first");
+  }
+  if (name == "enforce-shapes" && change.value == EncodeSettingValue({"false"}) &&
+      EnforcesShapes(node.records())) {
+    return FailedPrecondition(
+        "nothing was done: this cluster has stored shapes, so that graph cannot become an ordinary "
+        "one again; DROP it to end the validation");
+  }
+  return name == "replicas" ? CheckReplicasChange(node.shards, change) : OkStatus();
+}
+
+HttpAnswer ChangeSetting(const Call& call, std::optional<std::string_view> value) {
+  const Front& node = call.Get<Front>();
+  const std::string& name = call.segment();
+  if (name == "auth" && value && value->starts_with("required") && !node.access.HasAdmin())
+    co_return FailedPrecondition(kNoAdmin);
+  QR_CO_ASSIGN_OR_RETURN(const txn::RecordChange change, SettingChange(name, value));
+  QR_CO_RETURN_IF_ERROR(CheckSettingFits(node, name, change));
+  QR_CO_RETURN_IF_ERROR(co_await CheckProfileAllows(node.settings, change));
+  QR_CO_RETURN_IF_ERROR(co_await call.Get<Keys>().CheckSetting(change));
+  if (call.dry_run())
+    co_return JsonTextResponse(DryRunOfSetting(change, node.settings, node.shards).Json());
+  std::vector<txn::RecordChange> changes(1, change);
+  QR_CO_RETURN_IF_ERROR(co_await node.metadata.Change(std::move(changes), call.Deadline()));
+  // Other nodes may serve requests without a login under the old value until their leases end. A
+  // tenth more allows for the drift of this node's clock.
+  const bool changes_answers = (name == "auth" && node.access.required()) || name == "entailment" ||
+                               name == "union-default-graph" || name == "union-in-updates";
+  const std::optional<Duration> lease = node.shards.open_access_lease();
+  if (changes_answers && lease) co_await Sleep(node.env.executor(), *lease * 11 / 10);
+  co_return co_await ListSettings(call);
+}
 
 }  // namespace
 
-void AdminHandler::MembersPage(http::Request request, http::ResponseWriter writer) {
-  if (request.method == "GET" || request.method == "HEAD") {
-    return RespondJson(writer, parts_.members.Json());
-  }
-  const std::string accept = AcceptOf(request);
-  auto decoded = DecodeMembersRequest(request.query);
-  if (!decoded.ok()) return RespondError(writer, decoded.status(), accept);
-  parts_.tasks.Spawn(ChangeMembers(*std::move(decoded), accept, std::move(writer)));
+HttpAnswer ListMembers(const Call& call) {
+  co_return JsonTextResponse(call.Get<Front>().members.Json());
 }
 
-Task<void> AdminHandler::ChangeMembers(MembersRequest request, std::string accept,
-                                       http::ResponseWriter writer) {
-  const MonotonicTime deadline = parts_.env.clock().Now() + parts_.leader_timeout;
-  const Status done = co_await parts_.members.Run(std::move(request), deadline);
-  if (!done.ok()) {
-    RespondError(writer, done, accept);
-    co_return;
-  }
-  RespondJson(writer, parts_.members.Json());
+HttpAnswer ChangeMembers(const Call& call) {
+  QR_CO_ASSIGN_OR_RETURN(MembersRequest asked, DecodeMembersRequest(call.request.query));
+  QR_CO_RETURN_IF_ERROR(co_await call.Get<Front>().members.Run(std::move(asked), call.Deadline()));
+  co_return co_await ListMembers(call);
 }
 
-void AdminHandler::ShardsPage(http::Request request, http::ResponseWriter writer) {
-  const std::string accept = AcceptOf(request);
-  const auto fields = sparql::DecodeForm(request.query);
-  if (!fields.ok()) return RespondError(writer, fields.status(), accept);
-  StatusOr<std::string> body = std::string();
-  if (fields->empty()) return parts_.tasks.Spawn(ListShards(std::move(writer)));
-  if (fields->size() == 1 && fields->front().first == "subject") {
-    body = ShardOfJson(parts_.shards, fields->front().second);
-  } else {
-    body = InvalidArgument("/shards takes one parameter: subject=IRI");
-  }
-  if (!body.ok()) return RespondError(writer, body.status(), accept);
-  RespondJson(writer, *body);
+Task<std::string> AllShardsJson(const Front& node) {
+  if (node.shards.coverage() != Shards::Coverage::kWholeDataset)
+    co_return co_await node.placement.ShardsJson();
+  co_return ShardsJson(node.shards, node.replicas);
 }
 
-void AdminHandler::PartitionerPage(http::Request request, http::ResponseWriter writer) {
-  if (parts_.shards.awaits_directory())
-    return RespondError(writer, Unavailable("this node does not know the partitioner yet; retry"),
-                        AcceptOf(request));
+HttpAnswer ListShards(const Call& call) {
+  const Front& node = call.Get<Front>();
+  if (call.Has("subject"))
+    co_return JsonTextResponse(ShardOfJson(node.shards, call.Text("subject")));
+  co_return JsonTextResponse(co_await AllShardsJson(node));
+}
+
+HttpAnswer ShowPartitioner(const Call& call) {
+  const Shards& shards = call.Get<Front>().shards;
+  if (shards.awaits_directory())
+    co_return Unavailable("this node does not know the partitioner yet; retry");
   // A plan may have IRIs from any graph.
-  if (const Status allowed = parts_.access.CheckReadsAll(request.by);
-      !allowed.ok() && !parts_.shards.partitioner().is_hash())
-    return RespondError(writer, allowed, AcceptOf(request));
-  RespondJson(writer, EncodePartitionPlan(parts_.shards.partitioner().plan()));
+  if (!shards.partitioner().is_hash())
+    QR_CO_RETURN_IF_ERROR(call.node.access.CheckReadsAll(call.by()));
+  co_return JsonTextResponse(EncodePartitionPlan(shards.partitioner().plan()));
 }
 
-Task<std::string> AdminHandler::AllShardsJson() {
-  if (parts_.placement != nullptr && parts_.shards.coverage() != Shards::Coverage::kWholeDataset)
-    co_return co_await parts_.placement->ShardsJson();
-  co_return ShardsJson(parts_.shards, parts_.replicas);
+HttpAnswer ListSettings(const Call& call) {
+  co_return JsonTextResponse(SettingsJson(call.Get<Front>().settings.InForce()));
 }
 
-Task<void> AdminHandler::ListShards(http::ResponseWriter writer) {
-  std::string json = co_await AllShardsJson();
-  RespondJson(writer, std::move(json));
+HttpAnswer PutSetting(const Call& call) { return ChangeSetting(call, call.request.body); }
+
+HttpAnswer RemoveSetting(const Call& call) { return ChangeSetting(call, std::nullopt); }
+
+HttpAnswer ReloadSettings(const Call& call) {
+  const auto& reload = call.Get<Front>().reload;
+  if (!reload) co_return FailedPrecondition("this node was not started by `quadraft start`");
+  co_return JsonTextResponse(reload());
 }
 
-void AdminHandler::SettingsPage(http::Request request, http::ResponseWriter writer) {
-  if (request.path == "/settings")
-    return RespondJson(writer, SettingsJson(parts_.settings.InForce()));
-  const std::string accept = AcceptOf(request);
-  const std::string_view name = std::string_view(request.path).substr(kSettingPrefix.size());
-  const StatusOr<bool> dry_run = AsksForDryRun(request);
-  if (!dry_run.ok()) return RespondError(writer, dry_run.status(), accept);
-  if (name == "auth" && request.method == "PUT" && request.body.starts_with("required") &&
-      !parts_.access.HasAdmin()) {
-    return RespondError(writer, FailedPrecondition(kNoAdmin), accept);
-  }
-  auto change = SettingChange(
-      name, request.method == "PUT" ? std::optional<std::string_view>(request.body) : std::nullopt);
-  if (!change.ok()) return RespondError(writer, change.status(), accept);
-  if (name == "entailment" && change->value &&
-      parts_.shards.system().formats() < kFormatsWithApplications) {
-    const Status refusal = FailedPrecondition(
-        "older programs would answer without inference; run `quadraft upgrade finalize` first");
-    return RespondError(writer, refusal, accept);
-  }
-  if (name == "enforce-shapes" && change->value == EncodeSettingValue({"false"}) &&
-      EnforcesShapes(parts_.shards.system().state().records())) {
-    const Status refusal = FailedPrecondition(
-        "nothing was done: this cluster has stored shapes, so that graph cannot become an ordinary "
-        "one again; DROP it to end the validation");
-    return RespondError(writer, refusal, accept);
-  }
-  if (name == "replicas") {
-    if (const Status allowed = CheckReplicasChange(parts_.shards, *change); !allowed.ok())
-      return RespondError(writer, allowed, accept);
-  }
-  parts_.tasks.Spawn(ChangeSetting(*std::move(change), *dry_run, accept, std::move(writer)));
+HttpAnswer ReportUpgrade(const Call& call) {
+  co_return JsonTextResponse(co_await call.Get<Front>().upgrade.Report());
 }
 
-Task<void> AdminHandler::ChangeSetting(txn::RecordChange change, bool dry_run, std::string accept,
-                                       http::ResponseWriter writer) {
-  for (const SettingCheck& check : setting_checks_) {
-    const Status allowed = co_await check(change);
-    if (!allowed.ok()) co_return RespondError(writer, allowed, accept);
+HttpAnswer FinalizeUpgrade(const Call& call) {
+  const Front& node = call.Get<Front>();
+  if (!node.storage.is_witness() && node.replicas.formats() < kFormatsWithApplications) {
+    QR_CO_RETURN_IF_ERROR(co_await CheckNoReservedGraph(node.snapshots, node.queries,
+                                                        call.Now() + kReservedGraphsTimeout,
+                                                        node.settings.Switch("enforce-shapes")));
   }
-  if (dry_run)
-    co_return RespondJson(writer, DryRunOfSetting(change, parts_.settings, parts_.shards).Json());
-  const std::string name = change.name.substr(kSettingRecords.size());
+  if (call.dry_run()) {
+    QR_CO_RETURN_IF_ERROR(co_await node.upgrade.CheckFinalize());
+    co_return JsonTextResponse(DryRunOfUpgrade(node.replicas.formats()).Json());
+  }
+  QR_CO_RETURN_IF_ERROR(co_await node.upgrade.Finalize(call.Deadline()));
+  co_return co_await ReportUpgrade(call);
+}
+
+HttpAnswer StreamBackup(const Call& call) {
+  QR_CO_ASSIGN_OR_RETURN(const auto asked, DecodeBackupRequest(call.request.query));
+  QR_CO_RETURN_IF_ERROR(call.node.access.CheckReadsAll(call.by()));
+  Backups& backups = call.Get<Front>().backups;
+  const std::string_view path = call.request.path;
+  const std::string accept = AcceptOf(call.request);
+  const std::string codings(http::Find(call.request.headers, "accept-encoding"));
+  call.node.tasks.Spawn(
+      path == "/backup/log"     ? backups.SendLog(asked.from, accept, call.TakeWriter())
+      : path == "/backup/times" ? backups.SendTimes(accept, call.TakeWriter())
+      : path == "/backup/ranges"
+          ? backups.SendRanges(asked, accept, call.TakeWriter(), codings)
+          : backups.SendState(asked.base, asked.cluster, accept, call.TakeWriter(), codings));
+  co_return Streamed();
+}
+
+HttpAnswer NoteBackup(const Call& call) {
+  const Front& node = call.Get<Front>();
+  const int64_t unix_s = node.WallNow().unix_us / 1'000'000;
   std::vector<txn::RecordChange> changes;
-  changes.push_back(std::move(change));
-  const Status done = co_await parts_.metadata.Change(
-      std::move(changes), parts_.env.clock().Now() + parts_.leader_timeout);
-  if (!done.ok()) {
-    RespondError(writer, done, accept);
-    co_return;
-  }
-  // Other nodes may serve requests without a login under the old value until their leases end. A
-  // tenth more allows for the drift of this node's clock.
-  const bool changes_answers = (name == "auth" && parts_.access.required()) ||
-                               name == "entailment" || name == "union-default-graph" ||
-                               name == "union-in-updates";
-  const std::optional<Duration> lease = parts_.shards.open_access_lease();
-  if (changes_answers && lease) co_await Sleep(parts_.env.executor(), *lease * 11 / 10);
-  RespondJson(writer, SettingsJson(parts_.settings.InForce()));
+  changes.push_back({std::string(kLastBackupRecord), StrCat(unix_s)});
+  QR_CO_RETURN_IF_ERROR(co_await node.metadata.Change(std::move(changes), call.Deadline()));
+  co_return JsonResponse({{"last_backup", unix_s}});
 }
 
-void AdminHandler::ReloadSettings(http::Request request, http::ResponseWriter writer) {
-  StatusOr<std::string> report =
-      FailedPrecondition("this node was not started by `quadraft start`");
-  if (parts_.reload) report = parts_.reload();
-  if (!report.ok())
-    return RespondError(writer, report.status(), http::Find(request.headers, "accept"));
-  RespondJson(writer, *report);
+HttpAnswer ShowDrain(const Call& call) {
+  co_return JsonTextResponse(call.Get<Front>().drain.Json());
 }
 
-void AdminHandler::UpgradePage(http::Request request, http::ResponseWriter writer) {
-  if (request.method != "POST") return parts_.tasks.Spawn(ReportUpgrade(std::move(writer)));
-  const StatusOr<bool> dry_run = AsksForDryRun(request);
-  if (!dry_run.ok()) return RespondError(writer, dry_run.status(), AcceptOf(request));
-  parts_.tasks.Spawn(FinalizeUpgrade(*dry_run, AcceptOf(request), std::move(writer)));
+HttpAnswer BeginDrain(const Call& call) {
+  call.Get<Front>().drain.Begin();
+  return ShowDrain(call);
 }
 
-Task<void> AdminHandler::FinalizeUpgrade(bool dry_run, std::string accept,
-                                         http::ResponseWriter writer) {
-  Status done;
-  if (parts_.queries != nullptr && !parts_.storage.is_witness() &&
-      parts_.replicas.formats() < kFormatsWithApplications) {
-    const MonotonicTime deadline = parts_.env.clock().Now() + kReservedGraphsTimeout;
-    done = co_await CheckNoReservedGraph(*parts_.snapshots, *parts_.queries, deadline,
-                                         parts_.settings.Switch("enforce-shapes"));
-  }
-  if (done.ok() && dry_run) {
-    done = co_await parts_.upgrade.CheckFinalize();
-    if (done.ok()) co_return RespondJson(writer, DryRunOfUpgrade(parts_.replicas.formats()).Json());
-  }
-  if (done.ok())
-    done = co_await parts_.upgrade.Finalize(parts_.env.clock().Now() + parts_.leader_timeout);
-  if (!done.ok()) {
-    RespondError(writer, done, accept);
-    co_return;
-  }
-  co_await ReportUpgrade(std::move(writer));
-}
-
-Task<void> AdminHandler::ReportUpgrade(http::ResponseWriter writer) {
-  const std::string report = co_await parts_.upgrade.Report();
-  RespondJson(writer, report);
-}
-
-void AdminHandler::BackupPage(http::Request request, http::ResponseWriter writer) {
-  const std::string accept = AcceptOf(request);
-  auto asked = DecodeBackupRequest(request.query);
-  if (!asked.ok()) return RespondError(writer, asked.status(), accept);
-  if (const Status allowed = parts_.access.CheckReadsAll(request.by); !allowed.ok())
-    return RespondError(writer, allowed, accept);
-  if (request.path == "/backup/log")
-    return parts_.tasks.Spawn(parts_.backups.SendLog(asked->from, accept, std::move(writer)));
-  if (request.path == "/backup/times")
-    return parts_.tasks.Spawn(parts_.backups.SendTimes(accept, std::move(writer)));
-  std::string codings(http::Find(request.headers, "accept-encoding"));
-  if (request.path == "/backup/ranges") {
-    return parts_.tasks.Spawn(parts_.backups.SendRanges(*std::move(asked), accept,
-                                                        std::move(writer), std::move(codings)));
-  }
-  parts_.tasks.Spawn(parts_.backups.SendState(std::move(asked->base), std::move(asked->cluster),
-                                              accept, std::move(writer), std::move(codings)));
-}
-
-void AdminHandler::DrainPage(http::Request request, http::ResponseWriter writer) {
-  if (request.method == "POST") parts_.draining.Begin();
-  if (request.method == "DELETE") parts_.draining.End();
-  RespondJson(writer, parts_.draining.Json());
-}
-
-void AdminHandler::BackupDone(http::Request request, http::ResponseWriter writer) {
-  parts_.tasks.Spawn(NoteBackup(AcceptOf(request), std::move(writer)));
-}
-
-Task<void> AdminHandler::NoteBackup(std::string accept, http::ResponseWriter writer) {
-  const Clock& clock = parts_.env.clock();
-  const std::string unix_s = StrCat(clock.WallNow().unix_us / 1'000'000);
-  std::vector<txn::RecordChange> changes;
-  changes.push_back({std::string(kLastBackupRecord), unix_s});
-  const Status done =
-      co_await parts_.metadata.Change(std::move(changes), clock.Now() + parts_.leader_timeout);
-  if (!done.ok()) co_return RespondError(writer, done, accept);
-  RespondJson(writer, StrCat("{\"last_backup\": ", unix_s, "}"));
+HttpAnswer EndDrain(const Call& call) {
+  call.Get<Front>().drain.End();
+  return ShowDrain(call);
 }
 
 }  // namespace quadraft::node

@@ -35,9 +35,6 @@ ApiPart MergeApi();
 ApiPart ValidationApi();
 ApiPart DatasetApi();
 
-// Serves PATCH /store, whose row is in path_table.cc.
-void PatchStore(ServiceSet& services, http::Request request, http::ResponseWriter writer);
-
 }  // namespace quadraft::node
 
 #endif  // QUADRAFT_NODE_HTTP_API_PARTS_H_

@@ -1,7 +1,10 @@
 // The parameters, request bodies and responses that the rows of path_table.cc name.
 #include "node/http/openapi_pieces.h"
 
+#include "node/backup/cluster_restore.h"
+#include "node/base/metrics_history.h"
 #include "node/http/api_parts.h"
+#include "node/query/cluster_shapes.h"
 
 namespace quadraft::node::openapi {
 namespace {
@@ -103,11 +106,14 @@ constexpr Parameter kParameters[] = {
      "The counter by which shapes are ranked. The default is `time`. The last three need the right "
      "to read every graph."},
     {"limit.shapes", "query", "integer",
-     "The most shapes to list, from 1 to 200. The default is 20."},
-    {"node.stop", "query", "integer", "The node to stop. The default is the node that is asked."},
+     "The most shapes to list, from 1 to 200. The default is 20.", false, 1,
+     sparql::ShapeSurveyOptions::kLimitMax, "limit={value}: give a number from 1 to {most}"},
+    {"node.stop", "query", "integer", "The node to stop. The default is the node that is asked.",
+     false, 1, UINT64_MAX, "node={value}: give the number of a node, from 1"},
     {"subject", "query", "string", "The IRI or the `_:label` of the subject whose shard to find."},
     {"seconds", "query", "integer",
-     "How far back the samples go, in seconds from 1 to 86400. The default is 3600."},
+     "How far back the samples go, in seconds from 1 to 86400. The default is 3600.", false, 1,
+     kHistoryKept / seconds(1)},
     {"names", "query", "string", "The metrics to return, separated by commas. The default is all."},
     {"add", "query", "string[]", "Adds a learner, given as `NODE` or `NODE@HOST:PORT`."},
     {"witness", "query", "string[]", "Adds a witness, given as `NODE` or `NODE@HOST:PORT`."},
@@ -120,20 +126,23 @@ constexpr Parameter kParameters[] = {
      "Lets a node that this request adds take the address of this member, which then has none."},
     {"transfer", "query", "integer",
      "Transfers leadership to this node. It cannot be combined with another parameter."},
-    {"replicas", "query", "integer", "How many nodes are to hold each shard.", true},
-    {"shards.new", "query", "integer", "The number of new shards. The default is the present one."},
+    {"replicas", "query", "integer", "How many nodes are to hold each shard.", true, 1},
+    {"shards.new", "query", "integer", "The number of new shards. The default is the present one.",
+     false, 1},
     {"dry-run.change", "query", "boolean", "Only makes the checks, and says what would happen."},
     {"dry-run.grow", "query", "boolean", "Only checks that the cluster can grow."},
     {"dry-run.node", "query", "boolean", "Only reports what would block the decommission."},
     {"dry-run.recover", "query", "boolean", "Only reports what the recovery would do and lose."},
     {"empty", "query", "boolean", "Brings the shard back without data if no replica has survived."},
-    {"from.node", "query", "integer", "The node that gives up its replica.", true},
-    {"to", "query", "integer", "The node that gets a replica.", true},
+    {"from.node", "query", "integer", "The node that gives up its replica.", true, 1},
+    {"to", "query", "integer", "The node that gets a replica.", true, 1},
     {"at", "query", "integer",
-     "The first bucket of the upper half. The default is the middle of the shard's buckets."},
-    {"with", "query", "integer", "The shard whose buckets are next to this shard's.", true},
+     "The first bucket of the upper half. The default is the middle of the shard's buckets.", false,
+     1},
+    {"with", "query", "integer", "The shard whose buckets are next to this shard's.", true, 1},
     {"with.node", "query", "integer[]",
-     "Another node that leaves at the same time. Either all of them begin to leave, or none."},
+     "Another node that leaves at the same time. Either all of them begin to leave, or none.",
+     false, 1},
     {"kind", "query", "string[]",
      "A kind of work: `copies`, `decommission`, `zone`, `disk`, `size`, `load` or `merge`. `size` "
      "and `load` include splits. The default is all of them."},
@@ -151,12 +160,15 @@ constexpr Parameter kParameters[] = {
      "Erases even if named feeds or sagas still need the data. Such feeds then get 410."},
     {"blocked-timeout", "query", "integer",
      "How many seconds a query, a backup, a transaction or a named feed may hold up the work. The "
-     "default is 60."},
+     "default is 60.",
+     false, 1, 86'400, "blocked-timeout is a number of seconds from 1 to {most}"},
     {"from", "query", "integer", "The index of the first log entry to send. The default is 1."},
     {"step", "query", "'begin'|'quads'|'verify'|'sessions'|'finish'", "The step of the restore.",
      true},
-    {"index", "query", "integer", "The log index or timestamp of the backup that is restored."},
-    {"quads", "query", "integer", "The number of quads in that backup."},
+    {"index", "query", "integer", "The log index or timestamp of the backup that is restored.",
+     false, 0, ClusterRestore::kIndexMax},
+    {"quads", "query", "integer", "The number of quads in that backup.", false, 0,
+     ClusterRestore::kIndexMax},
     {"digest", "query", "string", "The digest of those quads, in hexadecimal.", true},
     {"text", "query", "string", "The SPARQL query or update to check.", true},
     {"grant", "query", "string", "The grant to remove, exactly as the account lists it.", true},

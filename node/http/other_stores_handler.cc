@@ -1,15 +1,18 @@
-#include "node/http/other_stores_handler.h"
-
+// The paths of Fuseki and RDF4J. Each request is translated (fuseki.h, rdf4j.h) and passed to the
+// handler of the standard protocol.
 #include <algorithm>
 #include <optional>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "net/http/percent.h"
-#include "node/api/responses.h"
 #include "node/base/errors.h"
 #include "node/http/fuseki.h"
-#include "node/http/paths.h"
+#include "node/http/graph_store_handler.h"
+#include "node/http/handlers.h"
+#include "node/http/prefixes.h"
+#include "node/http/rdf4j.h"
+#include "node/http/sparql_handler.h"
 #include "node/query/transaction_scope.h"
 #include "node/shard/content_tag.h"
 #include "sparql/gather/id_patterns.h"
@@ -24,19 +27,8 @@ namespace {
 // Every version from 12 on is spoken alike here: later ones changed transactions only.
 constexpr std::string_view kRdf4jProtocol = "12";
 
-// Returns what all reads at RDF4J's paths take from their request. The caller adds the text.
-sparql::ProtocolRequest Rdf4jRead(const http::Request& request) {
-  sparql::ProtocolRequest read;
-  read.accept = AcceptOf(request);
-  read.by = request.by;
-  read.dialect.vendor = sparql::Vendor::kRdf4j;
-  read.options.coding = http::NegotiateCoding(request.headers);
-  return read;
-}
-
-void FailRdf4jRead(http::ResponseWriter& writer, const Status& status,
-                   const http::Request& request) {
-  RespondError(writer, sparql::AsReadError(sparql::Vendor::kRdf4j, status), AcceptOf(request));
+Status AsRdf4jError(const Status& status) {
+  return sparql::AsReadError(sparql::Vendor::kRdf4j, status);
 }
 
 std::string PrefixesQuery(const StoredPrefixes::Table& prefixes) {
@@ -100,93 +92,89 @@ Task<StatusOr<uint64_t>> SizeOf(Queries& queries, DatasetView content,
   co_return co_await queries.RunOver<uint64_t>(content, deadline, std::move(count));
 }
 
+// Returns nullopt for the path of all prefixes.
+StatusOr<std::optional<std::string>> PrefixNamedBy(const Call& call) {
+  const std::string& path = call.request.path;
+  QR_RETURN_IF_ERROR(CheckRepository(path));
+  if (std::ranges::count(path, '/') == 3) return std::optional<std::string>();
+  return std::optional(path.ends_with('/') ? std::string() : call.segment(1));
+}
+
+StatusOr<StatementPattern> StatementsNamedBy(http::Request& request) {
+  UseRegisteredTypes(&request.headers);
+  QR_RETURN_IF_ERROR(CheckRepository(request.path));
+  return DecodeStatementPattern(request.query);
+}
+
 }  // namespace
 
-void OtherStoresHandler::Fuseki(http::Request request, http::ResponseWriter writer) {
+void ServeFuseki(ServiceSet& services, http::Request request, http::ResponseWriter writer) {
   request = FromFuseki(std::move(request));
   constexpr sparql::Vendor kFuseki = sparql::Vendor::kFuseki;
   if (request.path == "/sparql")
-    return parts_.sparql_handler.SparqlAs(std::move(request), {.vendor = kFuseki, .bindings = {}},
-                                          std::move(writer));
-  parts_.store_handler.StoreAs(
+    return services.Get<SparqlHandler>().SparqlAs(
+        std::move(request), {.vendor = kFuseki, .bindings = {}}, std::move(writer));
+  services.Get<GraphStoreHandler>().StoreAs(
       std::move(request), {.any_syntax = true, .base = {}, .vendor = kFuseki}, std::move(writer));
 }
 
-void OtherStoresHandler::Rdf4jProtocol(http::Request, http::ResponseWriter writer) {
-  SendResponse(writer, TextResponse(200, std::string(kRdf4jProtocol)));
+sparql::ProtocolRequest Rdf4jRead(const http::Request& request) {
+  sparql::ProtocolRequest read;
+  read.accept = AcceptOf(request);
+  read.by = request.by;
+  read.dialect.vendor = sparql::Vendor::kRdf4j;
+  read.options.coding = http::NegotiateCoding(request.headers);
+  return read;
 }
 
-// Lists are answers to queries, so that they come in whatever form a client asks for.
-void OtherStoresHandler::Rdf4jList(http::Request request, http::ResponseWriter writer) {
-  sparql::ProtocolRequest query = Rdf4jRead(request);
-  if (const Status known = CheckRepository(request.path); !known.ok())
-    return RespondError(writer, known, query.accept);
-  for (const auto& [name, value] : http::ParseForm(request.query).value_or(http::FormFields())) {
-    if (name != "at" && name != "after") continue;
-    const Status refusal =
-        InvalidArgument("the list of contexts does not take ", name, "; ask /sparql");
-    return RespondError(writer, refusal, query.accept);
+http::Response StreamRdf4jList(const Call& call, sparql::ProtocolRequest query) {
+  call.Get<QueryHandler>().Query(std::move(query), {}, call.request.method == "HEAD",
+                                 call.TakeWriter());
+  return Streamed();
+}
+
+HttpAnswer ShowRdf4jProtocol(const Call&) {
+  co_return TextResponse(200, std::string(kRdf4jProtocol));
+}
+
+HttpAnswer ListContexts(const Call& call) {
+  QR_CO_RETURN_IF_ERROR(CheckRepository(call.request.path));
+  sparql::ProtocolRequest query = Rdf4jRead(call.request);
+  for (const auto& [name, value] :
+       http::ParseForm(call.request.query).value_or(http::FormFields())) {
+    if (name == "at" || name == "after")
+      co_return InvalidArgument("the list of contexts does not take ", name, "; ask /sparql");
   }
   query.text = "SELECT ?contextID { GRAPH ?contextID {} }";
-  parts_.query_handler.Query(std::move(query), {}, request.method == "HEAD", std::move(writer));
+  co_return StreamRdf4jList(call, std::move(query));
 }
 
-void OtherStoresHandler::Rdf4jNamespaces(http::Request request, http::ResponseWriter writer) {
-  if (const Status known = CheckRepository(request.path); !known.ok())
-    return RespondError(writer, known, AcceptOf(request));
-  const bool writes = request.method == "PUT" || request.method == "DELETE";
-  if (writes && !http::Find(request.headers, "quadraft-session").empty()) {
-    const Status refused = InvalidArgument(
+HttpAnswer ReadNamespaces(const Call& call) {
+  QR_CO_ASSIGN_OR_RETURN(const std::optional<std::string> prefix, PrefixNamedBy(call));
+  const auto table = co_await call.Get<Front>().prefixes.Read(call.Deadline(), call.by());
+  if (!table.ok()) co_return AsRdf4jError(table.status());
+  if (prefix && table->contains(*prefix)) co_return TextResponse(200, table->at(*prefix));
+  if (prefix) co_return NotFound("the prefix ", http::PercentEncode(*prefix), ": is not stored");
+  sparql::ProtocolRequest query = Rdf4jRead(call.request);
+  query.text = PrefixesQuery(*table);
+  co_return StreamRdf4jList(call, std::move(query));
+}
+
+HttpAnswer ChangeNamespaces(const Call& call) {
+  QR_CO_ASSIGN_OR_RETURN(const std::optional<std::string> prefix, PrefixNamedBy(call));
+  if (!http::Find(call.request.headers, "quadraft-session").empty()) {
+    co_return InvalidArgument(
         "nothing was done: a change of prefixes takes no session; leave out Quadraft-Session");
-    return RespondError(writer, refused, AcceptOf(request));
   }
-  std::optional<std::string> prefix;
-  if (FindPath(request.path).path->pattern != "/repositories/ID/namespaces") {
-    auto decoded = http::PercentDecode(request.path.substr(request.path.rfind('/') + 1));
-    if (!decoded.ok()) return RespondError(writer, decoded.status(), AcceptOf(request));
-    prefix = *std::move(decoded);
-  }
-  parts_.tasks.Spawn(ServeNamespaces(std::move(prefix), std::move(request), std::move(writer)));
+  call.notes().changes = true;
+  StoredPrefixes& prefixes = call.Get<Front>().prefixes;
+  if (call.request.method == "DELETE")
+    co_return NoContent(co_await prefixes.Remove(prefix, call.by(), call.Deadline()));
+  const std::string iri(absl::StripAsciiWhitespace(call.request.body));
+  co_return NoContent(co_await prefixes.Set(*prefix, iri, call.by(), call.Deadline()));
 }
 
-Task<void> OtherStoresHandler::ServeNamespaces(std::optional<std::string> prefix,
-                                               http::Request request, http::ResponseWriter writer) {
-  StoredPrefixes& prefixes = parts_.prefixes;
-  const MonotonicTime deadline = parts_.env.clock().Now() + parts_.leader_timeout;
-  const std::string name = prefix.value_or("");
-  if (request.method == "PUT" || request.method == "DELETE") {
-    writer.notes().changes = true;
-    Status done;
-    if (request.method == "PUT") {
-      const std::string iri(absl::StripAsciiWhitespace(request.body));
-      done = co_await prefixes.Set(name, iri, request.by, deadline);
-    } else {
-      done = co_await prefixes.Remove(prefix, request.by, deadline);
-    }
-    if (done.ok()) {
-      writer.Respond({.status = 204}).IgnoreError();
-    } else {
-      writer.notes().reason = Message(done);
-      RespondError(writer, done, AcceptOf(request));
-    }
-    co_return;
-  }
-  const auto table = co_await prefixes.Read(deadline, request.by);
-  if (!table.ok()) {
-    FailRdf4jRead(writer, table.status(), request);
-  } else if (!prefix) {
-    sparql::ProtocolRequest query = Rdf4jRead(request);
-    query.text = PrefixesQuery(*table);
-    parts_.query_handler.Query(std::move(query), {}, request.method == "HEAD", std::move(writer));
-  } else if (const auto found = table->find(name); found != table->end()) {
-    SendResponse(writer, TextResponse(200, found->second));
-  } else {
-    RespondError(writer, NotFound("the prefix ", http::PercentEncode(name), ": is not stored"),
-                 AcceptOf(request));
-  }
-}
-
-void OtherStoresHandler::Rdf4jRepository(http::Request request, http::ResponseWriter writer) {
+void ServeRdf4jSparql(ServiceSet& services, http::Request request, http::ResponseWriter writer) {
   UseRegisteredTypes(&request.headers);
   const std::string accept = AcceptOf(request);
   if (const Status known = CheckRepository(request.path); !known.ok())
@@ -195,10 +183,12 @@ void OtherStoresHandler::Rdf4jRepository(http::Request request, http::ResponseWr
       .vendor = sparql::Vendor::kRdf4j, .union_default_graph = true, .bindings = {}};
   auto translated = SparqlFromRdf4j(std::move(request), &dialect.bindings, &dialect.window);
   if (!translated.ok()) return RespondError(writer, translated.status(), accept);
-  parts_.sparql_handler.SparqlAs(*std::move(translated), std::move(dialect), std::move(writer));
+  services.Get<SparqlHandler>().SparqlAs(*std::move(translated), std::move(dialect),
+                                         std::move(writer));
 }
 
-void OtherStoresHandler::Rdf4jStatements(http::Request request, http::ResponseWriter writer) {
+void WriteRdf4jStatements(ServiceSet& services, http::Request request,
+                          http::ResponseWriter writer) {
   UseRegisteredTypes(&request.headers);
   const std::string accept = AcceptOf(request);
   if (const Status known = CheckRepository(request.path); !known.ok())
@@ -206,22 +196,17 @@ void OtherStoresHandler::Rdf4jStatements(http::Request request, http::ResponseWr
   const std::string type = sparql::MediaTypeOf(http::Find(request.headers, "content-type"));
   if (request.method == "POST" &&
       (type == "application/x-www-form-urlencoded" || type == "application/sparql-update")) {
-    return Rdf4jRepository(std::move(request), std::move(writer));
+    return ServeRdf4jSparql(services, std::move(request), std::move(writer));
   }
-  if (request.method == "POST" || request.method == "PUT") {
-    auto write = WriteFromRdf4j(std::move(request));
-    if (!write.ok()) return RespondError(writer, write.status(), accept);
-    return parts_.store_handler.StoreAs(std::move(write->request), write->rules, std::move(writer));
-  }
-  auto pattern = DecodeStatementPattern(request.query);
-  if (!pattern.ok()) return RespondError(writer, pattern.status(), accept);
-  if (request.method == "DELETE")
-    return DeleteStatements(*pattern, std::move(request), std::move(writer));
-  parts_.tasks.Spawn(ExportStatements(*std::move(pattern), std::move(request), std::move(writer)));
+  auto write = WriteFromRdf4j(std::move(request));
+  if (!write.ok()) return RespondError(writer, write.status(), accept);
+  services.Get<GraphStoreHandler>().StoreAs(std::move(write->request), write->rules,
+                                            std::move(writer));
 }
 
-void OtherStoresHandler::DeleteStatements(const StatementPattern& pattern, http::Request request,
-                                          http::ResponseWriter writer) {
+HttpAnswer DeleteStatements(const Call& call) {
+  http::Request& request = call.request;
+  QR_CO_ASSIGN_OR_RETURN(const StatementPattern pattern, StatementsNamedBy(request));
   request.method = "POST";
   request.path = "/sparql";
   request.query = StrCat("timeout=", pattern.timeout_ms.value_or(0), "&infer=false");
@@ -229,11 +214,13 @@ void OtherStoresHandler::DeleteStatements(const StatementPattern& pattern, http:
   request.headers.emplace_back("content-type", "application/sparql-update");
   sparql::Dialect dialect;
   request.body = DeleteText(pattern, &dialect.bindings);
-  parts_.sparql_handler.SparqlAs(std::move(request), std::move(dialect), std::move(writer));
+  call.Get<SparqlHandler>().SparqlAs(std::move(request), std::move(dialect), call.TakeWriter());
+  co_return Streamed();
 }
 
-Task<void> OtherStoresHandler::ExportStatements(StatementPattern pattern, http::Request request,
-                                                http::ResponseWriter writer) {
+HttpAnswer ExportStatements(const Call& call) {
+  http::Request& request = call.request;
+  QR_CO_ASSIGN_OR_RETURN(const StatementPattern pattern, StatementsNamedBy(request));
   using sparql::ResultFormat;
   sparql::ProtocolRequest read = Rdf4jRead(request);
   read.options.timeout_ms = pattern.timeout_ms;
@@ -243,62 +230,46 @@ Task<void> OtherStoresHandler::ExportStatements(StatementPattern pattern, http::
   const bool quads = format == ResultFormat::kNQuads || format == ResultFormat::kTriG ||
                      format == ResultFormat::kJsonLd;
   auto query = StatementsQuery(pattern, quads);
-  if (!query.ok()) co_return FailRdf4jRead(writer, query.status(), request);
+  if (!query.ok()) co_return AsRdf4jError(query.status());
   std::string preamble;
   if (format == ResultFormat::kTurtle || format == ResultFormat::kTriG) {
-    const Clock& clock = parts_.env.clock();
+    const Clock& clock = call.node.env.clock();
     const MonotonicTime start = clock.Now();
-    const auto prefixes = co_await parts_.prefixes.Read(
-        DeadlineOf(clock, read.options, parts_.leader_timeout), request.by);
-    if (!prefixes.ok()) co_return FailRdf4jRead(writer, prefixes.status(), request);
+    const auto prefixes = co_await call.Get<Front>().prefixes.Read(
+        DeadlineOf(clock, read.options, call.node.leader_timeout), request.by);
+    if (!prefixes.ok()) co_return AsRdf4jError(prefixes.status());
     preamble = PrefixDeclarations(*prefixes);
-    if (read.options.timeout_ms) {
-      const int64_t spent_ms = (clock.Now() - start) / milliseconds(1);
-      read.options.timeout_ms = std::max<int64_t>(*read.options.timeout_ms - spent_ms, 1);
-    }
+    DeductFromTimeout(clock.Now() - start, &read.options);
   }
-  parts_.query_handler.Answer(*std::move(query), std::move(read), request.method == "HEAD",
-                              std::move(writer), std::move(preamble));
+  call.Get<QueryHandler>().Answer(*std::move(query), std::move(read), request.method == "HEAD",
+                                  call.TakeWriter(), std::move(preamble));
+  co_return Streamed();
 }
 
-void OtherStoresHandler::Rdf4jGraphs(http::Request request, http::ResponseWriter writer) {
+void ServeRdf4jGraphs(ServiceSet& services, http::Request request, http::ResponseWriter writer) {
   UseRegisteredTypes(&request.headers);
   if (const Status known = CheckRepository(request.path); !known.ok())
     return RespondError(writer, known, AcceptOf(request));
   request.path = sparql::kGraphStorePath;
-  parts_.store_handler.StoreAs(std::move(request), {.base = {}, .vendor = sparql::Vendor::kRdf4j},
-                               std::move(writer));
+  services.Get<GraphStoreHandler>().StoreAs(
+      std::move(request), {.base = {}, .vendor = sparql::Vendor::kRdf4j}, std::move(writer));
 }
 
-void OtherStoresHandler::Rdf4jSize(http::Request request, http::ResponseWriter writer) {
-  const Status known = CheckRepository(request.path);
-  auto pattern = DecodeStatementPattern(request.query);
-  if (!known.ok() || !pattern.ok())
-    return RespondError(writer, known.ok() ? pattern.status() : known, AcceptOf(request));
-  const MonotonicTime deadline = DeadlineOf(parts_.env.clock(), {.timeout_ms = pattern->timeout_ms},
-                                            parts_.settings.Now().query_timeout);
-  parts_.tasks.Spawn(
-      CountQuads(std::move(pattern->contexts), deadline, std::move(request), std::move(writer)));
-}
-
-Task<void> OtherStoresHandler::CountQuads(std::vector<rdf::Term> graphs, MonotonicTime deadline,
-                                          http::Request request, http::ResponseWriter writer) {
+HttpAnswer CountStatements(const Call& call) {
+  const Front& node = call.Get<Front>();
+  QR_CO_ASSIGN_OR_RETURN(const StatementPattern pattern, StatementsNamedBy(call.request));
+  const sparql::RequestOptions options{.timeout_ms = pattern.timeout_ms};
+  const MonotonicTime deadline =
+      DeadlineOf(node.env.clock(), options, node.settings.Now().query_timeout);
   Queries::DatasetUse<uint64_t> size = [&](DatasetView content) {
-    return SizeOf(parts_.queries, std::move(content), graphs, deadline);
+    return SizeOf(node.queries, std::move(content), pattern.contexts, deadline);
   };
-  const StatusOr<uint64_t> count = co_await ReadAndUseIn<uint64_t>(
-      TransactionOf(writer), parts_.queries, WholeDataset(), Freshness(), deadline, request.by,
-      /*opens_all=*/graphs.empty(), std::move(size));
-  if (count.ok()) {
-    SendResponse(writer, TextResponse(200, StrCat(*count)));
-  } else {
-    FailRdf4jRead(writer, count.status(), request);
-  }
-}
-
-void OtherStoresHandler::Rdf4jRefuse(http::Request request, http::ResponseWriter writer) {
-  RespondError(writer, Unimplemented("this part of RDF4J's protocol is not supported"),
-               AcceptOf(request));
+  const StatusOr<uint64_t> count =
+      co_await ReadAndUseIn<uint64_t>(TransactionOf(call.writer()), node.queries, WholeDataset(),
+                                      Freshness::Of(options), deadline, call.by(),
+                                      /*opens_all=*/pattern.contexts.empty(), std::move(size));
+  if (!count.ok()) co_return AsRdf4jError(count.status());
+  co_return TextResponse(200, StrCat(*count));
 }
 
 }  // namespace quadraft::node

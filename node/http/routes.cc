@@ -10,7 +10,6 @@
 #include "node/base/traces.h"
 #include "node/http/cors.h"
 #include "node/http/forwarded_scheme.h"
-#include "node/http/restore_handler.h"
 #include "node/http/transaction_handler.h"
 #include "node/http/transaction_requests.h"
 #include "sparql/protocol/preconditions.h"
@@ -61,7 +60,7 @@ Status CheckPurposeHeader(const http::Request& request) {
 
 }  // namespace
 
-Routes::Routes(Parts parts) : parts_(parts), api_(parts.dispatcher.api), restore_(parts.dispatcher.services.Get<RestoreHandler>()) {}
+Routes::Routes(Parts parts) : parts_(parts), api_(parts.dispatcher.api) {}
 
 void Routes::Handle(http::Request request, http::ResponseWriter writer) {
   TakeForwardedScheme(parts_.settings, &request);
@@ -176,7 +175,7 @@ Task<void> Routes::Admit(const Path& path, http::Request request, AuditTrail::Re
 }
 
 void Routes::Dispatch(const Path& path, http::Request request, http::ResponseWriter writer) {
-  const Status open = restore_.CheckServesData();
+  const Status open = parts_.shards == nullptr ? OkStatus() : parts_.shards->CheckServesData();
   if (!open.ok() && IsOnData(RightFor(path, request.method))) return RespondError(writer, open, AcceptOf(request));
   const auto handle = [this, &path](http::Request&& plain, http::ResponseWriter&& to) {
     if (!TransactionHandler::Concerns(plain)) return parts_.dispatcher.Serve(path, std::move(plain), std::move(to));

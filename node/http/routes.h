@@ -21,7 +21,6 @@
 
 namespace quadraft::node {
 
-class RestoreHandler;
 struct Dispatcher;
 
 class Routes {
@@ -57,7 +56,6 @@ class Routes {
 
   const Parts parts_;
   const ApiTable& api_;
-  RestoreHandler& restore_;
   RequestDecoder decoder_;
 };
 

@@ -3,21 +3,17 @@
 #include <algorithm>
 
 #include "core/settings/usable.h"
-#include "node/base/json.h"
+#include "node/base/json_text.h"
 #include "node/cluster/live_settings.h"
 
 namespace quadraft::node {
 namespace {
 
-std::string ValueJson(const Setting& setting, const SettingValue& value) {
+Json ValueJson(const Setting& setting, const SettingValue& value) {
   if (setting.type == SettingType::kNumber || setting.type == SettingType::kSwitch)
-    return FormatSetting(setting, value);
-  std::string texts;
-  for (const std::string& one : value) {
-    if (!texts.empty()) texts += ", ";
-    sparql::AppendJsonString(&texts, one);
-  }
-  return setting.type == SettingType::kList ? StrCat("[", texts, "]") : texts;
+    return RawJson(FormatSetting(setting, value));
+  return setting.type == SettingType::kList ? Json(value)
+                                            : Json(value.empty() ? "" : value.front());
 }
 
 SettingValue LinesOf(std::string_view text) {
@@ -35,25 +31,23 @@ SettingValue LinesOf(std::string_view text) {
 }  // namespace
 
 std::string SettingsJson(const SettingsInForce& settings) {
-  std::string rows;
+  Json rows;
   for (const SettingGroup& group : SettingsTable()) {
     for (const Setting& setting : group.settings) {
       const auto found = settings.find(setting.name);
       if (found == settings.end()) continue;
-      JsonObject row;
-      row.Add("name", setting.name);
-      row.AddRaw("value", ValueJson(setting, found->second.value));
-      row.Add("origin", found->second.origin);
-      row.AddRaw("default", ValueJson(setting, StandardValue(setting)));
-      row.Add("type", DescribeType(setting));
-      row.Add("changes", setting.of_cluster      ? "for the cluster"
-                         : setting.while_running ? "by a reload"
-                                                 : "at the start");
-      row.Add("says", setting.says);
-      StrAppend(&rows, rows.empty() ? "" : ",\n ", row.Text());
+      rows.push_back({{"name", setting.name},
+                      {"value", ValueJson(setting, found->second.value)},
+                      {"origin", found->second.origin},
+                      {"default", ValueJson(setting, StandardValue(setting))},
+                      {"type", DescribeType(setting)},
+                      {"changes", setting.of_cluster      ? "for the cluster"
+                                  : setting.while_running ? "by a reload"
+                                                          : "at the start"},
+                      {"says", setting.says}});
     }
   }
-  return StrCat("[", rows, "]");
+  return JsonText(JsonLines(rows));
 }
 
 StatusOr<txn::RecordChange> SettingChange(std::string_view name,

@@ -9,7 +9,6 @@
 #include "node/auth/owner_name.h"
 #include "node/base/errors.h"
 #include "node/http/cors.h"
-#include "node/http/dataset_routing.h"
 #include "node/http/rdf4j.h"
 #include "node/http/rdf4j_transactions.h"
 #include "node/http/transaction_requests.h"
@@ -39,78 +38,37 @@ bool IgnoresTransactionHeader(const Path& path, std::string_view method) {
 
 }  // namespace
 
-TransactionHandler::TransactionHandler(const Parts& parts)
-    : parts_(parts),
-      sender_(parts.env, parts.rpc, parts.signer),
+TransactionHandler::TransactionHandler(const FeatureContext& node)
+    : node_(node),
+      transactions_(node.services.Get<OpenTransactions>()),
+      dispatcher_(node.services.Get<Dispatcher>()),
+      sender_(node.env, node.rpc, *node.resources.signer),
       receiver_(
-          {.env = parts.env,
-           .tasks = parts.tasks,
-           .rpc = parts.rpc,
-           .signer = parts.signer,
-           .system = parts.system,
-           .transactions = parts.transactions,
+          {.env = node.env,
+           .tasks = node.tasks,
+           .rpc = node.rpc,
+           .signer = *node.resources.signer,
+           .system = node.system,
+           .transactions = transactions_,
            .serve = [this](InteractiveId id, http::Request request, http::ResponseWriter writer) {
-             parts_.tasks.Spawn(ServeAtHome(std::move(id), std::move(request), std::move(writer)));
+             node_.tasks.Spawn(ServeAtHome(std::move(id), std::move(request), std::move(writer)));
            }}) {}
 
-void TransactionHandler::TransactionsPage(http::Request request, http::ResponseWriter writer) {
-  if (request.method != "POST")
-    return parts_.tasks.Spawn(List(std::move(request), std::move(writer)));
-  const StatusOr<BeginParameters> parameters = DecodeBeginParameters(request);
-  if (!parameters.ok()) return RespondError(writer, parameters.status(), AcceptOf(request));
-  std::optional<Freshness> past;
-  if (const std::optional<sparql::Moment>& at = parameters->at) {
-    past.emplace().at = at->timestamp;
-    past->at_time = at->time;
-  }
-  parts_.tasks.Spawn(
-      Begin({.read_only = parameters->read_only}, past, std::move(request), std::move(writer)));
-}
-
-void TransactionHandler::Rdf4jBegin(http::Request request, http::ResponseWriter writer) {
-  const Status known = CheckRepository(request.path);
-  const StatusOr<bool> serializable = known.ok() ? AsksForSerializable(request) : known;
-  if (!serializable.ok()) return RespondError(writer, serializable.status(), AcceptOf(request));
-  parts_.tasks.Spawn(
-      Begin({.serializable = *serializable}, std::nullopt, std::move(request), std::move(writer)));
-}
-
-Task<void> TransactionHandler::Begin(InteractiveOptions options, std::optional<Freshness> past,
-                                     http::Request request, http::ResponseWriter writer) {
-  const MonotonicTime deadline = parts_.env.clock().Now() + parts_.leader_timeout;
-  const StatusOr<InteractiveId> id =
-      co_await parts_.transactions.Begin(options, past, request.by, request.client, deadline);
-  if (!id.ok()) co_return RespondError(writer, id.status(), AcceptOf(request));
-  JsonObject body;
-  body.Add("transaction", id->Text());
-  body.Add("idle_timeout_ms", static_cast<uint64_t>(OpenTransactions::kIdleMax / milliseconds(1)));
-  body.Add("timeout_ms", parts_.settings.Number("transaction-timeout") * 1000);
-  http::Response response = TextResponse(201, body.Text() + "\n", "application/json");
-  // RDF4J's clients need an absolute URL.
-  request.path = PathInDataset(request);
-  const std::string url = sparql::RequestUrl(request);
-  response.headers.emplace_back("location",
-                                StrCat(url.empty() ? request.path : url, "/", id->Text()));
-  SendResponse(writer, std::move(response));
-}
-
-Task<void> TransactionHandler::List(http::Request request, http::ResponseWriter writer) {
-  if (parts_.system.is_witness()) {
-    const Status refusal = Unavailable("this node is a witness, which knows no users; ask another");
-    co_return RespondError(writer, refusal, AcceptOf(request));
-  }
+HttpAnswer TransactionHandler::List(const Call& call) {
+  if (node_.system.is_witness())
+    co_return Unavailable("this node is a witness, which knows no users; ask another");
   std::optional<std::string> user;
-  if (!parts_.access.Check(request.by, auth::kOperate).ok()) user = OwnerNameOf(request.by.get());
+  if (!call.Check(auth::kOperate).ok()) user = OwnerNameOf(call.by().get());
   std::vector<NodeId> others;
   // Before the upgrade is finalized, no node has transactions, and some may not know the question.
-  if (parts_.system.formats() >= kFormatsWithApplications) {
-    const raft::NodeSet members = parts_.replicas.raft(kSystemGroup).configuration().Members();
+  if (node_.system.formats() >= kFormatsWithApplications) {
+    const raft::NodeSet members = node_.replicas.raft(kSystemGroup).configuration().Members();
     others.assign(members.begin(), members.end());
-    std::erase(others, parts_.self);
+    std::erase(others, node_.self);
   }
   std::map<NodeId, proto::TransactionList> lists = co_await sender_.List(others, user);
-  lists[parts_.self] = parts_.transactions.List(user);
-  RespondJson(writer, TransactionsJson(others, lists));
+  lists[node_.self] = transactions_.List(user);
+  co_return JsonTextResponse(TransactionsJson(others, lists));
 }
 
 bool TransactionHandler::Concerns(const http::Request& request) {
@@ -127,7 +85,7 @@ void TransactionHandler::Watch(const http::Request& request, http::ResponseWrite
   // that of a node that stops.
   writer.OnDone([this, id = *std::move(id)](const http::AnswerNotes& notes) {
     // A witness that cannot judge a login sends its client to another node.
-    if (notes.status == 503 && parts_.system.is_witness()) return;
+    if (notes.status == 503 && node_.system.is_witness()) return;
     if (notes.scope == nullptr && notes.whole && notes.status >= 400 && notes.status != 401)
       Doom(id, notes.reason);
   });
@@ -140,7 +98,7 @@ void TransactionHandler::NoteBrokenBody(const http::Request& request) {
 }
 
 void TransactionHandler::Doom(const InteractiveId& id, std::string_view reason) {
-  if (id.home == parts_.self) return parts_.transactions.Doom(id, reason);
+  if (id.home == node_.self) return transactions_.Doom(id, reason);
   sender_.Doom(id, reason);
 }
 
@@ -156,11 +114,7 @@ void TransactionHandler::Serve(const Path& path, http::Request request,
                         " cannot be part of a transaction; leave out Quadraft-Transaction");
     return RespondError(writer, refusal, AcceptOf(request));
   }
-  parts_.dispatcher.Serve(path, std::move(request), std::move(writer));
-}
-
-void TransactionHandler::TransactionPage(http::Request request, http::ResponseWriter writer) {
-  Route(std::move(request), std::move(writer));
+  dispatcher_.Serve(path, std::move(request), std::move(writer));
 }
 
 void TransactionHandler::Rdf4jTransaction(http::Request request, http::ResponseWriter writer) {
@@ -180,16 +134,16 @@ void TransactionHandler::Route(http::Request request, http::ResponseWriter write
       return SendResponse(writer, http::Response{.status = 204});
     return RespondError(writer, id.status(), AcceptOf(request));
   }
-  if (id->home == parts_.self)
-    return parts_.tasks.Spawn(ServeAtHome(*std::move(id), std::move(request), std::move(writer)));
-  parts_.tasks.Spawn(Relay(*std::move(id), std::move(request), std::move(writer)));
+  if (id->home == node_.self)
+    return node_.tasks.Spawn(ServeAtHome(*std::move(id), std::move(request), std::move(writer)));
+  node_.tasks.Spawn(Relay(*std::move(id), std::move(request), std::move(writer)));
 }
 
 Task<void> TransactionHandler::Relay(InteractiveId id, http::Request request,
                                      http::ResponseWriter writer) {
   const TransactionStep step = StepOf(request);
   writer.notes().changes = step == TransactionStep::kCommit;
-  http::Headers common = CommonHeaders(request, parts_.settings.Now().cors_origins);
+  http::Headers common = CommonHeaders(request, node_.settings.Now().cors_origins);
   const Status sent = co_await sender_.Forward(id, request, std::move(common), writer);
   if (sent.ok()) co_return;
   // The message of a timeout speaks of an unknown outcome, which a read does not have.

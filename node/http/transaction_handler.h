@@ -16,6 +16,7 @@
 #include "core/replica/replica_host.h"
 #include "net/http/server.h"
 #include "node/api/call.h"
+#include "node/feature/context.h"
 #include "node/http/authorizer.h"
 #include "node/http/paths.h"
 #include "node/interactive/open_transactions.h"
@@ -27,30 +28,12 @@ namespace quadraft::node {
 
 class TransactionHandler {
  public:
-  struct Parts {
-    Env& env;
-    NodeId self;
-    TaskScope& tasks;
-    LiveSettings& settings;
-    const replica::ReplicaHost& replicas;
-    Shard& system;
-    RpcEndpoint& rpc;
-    RequestSigner& signer;
-    Access& access;
-    Authorizer& authorizer;
-    Mutations& mutations;
-    OpenTransactions& transactions;
-    const Dispatcher& dispatcher;
-    // How long a request waits for a leader.
-    Duration leader_timeout;
-  };
-  explicit TransactionHandler(const Parts& parts);
+  explicit TransactionHandler(const FeatureContext& node);
 
-  // These serve /transactions and the paths below it.
-  void TransactionsPage(http::Request request, http::ResponseWriter writer);
-  void TransactionPage(http::Request request, http::ResponseWriter writer);
-  // These serve /repositories/ID/transactions and the URL of one transaction.
-  void Rdf4jBegin(http::Request request, http::ResponseWriter writer);
+  HttpAnswer List(const Call& call);
+  // Serves the request here, or has the home of its transaction serve it.
+  void Route(http::Request request, http::ResponseWriter writer);
+  // Does the same for RDF4J's URL of a transaction.
   void Rdf4jTransaction(http::Request request, http::ResponseWriter writer);
 
   // Returns true if the request has the header Quadraft-Transaction, or RDF4J's URL of a
@@ -59,7 +42,7 @@ class TransactionHandler {
   // Routes calls this for such a request before anything can refuse it. A write that is refused
   // before it reaches its transaction then dooms that transaction.
   void Watch(const http::Request& request, http::ResponseWriter& writer);
-  // Takes the place of `path.handle` for such a request.
+  // Takes the place of the Dispatcher for such a request.
   void Serve(const Path& path, http::Request request, http::ResponseWriter writer);
   // The server calls this for every request whose body has not arrived.
   void NoteBrokenBody(const http::Request& request);
@@ -68,13 +51,8 @@ class TransactionHandler {
   class Scope;
   using TransactionPtr = OpenTransactions::TransactionPtr;
 
-  Task<void> Begin(InteractiveOptions options, std::optional<Freshness> past, http::Request request,
-                   http::ResponseWriter writer);
-  Task<void> List(http::Request request, http::ResponseWriter writer);
   void Doom(const InteractiveId& id, std::string_view reason);
 
-  // Serves the request here, or has the home of its transaction serve it.
-  void Route(http::Request request, http::ResponseWriter writer);
   Task<void> Relay(InteractiveId id, http::Request request, http::ResponseWriter writer);
   Task<void> ServeAtHome(InteractiveId id, http::Request request, http::ResponseWriter writer);
   // These run in the turn of the transaction.
@@ -90,7 +68,9 @@ class TransactionHandler {
   Task<void> AnswerLateCommit(InteractiveId id, TransactionEnding ending, http::Request request,
                               http::ResponseWriter writer);
 
-  const Parts parts_;
+  const FeatureContext& node_;
+  OpenTransactions& transactions_;
+  const Dispatcher& dispatcher_;
   RelaySender sender_;
   RelayReceiver receiver_;
 };

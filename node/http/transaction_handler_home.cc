@@ -5,10 +5,10 @@
 #include "core/base/mutant.h"
 #include "node/api/responses.h"
 #include "node/base/errors.h"
-#include "node/http/handlers.h"
 #include "node/http/rdf4j_transactions.h"
 #include "node/http/transaction_handler.h"
 #include "node/http/transaction_requests.h"
+#include "node/http/update_handler.h"
 #include "node/query/transaction_scope.h"
 #include "node/shard/session_http.h"
 #include "node/update/optimistic_commit.h"
@@ -118,14 +118,14 @@ Task<void> TransactionHandler::ServeAtHome(InteractiveId id, http::Request reque
   if (step == TransactionStep::kRollback)
     co_return co_await RollBack(std::move(id), std::move(request), std::move(writer));
   if (step == TransactionStep::kCommit) receiver_.DoomIfUploading(id);
-  const auto entry = co_await parts_.transactions.Enter(id, request.by);
+  const auto entry = co_await transactions_.Enter(id, request.by);
   if (!entry.ok()) {
     if (step == TransactionStep::kWrite && absl::IsResourceExhausted(entry.status()))
       Doom(id, Message(entry.status()));
     RespondError(writer, InProtocolOf(request, entry.status()), AcceptOf(request));
   } else if (entry->open != nullptr) {
     co_await ServeInTurn(entry->open, std::move(request), std::move(writer));
-    parts_.transactions.Leave(*entry->open);
+    transactions_.Leave(*entry->open);
   } else if (step == TransactionStep::kCommit) {
     co_await AnswerLateCommit(std::move(id), *entry->ending, std::move(request), std::move(writer));
   } else {
@@ -140,8 +140,7 @@ Task<void> TransactionHandler::ServeInTurn(TransactionPtr transaction, http::Req
     SendResponse(writer, TextResponse(200, StrCat(OpenTransactions::kIdleMax / milliseconds(1))));
   } else if (step == TransactionStep::kPrepare) {
     const std::shared_ptr<Workspace> workspace = transaction->workspace;
-    const UpdateTime time =
-        parts_.dispatcher.services.Get<UpdateHandler>().TimeOf({}, 0, /*evaluated=*/true);
+    const UpdateTime time = node_.services.Get<UpdateHandler>().TimeOf({}, 0, /*evaluated=*/true);
     const Status tried = co_await workspace->TryCommit(request.by, time.deadline);
     if (!tried.ok()) co_return RespondError(writer, tried, AcceptOf(request));
     SendResponse(writer, http::Response{.status = 200});
@@ -164,7 +163,7 @@ Task<void> TransactionHandler::ServeData(TransactionPtr transaction, http::Reque
     int status = 0;
     std::string reason;
   };
-  const auto outcome = std::make_shared<Outcome>(parts_.env);
+  const auto outcome = std::make_shared<Outcome>(node_.env);
   writer.OnDone([outcome](const http::AnswerNotes& notes) {
     outcome->status = notes.status;
     outcome->reason = notes.reason;
@@ -174,9 +173,9 @@ Task<void> TransactionHandler::ServeData(TransactionPtr transaction, http::Reque
   std::optional<Rdf4jAction> action;
   if (IsOfRdf4jTransaction(request)) action = Rdf4jActionOf(request).value_or(Rdf4jAction::kGet);
   if (IsResentUpdate(request, action.value_or(Rdf4jAction::kGet), transaction.get())) {
-    parts_.transactions.Doom(*transaction, 409,
-                             "the same update came twice in a row, on two connections, so the "
-                             "client may have sent it again by itself");
+    transactions_.Doom(*transaction, 409,
+                       "the same update came twice in a row, on two connections, so the "
+                       "client may have sent it again by itself");
     RespondError(writer, transaction->ending->why, accept);
   } else if (action == Rdf4jAction::kDelete) {
     co_await RemoveStatements(scope, std::move(request), std::move(writer));
@@ -184,8 +183,8 @@ Task<void> TransactionHandler::ServeData(TransactionPtr transaction, http::Reque
     StatusOr<http::Request> plain = std::move(request);
     if (action) plain = RequestOfAction(*action, *std::move(plain));
     const Path* const path = plain.ok() ? FindPath(plain->path).path : nullptr;
-    if (path != nullptr) {
-      path->handle(parts_.dispatcher.services, *std::move(plain), std::move(writer));
+    if (path != nullptr && OperationOf(*path, plain->method) != nullptr) {
+      dispatcher_.Serve(*path, *std::move(plain), std::move(writer));
     } else {
       RespondError(writer, plain.ok() ? NotFound("nothing is at that path") : plain.status(),
                    accept);
@@ -194,24 +193,24 @@ Task<void> TransactionHandler::ServeData(TransactionPtr transaction, http::Reque
   co_await outcome->done.Until(MonotonicTime::max());
   // A malformed request has changed nothing, and its client knows that.
   if (outcome->status >= 400 && (scope->has_written() || (writes && outcome->status != 400)))
-    parts_.transactions.Doom(*transaction, outcome->status, outcome->reason);
+    transactions_.Doom(*transaction, outcome->status, outcome->reason);
 }
 
 Task<void> TransactionHandler::RemoveStatements(std::shared_ptr<Scope> scope, http::Request request,
                                                 http::ResponseWriter writer) {
   const std::string accept = AcceptOf(request);
   const size_t bytes = request.body.size();
-  const UpdateTime time = parts_.dispatcher.services.Get<UpdateHandler>().TimeOf({}, bytes, true);
-  Status done = co_await parts_.authorizer.MayDo(auth::kWriteData, request.by);
+  const UpdateTime time = node_.services.Get<UpdateHandler>().TimeOf({}, bytes, true);
+  Status done = co_await node_.services.Get<Authorizer>().MayDo(auth::kWriteData, request.by);
   proto::Principal by;
   if (request.by != nullptr) EncodeBy(*request.by, request.client, &by);
   const bool has_by = request.by != nullptr;
   const auto updates = std::make_shared<StatusOr<std::vector<proto::MutationRequest>>>();
   Closure parse = [updates, request = std::move(request),
-                   prefix = parts_.mutations.FreshBlankPrefix()]() mutable {
+                   prefix = node_.mutations.FreshBlankPrefix()]() mutable {
     *updates = RemovalsOf(std::move(request), prefix);
   };
-  co_await RunOverWriteSets(parts_.env.executor(), bytes, std::move(parse));
+  co_await RunOverWriteSets(node_.env.executor(), bytes, std::move(parse));
   done.Update(updates->status());
   writer.notes().changes = true;
   for (size_t i = 0; done.ok() && i < (*updates)->size(); ++i) {
@@ -225,7 +224,7 @@ Task<void> TransactionHandler::RemoveStatements(std::shared_ptr<Scope> scope, ht
 
 Task<void> TransactionHandler::Commit(TransactionPtr transaction, http::Request request,
                                       http::ResponseWriter writer) {
-  UpdateHandler& updates = parts_.dispatcher.services.Get<UpdateHandler>();
+  UpdateHandler& updates = node_.services.Get<UpdateHandler>();
   const std::string accept = AcceptOf(request);
   const StatusOr<CommitParameters> parameters = DecodeCommitParameters(transaction->id, request);
   if (!parameters.ok()) co_return RespondError(writer, parameters.status(), accept);
@@ -234,7 +233,7 @@ Task<void> TransactionHandler::Commit(TransactionPtr transaction, http::Request 
   if (!workspace->has_writes() && !parameters->session) {
     const StatusOr<proto::MutationResponse> done =
         CountsResponse(workspace->snapshot().value_or(Timestamp()).value(), 0, 0);
-    parts_.transactions.NoteCommit(*transaction, done, /*counted=*/true, /*session=*/0);
+    transactions_.NoteCommit(*transaction, done, /*counted=*/true, /*session=*/0);
     co_return updates.Respond(done, Success(), /*counted=*/true, accept, writer);
   }
   proto::MutationRequest mutation = co_await workspace->CommitRequest();
@@ -245,7 +244,7 @@ Task<void> TransactionHandler::Commit(TransactionPtr transaction, http::Request 
   Success success;
   success.on_outcome = [this, transaction, session = parameters->SessionKey()](
                            const StatusOr<proto::MutationResponse>& answer, bool counted) {
-    parts_.transactions.NoteCommit(*transaction, answer, counted, session);
+    transactions_.NoteCommit(*transaction, answer, counted, session);
   };
   co_await updates.Mutate(std::move(mutation), time, accept, std::move(success), std::move(writer));
 }
@@ -253,7 +252,7 @@ Task<void> TransactionHandler::Commit(TransactionPtr transaction, http::Request 
 Task<void> TransactionHandler::AnswerLateCommit(InteractiveId id, TransactionEnding ending,
                                                 http::Request request,
                                                 http::ResponseWriter writer) {
-  UpdateHandler& updates = parts_.dispatcher.services.Get<UpdateHandler>();
+  UpdateHandler& updates = node_.services.Get<UpdateHandler>();
   const std::string accept = AcceptOf(request);
   const StatusOr<CommitParameters> parameters = DecodeCommitParameters(id, request);
   if (!parameters.ok()) co_return RespondError(writer, parameters.status(), accept);
@@ -268,11 +267,11 @@ Task<void> TransactionHandler::AnswerLateCommit(InteractiveId id, TransactionEnd
     if (request.by != nullptr) EncodeBy(*request.by, request.client, mutation.mutable_by());
     const UpdateTime time = updates.TimeOf(parameters->options, 0, /*evaluated=*/false);
     writer.notes().changes = true;
-    const bool counted = co_await MayLearnCounts(parts_.env.executor(), parts_.access, &mutation);
+    const bool counted = co_await MayLearnCounts(node_.env.executor(), node_.access, &mutation);
     const StatusOr<proto::MutationResponse> recorded =
-        co_await parts_.mutations.Run(std::move(mutation), time.deadline, time.leader_timeout);
+        co_await node_.mutations.Run(std::move(mutation), time.deadline, time.leader_timeout);
     // A session's number is the timestamp of its registration.
-    const Timestamp recovery = LastRecoveryIn(parts_.transactions.records());
+    const Timestamp recovery = LastRecoveryIn(transactions_.records());
     const Status told =
         CheckSessionKnows(recorded, parameters->session->number() < recovery.value());
     if (told.ok()) co_return updates.Respond(recorded, Success(), counted, accept, writer);
@@ -303,7 +302,7 @@ Task<void> TransactionHandler::AnswerLateCommit(InteractiveId id, TransactionEnd
 
 Task<void> TransactionHandler::RollBack(InteractiveId id, http::Request request,
                                         http::ResponseWriter writer) {
-  OpenTransactions& transactions = parts_.transactions;
+  OpenTransactions& transactions = transactions_;
   StatusOr<OpenTransactions::Entry> entry = transactions.Find(id, request.by, /*by_name=*/true);
   // A rollback does not wait for a long query, but it cannot undo a commit that has begun.
   const bool waits = entry.ok() && entry->open != nullptr && entry->open->committing;

@@ -1,31 +1,69 @@
 // The paths of transactions over several requests, and their description.
 #include "node/http/api_parts.h"
+#include "node/http/dataset_routing.h"
+#include "node/http/rdf4j.h"
+#include "node/http/rdf4j_transactions.h"
 #include "node/http/transaction_handler.h"
+#include "node/http/transaction_requests.h"
 
 namespace quadraft::node {
 namespace {
 
 using auth::kReadOrWrite, auth::kSee;
 
+HttpAnswer ListTransactions(const Call& call) { return call.Get<TransactionHandler>().List(call); }
+
+HttpAnswer BeginWith(const Call& call, InteractiveOptions options, std::optional<Freshness> past) {
+  http::Request& request = call.request;
+  QR_CO_ASSIGN_OR_RETURN(const InteractiveId id,
+                         co_await call.Get<OpenTransactions>().Begin(
+                             options, past, request.by, request.client, call.Deadline()));
+  const uint64_t timeout_s = call.Get<FeatureContext>().settings.Number("transaction-timeout");
+  http::Response response =
+      JsonResponse({{"transaction", id.Text()},
+                    {"idle_timeout_ms", OpenTransactions::kIdleMax / milliseconds(1)},
+                    {"timeout_ms", timeout_s * 1000}},
+                   201);
+  // RDF4J's clients need an absolute URL.
+  request.path = PathInDataset(request);
+  const std::string url = sparql::RequestUrl(request);
+  response.headers.emplace_back("location",
+                                StrCat(url.empty() ? request.path : url, "/", id.Text()));
+  co_return response;
+}
+
+HttpAnswer BeginTransaction(const Call& call) {
+  QR_CO_ASSIGN_OR_RETURN(const BeginParameters asked, DecodeBeginParameters(call.request));
+  std::optional<Freshness> past;
+  if (asked.at) past = Freshness{.at = asked.at->timestamp, .at_time = asked.at->time};
+  const InteractiveOptions options{.read_only = asked.read_only};
+  co_return co_await BeginWith(call, options, past);
+}
+
+HttpAnswer BeginRdf4jTransaction(const Call& call) {
+  QR_CO_RETURN_IF_ERROR(CheckRepository(call.request.path));
+  InteractiveOptions options;
+  QR_CO_ASSIGN_OR_RETURN(options.serializable, AsksForSerializable(call.request));
+  co_return co_await BeginWith(call, options, std::nullopt);
+}
+
 // clang-format off
 constexpr Path kTransactionPaths[] = {
     Path("/transactions", kSee, kReadOrWrite,
          "Lists and begins transactions over several requests.",
-         {OnGet("Lists the caller's open transactions on all nodes, or everybody's for an "
-                "operator.").Returns("OpenTransactions"),
-          OnPost("Begins a transaction.").With("read-only at.transaction")
-              .Returns("TransactionBegun 400 410 412").Audited(kAuditShowsNoQuads)})
-        .StreamedBy<&TransactionHandler::TransactionsPage>(),
+         {OnGet(ListTransactions, "Lists the caller's open transactions on all nodes, or "
+                                  "everybody's for an operator.").Returns("OpenTransactions"),
+          OnPost(BeginTransaction, "Begins a transaction.").With("read-only at.transaction")
+              .Returns("TransactionBegun 400 410 412").Audited(kAuditShowsNoQuads)}),
     Path("/transactions/ID", kSee, "Rolls a transaction back.",
-         {OnDelete().Returns("Done 400 404 410")})
-        .StreamedBy<&TransactionHandler::TransactionPage>(),
+         {OnDelete().Returns("Done 400 404 410")}).StreamedBy<&TransactionHandler::Route>(),
     Path("/transactions/ID/commit", kReadOrWrite, "Commits a transaction.",
          {OnPost().With("timeout @session").Returns("UpdateResult @written")
-              .Audited(kAuditShowsNoQuads)}).StreamedBy<&TransactionHandler::TransactionPage>(),
+              .Audited(kAuditShowsNoQuads)}).StreamedBy<&TransactionHandler::Route>(),
     Path("/repositories/ID/transactions", kReadOrWrite,
          "Begins a transaction for RDF4J and GraphDB clients.",
-         {OnPost().With("isolation-level").Returns("TransactionBegun 400 404 412")})
-        .StreamedBy<&TransactionHandler::Rdf4jBegin>(),
+         {OnPost(BeginRdf4jTransaction).With("isolation-level")
+              .Returns("TransactionBegun 400 404 412")}),
     Path("/repositories/ID/transactions/TRANSACTION", kReadOrWrite,
          "Reads, writes, commits and rolls back in a transaction of RDF4J's protocol.",
          {OnPut("Does what `action` says in the transaction.").With("action @pattern baseURI")
@@ -86,7 +124,8 @@ ApiPart TransactionApi() {
           .schemas = kTransactionSchemas,
           .placeholders = kTransactionPlaceholders,
           .scope = DatasetScope::kOne,
-          .manual = "transactions.md"};
+          .manual = "transactions.md",
+          .rules = &kUndecoded};
 }
 
 }  // namespace quadraft::node

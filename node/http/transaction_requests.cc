@@ -4,7 +4,7 @@
 
 #include "absl/strings/numbers.h"
 #include "core/base/hash.h"
-#include "node/base/json.h"
+#include "node/base/json_text.h"
 #include "node/http/rdf4j_transactions.h"
 #include "node/shard/session_http.h"
 #include "sparql/protocol/form.h"
@@ -38,19 +38,17 @@ TransactionStep StepOfAction(const http::Request& request) {
   }
 }
 
-std::string TransactionRowJson(NodeId node, const proto::TransactionList::Row& row) {
-  JsonObject json;
-  json.Add("name", row.name());
-  json.Add("node", node.value());
-  if (!row.user().empty()) json.Add("user", row.user());
-  json.Add("client", row.client());
-  json.Add("state", row.state());
-  json.AddRaw("read_only", row.read_only() ? "true" : "false");
-  if (row.has_snapshot()) json.Add("snapshot", uint64_t{row.snapshot()});
-  json.Add("age_ms", uint64_t{row.age_ms()});
-  json.Add("idle_ms", uint64_t{row.idle_ms()});
-  json.Add("requests", uint64_t{row.requests()});
-  return json.Text();
+Json TransactionRowJson(NodeId node, const proto::TransactionList::Row& row) {
+  Json json = {{"name", row.name()}, {"node", node}};
+  if (!row.user().empty()) json["user"] = row.user();
+  json["client"] = row.client();
+  json["state"] = row.state();
+  json["read_only"] = row.read_only();
+  if (row.has_snapshot()) json["snapshot"] = row.snapshot();
+  json["age_ms"] = row.age_ms();
+  json["idle_ms"] = row.idle_ms();
+  json["requests"] = row.requests();
+  return json;
 }
 
 }  // namespace
@@ -150,21 +148,17 @@ StatusOr<CommitParameters> DecodeCommitParameters(const InteractiveId& id,
 
 std::string TransactionsJson(const std::vector<NodeId>& members,
                              const std::map<NodeId, proto::TransactionList>& lists) {
-  std::string rows, silent;
+  Json::array_t rows, silent;
   uint64_t open = 0;
   for (const NodeId node : members) {
-    if (!lists.contains(node)) StrAppend(&silent, silent.empty() ? "" : ", ", node);
+    if (!lists.contains(node)) silent.push_back(node);
   }
   for (const auto& [node, list] : lists) {
     open += list.open();
     for (const proto::TransactionList::Row& row : list.rows())
-      StrAppend(&rows, rows.empty() ? "" : ", ", TransactionRowJson(node, row));
+      rows.push_back(TransactionRowJson(node, row));
   }
-  JsonObject json;
-  json.Add("open", open);
-  json.AddRaw("transactions", StrCat("[", rows, "]"));
-  json.AddRaw("unreachable", StrCat("[", silent, "]"));
-  return json.Text();
+  return JsonText({{"open", open}, {"transactions", rows}, {"unreachable", silent}});
 }
 
 }  // namespace quadraft::node

@@ -6,8 +6,12 @@
 #include "core/auth/secrets.h"
 #include "core/base/bytes.h"
 #include "core/base/mutant.h"
+#include "node/auth/logins.h"
 #include "node/auth/owner_name.h"
+#include "node/feature/context.h"
+#include "node/interactive/feature.h"
 #include "node/shard/session_http.h"
+#include "node/update/mutations.h"
 #include "node/update/optimistic_commit.h"
 #include "sparql/protocol/errors.h"
 
@@ -336,5 +340,13 @@ void OpenTransactions::AddGauges(std::vector<Gauge>* out) const {
 void OpenTransactions::AddStatus(JsonObject* status) const {
   status->Add("interactive_transactions", uint64_t{open_.size()});
 }
+
+constinit const Feature kInteractiveFeature = {.install = [](const FeatureContext& node) {
+  const Workspace::Parts work{
+      node.env,      node.shards, node.queries, node.changes, node.mutations.evaluation(),
+      node.resources};
+  const auto secret = [&node](size_t bytes) { return node.services.Get<Logins>().Secret(bytes); };
+  node.services.Add<OpenTransactions>({work, node.self, node.tasks, node.holds, secret});
+}};
 
 }  // namespace quadraft::node

@@ -6,7 +6,7 @@
 #include "core/base/build_info.h"
 #include "core/proto/placement.pb.h"
 #include "net/http/percent.h"
-#include "node/base/json.h"
+#include "node/base/json_text.h"
 #include "node/monitor/long_tasks.h"
 
 namespace quadraft::node {
@@ -14,8 +14,6 @@ namespace {
 
 // This request asks the system leader for the reports of all nodes instead of its own.
 constexpr std::string_view kAllReportsRequest = "all";
-
-std::string_view Bool(bool value) { return value ? "true" : "false"; }
 
 // Where clients reach a node that listens at `bound`. When that is every address of its machine,
 // the other nodes' one is taken.
@@ -30,41 +28,32 @@ std::string ClientUrl(std::string_view bound, std::string_view peer_address) {
   return url;
 }
 
-void AppendReport(const proto::NodeReport& report, uint64_t committed, bool reads_all,
-                  JsonObject* row) {
-  if (!report.http().empty()) row->Add("http", report.http());
-  row->Add("role", report.role());
-  row->Add("version", report.version());
-  if (!report.commit().empty()) row->Add("commit", report.commit());
-  row->Add("uptime_s", uint64_t{report.uptime_s()});
-  row->Add("term", uint64_t{report.term()});
-  row->Add("commit_index", uint64_t{report.commit_index()});
-  row->Add("applied_index", uint64_t{report.applied_index()});
-  row->Add("lag", committed - std::min<uint64_t>(committed, report.applied_index()));
+void AppendReport(const proto::NodeReport& report, uint64_t committed, bool reads_all, Json& row) {
+  if (!report.http().empty()) row["http"] = report.http();
+  row["role"] = report.role();
+  row["version"] = report.version();
+  if (!report.commit().empty()) row["commit"] = report.commit();
+  row["uptime_s"] = report.uptime_s();
+  row["term"] = report.term();
+  row["commit_index"] = report.commit_index();
+  row["applied_index"] = report.applied_index();
+  row["lag"] = committed - std::min<uint64_t>(committed, report.applied_index());
   if (reads_all && report.has_quads()) {  // They tell of every quad.
     // A node that holds only a part of the dataset sends no digest.
     const bool whole = !report.digest().empty();
-    row->Add(whole ? "quads" : "held_quads", uint64_t{report.quads()});
-    if (whole) row->Add("digest", report.digest());
+    row[whole ? "quads" : "held_quads"] = report.quads();
+    if (whole) row["digest"] = report.digest();
   }
   if (report.has_disk_free_bytes()) {
-    JsonObject disk;
-    disk.Add("free_bytes", uint64_t{report.disk_free_bytes()});
-    disk.Add("total_bytes", uint64_t{report.disk_total_bytes()});
-    disk.AddRaw("read_only", Bool(report.disk_read_only()));
-    row->AddRaw("disk", disk.Text());
+    row["disk"] = {{"free_bytes", report.disk_free_bytes()},
+                   {"total_bytes", report.disk_total_bytes()},
+                   {"read_only", report.disk_read_only()}};
   }
-  if (report.has_memory_bytes()) row->Add("memory_bytes", uint64_t{report.memory_bytes()});
-  row->Add("queries_running", uint64_t{report.queries_running()});
-  row->AddRaw("draining", Bool(report.draining()));
-  std::string certificates;
-  for (const proto::NodeReport::Certificate& certificate : report.certificates()) {
-    JsonObject one;
-    one.Add("name", certificate.name());
-    one.AddRaw("ends", StrCat(certificate.ends()));
-    StrAppend(&certificates, certificates.empty() ? "" : ", ", one.Text());
-  }
-  if (!certificates.empty()) row->AddRaw("certificates", StrCat("[", certificates, "]"));
+  if (report.has_memory_bytes()) row["memory_bytes"] = report.memory_bytes();
+  row["queries_running"] = report.queries_running();
+  row["draining"] = report.draining();
+  for (const auto& certificate : report.certificates())
+    row["certificates"].push_back({{"name", certificate.name()}, {"ends", certificate.ends()}});
 }
 
 // A client drives the restore, so no node knows how far it is, or whether it still runs.
@@ -270,47 +259,44 @@ std::string ClusterView::ClusterJson(const Round& round, bool reads_all) const {
     leads_in = answer.report->term();
     leader = node;
   }
-  std::string rows;
+  Json rows;
   for (const auto& [node, answer] : round.answers) {
-    JsonObject row;
-    row.Add("node", node.value());
-    row.AddRaw("answers", Bool(answer.answers));
-    if (!answer.error.empty()) row.Add("error", answer.error);
-    row.AddRaw("votes", Bool(configuration.IsVoter(node)));
-    row.AddRaw("witness", Bool(configuration.IsWitness(node)));
+    Json row = {{"node", node}, {"answers", answer.answers}};
+    if (!answer.error.empty()) row["error"] = answer.error;
+    row["votes"] = configuration.IsVoter(node);
+    row["witness"] = configuration.IsWitness(node);
     if (const auto& address = configuration.ContactOf(node).address; !address.empty())
-      row.Add("address", address);
+      row["address"] = address;
     if (answer.report) {
       AppendReport(*answer.report, answer.forwarded ? answer.report->commit_index() : committed,
-                   reads_all, &row);
+                   reads_all, row);
     } else if (answer.answers && node == leader) {
-      row.Add("role", raft::RoleName(raft::Role::kLeader));
+      row["role"] = raft::RoleName(raft::Role::kLeader);
     }
-    StrAppend(&rows, rows.empty() ? "" : ",\n ", row.Text());
+    rows.push_back(std::move(row));
   }
-  JsonObject out;
-  out.Add("node", parts_.id.value());
-  if (leader != NodeId{}) out.Add("leader", leader.value());
-  out.AddRaw("quorum", Bool(quorum));
-  parts_.placement.DescribeIn(&out);
-  out.AddRaw("health", round.verdict.Json());
-  out.AddRaw("nodes", StrCat("[", rows, "]"));
-  return out.Text();
+  Json out = {{"node", parts_.id}};
+  if (leader != NodeId{}) out["leader"] = leader;
+  out["quorum"] = quorum;
+  JsonObject page;
+  AddMembers(&page, out);
+  parts_.placement.DescribeIn(&page);
+  AddMembers(&page, {{"health", RawJson(round.verdict.Json())}, {"nodes", JsonLines(rows)}});
+  return page.Text();
 }
 
 std::string ClusterView::TasksJson(const Round& round) const {
-  std::string rows, unknown;
-  if (round.verdict.restoring) rows = LongTaskJson(parts_.id, RestoreTask());
+  Json rows, unknown;
+  if (round.verdict.restoring) rows.push_back(RawJson(LongTaskJson(parts_.id, RestoreTask())));
   for (const auto& [node, answer] : round.answers) {
-    if (!answer.report) StrAppend(&unknown, unknown.empty() ? "" : ", ", node);
+    if (!answer.report) unknown.push_back(node);
     if (!answer.report) continue;
     for (const proto::LongTask& task : answer.report->tasks())
-      StrAppend(&rows, rows.empty() ? "" : ",\n ", LongTaskJson(node, task));
+      rows.push_back(RawJson(LongTaskJson(node, task)));
   }
-  JsonObject out;
-  out.AddRaw("tasks", StrCat("[", rows, "]"));
-  if (!unknown.empty()) out.AddRaw("unknown", StrCat("[", unknown, "]"));
-  return out.Text();
+  Json out = {{"tasks", JsonLines(rows)}};
+  if (!unknown.empty()) out["unknown"] = unknown;
+  return JsonText(out);
 }
 
 Task<std::string> ClusterView::JsonFor(PrincipalPtr by) {
@@ -318,15 +304,9 @@ Task<std::string> ClusterView::JsonFor(PrincipalPtr by) {
   co_return ClusterJson(*round, parts_.access.CheckReadsAll(by).ok());
 }
 
-Task<void> ClusterView::Serve(http::Request request, http::ResponseWriter writer) {
+Task<std::string> ClusterView::Tasks() {
   const RoundPtr round = co_await Poll();
-  std::string body = request.path == "/tasks"
-                         ? TasksJson(*round)
-                         : ClusterJson(*round, parts_.access.CheckReadsAll(request.by).ok());
-  http::Response response{
-      .status = 200, .headers = {{"content-type", "application/json"}}, .body = {}};
-  response.body = body + "\n";
-  writer.Respond(std::move(response)).IgnoreError();
+  co_return TasksJson(*round);
 }
 
 }  // namespace quadraft::node

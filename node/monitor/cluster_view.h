@@ -39,8 +39,8 @@ class ClusterView {
 
   explicit ClusterView(WatchedParts parts);
 
-  // Serves GET /cluster and GET /tasks.
-  Task<void> Serve(http::Request request, http::ResponseWriter writer);
+  // Returns the body of GET /tasks.
+  Task<std::string> Tasks();
   // Returns the body of GET /cluster as that user gets it.
   Task<std::string> JsonFor(PrincipalPtr by);
   proto::NodeReport Report() const;

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "node/base/json.h"
+#include "node/base/json_text.h"
 #include "node/cluster/compaction.h"
 
 namespace quadraft::node {
@@ -80,19 +80,16 @@ void AddLongTasks(const LongTaskSources& sources, proto::NodeReport* report) {
 }
 
 std::string LongTaskJson(NodeId node, const proto::LongTask& task) {
-  JsonObject out;
-  out.Add("kind", task.kind());
-  out.Add("node", node.value());
-  out.Add("what", task.what());
-  if (task.has_done()) out.Add("done", uint64_t{task.done()});
-  if (task.has_total()) out.Add("total", uint64_t{task.total()});
-  out.Add("unit", task.unit());
-  if (task.started() > 0) out.Add("started", static_cast<uint64_t>(task.started()));
+  Json out = {{"kind", task.kind()}, {"node", node}, {"what", task.what()}};
+  if (task.has_done()) out["done"] = task.done();
+  if (task.has_total()) out["total"] = task.total();
+  out["unit"] = task.unit();
+  if (task.started() > 0) out["started"] = static_cast<uint64_t>(task.started());
   if (task.id() != 0) {
-    out.Add("id", uint64_t{task.id()});
-    out.AddRaw("cancellable", StrCat(task.cancellable()));
+    out["id"] = task.id();
+    out["cancellable"] = task.cancellable();
   }
-  return out.Text();
+  return JsonText(out);
 }
 
 }  // namespace quadraft::node

@@ -5,7 +5,7 @@
 
 #include "core/base/mutant.h"
 #include "core/diagnosis/texts.h"
-#include "node/base/json.h"
+#include "node/base/json_text.h"
 #include "node/shard/restore_mark.h"
 
 namespace quadraft::node {
@@ -21,12 +21,6 @@ Verdict BeginVerdict(const WatchedParts& parts, ShardsHealth shards) {
           .learners_to_promote = LearnersToPromote(parts)};
 }
 
-std::string ShardListJson(const std::vector<ShardId>& shards) {
-  std::string text;
-  for (const ShardId shard : shards) StrAppend(&text, text.empty() ? "" : ", ", shard);
-  return StrCat("[", text, "]");
-}
-
 // Returns the beginning of a sentence, such as "Shard 4 has" or "2 shards (1 and 7) have".
 std::string ShardsHave(const std::vector<ShardId>& shards, uint64_t count) {
   const std::string names = NameShards(shards, count);
@@ -36,19 +30,11 @@ std::string ShardsHave(const std::vector<ShardId>& shards, uint64_t count) {
                     : StrCat(count, " shards (", numbers, ") have");
 }
 
-class ProblemList {
- public:
+struct ProblemList {
   void Add(std::string_view kind, std::string_view what, std::string_view next) {
-    JsonObject problem;
-    problem.Add("kind", kind);
-    problem.Add("what", what);
-    problem.Add("next", next);
-    StrAppend(&rows_, rows_.empty() ? "" : ", ", problem.Text());
+    rows.push_back({{"kind", kind}, {"what", what}, {"next", next}});
   }
-  std::string Json() const { return StrCat("[", rows_, "]"); }
-
- private:
-  std::string rows_;
+  Json rows = Json::array();
 };
 
 void AddShardProblems(const Verdict& verdict, ProblemList* problems) {
@@ -90,7 +76,7 @@ void AddDiskProblem(const std::vector<NodeId>& nodes, ProblemList* problems) {
 }
 
 // The worst problem is first, after full disks, which may be the cause of all others.
-std::string ProblemsJson(const Verdict& verdict) {
+Json ProblemsJson(const Verdict& verdict) {
   ProblemList problems;
   AddDiskProblem(verdict.full_disks, &problems);
   if (!verdict.has_leader) {
@@ -114,7 +100,7 @@ std::string ProblemsJson(const Verdict& verdict) {
                  StrCat("Run quadraft member promote for ",
                         diagnosis::NodesText(verdict.learners_to_promote), "."));
   }
-  return problems.Json();
+  return problems.rows;
 }
 
 }  // namespace
@@ -129,13 +115,11 @@ Verdict::State Verdict::state() const {
 
 std::string Verdict::Json() const {
   static constexpr std::string_view kStateNames[] = {"well", "degraded", "unavailable"};
-  JsonObject out;
-  out.Add("state", kStateNames[static_cast<size_t>(state())]);
-  out.AddRaw("problems", ProblemsJson(*this));
-  out.AddRaw("lost_shards", ShardListJson(shards.lost));
-  out.AddRaw("stalled_shards", ShardListJson(shards.stalled));
-  out.AddRaw("under_replicated_shards", ShardListJson(shards.under_replicated));
-  return out.Text();
+  return JsonText({{"state", kStateNames[static_cast<size_t>(state())]},
+                   {"problems", ProblemsJson(*this)},
+                   {"lost_shards", shards.lost},
+                   {"stalled_shards", shards.stalled},
+                   {"under_replicated_shards", shards.under_replicated}});
 }
 
 std::vector<NodeId> LearnersToPromote(const WatchedParts& parts) {

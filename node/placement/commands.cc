@@ -9,7 +9,7 @@
 #include "core/placement/cuts.h"
 #include "core/placement/placer.h"
 #include "core/placement/repartitions.h"
-#include "node/base/json.h"
+#include "node/base/json_text.h"
 #include "node/placement/dry_runs.h"
 #include "node/placement/retired_nodes.h"
 
@@ -47,13 +47,11 @@ std::string DecommissionJson(const placement::Directory& directory, const Placem
     ++replicas;
     bytes += seen.Of(row.id).bytes;
   }
-  JsonObject out;
-  out.Add("node", node.value());
-  out.AddRaw("decommissioning", StrCat(marked));
-  out.Add("replicas", replicas);
-  out.Add("bytes", bytes);
-  out.AddRaw("blockers", JsonStrings(blockers));
-  return out.Text();
+  return JsonText({{"node", node},
+                   {"decommissioning", marked},
+                   {"replicas", replicas},
+                   {"bytes", bytes},
+                   {"blockers", blockers}});
 }
 
 // One change of the directory marks all nodes, so that no shard moves from one of them to another.
@@ -85,11 +83,9 @@ Status AlreadyElasticError(uint32_t replicas) {
 }
 
 std::string GrownJson(const PlacementContext& context, uint64_t replicas) {
-  JsonObject out;
-  out.Add("replicas", replicas);
-  out.Add("shards", uint64_t{context.shards.size()});
-  out.Add("nodes", uint64_t{context.system().configuration().Members().nodes().size()});
-  return out.Text();
+  return JsonText({{"replicas", replicas},
+                   {"shards", context.shards.size()},
+                   {"nodes", context.system().configuration().Members().nodes().size()}});
 }
 
 }  // namespace
@@ -263,9 +259,7 @@ Task<StatusOr<std::string>> PlacementCommands::Move(ShardId shard, NodeId from, 
   QR_CO_RETURN_IF_ERROR(co_await context_.Edit(begin));
   context_.Log(StrCat("move ", id, " of shard ", shard, " from node ", from, " to node ", to,
                       " begins (operator)"));
-  JsonObject out;
-  out.Add("id", id);
-  co_return out.Text();
+  co_return JsonText({{"id", id}});
 }
 
 Status PlacementCommands::CheckCut(const placement::Directory& directory, uint64_t id) const {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/env/executor.h"
+#include "node/base/json_text.h"
 #include "node/placement/balancer.h"
 #include "node/placement/commands.h"
 #include "node/placement/context.h"
@@ -178,7 +179,7 @@ std::string PlacementController::RecentNodeReports() const {
 }
 
 void PlacementController::DescribeIn(JsonObject* cluster) const {
-  if (components_->context.shards.elastic()) cluster->AddRaw("elastic", "true");
+  if (components_->context.shards.elastic()) AddMembers(cluster, {{"elastic", true}});
 }
 
 const PlacementSummary& PlacementController::summary() const {

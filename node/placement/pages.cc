@@ -6,22 +6,31 @@
 #include <vector>
 
 #include "core/placement/hot_spots.h"
+#include "node/base/json_text.h"
 
 namespace quadraft::node {
 namespace {
 
-std::string JsonHundredths(double number) {
-  return StrCat(std::isfinite(number) ? std::round(number * 100) / 100 : 0.0);
+Json JsonHundredths(double number) {
+  return RawJson(StrCat(std::isfinite(number) ? std::round(number * 100) / 100 : 0.0));
 }
 
-JsonObject MoveFields(ShardId shard, const placement::Move& move) {
-  JsonObject out;
-  out.Add("id", move.id);
-  out.Add("shard", shard.value());
-  if (move.from != NodeId()) out.Add("from", move.from.value());
-  if (move.to != NodeId()) out.Add("to", move.to.value());
-  out.Add("kind", placement::NameOf(move.reason));
-  out.Add("started", static_cast<uint64_t>(move.begun_unix_s));
+Json MoveFields(ShardId shard, const placement::Move& move) {
+  Json out = {{"id", move.id}, {"shard", shard}};
+  if (move.from != NodeId()) out["from"] = move.from;
+  if (move.to != NodeId()) out["to"] = move.to;
+  out["kind"] = placement::NameOf(move.reason);
+  out["started"] = static_cast<uint64_t>(move.begun_unix_s);
+  return out;
+}
+
+Json CutJson(ShardId shard, const placement::Cut& cut) {
+  Json out = {{"id", cut.id},
+              {"type", cut.is_split() ? "split" : "merge"},
+              {"shards", cut.is_split() ? std::vector{shard} : std::vector{cut.lower, cut.upper}}};
+  if (cut.is_split()) out["at"] = cut.bucket;
+  out["kind"] = placement::NameOf(cut.reason);
+  out["started"] = static_cast<uint64_t>(cut.begun_unix_s);
   return out;
 }
 
@@ -36,13 +45,7 @@ std::string_view NodeStateName(const placement::NodeRow& row, const placement::N
 
 JsonObject CutFields(ShardId shard, const placement::Cut& cut) {
   JsonObject out;
-  out.Add("id", cut.id);
-  out.Add("type", cut.is_split() ? "split" : "merge");
-  out.AddRaw("shards",
-             JsonIds(cut.is_split() ? std::vector{shard} : std::vector{cut.lower, cut.upper}));
-  if (cut.is_split()) out.Add("at", uint64_t{cut.bucket});
-  out.Add("kind", placement::NameOf(cut.reason));
-  out.Add("started", static_cast<uint64_t>(cut.begun_unix_s));
+  AddMembers(&out, CutJson(shard, cut));
   return out;
 }
 
@@ -62,113 +65,108 @@ std::string PlacementPages::Nodes() const {
     }
   }
   const raft::Configuration& members = context_.system().configuration();
-  std::vector<std::string> rows;
+  Json::array_t rows;
   for (const auto& [node, row] : directory.nodes) {
-    JsonObject out;
-    out.Add("node", node.value());
-    out.Add("state", NodeStateName(row, seen.Of(node)));
-    out.AddRaw("decommissioning", StrCat(row.decommissioning));
-    if (!row.locality.region.empty()) out.Add("region", row.locality.region);
-    out.Add("zone", row.locality.zone);
-    out.Add("rack", row.locality.rack);
-    out.Add("weight", uint64_t{row.locality.weight});
+    Json out = {{"node", node},
+                {"state", NodeStateName(row, seen.Of(node))},
+                {"decommissioning", row.decommissioning}};
+    if (!row.locality.region.empty()) out["region"] = row.locality.region;
+    out["zone"] = row.locality.zone;
+    out["rack"] = row.locality.rack;
+    out["weight"] = row.locality.weight;
     std::string_view address = members.ContactOf(node).address;
     // The configuration of a recovered node has no address until it admits another node.
     if (address.empty() && node == context_.self) address = context_.peer_address;
-    if (!address.empty()) out.Add("address", address);
-    out.AddRaw("system_voter", StrCat(members.IsVoter(node)));
-    out.Add("replicas", held[node].replicas);
-    out.Add("leaders", held[node].leaders);
-    out.Add("bytes", held[node].bytes);
-    out.Add("silent_ms", static_cast<uint64_t>(reports_.SilenceOf(node) / milliseconds(1)));
+    if (!address.empty()) out["address"] = address;
+    out["system_voter"] = members.IsVoter(node);
+    out["replicas"] = held[node].replicas;
+    out["leaders"] = held[node].leaders;
+    out["bytes"] = held[node].bytes;
+    out["silent_ms"] = static_cast<uint64_t>(reports_.SilenceOf(node) / milliseconds(1));
     if (const proto::PlacementReport* const report = reports_.Of(node)) {
       double reads = 0, writes = 0;
       for (const proto::ReplicaReport& replica : report->replicas()) {
         reads += replica.reads_per_second();
         writes += replica.writes_per_second();
       }
-      out.Add("disk_total_bytes", report->disk_total_bytes());
-      out.Add("disk_free_bytes", report->disk_free_bytes());
-      out.AddRaw("reads_per_second", JsonHundredths(reads));
-      out.AddRaw("writes_per_second", JsonHundredths(writes));
+      out["disk_total_bytes"] = report->disk_total_bytes();
+      out["disk_free_bytes"] = report->disk_free_bytes();
+      out["reads_per_second"] = JsonHundredths(reads);
+      out["writes_per_second"] = JsonHundredths(writes);
     }
-    rows.push_back(out.Text());
+    rows.push_back(std::move(out));
   }
-  JsonObject out;
-  out.Add("leader", context_.self.value());
-  out.Add("replicas", uint64_t{reports_.policy().replicas});
-  out.AddRaw("nodes", JsonRows(rows));
-  return out.Text();
+  return JsonText({{"leader", context_.self},
+                   {"replicas", reports_.policy().replicas},
+                   {"nodes", JsonLines(rows)}});
 }
 
-std::string PlacementPages::RunningMoveJson(const placement::ShardRow& row,
-                                            const placement::Move& move, uint64_t bytes) const {
+Json PlacementPages::RunningMoveJson(const placement::ShardRow& row, const placement::Move& move,
+                                     uint64_t bytes) const {
   const Mover::Progress progress = mover_.ProgressOf(move.id);
   const proto::ReplicaReport* const target = reports_.Of(move.to, row.group);
   double share = progress.stage == "starting" ? 0 : 1;
   if (progress.stage == "copying" && (target == nullptr || target->quads() == 0))
     share = reports_.ShareSent(row, move.to);
-  JsonObject out = MoveFields(row.id, move);
-  out.Add("stage", move.cancelled ? "cancelling" : progress.stage);
-  out.Add("bytes", bytes);
-  if (target != nullptr) out.Add("received_bytes", target->snapshot_bytes());
-  out.AddRaw("share", JsonHundredths(share));
-  if (!progress.error.empty()) out.Add("waits_for", progress.error);
-  return out.Text();
+  Json out = MoveFields(row.id, move);
+  out["stage"] = move.cancelled ? "cancelling" : progress.stage;
+  out["bytes"] = bytes;
+  if (target != nullptr) out["received_bytes"] = target->snapshot_bytes();
+  out["share"] = JsonHundredths(share);
+  if (!progress.error.empty()) out["waits_for"] = progress.error;
+  return out;
 }
 
-std::string PlacementPages::RunningCutJson(ShardId shard, const placement::Cut& cut) const {
+Json PlacementPages::RunningCutJson(ShardId shard, const placement::Cut& cut) const {
   const Cutter::Progress progress = cutter_.ProgressOf(cut.id);
-  JsonObject out = CutFields(shard, cut);
-  out.Add("stage", cut.cancelled ? "cancelling" : progress.stage);
-  if (cut.is_split()) out.AddRaw("share", JsonHundredths(progress.share));
-  if (!progress.error.empty()) out.Add("waits_for", progress.error);
-  return out.Text();
+  Json out = CutJson(shard, cut);
+  out["stage"] = cut.cancelled ? "cancelling" : progress.stage;
+  if (cut.is_split()) out["share"] = JsonHundredths(progress.share);
+  if (!progress.error.empty()) out["waits_for"] = progress.error;
+  return out;
 }
 
-std::string PlacementPages::ShardJson(const placement::ShardRow& row,
-                                      const PlacementReports::ShardFacts& facts,
-                                      bool with_progress) const {
+Json PlacementPages::ShardJson(const placement::ShardRow& row,
+                               const PlacementReports::ShardFacts& facts,
+                               bool with_progress) const {
   const proto::ReplicaReport& best =
       facts.best != nullptr ? *facts.best : proto::ReplicaReport::default_instance();
   std::vector<NodeId> members = row.voters;
   members.insert(members.end(), row.learners.begin(), row.learners.end());
   std::sort(members.begin(), members.end());
-  JsonObject out;
-  out.Add("shard", row.id.value());
-  out.Add("group", row.group.value());
-  out.AddRaw("buckets", StrCat("[", row.buckets.begin, ", ", row.buckets.end - 1, "]"));
-  out.Add("epoch", row.epoch);
-  if (facts.leader != NodeId()) out.Add("leader", facts.leader.value());
-  out.AddRaw("members", JsonIds(members));
-  out.AddRaw("voters", JsonIds(row.voters));
-  out.AddRaw("reported", StrCat(facts.best != nullptr));
-  out.Add("quads", best.quads());
-  out.Add("bytes", facts.bytes);
-  if (best.leads()) out.Add("lag", best.lag());
-  out.Add("open_transactions", best.open_transactions());
-  out.Add("reads", facts.reads);
-  out.Add("writes", facts.writes);
-  out.AddRaw("reads_per_second", JsonHundredths(facts.reads_per_second));
-  out.AddRaw("writes_per_second", JsonHundredths(facts.writes_per_second));
+  Json out = {{"shard", row.id},
+              {"group", row.group},
+              {"buckets", {row.buckets.begin, row.buckets.end - 1}},
+              {"epoch", row.epoch}};
+  if (facts.leader != NodeId()) out["leader"] = facts.leader;
+  out["members"] = members;
+  out["voters"] = row.voters;
+  out["reported"] = facts.best != nullptr;
+  out["quads"] = best.quads();
+  out["bytes"] = facts.bytes;
+  if (best.leads()) out["lag"] = best.lag();
+  out["open_transactions"] = best.open_transactions();
+  out["reads"] = facts.reads;
+  out["writes"] = facts.writes;
+  out["reads_per_second"] = JsonHundredths(facts.reads_per_second);
+  out["writes_per_second"] = JsonHundredths(facts.writes_per_second);
   if (row.move) {
-    out.AddRaw("move", with_progress ? RunningMoveJson(row, *row.move, facts.bytes)
-                                     : MoveFields(row.id, *row.move).Text());
+    out["move"] = with_progress ? RunningMoveJson(row, *row.move, facts.bytes)
+                                : MoveFields(row.id, *row.move);
   }
   if (row.cut) {
-    out.AddRaw("cut", with_progress ? RunningCutJson(row.id, *row.cut)
-                                    : CutFields(row.id, *row.cut).Text());
+    out["cut"] = with_progress ? RunningCutJson(row.id, *row.cut) : CutJson(row.id, *row.cut);
   }
-  if (row.origin) out.Add("origin", row.origin->cut);
-  return out.Text();
+  if (row.origin) out["origin"] = row.origin->cut;
+  return out;
 }
 
 std::string PlacementPages::Shards() const {
   const auto facts = reports_.Facts();
-  std::vector<std::string> rows;
+  Json::array_t rows;
   for (const placement::ShardRow& row : context_.shards.directory().shards)
     rows.push_back(ShardJson(row, facts.at(row.group), true));
-  return JsonRows(rows);
+  return JsonText(JsonLines(rows));
 }
 
 std::string PlacementPages::ShardsWithoutLeader(const proto::PlacementReport& own) const {
@@ -183,10 +181,10 @@ std::string PlacementPages::ShardsWithoutLeader(const proto::PlacementReport& ow
                     .reads_per_second = replica.reads_per_second(),
                     .writes_per_second = replica.writes_per_second()};
   }
-  std::vector<std::string> rows;
+  Json::array_t rows;
   for (const placement::ShardRow& row : context_.shards.directory().shards)
     rows.push_back(ShardJson(row, facts[row.group], false));
-  return JsonRows(rows);
+  return JsonText(JsonLines(rows));
 }
 
 placement::Plan PlacementPages::PlanWithWaits(const placement::Observations& seen) const {
@@ -224,62 +222,58 @@ placement::Plan PlacementPages::PlanWithWaits(const placement::Observations& see
   return plan;
 }
 
-void PlacementPages::AddEnded(JsonObject* out) const {
-  std::vector<std::string> moves, cuts;
+void PlacementPages::AddEnded(Json* out) const {
+  Json::array_t moves, cuts;
   for (const Mover::Ended& one : mover_.ended()) {
-    JsonObject move = MoveFields(one.shard, one.move);
-    move.Add("outcome", one.done ? "done" : "cancelled");
-    move.Add("ended", static_cast<uint64_t>(one.ended_unix_s));
-    moves.push_back(move.Text());
+    Json move = MoveFields(one.shard, one.move);
+    move["outcome"] = one.done ? "done" : "cancelled";
+    move["ended"] = static_cast<uint64_t>(one.ended_unix_s);
+    moves.push_back(std::move(move));
   }
   for (const Cutter::Ended& one : cutter_.ended()) {
-    JsonObject cut = CutFields(one.shard, one.cut);
+    Json cut = CutJson(one.shard, one.cut);
     const std::string_view undone = one.error.empty() ? "cancelled" : "failed";
-    cut.Add("outcome", one.done ? "done" : undone);
-    if (one.done) cut.AddRaw("into", JsonIds(one.targets));
-    if (!one.error.empty()) cut.Add("error", one.error);
-    cut.Add("ended", static_cast<uint64_t>(one.ended_unix_s));
-    cuts.push_back(cut.Text());
+    cut["outcome"] = one.done ? "done" : undone;
+    if (one.done) cut["into"] = one.targets;
+    if (!one.error.empty()) cut["error"] = one.error;
+    cut["ended"] = static_cast<uint64_t>(one.ended_unix_s);
+    cuts.push_back(std::move(cut));
   }
-  out->AddRaw("ended", JsonRows(moves));
-  out->AddRaw("ended_cuts", JsonRows(cuts));
+  (*out)["ended"] = JsonLines(moves);
+  (*out)["ended_cuts"] = JsonLines(cuts);
 }
 
 std::string PlacementPages::Balance() const {
   const placement::Directory& directory = context_.shards.directory();
   const placement::Observations seen = reports_.Observe();
   const placement::Plan plan = PlanWithWaits(seen);
-  std::vector<std::string> moves, cuts, waits, paused, hot_buckets, oversized;
+  Json::array_t moves, cuts, waits, paused, hot_buckets, oversized;
   for (const placement::ShardRow& row : directory.shards) {
     if (row.buckets.end == row.buckets.begin + 1 &&
         seen.Of(row.id).quads > reports_.policy().shard_quads)
-      oversized.push_back(StrCat(row.id));
+      oversized.push_back(row.id);
     if (row.move) moves.push_back(RunningMoveJson(row, *row.move, seen.Of(row.id).bytes));
     if (row.cut && row.cut->upper != row.id) cuts.push_back(RunningCutJson(row.id, *row.cut));
   }
   for (const placement::Wait& wait : plan.waits) {
-    JsonObject out;
-    if (wait.shard != ShardId()) out.Add("shard", wait.shard.value());
-    out.Add("kind", placement::NameOf(wait.reason));
-    out.Add("why", wait.why);
-    waits.push_back(out.Text());
+    Json out;
+    if (wait.shard != ShardId()) out["shard"] = wait.shard;
+    out["kind"] = placement::NameOf(wait.reason);
+    out["why"] = wait.why;
+    waits.push_back(std::move(out));
   }
   if (directory.repartition) {
-    JsonObject out;
-    out.Add("kind", placement::NameOf(placement::Reason::kOperator));
-    out.Add("why",
-            StrCat("change ", directory.repartition->id, " of the partitioner is under way, ",
-                   "and splits and merges wait for it: see `quadraft partition status`"));
-    waits.push_back(out.Text());
+    waits.push_back(
+        {{"kind", placement::NameOf(placement::Reason::kOperator)},
+         {"why", StrCat("change ", directory.repartition->id, " of the partitioner is under way, ",
+                        "and splits and merges wait for it: see `quadraft partition status`")}});
   }
   for (const placement::Reason reason : directory.paused)
     paused.emplace_back(placement::NameOf(reason));
   for (const auto& hot : placement::FindHotBuckets(directory, seen, reports_.policy())) {
-    JsonObject out;
-    out.Add("bucket", uint64_t{hot.buckets.begin});
-    out.Add("shard", context_.shards.OfBucket(hot.buckets.begin).id.value());
-    out.AddRaw("requests_per_second", JsonHundredths(hot.per_second));
-    hot_buckets.push_back(out.Text());
+    hot_buckets.push_back({{"bucket", hot.buckets.begin},
+                           {"shard", context_.shards.OfBucket(hot.buckets.begin).id},
+                           {"requests_per_second", JsonHundredths(hot.per_second)}});
   }
   const bool leaving = std::any_of(directory.nodes.begin(), directory.nodes.end(),
                                    [](const auto& entry) { return entry.second.decommissioning; });
@@ -288,25 +282,23 @@ std::string PlacementPages::Balance() const {
       std::any_of(directory.nodes.begin(), directory.nodes.end(), [&](const auto& entry) {
         return seen.Of(entry.first).liveness == placement::Liveness::kSilent;
       });
-  JsonObject out;
-  out.AddRaw("balanced",
-             StrCat(moves.empty() && cuts.empty() && waits.empty() && !leaving && !unheard));
-  out.Add("replicas", uint64_t{reports_.policy().replicas});
-  out.Add("nodes", uint64_t{directory.nodes.size()});
-  out.Add("shards", uint64_t{directory.shards.size()});
-  out.Add("nodes_wanted", plan.nodes_wanted);
-  out.Add("dead_nodes", plan.dead_nodes);
+  Json out = {{"balanced", moves.empty() && cuts.empty() && waits.empty() && !leaving && !unheard},
+              {"replicas", reports_.policy().replicas},
+              {"nodes", directory.nodes.size()},
+              {"shards", directory.shards.size()},
+              {"nodes_wanted", plan.nodes_wanted},
+              {"dead_nodes", plan.dead_nodes}};
   const ShardsHealth health = reports_.JudgeAllShards();
-  out.Add("under_replicated_shards", health.under_replicated_count);
-  out.Add("shards_without_majority", uint64_t{health.lost.size()});
-  out.AddRaw("paused", JsonStrings(paused));
-  out.AddRaw("moves", JsonRows(moves));
-  out.AddRaw("cuts", JsonRows(cuts));
-  out.AddRaw("waiting", JsonRows(waits));
-  out.AddRaw("hot_buckets", JsonRows(hot_buckets));
-  out.AddRaw("oversized_shards", JsonRows(oversized));
+  out["under_replicated_shards"] = health.under_replicated_count;
+  out["shards_without_majority"] = health.lost.size();
+  out["paused"] = paused;
+  out["moves"] = JsonLines(moves);
+  out["cuts"] = JsonLines(cuts);
+  out["waiting"] = JsonLines(waits);
+  out["hot_buckets"] = JsonLines(hot_buckets);
+  out["oversized_shards"] = JsonLines(oversized);
   AddEnded(&out);
-  return out.Text();
+  return JsonText(out);
 }
 
 }  // namespace quadraft::node

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/placement/placer.h"
-#include "node/base/json.h"
+#include "node/base/json_text.h"
 #include "node/placement/context.h"
 #include "node/placement/cutter.h"
 #include "node/placement/mover.h"
@@ -29,14 +29,14 @@ class PlacementPages {
   std::string ShardsWithoutLeader(const proto::PlacementReport& own) const;
 
  private:
-  std::string ShardJson(const placement::ShardRow& row, const PlacementReports::ShardFacts& facts,
-                        bool with_progress) const;
-  std::string RunningMoveJson(const placement::ShardRow& row, const placement::Move& move,
-                              uint64_t bytes) const;
-  std::string RunningCutJson(ShardId shard, const placement::Cut& cut) const;
+  Json ShardJson(const placement::ShardRow& row, const PlacementReports::ShardFacts& facts,
+                 bool with_progress) const;
+  Json RunningMoveJson(const placement::ShardRow& row, const placement::Move& move,
+                       uint64_t bytes) const;
+  Json RunningCutJson(ShardId shard, const placement::Cut& cut) const;
   // Returns the plan, with a wait for everything that is about to begin or keeps it from beginning.
   placement::Plan PlanWithWaits(const placement::Observations& seen) const;
-  void AddEnded(JsonObject* out) const;
+  void AddEnded(Json* out) const;
 
   const PlacementContext& context_;
   const PlacementReports& reports_;

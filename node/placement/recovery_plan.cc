@@ -7,7 +7,7 @@
 #include "core/placement/cuts.h"
 #include "core/placement/repartitions.h"
 #include "core/raft/configuration.h"
-#include "node/base/json.h"
+#include "node/base/json_text.h"
 #include "node/placement/context.h"
 #include "node/placement/pages.h"
 
@@ -77,41 +77,24 @@ NodeId LeastLoadedNode(const placement::Directory& directory, const LossAnswers&
   return ranks.empty() ? NodeId() : std::get<NodeId>(std::ranges::min(ranks));
 }
 
-template <typename Numbers>
-std::string JsonNumberArray(const Numbers& numbers) {
-  std::string text;
-  for (const auto number : numbers) StrAppend(&text, text.empty() ? "" : ", ", number);
-  return StrCat("[", text, "]");
+Json SurvivorJson(const proto::ReplicaRemains& replica) {
+  return {{"node", replica.node()},
+          {"voter", MembersKnownTo(replica).IsVoter(NodeId(replica.node()))},
+          {"applied", replica.applied()},
+          {"committed", replica.commit()},
+          {"last", replica.last()},
+          {"term", replica.last_term()},
+          {"quads", replica.quads()},
+          {"newest", replica.newest()}};
 }
 
-template <typename Items, typename Write>
-std::string JsonArrayOfEach(const Items& items, Write write) {
-  std::string text;
-  for (const auto& item : items) StrAppend(&text, text.empty() ? "" : ", ", write(item));
-  return StrCat("[", text, "]");
-}
-
-std::string SurvivorJson(const proto::ReplicaRemains& replica) {
-  JsonObject out;
-  out.Add("node", replica.node());
-  out.AddRaw("voter", StrCat(MembersKnownTo(replica).IsVoter(NodeId(replica.node()))));
-  out.Add("applied", replica.applied());
-  out.Add("committed", replica.commit());
-  out.Add("last", replica.last());
-  out.Add("term", replica.last_term());
-  out.Add("quads", replica.quads());
-  out.Add("newest", replica.newest());
-  return out.Text();
-}
-
-std::string TornJson(const proto::RecoveryReport::Torn& torn) {
-  JsonObject out;
-  out.Add("transaction", torn.transaction());
-  if (torn.committed_at() != 0) out.Add("log_index", torn.committed_at());
-  out.AddRaw("present", JsonNumberArray(torn.present()));
-  out.AddRaw("missing", JsonNumberArray(torn.missing()));
-  out.AddRaw("subjects", JsonStrings({torn.subjects().begin(), torn.subjects().end()}));
-  return out.Text();
+Json TornJson(const proto::RecoveryReport::Torn& torn) {
+  Json out = {{"transaction", torn.transaction()}};
+  if (torn.committed_at() != 0) out["log_index"] = torn.committed_at();
+  out["present"] = torn.present();
+  out["missing"] = torn.missing();
+  out["subjects"] = torn.subjects();
+  return out;
 }
 
 }  // namespace
@@ -183,20 +166,19 @@ proto::RecoveryRecord ApplyRecovery(const proto::RecoveryReport& report, GroupId
 }
 
 std::string RecoveryJson(const proto::RecoveryReport& report, const RecoveryProgress& progress) {
-  JsonObject out;
-  out.Add("shard", report.shard());
-  out.Add("state", progress.state);
-  out.Add("unix_s", report.unix_s());
-  out.Add("node", report.node());
-  out.AddRaw("replicas", JsonArrayOfEach(report.replicas(), SurvivorJson));
-  out.AddRaw("barred", JsonNumberArray(report.barred()));
-  out.AddRaw("cancelled", JsonStrings({report.cancelled().begin(), report.cancelled().end()}));
-  out.Add("whole_below", report.replicas().empty() ? 0 : report.replicas(0).whole_below());
-  out.Add("open_transactions", progress.open);
-  out.AddRaw("waits_for", JsonNumberArray(progress.waits_for));
-  out.AddRaw("torn", JsonArrayOfEach(report.torn(), TornJson));
-  out.AddRaw("complete", StrCat(report.complete()));
-  return out.Text();
+  return JsonText(
+      {{"shard", report.shard()},
+       {"state", progress.state},
+       {"unix_s", report.unix_s()},
+       {"node", report.node()},
+       {"replicas", JsonList(report.replicas(), SurvivorJson)},
+       {"barred", report.barred()},
+       {"cancelled", report.cancelled()},
+       {"whole_below", report.replicas().empty() ? 0 : report.replicas(0).whole_below()},
+       {"open_transactions", progress.open},
+       {"waits_for", progress.waits_for},
+       {"torn", JsonList(report.torn(), TornJson)},
+       {"complete", report.complete()}});
 }
 
 }  // namespace quadraft::node

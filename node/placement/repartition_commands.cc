@@ -9,6 +9,7 @@
 #include "core/placement/placer.h"
 #include "core/placement/repartitions.h"
 #include "node/base/dry_run.h"
+#include "node/base/json_text.h"
 #include "node/base/service.h"
 
 namespace quadraft::node {
@@ -38,27 +39,27 @@ StatusOr<std::vector<std::vector<NodeId>>> PlaceTargets(placement::Directory dir
   return voters;
 }
 
-std::string RunningRepartitionJson(const placement::Repartition& change,
-                                   const Repartitioner::Progress& progress) {
-  JsonObject out;
-  out.Add("id", change.id);
-  out.Add("shards", uint64_t{change.targets.size()});
-  out.Add("started", static_cast<uint64_t>(change.begun_unix_s));
-  out.Add("stage", change.cancelled ? "cancelling" : progress.stage);
-  out.AddRaw("share", absl::StrFormat("%.2f", progress.share));
-  out.Add("abandoned_attempts", progress.abandoned_attempts);
-  if (!progress.error.empty()) out.Add("waits_for", progress.error);
-  return out.Text();
+Json RunningRepartitionJson(const placement::Repartition& change,
+                            const Repartitioner::Progress& progress) {
+  Json out = {{"id", change.id},
+              {"shards", change.targets.size()},
+              {"started", static_cast<uint64_t>(change.begun_unix_s)},
+              {"stage", change.cancelled ? "cancelling" : progress.stage},
+              {"share", RawJson(absl::StrFormat("%.2f", progress.share))},
+              {"abandoned_attempts", progress.abandoned_attempts}};
+  if (!progress.error.empty()) out["waits_for"] = progress.error;
+  return out;
 }
 
-std::string EndedRepartitionJson(const placement::EndedRepartition& last) {
-  JsonObject out;
-  out.Add("id", last.id);
-  out.Add("started", static_cast<uint64_t>(last.begun_unix_s));
-  out.Add("ended", static_cast<uint64_t>(last.ended_unix_s));
-  out.Add("outcome", last.done ? "done" : last.error.empty() ? "cancelled" : "failed");
-  if (!last.error.empty()) out.Add("error", last.error);
-  return out.Text();
+Json EndedRepartitionJson(const placement::EndedRepartition& last) {
+  Json out = {{"id", last.id},
+              {"started", static_cast<uint64_t>(last.begun_unix_s)},
+              {"ended", static_cast<uint64_t>(last.ended_unix_s)},
+              {"outcome", last.done            ? "done"
+                          : last.error.empty() ? "cancelled"
+                                               : "failed"}};
+  if (!last.error.empty()) out["error"] = last.error;
+  return out;
 }
 
 }  // namespace
@@ -146,14 +147,12 @@ Task<StatusOr<std::string>> RepartitionCommands::Begin(proto::PlacementCommand c
 
 std::string RepartitionCommands::StatusJson() const {
   const placement::Directory& directory = context_.shards.directory();
-  JsonObject out;
-  out.Add("by", context_.shards.partitioner().plan().name());
-  out.Add("shards", uint64_t{directory.shards.size()});
+  Json out = {{"by", context_.shards.partitioner().plan().name()},
+              {"shards", directory.shards.size()}};
   if (directory.repartition)
-    out.AddRaw("running", RunningRepartitionJson(*directory.repartition, driver_.progress()));
-  if (directory.last_repartition)
-    out.AddRaw("last", EndedRepartitionJson(*directory.last_repartition));
-  return out.Text();
+    out["running"] = RunningRepartitionJson(*directory.repartition, driver_.progress());
+  if (directory.last_repartition) out["last"] = EndedRepartitionJson(*directory.last_repartition);
+  return JsonText(out);
 }
 
 }  // namespace quadraft::node

@@ -1,82 +1,69 @@
 #include "node/query/shapes_json.h"
 
 #include "core/base/bytes.h"
-#include "node/base/json.h"
+#include "node/base/json_text.h"
 
 namespace quadraft::node {
 namespace {
 
-// Returns an array with one object for each item, whose members `fill` adds.
-template <typename Items, typename Fill>
-std::string ArrayOfObjects(const Items& items, const Fill& fill) {
-  std::string text;
-  for (const auto& item : items) {
-    JsonObject object;
-    fill(item, &object);
-    StrAppend(&text, text.empty() ? "" : ", ", object.Text());
-  }
-  return StrCat("[", text, "]");
-}
-
-std::string ShapeCountsJson(const sparql::ShapeCounts& counts, bool reads_all) {
-  JsonObject object;
+Json ShapeCountsJson(const sparql::ShapeCounts& counts, bool reads_all) {
+  Json object;
   for (const sparql::ShapeCounter& counter : sparql::kShapeCounters) {
-    if (reads_all || !counter.reveals_data) object.Add(counter.name, counts.*counter.field);
+    if (reads_all || !counter.reveals_data)
+      object[std::string(counter.name)] = counts.*counter.field;
   }
-  return object.Text();
-}
-
-void AddShapePattern(const sparql::ShapePattern& pattern, JsonObject* out) {
-  for (size_t i = 0; i < pattern.size(); ++i) out->Add(sparql::kShapePositions[i], pattern[i]);
-}
-
-void AddShapeJoin(const sparql::ShapeJoin& join, JsonObject* out) {
-  out->Add("left", uint64_t{join.left});
-  out->Add("left_position", sparql::kShapePositions[join.left_position]);
-  out->Add("right", uint64_t{join.right});
-  out->Add("right_position", sparql::kShapePositions[join.right_position]);
-}
-
-JsonObject SurveyedNodesJson(const sparql::ShapeReport& report) {
-  const auto add_missing = [](const auto& missing, JsonObject* out) {
-    const auto& [node, failure] = missing;
-    out->Add("node", node.value());
-    out->Add("reason", absl::IsUnimplemented(failure)      ? "unsupported"
-                       : absl::IsDeadlineExceeded(failure) ? "unreachable"
-                                                           : "error");
-    out->Add("detail", Message(failure));
-  };
-  JsonObject object;
-  object.Add("nodes", report.nodes);
-  object.AddRaw("missing", ArrayOfObjects(report.missing, add_missing));
   return object;
+}
+
+Json ShapePatternJson(const sparql::ShapePattern& pattern) {
+  Json out;
+  for (size_t i = 0; i < pattern.size(); ++i)
+    out[std::string(sparql::kShapePositions[i])] = pattern[i];
+  return out;
+}
+
+Json ShapeJoinJson(const sparql::ShapeJoin& join) {
+  return {{"left", join.left},
+          {"left_position", sparql::kShapePositions[join.left_position]},
+          {"right", join.right},
+          {"right_position", sparql::kShapePositions[join.right_position]}};
+}
+
+Json SurveyedNodesJson(const sparql::ShapeReport& report) {
+  Json missing = Json::array();
+  for (const auto& [node, failure] : report.missing) {
+    const char* const reason = absl::IsUnimplemented(failure)      ? "unsupported"
+                               : absl::IsDeadlineExceeded(failure) ? "unreachable"
+                                                                   : "error";
+    missing.push_back({{"node", node}, {"reason", reason}, {"detail", Message(failure)}});
+  }
+  return {{"nodes", report.nodes}, {"missing", missing}};
 }
 
 }  // namespace
 
 std::string ShapeReportJson(const sparql::ShapeReport& report, bool reads_all) {
-  const auto add_row = [reads_all](const sparql::ShapeReport::Row& row, JsonObject* out) {
+  Json page = SurveyedNodesJson(report);
+  page["approximate"] = report.approximate;
+  page["total"] = ShapeCountsJson(report.total, reads_all);
+  page["evicted"] = ShapeCountsJson(report.evicted, reads_all);
+  page["shapes"] = JsonList(report.rows, [reads_all](const sparql::ShapeReport::Row& row) {
     std::string id;
     PutBigEndian64(&id, row.id.value());
-    out->Add("id", HexEncode(id));
-    out->Add("nodes", row.nodes);
-    out->AddRaw("counts", ShapeCountsJson(row.counts, reads_all));
-    if (!row.shape) return;
-    out->Add("shape", row.shape->text);
-    out->AddRaw("patterns", ArrayOfObjects(row.shape->patterns, AddShapePattern));
-    out->AddRaw("joins", ArrayOfObjects(row.shape->joins, AddShapeJoin));
-    out->AddRaw("truncated", StrCat(row.shape->truncated));
-  };
-  JsonObject object = SurveyedNodesJson(report);
-  object.AddRaw("approximate", StrCat(report.approximate));
-  object.AddRaw("total", ShapeCountsJson(report.total, reads_all));
-  object.AddRaw("evicted", ShapeCountsJson(report.evicted, reads_all));
-  object.AddRaw("shapes", ArrayOfObjects(report.rows, add_row));
-  return object.Text();
+    Json out = {{"id", HexEncode(id)}, {"nodes", row.nodes}};
+    out["counts"] = ShapeCountsJson(row.counts, reads_all);
+    if (!row.shape) return out;
+    out["shape"] = row.shape->text;
+    out["patterns"] = JsonList(row.shape->patterns, ShapePatternJson);
+    out["joins"] = JsonList(row.shape->joins, ShapeJoinJson);
+    out["truncated"] = row.shape->truncated;
+    return out;
+  });
+  return JsonText(page);
 }
 
 std::string ShapeResetJson(const sparql::ShapeReport& report) {
-  return SurveyedNodesJson(report).Text();
+  return JsonText(SurveyedNodesJson(report));
 }
 
 }  // namespace quadraft::node
