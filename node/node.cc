@@ -304,6 +304,7 @@ Status Node::MakeResources() {
   live_settings_ = std::make_unique<LiveSettings>(env_, storage_->state(kSystemGroup), [this](const RuntimeSettings&) { ConfigureStates(); });
   QR_RETURN_IF_ERROR(live_settings_->SetOwn(InitialSettings(options_), options_.settings));
   access_ = std::make_unique<Access>(storage_->state(kSystemGroup), *live_settings_);
+  if (storage_->is_witness()) access_->AssumeDatasetsExist();
   logins_ = std::make_unique<Logins>(env_, *access_, std::move(options_.logins));
   remote_ = std::make_unique<Remote>(env_, options_.remote, *live_settings_, tracer_.get());
   OpenSpillSpace();

@@ -147,9 +147,11 @@ auth::Rights Access::RightsAt(const auth::Principal& by, uint64_t unix_s) {
   if (QR_MUTANT("grant-crosses-datasets")) asking.dataset.clear();
   auth::Rights rights = GrantedAt(asking, unix_s);
   const std::optional<DatasetRecord> record = FindDataset(state_.records(), by.dataset);
-  rights.lacks_dataset = !record || !(rights.May(auth::kReadOrWrite) ||
-                                      rights.May(auth::kOperate) || !rights.purposes.empty());
-  if (!record) rights.graphs = auth::GraphRights();
+  if (!assumes_datasets_) {
+    rights.lacks_dataset = !record || !(rights.May(auth::kReadOrWrite) ||
+                                        rights.May(auth::kOperate) || !rights.purposes.empty());
+    if (!record) rights.graphs = auth::GraphRights();
+  }
   // No graph is stored under the id of a missing dataset.
   rights.graphs.ConfineTo(record ? record->id : "missing");
   return rights;

@@ -54,6 +54,10 @@ class Access {
   // before the leader has removed it (node/compliance/grant_ends.h).
   void UseClock(const Clock* clock) { clock_ = clock; }
 
+  // A witness has no records. It takes every dataset for granted, and leaves the judgement to the
+  // leader to which it forwards an update.
+  void AssumeDatasetsExist() { assumes_datasets_ = true; }
+
   bool required() { return settings_.Now().auth_required; }
   // Returns null if the account does not exist or cannot be decoded. The pointer is valid until the
   // next call.
@@ -101,6 +105,7 @@ class Access {
   const store::GraphState& state_;
   LiveSettings& settings_;
   const Clock* clock_ = nullptr;
+  bool assumes_datasets_ = false;
   txn::RecordSummary seen_;
   // The accounts, by the name of their record.
   std::map<std::string, std::unique_ptr<auth::Account>, std::less<>> accounts_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/rdf/syntax.h"
 #include "net/http/percent.h"
 #include "node/api/call.h"
 #include "node/api/responses.h"
@@ -58,6 +59,13 @@ Status CheckPurposeHeader(const http::Request& request) {
   return OkStatus();
 }
 
+// Returns true if the request has the form of an update or of the Graph Store protocol.
+bool IsMeantForData(const http::Request& request) {
+  const std::string_view type = http::Find(request.headers, "content-type");
+  return type.starts_with("application/sparql-update") || rdf::SyntaxByMediaType(type) || request.body.starts_with("update=") ||
+         request.query.starts_with("graph=") || request.query.starts_with("default");
+}
+
 }  // namespace
 
 Routes::Routes(Parts parts) : parts_(parts), api_(parts.dispatcher.api) {}
@@ -69,7 +77,7 @@ void Routes::Handle(http::Request request, http::ResponseWriter writer) {
   parts_.tasks.Spawn(HandleAfterCatchingUp(*std::move(named), std::move(request), std::move(writer)));
 }
 
-// A witness cannot know, so it sends a client of RDF4J's or Fuseki's paths to another node.
+// A witness cannot know, so it assumes a dataset unless the request may just have a misspelled path.
 Task<void> Routes::HandleAfterCatchingUp(DatasetInPath named, http::Request request, http::ResponseWriter writer) {
   const bool is_witness = parts_.authorizer.is_witness();
   Status fresh;
@@ -81,7 +89,7 @@ Task<void> Routes::HandleAfterCatchingUp(DatasetInPath named, http::Request requ
     co_return RespondError(writer, unknown, AcceptOf(request));
   }
   std::optional<DatasetInPath> followed;
-  if (parts_.authorizer.has_datasets() || (is_witness && named.path != "/ds")) followed = std::move(named);
+  if (parts_.authorizer.has_datasets() || (is_witness && (named.path != "/ds" || IsMeantForData(request)))) followed = std::move(named);
   HandleIn(std::move(followed), std::move(request), std::move(writer));
 }
 
@@ -111,9 +119,6 @@ void Routes::HandleIn(std::optional<DatasetInPath> named, http::Request request,
   if (const Status dataset = NormalizeDatasetHeader(*found.path, &request); !dataset.ok()) return RespondError(writer, dataset, accept);
   accept = http::Find(request.headers, "accept");  // The headers may have moved.
   const bool in_dataset = !http::Find(request.headers, auth::kDatasetHeader).empty();
-  if (in_dataset && parts_.authorizer.is_witness()) {
-    return RespondError(writer, Unavailable("nothing was done: this node is a witness, which serves only the dataset ds; ask another node"), accept);
-  }
   request.path = std::move(found.plain);
   const auth::Right right = RightFor(*found.path, request.method);
   if (parts_.lacks_audit && MayChangeCluster(*found.path, request.method)) {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "core/base/bytes.h"
 #include "core/base/mutant.h"
 #include "node/auth/request_signer.h"
@@ -52,7 +53,15 @@ std::string SignedTextOfCommit(const proto::MutationRequest& request) {
   return StrCat("optimistic commit ", request.optimistic());
 }
 
+// Such a principal claims no more than an update of `ds` without one, so it needs no signature. A
+// witness could not give it one.
+bool OnlyNamesDataset(const proto::MutationRequest& request) {
+  return request.has_by() && request.by().proof() == auth::kOpenAccessProof &&
+         request.by().name().empty() && request.optimistic().empty();
+}
+
 Status CheckSignature(const proto::MutationRequest& request, const QueryResources& resources) {
+  if (OnlyNamesDataset(request) && !resources.access->required()) return OkStatus();
   if (!NeedsNodeSignature(request, *resources.access)) return resources.signer->Check(request);
   if (resources.signer->IsSignedRead(SignedTextOfCommit(request), request.node_signature()))
     return OkStatus();
@@ -125,7 +134,8 @@ Task<StatusOr<proto::MutationResponse>> UpdateForwarding::Forward(const PendingU
   trace::Span span(resources_.tracer, TraceOf(*request), "forward", trace::SpanKind::kClient);
   span.Set("quadraft.leader", leader.value());
   std::string signature;
-  if (request->has_by())
+  const bool is_unsigned = OnlyNamesDataset(*request) && shards_.system().is_witness();
+  if (request->has_by() && !is_unsigned)
     QR_CO_RETURN_IF_ERROR(co_await resources_.signer->Sign(*request, &signature, update.deadline));
   if (NeedsNodeSignature(*request, *resources_.access)) {
     QR_CO_ASSIGN_OR_RETURN(signature, co_await resources_.signer->SignRead(
@@ -139,6 +149,12 @@ Task<StatusOr<proto::MutationResponse>> UpdateForwarding::Forward(const PendingU
       co_await calls_.Call(shard, leader, MethodFor(*request, update.route), std::move(bytes), left,
                            timeout, LeaderCalls::IfRetired::kAwaitAnswer);
   span.End(answer.status());
+  if (is_unsigned && absl::IsPermissionDenied(answer.status()) &&
+      absl::StrContains(answer.status().message(), "has signed")) {
+    co_return Unavailable(
+        "this node is a witness, and the leader requires a login or runs an older program; ask "
+        "another node");
+  }
   if (absl::IsUnimplemented(answer.status()) && request->has_condition()) {
     co_return Annotate(
         answer.status(),
