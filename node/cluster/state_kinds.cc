@@ -71,6 +71,9 @@ constexpr StateKind kRows[] = {
     Record("shapes/enforced", kRights, kExactMoment, kCluster, kOpen, kNoTerms),
     // A digest has a timestamp of one cluster.
     Record("shapes/digest/", kUnaffected, kThisCluster, kDataset, kOpen, kNoTerms),
+    // A restored cluster finds again which datasets have shapes.
+    Record("shapes/used/", kUnaffected, kThisCluster, kDataset, kOpen, kNoTerms),
+    Record("shapes/surveyed", kUnaffected, kThisCluster, kCluster, kOpen, kNoTerms),
     Graph("schema", kCluster, kOpen, kNoTerms),
 
     Record("feed/", kFollowed, kAnyRestore, kDataset, kOpen, kFeeds),

@@ -13,6 +13,7 @@
 #include "node/base/service.h"
 #include "node/testing/sim_cluster.h"
 #include "node/txn/changes.h"
+#include "node/update/prepared_commit.h"
 #include "node/update/update_dialect.h"
 
 namespace quadraft::node {
@@ -76,6 +77,29 @@ class OptimisticCommitTest : public testing::Test {
   SimCluster cluster_{1};
   sim::Process* peer_ = nullptr;
 };
+
+TEST_F(OptimisticCommitTest, StaysOutOfTheSuccessorOfItsDataset) {
+  const http::Request create{.method = "POST", .path = "/$/datasets", .query = "dbName=b"};
+  const txn::RecordTable& records = cluster_.node(NodeId{1})->shards().system().state().records();
+  ASSERT_EQ(cluster_.Call(NodeId{1}, create).value().status, 200);
+  OptimisticCommit commit{.dataset_id = FindDataset(records, "b").value().id};
+  commit.internal_writes.inserts = {
+      Fact("urn:a", "urn:1", rdf::InternalGraphIn(commit.dataset_id, "sagas"))};
+  EXPECT_TRUE(Commit(commit).ok());
+  ASSERT_LT(cluster_.Call(NodeId{1}, {.method = "DELETE", .path = "/$/datasets/b"})->status, 300);
+  ASSERT_EQ(cluster_.Call(NodeId{1}, create).value().status, 200);
+  cluster_.world().RunFor(seconds(1));
+  EXPECT_EQ(Commit(commit).status(), DatasetWasDropped());
+
+  // A user's commit names the dataset, and that name now leads to the successor.
+  const RequestScope before(AllRightsIn(commit.dataset_id), InDataset(nullptr, "b"));
+  const auto request = std::make_shared<const proto::MutationRequest>(MutationIn(before, {}));
+  const PreparedCommit prepared{.commit = OptimisticCommitOf(*request).value()};
+  const Change change{.request = request, .optimistic = std::make_shared<PreparedCommit>(prepared)};
+  EXPECT_FALSE(HasLostItsDataset(change, before, records));
+  const RequestScope now = RequestScope::OfCluster(FindDataset(records, "b").value().id);
+  EXPECT_TRUE(HasLostItsDataset(change, now, records));
+}
 
 TEST_F(OptimisticCommitTest, FailsOnlyIfAReadQuadDiffers) {
   // One subject lies in one shard, and these lie in several.

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
-#include "node/auth/access.h"
+#include "node/auth/request_scope.h"
 #include "node/base/service.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/cluster/dataset_records.h"
@@ -16,6 +16,7 @@
 #include "node/txn/changes.h"
 #include "node/txn/marks.h"
 #include "node/txn/schema_guard.h"
+#include "node/update/shaped_datasets.h"
 #include "sparql/shacl/commit/schema.h"
 #include "store/runs/run.h"
 
@@ -24,6 +25,8 @@ namespace {
 
 // A transaction may go on with the schema that it has, so it does not wait long for the version.
 constexpr Duration kSchemaVersionTimeout = seconds(1);
+// The other updates of the dataset on this node wait during a survey.
+constexpr Duration kShapesSurveyTimeout = seconds(2);
 // There is one version, but the recovery of a shard or a restore into a cluster may leave several.
 constexpr size_t kSchemaVersionsMax = 1024;
 
@@ -104,15 +107,25 @@ Hash128 SchemaCache::Lineage() {
   if (std::exchange(records_seen_, records().summary()) == records().summary()) return lineage_;
   std::string bytes;
   for (const std::string_view name :
-       {kShapesRecord, kClusterRecord, kRecoveryRecord, kRestoredAtRecord}) {
+       {kShapesRecord, kClusterRecord, kRecoveryRecord, kRestoredAtRecord, kFormatsRecord}) {
     const std::string* const value = records().Find(name);
     PutLengthPrefixed(&bytes, value == nullptr ? std::string_view() : *value);
   }
-  return lineage_ = Fingerprint(bytes);
+  lineage_ = Fingerprint(bytes);
+  if (known_ != nullptr && known_->unlisted && !IsWithoutShapes(records(), dataset_id_, lineage_))
+    known_ = nullptr;
+  return lineage_;
+}
+
+// Only the shards of a directory can be lost and recovered one by one.
+bool SchemaCache::NotesShapes() const {
+  return parts_.metadata != nullptr && !parts_.shards.directory().shards.empty() &&
+         parts_.shards.system().formats() >= kFormatsWithShapeDigests;
 }
 
 SchemaCache::Ptr SchemaCache::Latest() {
-  return known_ != nullptr && known_->lineage == Lineage() ? known_ : nullptr;
+  const Hash128 lineage = Lineage();
+  return known_ != nullptr && known_->lineage == lineage ? known_ : nullptr;
 }
 
 Task<StatusOr<SchemaCache::Ptr>> SchemaCache::AsOf(Timestamp least, MonotonicTime deadline) {
@@ -147,13 +160,22 @@ Task<StatusOr<std::string>> SchemaCache::VersionAt(Timestamp at) {
 Task<StatusOr<SchemaCache::Ptr>> SchemaCache::Read(MonotonicTime deadline) {
   if (parts_.changes == nullptr) co_return Unavailable("this node holds no data");
   KnownSchema known{.lineage = Lineage()};
+  const bool may_survey = NotesShapes();
   const Ptr before = Latest();
   QR_CO_ASSIGN_OR_RETURN(known.seen_at, co_await parts_.changes->Now(deadline));
+  // The records must be at least as new as the timestamp that updates will claim.
+  const bool seems_unlisted = IsWithoutShapes(records(), dataset_id_, known.lineage);
+  if (seems_unlisted) QR_CO_RETURN_IF_ERROR(co_await parts_.shards.system().Freshen(deadline));
+  if (seems_unlisted && IsWithoutShapes(records(), dataset_id_, Lineage())) {
+    known.schema = std::make_shared<const sparql::shacl::Schema>();
+    known.unlisted = true;
+    co_return known_ = std::make_shared<const KnownSchema>(std::move(known));
+  }
   QR_CO_ASSIGN_OR_RETURN(known.version, co_await VersionAt(known.seen_at));
   known.first_dataset_waits = FirstDatasetWaits(known.version);
   if (known.first_dataset_waits && dataset_id_.empty())
     co_return co_await Load(std::move(known), DatasetView(), deadline);
-  if (before != nullptr && before->version == known.version) {
+  if (before != nullptr && !before->unlisted && before->version == known.version) {
     known.schema = before->schema;
     known.since = before->since;
     known.damaged = before->damaged;
@@ -163,7 +185,15 @@ Task<StatusOr<SchemaCache::Ptr>> SchemaCache::Read(MonotonicTime deadline) {
   QR_CO_ASSIGN_OR_RETURN(ReadSnapshot snapshot, co_await parts_.snapshots.Take(std::move(request)));
   known.since = known.seen_at = snapshot.at;
   QR_CO_ASSIGN_OR_RETURN(known.version, co_await VersionAt(snapshot.at));
-  co_return co_await Load(std::move(known), std::move(snapshot.dataset), deadline);
+  QR_CO_ASSIGN_OR_RETURN(const Ptr loaded,
+                         co_await Load(std::move(known), snapshot.dataset, deadline));
+  if (!may_survey) co_return loaded;
+  // The update keeps half of its time. After a failure, the next reading of all shards tries again.
+  const MonotonicTime now = parts_.env.clock().Now();
+  const MonotonicTime until = now + std::min<Duration>(kShapesSurveyTimeout, (deadline - now) / 2);
+  (co_await SurveyShapes(parts_, std::move(snapshot.dataset), loaded->lineage, until))
+      .IgnoreError();
+  co_return loaded;
 }
 
 Task<StatusOr<SchemaCache::Ptr>> SchemaCache::OfOnlyShard(MonotonicTime deadline) {
@@ -201,7 +231,7 @@ Task<StatusOr<std::shared_ptr<const sparql::shacl::Schema>>> SchemaCache::ReadFr
     return sparql::shacl::ReadSchema(*all.view, limits);
   };
   return RunOverDataset<SchemaPtr>(parts_.env, parts_.resources.metrics,
-                                   RestrictTo(std::move(dataset), AllRightsIn(dataset_id_)),
+                                   RequestScope::OfCluster(dataset_id_).View(std::move(dataset)),
                                    parts_.resources.Limits(parts_.env, deadline), std::move(read));
 }
 
@@ -217,12 +247,8 @@ Task<Status> SchemaCache::Accept(Hash128 digest, MonotonicTime deadline) {
 }
 
 Task<Status> SchemaCache::CompareDigest(KnownSchema* known, MonotonicTime deadline) {
-  Shard& system = parts_.shards.system();
-  // Only the shards of a directory can be recovered one by one.
-  if (parts_.metadata == nullptr || parts_.shards.directory().shards.empty() ||
-      system.formats() < kFormatsWithShapeDigests)
-    co_return OkStatus();
-  QR_CO_RETURN_IF_ERROR(co_await system.Freshen(deadline));
+  if (!NotesShapes()) co_return OkStatus();
+  QR_CO_RETURN_IF_ERROR(co_await parts_.shards.system().Freshen(deadline));
   const std::string digest = known->schema->Digest().ToHex();
   const Timestamp recovery = LastRecoveryIn(records());
   if (const std::string* const noted = records().Find(DigestRecord())) {

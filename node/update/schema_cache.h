@@ -35,12 +35,16 @@ struct KnownSchema {
   // The schema was the same at all timestamps from the first to the second of these.
   Timestamp since, seen_at;
   // This differs after a restore or a recovery, which change quads without a new version.
+  // It also differs after an upgrade is finalized.
   Hash128 lineage;
   // An older program may have stored quads in the shapes graph of `ds`. They count only from the
   // first insert into that graph on, which validates all data against them.
   bool first_dataset_waits = false;
   // A recovery has changed the shapes. The schema then has a fault until they are stored again.
   bool damaged = false;
+  // The records say that the dataset has no shapes (shaped_datasets.h). No shard was asked, so the
+  // version is not known.
+  bool unlisted = false;
 };
 
 // A version ends with this for as long as KnownSchema::first_dataset_waits holds.
@@ -68,6 +72,7 @@ class SchemaCache {
   // the upgrade is not finalized. Call this on the cache of `ds`.
   Task<Status> Enable(std::string random_text, MonotonicTime deadline);
 
+  const std::string& dataset_id() const { return dataset_id_; }
   // Returns null if the node has no schema of the present lineage.
   Ptr Latest();
   // Returns a schema that was seen at `least` or later. The error is Unavailable if a shard could
@@ -82,7 +87,10 @@ class SchemaCache {
 
  private:
   const txn::RecordTable& records() const { return parts_.shards.system().state().records(); }
+  // This also drops the copy if its dataset has been listed since.
   Hash128 Lineage();
+  // Returns true if the cluster keeps records about the shapes of each dataset.
+  bool NotesShapes() const;
   std::string DigestRecord() const;
   // Notes the digest of `known`, or marks it as damaged.
   Task<Status> CompareDigest(KnownSchema* known, MonotonicTime deadline);

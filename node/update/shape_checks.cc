@@ -15,6 +15,7 @@
 #include "node/cluster/cluster_metadata.h"
 #include "node/query/dataset_work.h"
 #include "node/shard/session_http.h"
+#include "node/update/shaped_datasets.h"
 #include "node/update/stored_names.h"
 #include "sparql/protocol/shape_refusal.h"
 #include "sparql/shacl/commit/commit_check.h"
@@ -248,6 +249,7 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Apply(StagedWrite& write) {
         job->verdict->digest != job->known->schema->Digest())
       update.shapes.changed.push_back(id);
     if (job->changes_schema) replaced_versions = job->known->version;
+    if (job->known->unlisted) continue;
     first_dataset_waits &= job->known->first_dataset_waits && !(id.empty() && job->changes_schema);
   }
   if (!update.shapes.changed.empty()) write.unfinished.push_back(this);
@@ -309,6 +311,13 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Judge(StagedWrite& write, JobPtr 
   // The state of one shard's leader is not confirmed, so only a transaction may refuse an update.
   const bool is_local = update.route == UpdateRoute::kOneShard;
   const auto sees_all = [&] { return !is_local && attempt.Sees(WholeDataset()); };
+  const bool stores_first_shapes = job->changes_schema && job->known->schema->sources.empty();
+  if (stores_first_shapes && update.route != UpdateRoute::kSystemShard &&
+      (!update.shapes.listed || job->known->unlisted)) {
+    QR_CO_RETURN_IF_ERROR(co_await ListAsShaped(parts_, job->cache->dataset_id(), job->deadline));
+    update.shapes.listed = true;
+    co_return AskForMore(write, WholeDataset());
+  }
   if (job->changes_schema && !sees_all()) co_return AskForMore(write, WholeDataset());
   if (write.change().exempt.violations) co_return Next::kProceed;
   if (!attempt.Sees({})) co_return AskForMore(write, {});

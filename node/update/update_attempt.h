@@ -74,6 +74,8 @@ struct PendingUpdate {
   struct Shapes {
     // The cluster enforced shapes when the attempt began.
     bool enforced = false;
+    // Its dataset was listed before the attempt began (shaped_datasets.h).
+    bool listed = false;
     // These are the ids of the datasets whose shapes the update may change.
     std::vector<std::string> changed;
   } shapes = {};
