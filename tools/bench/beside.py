@@ -9,13 +9,13 @@ the median rates, and the median and range of the ratios of the rounds.
 """
 
 import argparse
-import collections
 import json
 import os
 import pathlib
-import statistics
 import subprocess
 import sys
+
+from harness import Arguments, compare_each, run_checks, say
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 Case = tuple[str, int]
@@ -35,41 +35,27 @@ def run_turn(program: str, options: argparse.Namespace) -> dict[Case, float]:
 
 
 def parse_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    add = parser.add_argument
-    add("programs", nargs=2, metavar="PROGRAM", help="the baseline, then the program to judge")
-    add("--rounds", type=int, default=5, help="turns of each program (5)")
-    add("--clients", default="64,1000", help="numbers of clients (64,1000)")
-    add("--seconds", type=float, default=3, help="measured time of each case (3)")
-    add("--warm-up", type=float, default=0.5, help="seconds before each case is measured (0.5)")
-    add("--bench", default=str(ROOT / "bazel-bin/tools/bench/bench-http"), help="the load generator")
-    options = parser.parse_args()
+    parser = Arguments(__doc__, rounds=5, seconds=3)
+    parser.add("programs", nargs=2, metavar="PROGRAM", help="the baseline, then the program to judge")
+    parser.add("--clients", default="64,1000", help="numbers of clients (64,1000)")
+    parser.add("--warm-up", type=float, default=0.5, help="seconds before each case is measured (0.5)")
+    parser.add("--bench", default=str(ROOT / "bazel-bin/tools/bench/bench-http"), help="the load generator")
+    options = parser.parse()
     for program in [*options.programs, options.bench]:
         if not os.access(program, os.X_OK):
             parser.error(f"{program} is no program; run: bazel build //tools:quadraft //tools/bench:bench-http")
     return options
 
 
-def main() -> int:
+def main() -> None:
     options = parse_options()
-    rates: list[dict[Case, list[float]]] = [collections.defaultdict(list) for _ in options.programs]
-    for number in range(options.rounds):
-        for side in (0, 1) if number % 2 == 0 else (1, 0):
-            for case, rate in run_turn(options.programs[side], options).items():
-                rates[side][case].append(rate)
-    print("what   clients  baseline/s   program/s   ratio  lowest  highest")
-    for (what, clients), baseline in rates[0].items():
-        judged = rates[1][what, clients]
-        ratios = [new / old for new, old in zip(judged, baseline)]
-        print(
-            f"{what:6} {clients:7} {statistics.median(baseline):11.0f} "
-            f"{statistics.median(judged):11.0f} {statistics.median(ratios):7.2f} "
-            f"{min(ratios):7.2f} {max(ratios):8.2f}"
-        )
-    return 0
+    baseline, judged = options.programs
+    cases = compare_each(baseline, judged, lambda program: run_turn(program, options), options.rounds)
+    say("what   clients  baseline/s   program/s   ratio  lowest  highest")
+    for (what, clients), rates in cases.items():
+        ratios = f"{rates.median_ratio:7.2f} {min(rates.ratios):7.2f} {max(rates.ratios):8.2f}"
+        say(f"{what:6} {clients:7} {rates.a:11.0f} {rates.b:11.0f} {ratios}")
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_checks(main)

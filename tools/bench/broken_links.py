@@ -14,25 +14,12 @@ import argparse
 import concurrent.futures
 import contextlib
 import itertools
-import socket
-import sys
-import threading
 import time
 
-from real_cluster import (
-    CONNECTION_ERRORS,
-    HOST,
-    UPDATE_HEADERS,
-    Cluster,
-    free_ports,
-    require,
-    run_checks,
-    say,
-)
+from harness import UPDATE_HEADERS, Arguments, Cluster, found_behind_proxies, require, run_checks, say
 
 NODES = range(1, 6)
 SHARDS = 5
-READ_BYTES = 64 << 10
 # A client that gets no answer within this time sends its write again.
 ATTEMPT_MS = 1000
 RETRY_SECONDS = 0.02
@@ -42,52 +29,6 @@ SUBJECTS_TRIED = 200
 
 # A node, and a subject of the shard that is written through it.
 WritePath = tuple[int, str]
-
-
-class Proxy:
-    """One direction of a link. A node opens one connection to each peer, and only sends on it."""
-
-    def __init__(self, stack: contextlib.ExitStack, port: int, target_port: int) -> None:
-        self.target_port = target_port
-        self.cut = False
-        self.listener = stack.enter_context(socket.create_server((HOST, port)))
-        threading.Thread(target=self.accept, daemon=True).start()
-
-    def accept(self) -> None:
-        with contextlib.suppress(OSError):
-            while True:
-                source, _ = self.listener.accept()
-                threading.Thread(target=self.forward, args=(source,), daemon=True).start()
-
-    def forward(self, source: socket.socket) -> None:
-        """A connection that has lost bytes is closed when the link heals."""
-        with source, contextlib.suppress(OSError):
-            with socket.create_connection((HOST, self.target_port)) as target:
-                target.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-                lost = False
-                while (data := source.recv(READ_BYTES)) and (self.cut or not lost):
-                    lost |= self.cut
-                    if not lost:
-                        target.sendall(data)
-
-
-def found(
-    stack: contextlib.ExitStack, cluster: Cluster, nodes: range, *flags: str
-) -> dict[tuple[int, int], Proxy]:
-    """Starts the nodes, and returns the proxy from each node to each other one."""
-    links = [(node, peer) for node in nodes for peer in nodes if peer != node]
-    taken = {*cluster.http_ports.values(), *cluster.peer_ports.values()}
-    free = (port for port in free_ports(len(links) + len(taken)) if port not in taken)
-    ports = dict(zip(links, free))
-    proxies = {link: Proxy(stack, ports[link], cluster.peer_ports[link[1]]) for link in links}
-    for node in nodes:
-        own = cluster.peer_ports[node]
-        peers = ",".join(f"{peer}={HOST}:{ports.get((node, peer), own)}" for peer in nodes)
-        cluster.flags[node] = ["--peers", peers, "--pin-peers", "--replicas", "3", *flags]
-        cluster.start(node)
-    cluster.wait_until_ready()
-    cluster.wait_until_balanced(len(nodes))
-    return proxies
 
 
 def subject_of_each_shard(cluster: Cluster) -> list[str]:
@@ -101,11 +42,7 @@ def subject_of_each_shard(cluster: Cluster) -> list[str]:
 def write(cluster: Cluster, path: WritePath, value: str) -> bool:
     node, subject = path
     update = f'INSERT DATA {{ <{subject}> <urn:through:{node}> "{value}" }}'
-    try:
-        answer = cluster.call(node, "POST", f"/sparql?timeout={ATTEMPT_MS}", update, UPDATE_HEADERS)
-    except CONNECTION_ERRORS:
-        return False
-    return answer.status == 200
+    return cluster.attempt(node, "POST", f"/sparql?timeout={ATTEMPT_MS}", update, UPDATE_HEADERS).status == 200
 
 
 def seconds_until_served(cluster: Cluster, paths: list[WritePath], value: str) -> float:
@@ -124,7 +61,7 @@ def seconds_until_served(cluster: Cluster, paths: list[WritePath], value: str) -
 def check(arguments: argparse.Namespace) -> None:
     with contextlib.ExitStack() as stack:
         cluster = Cluster(stack, arguments.quadraft, len(NODES))
-        proxies = found(stack, cluster, NODES, "--shards", str(SHARDS))
+        proxies = found_behind_proxies(cluster, NODES, "--shards", str(SHARDS))
         paths = list(itertools.product(NODES, subject_of_each_shard(cluster)))
         say(f"no link is cut: {seconds_until_served(cluster, paths, 'whole'):.2f} s")
         links = list(itertools.combinations(NODES, 2))[: arguments.links]
@@ -145,17 +82,14 @@ def check(arguments: argparse.Namespace) -> None:
         require(max(times) <= arguments.bound, f"that is more than {arguments.bound} s")
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    parser.add_argument("--quadraft", required=True, help="the program")
-    parser.add_argument("--links", type=int, default=10, choices=range(1, 11), help="links to cut")
-    parser.add_argument("--hold", type=float, default=7, help="seconds for which a link stays cut")
-    parser.add_argument("--bound", type=float, default=5, help="seconds that a link may cost")
-    arguments = parser.parse_args()
-    return run_checks(lambda: check(arguments))
+def main() -> None:
+    parser = Arguments(__doc__, "quadraft")
+    parser.add("--links", type=int, default=10, choices=range(1, 11), help="links to cut")
+    parser.add("--hold", type=float, default=7, help="seconds for which a link stays cut")
+    parser.add("--bound", type=float, default=5, help="seconds that a link may cost")
+    arguments = parser.parse()
+    check(arguments)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_checks(main)

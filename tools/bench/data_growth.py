@@ -17,9 +17,9 @@ import statistics
 import subprocess
 import sys
 
+from harness import QUERY_HEADERS, Arguments, Cluster, Failure, await_quiet, require, run_checks, say
 from lib.suites import QUIET_SECONDS_MAX, queries_in
 from peers import suites
-from real_cluster import QUERY_HEADERS, Cluster, Failure, await_quiet, require, run_checks, say
 
 LONG_QUERY_MS = 10
 # The cache may admit the blocks of a long scan only on their second miss.
@@ -95,21 +95,15 @@ def compare(options: argparse.Namespace, suite: str, chosen: suites.Chosen) -> N
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    add = parser.add_argument
-    add("--quadraft", required=True, help="the program")
-    add("--generate", required=True, help="the program //tools/bench:generate")
-    add("--only", default="sparqloscope", help="SUITE or SUITE/REGEX (sparqloscope)")
-    add("--file", help="a file with other queries for the suite")
-    add("--triples", type=int, default=5_000_000, help="the size of the smaller data (5,000,000)")
-    add("--factor", type=int, default=10, help="the larger data is so many times as large (10)")
-    add("--keep", metavar="DIR", help="keeps the loaded stores there for the next time")
-    add("--runs", type=int, default=6, help="the most runs of a query; it has at least 3 (6)")
-    add("--repeat-ms", type=float, default=200, help="how long warm runs are repeated (200)")
-    add("--settle", type=float, default=QUIET_SECONDS_MAX, help="seconds to await idle nodes (60)")
-    options = parser.parse_args()
+    parser = Arguments(__doc__, "quadraft", "generate", settle=QUIET_SECONDS_MAX)
+    parser.add("--only", default="sparqloscope", help="SUITE or SUITE/REGEX (sparqloscope)")
+    parser.add("--file", help="a file with other queries for the suite")
+    parser.add("--triples", type=int, default=5_000_000, help="the size of the smaller data (5,000,000)")
+    parser.add("--factor", type=int, default=10, help="the larger data is so many times as large (10)")
+    parser.add("--keep", metavar="DIR", help="keeps the loaded stores there for the next time")
+    parser.add("--runs", type=int, default=6, help="the most runs of a query; it has at least 3 (6)")
+    parser.add("--repeat-ms", type=float, default=200, help="how long warm runs are repeated (200)")
+    options = parser.parse()
     try:
         selection = suites.choose(
             options.only, options.file, [], lambda suite, path: queries_in(options, suite, path)
@@ -121,4 +115,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

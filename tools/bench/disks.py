@@ -14,7 +14,6 @@ import argparse
 import collections
 import concurrent.futures
 import contextlib
-import http.client
 import itertools
 import json
 import mmap
@@ -24,13 +23,11 @@ import re
 import shutil
 import statistics
 import subprocess
-import sys
 import time
 from collections.abc import Callable
 
-from real_cluster import (
-    HOST, UPDATE_HEADERS, Cluster, await_quiet, require, run_checks, say, write_random_texts
-)
+from harness import Arguments, Cluster, await_quiet, bench_http, compare_each, require, run_checks, running, say
+from harness import write_random_texts
 
 SHARDS = 4
 WRITES_PER_SECOND = 200
@@ -51,38 +48,25 @@ Reads = list[tuple[str, int, int]]
 
 
 def measure_log(options: argparse.Namespace) -> None:
-    figures = collections.defaultdict(list)
-    for turn, on in itertools.product(range(options.turns), (0, 1)):
-        preallocates = on != turn % 2
-        with contextlib.ExitStack() as stack:
-            cluster = Cluster(stack, options.quadraft, 1)
-            cluster.found(1, f"--preallocate-log={str(preallocates).lower()}")
-            command = [options.bench_http, "--endpoints", cluster.endpoints(), "--only", "write"]
-            command += ["--clients", "1,64", "--seconds", str(options.seconds / 4)]
-            command += ["--warm-up", "0.1", "-o", "json"]
-            for row in json.loads(subprocess.check_output(command)):
-                require(row["errors"] == 0, f"writes failed: {row['error_kinds']}")
-                for figure in ("per_second", "p50_ms", "p99_ms"):
-                    figures[row["clients"], figure, preallocates].append(row[figure])
+    def measure(preallocates: str) -> dict[tuple[int, str], float]:
+        with running(options.quadraft, 1, f"--preallocate-log={preallocates}") as cluster:
+            rows = bench_http(options.bench_http, cluster, only="write", clients="1,64", seconds=options.seconds / 4, warm_up=0.1)
+        return {(row["clients"], figure): row[figure] for row in rows for figure in ("p50_ms", "p99_ms", "per_second")}
+
     say("clients  figure       appended  preallocated  ratio")
-    for clients, figure in sorted({key[:2] for key in figures}):
-        off, on = (statistics.median(figures[clients, figure, side]) for side in (False, True))
-        say(f"{clients:7}  {figure:10} {off:10.3f} {on:13.3f} {on / off:6.2f}")
+    for (clients, figure), both in compare_each("false", "true", measure, options.rounds).items():
+        say(f"{clients:7}  {figure:10} {both.a:10.3f} {both.b:13.3f} {both.ratio_of_medians:6.2f}")
 
 
 def write_until(cluster: Cluster, ended: Callable[[], bool]) -> list[float]:
     """Returns the milliseconds from when each write was due, so a stall counts for all it delays."""
     latencies = []
-    connection = http.client.HTTPConnection(HOST, cluster.http_ports[1])
-    with contextlib.closing(connection):
+    with cluster.client(1) as client:
         due = time.monotonic()
         while not ended():
             due += 1 / WRITES_PER_SECOND
             time.sleep(max(0, due - time.monotonic()))
-            update = f"INSERT DATA {{ <urn:w:{next(SUBJECTS)}> <urn:p> 1 }}"
-            connection.request("POST", "/sparql", update.encode(), UPDATE_HEADERS)
-            answer = connection.getresponse()
-            require(answer.read() is not None and answer.status < 300, f"a write: {answer.status}")
+            client.update(f"INSERT DATA {{ <urn:w:{next(SUBJECTS)}> <urn:p> 1 }}")
             latencies.append(1000 * (time.monotonic() - due))
     return latencies
 
@@ -117,9 +101,7 @@ def write_beside(
 
 
 def measure_background(options: argparse.Namespace) -> None:
-    with contextlib.ExitStack() as stack:
-        cluster = Cluster(stack, options.quadraft, 4)
-        cluster.found(3, "--shards", str(SHARDS), "--replicas", "3")
+    with running(options.quadraft, 3, "--shards", str(SHARDS), "--replicas", "3") as cluster:
         cluster.text(1, "POST", "/balance/pause?kind=size&kind=load")
         data = cluster.folder / "data.nt"
         with open(data, "w", encoding="ascii") as file:
@@ -130,18 +112,17 @@ def measure_background(options: argparse.Namespace) -> None:
         # Both receivers of the measured moves also serve another shard.
         move_a_shard(cluster, 2)
         await_quiet(cluster.pids(), options.settle)
-        to = ("-e", cluster.endpoints())
         works: dict[str, Callable[[], object]] = {
             "calm": lambda: time.sleep(options.seconds),
             "move": lambda: move_a_shard(cluster, 1),
-            "backup": lambda: cluster.run("backup", "create", f"{data}.backup", "--full", *to),
-            "merge": lambda: cluster.run("compact", *to),
+            "backup": lambda: cluster.cli("backup", "create", f"{data}.backup", "--full"),
+            "merge": lambda: cluster.cli("compact"),
         }
         latencies: dict[tuple[str, str], list[float]] = collections.defaultdict(list)
         times: dict[tuple[str, str], list[float]] = collections.defaultdict(list)
-        for _, percent in itertools.product(range(options.turns), options.percents):
+        for _, percent in itertools.product(range(options.rounds), options.percents):
             if percent != "-":
-                cluster.run("config", "set", "background-percent", percent, *to)
+                cluster.cli("config", "set", "background-percent", percent)
             for name, work in works.items():
                 more, seconds = write_beside(cluster, work, options.seconds)
                 latencies[percent, name] += more
@@ -156,10 +137,8 @@ def measure_background(options: argparse.Namespace) -> None:
 
 def restart(cluster: Cluster, program: str, cold: bool) -> None:
     """Empties the node's cache, and takes its tables out of the page cache or puts them in."""
-    cluster.stop(1)
     cluster.program = program
-    cluster.start(1)
-    cluster.wait_until_ready()
+    cluster.restart(1)
     for table in (cluster.data(1) / "state").glob("*.ldb"):
         with contextlib.suppress(FileNotFoundError), open(table, "rb") as file:
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED) if cold else file.read()
@@ -231,9 +210,7 @@ def replay_reads(cluster: Cluster, query: str, turns: int) -> None:
 
 def measure_cold(options: argparse.Namespace) -> None:
     programs = [program for program in (options.baseline, options.quadraft) if program]
-    with contextlib.ExitStack() as stack:
-        cluster = Cluster(stack, programs[0], 1)
-        cluster.found(1)
+    with running(programs[0], 1) as cluster:
         data = cluster.folder / "texts.nt"
         write_random_texts(data, options.quads, TEXT_BYTES)
         with open(data, "a", encoding="ascii") as file:
@@ -244,7 +221,7 @@ def measure_cold(options: argparse.Namespace) -> None:
         say(f"the store has {cluster.disk_bytes(1, 'state') >> 20} MB")
         for name, query in COLD_QUERIES.items():
             times, answers = collections.defaultdict(list), []
-            for _, cold, program in itertools.product(range(options.turns), (True, False), programs):
+            for _, cold, program in itertools.product(range(options.rounds), (True, False), programs):
                 restart(cluster, program, cold)
                 begun = time.monotonic()
                 answers.append(sorted(cluster.select(1, query)))
@@ -255,35 +232,26 @@ def measure_cold(options: argparse.Namespace) -> None:
                 say(f"{name}: {cold_ms:.1f} ms cold and {warm_ms:.1f} ms warm with {program}")
             if shutil.which("fio") and shutil.which("strace") and not options.no_replay:
                 restart(cluster, options.quadraft, cold=False)
-                replay_reads(cluster, query, options.turns)
+                replay_reads(cluster, query, options.rounds)
 
 
 ROWS = {"log": measure_log, "background": measure_background, "cold": measure_cold}
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
+    parser = Arguments(__doc__, quads=1_000_000, rounds=3, seconds=4, settle=SETTLE_SECONDS_MAX)
     built = pathlib.Path(__file__).resolve().parents[2] / "bazel-bin/tools"
-    add = parser.add_argument
-    add("rows", nargs="+", choices=ROWS)
-    add("--quadraft", default=str(built / "quadraft"), help="the program")
-    add("--baseline", help="another program, for the row cold")
-    add("--bench-http", default=str(built / "bench/bench-http"), help="the load generator")
-    add("--quads", type=int, default=1_000_000, help="the size of the data (1000000)")
-    add("--turns", type=int, default=3, help="repetitions of each case (3)")
-    add("--seconds", type=float, default=4, help="the least time of each case (4)")
-    add("--percents", type=lambda text: text.split(","), default="0,25",
+    parser.add("rows", nargs="+", choices=ROWS)
+    parser.add("--quadraft", default=str(built / "quadraft"), help="the program")
+    parser.add("--baseline", help="another program, for the row cold")
+    parser.add("--bench-http", default=str(built / "bench/bench-http"), help="the load generator")
+    parser.add("--percents", type=lambda text: text.split(","), default="0,25",
         help="values of background-percent (0,25); - suits a program without that setting")
-    add("--settle", type=float, default=SETTLE_SECONDS_MAX, help="longest wait for idle nodes (90)")
-    add("--no-replay", action="store_true", help="use neither strace nor fio")
-    options = parser.parse_args()
-    if options.quads < 1 or options.turns < 1 or options.seconds < 0.4:
-        parser.error("--quads and --turns must be at least 1, and --seconds at least 0.4")
+    parser.add("--no-replay", action="store_true", help="use neither strace nor fio")
+    options = parser.parse(quads=1, rounds=1, seconds=0.4)
     for row in options.rows:
         ROWS[row](options)
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

@@ -11,11 +11,10 @@ cancel  A cancel ends the fragments on all nodes.
 import argparse
 import concurrent.futures
 import contextlib
-import sys
 import time
 
+from harness import MB, QUERY_HEADERS, Arguments, Cluster, require, run_checks, say
 from lib.six_nodes import ASKED_NODE, STAR, found_without_moves, load_items, moved_bytes
-from real_cluster import MB, QUERY_HEADERS, Cluster, require, run_checks, say
 
 STAR_QUADS = 2
 QUERIES = {
@@ -96,20 +95,16 @@ def check_cancel(cluster: Cluster, _options: argparse.Namespace) -> None:
 
 def main() -> None:
     checks = {"bytes": check_bytes, "stream": check_stream, "cancel": check_cancel}
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    add = parser.add_argument
-    add("checks", nargs="+", choices=checks)
-    add("--quadraft", required=True, help="the program")
-    add("--quads", type=int, default=1_000_000, help="bytes: the smaller size (1,000,000)")
-    add("--rows", type=int, default=2_000_000, help="stream: the rows of the answer (2,000,000)")
-    add("--memory-mb", type=int, default=64, help="stream: the memory of a query (64)")
-    options = parser.parse_args()
+    parser = Arguments(__doc__, "quadraft")
+    parser.add("checks", nargs="+", choices=checks)
+    parser.add("--quads", type=int, default=1_000_000, help="bytes: the smaller size (1,000,000)")
+    parser.add("--rows", type=int, default=2_000_000, help="stream: the rows of the answer (2,000,000)")
+    parser.add("--memory-mb", type=int, default=64, help="stream: the memory of a query (64)")
+    options = parser.parse()
     for check in options.checks:
         with contextlib.ExitStack() as stack:
             checks[check](Cluster(stack, options.quadraft), options)
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

@@ -16,15 +16,14 @@ import argparse
 import contextlib
 import re
 import statistics
-import sys
 import time
 import typing
 
+from harness import CONNECTION_ERRORS, Arguments, Cluster, Failure, await_quiet, require, run_checks, say
 from lib.six_nodes import ASKED_NODE, found_without_moves
 from lib.suites import QUIET_SECONDS_MAX, Cost, generate, measure, queries_of
 from peers.answers import difference
 from peers.suites import data_name
-from real_cluster import CONNECTION_ERRORS, Cluster, Failure, await_quiet, require, run_checks, say
 
 # If a query takes less on one node, its ratio mostly shows the fixed cost of asking the shards.
 LONG_QUERY_MS = 10
@@ -152,20 +151,12 @@ def regular_expression(text: str) -> re.Pattern[str]:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    add = parser.add_argument
-    add("suites", nargs="+", choices=["lubm", "sp2bench", "tpch", "watdiv", "knowledge"])
-    add("--quadraft", required=True, help="the program")
-    add("--generate", required=True, help="the program //tools/bench:generate")
-    add("--triples", type=int, default=1_000_000, help="the size of the data (1,000,000)")
-    add("--seconds", type=float, default=0.3, help="how long each query is repeated (0.3)")
-    add("--gathered", action="store_true", help="also runs each query without fragments")
-    add("--only", type=regular_expression, default="", help="a regular expression for query names")
-    add("--timeout", type=float, default=0, help="seconds for one answer (the node's limit)")
-    add("--settle", type=float, default=QUIET_SECONDS_MAX, help="seconds to await idle nodes (60)")
-    options = parser.parse_args()
+    parser = Arguments(__doc__, "quadraft", "generate", triples=1_000_000, seconds=0.3, settle=QUIET_SECONDS_MAX)
+    parser.add("suites", nargs="+", choices=["lubm", "sp2bench", "tpch", "watdiv", "knowledge"])
+    parser.add("--gathered", action="store_true", help="also runs each query without fragments")
+    parser.add("--only", type=regular_expression, default="", help="a regular expression for query names")
+    parser.add("--timeout", type=float, default=0, help="seconds for one answer (the node's limit)")
+    options = parser.parse()
     failures = []
     for suite in options.suites:
         with contextlib.ExitStack() as stack:
@@ -175,4 +166,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

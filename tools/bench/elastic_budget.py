@@ -8,13 +8,10 @@ quads must get an error that names its pattern, alone and several at once. After
 have freed the memory and the spill files, and every node must answer a small query.
 """
 
-import argparse
 import concurrent.futures
-import contextlib
-import sys
 
-from real_cluster import MB, QUERY_HEADERS, UPDATE_HEADERS, Cluster
-from real_cluster import require, run_checks, say, write_random_texts
+from harness import MB, QUERY_HEADERS, UPDATE_HEADERS, Arguments, Cluster, require, run_checks, running, say
+from harness import write_random_texts
 
 LITERAL_BYTES = 400
 ASKED_NODE = 4
@@ -36,25 +33,15 @@ def peak_memory(cluster: Cluster) -> str:
     return " ".join(f"{cluster.peak_memory_bytes(node) / MB:.0f}" for node in cluster.nodes())
 
 
-def parse_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    add = parser.add_argument
-    add("--quadraft", required=True, help="the program")
-    add("--data-mb", type=int, default=100, help="size of the data set (100)")
-    add("--budget-mb", type=int, default=16, help="memory of a query, and as much spill space (16)")
-    add("--at-once", type=int, default=8, help="concurrent queries (8)")
-    return parser.parse_args()
-
-
 def main() -> None:
-    options = parse_options()
+    parser = Arguments(__doc__, "quadraft")
+    parser.add("--data-mb", type=int, default=100, help="size of the data set (100)")
+    parser.add("--budget-mb", type=int, default=16, help="memory of a query, and as much spill space (16)")
+    parser.add("--at-once", type=int, default=8, help="concurrent queries (8)")
+    options = parser.parse()
     budget = str(options.budget_mb)
     limits = ["--query-memory-mb", budget, "--query-spill-mb", budget]
-    with contextlib.ExitStack() as stack:
-        cluster = Cluster(stack, options.quadraft)
-        cluster.found(3, "--shards", "6", "--replicas", "3", *limits)
+    with running(options.quadraft, 3, "--shards", "6", "--replicas", "3", *limits) as cluster:
         data, quads = cluster.folder / "texts.nt", options.data_mb * MB // LITERAL_BYTES
         write_random_texts(data, quads, LITERAL_BYTES)
         cluster.load(data)
@@ -85,4 +72,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

@@ -19,13 +19,13 @@ import contextlib
 import math
 import pathlib
 import random
-import sys
 import time
 from collections.abc import Iterable
 
+from harness import MB, Arguments, Cluster, Json, require, run_checks, running, say, temporary_folder
+from harness import write_random_texts
 from lib.digests import digest_of, exported_digest
 from lib.small_disks import enter_mount_namespace, found_on_small_disks
-from real_cluster import MB, Cluster, Json, require, run_checks, say, temporary_folder, write_random_texts
 
 SIX_NODES = (6, "--shards", "12", "--replicas", "3")
 LITERAL_BYTES = 1000
@@ -66,7 +66,7 @@ def check_disks(options: argparse.Namespace, folder: pathlib.Path) -> None:
     say(f"disks: {quads} quads in {megabytes([data.stat().st_size])}, with the digest {digest}")
     with contextlib.ExitStack() as stack:
         alone = found_on_small_disks(stack, options.quadraft, options.disk_mb, 1)
-        refusal = alone.command("load", str(data), "--quiet", "-e", alone.endpoints())
+        refusal = alone.try_cli("load", str(data), "--quiet")
         require(refusal.returncode != 0, "one node takes the whole data set: raise --data-mb")
         require("nearly full" in refusal.stdout, f"one node fails otherwise: {refusal.stdout}")
         taken = alone.select(1, "SELECT (COUNT(*) AS ?n) { ?s ?p ?o }")[0][0]
@@ -112,9 +112,7 @@ def gathered_by_two_hops(cluster: Cluster) -> int:
 def check_shares(options: argparse.Namespace, folder: pathlib.Path) -> None:
     people = options.quads // (FRIENDS + 1)
     quads = people * (FRIENDS + 1)
-    with contextlib.ExitStack() as stack:
-        cluster = Cluster(stack, options.quadraft)
-        cluster.found(*SIX_NODES)
+    with running(options.quadraft, *SIX_NODES) as cluster:
         gathered = []
         for part in (range(people // 4), range(people // 4, people)):
             write_people(folder / "people.nt", part)
@@ -165,19 +163,17 @@ def add_idle_node(cluster: Cluster) -> None:
 
 def check_moves(options: argparse.Namespace, folder: pathlib.Path) -> None:
     write_random_texts(folder / "texts.nt", MOVED_MB * MB // LITERAL_BYTES, LITERAL_BYTES)
-    with contextlib.ExitStack() as stack:
-        cluster = Cluster(stack, options.quadraft)
-        cluster.found(3, "--shards", "1", "--replicas", "3")
+    with running(options.quadraft, 3, "--shards", "1", "--replicas", "3") as cluster:
         cluster.load(folder / "texts.nt")
         add_idle_node(cluster)
         for rate in RATES_MB:
-            cluster.run("config", "set", "move-mb", str(rate), "-e", cluster.endpoints())
+            cluster.cli("config", "set", "move-mb", str(rate))
             if rate == RATES_MB[0]:
                 cluster.text(1, "POST", "/shards/1/move?from=1&to=4")
             measured = measure_move_rate(cluster)
             say(f"moves: with move-mb {rate}, the same move receives {measured:.2f} MB a second")
             require(1 / RATE_TOLERANCE < measured / rate < RATE_TOLERANCE, "that is not its limit")
-        cluster.run("config", "set", "move-mb", "0", "-e", cluster.endpoints())
+        cluster.cli("config", "set", "move-mb", "0")
         cluster.wait_for("the move ends", lambda: 4 in cluster.get(1, "/shards")[0]["voters"])
 
 
@@ -223,16 +219,12 @@ CHECKS = {"disks": check_disks, "shares": check_shares, "moves": check_moves, "s
 
 
 def parse_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    add = parser.add_argument
-    add("checks", nargs="*", metavar="CHECK", help="disks, shares, moves or space (all)")
-    add("--quadraft", required=True, help="the program")
-    add("--disk-mb", type=int, default=100, help="disks: size of each file system (100)")
-    add("--data-mb", type=int, default=54, help="disks: size of the data set (54)")
-    add("--quads", type=int, default=1_000_000, help="shares: all quads; space: half (1000000)")
-    options = parser.parse_args()
+    parser = Arguments(__doc__, "quadraft")
+    parser.add("checks", nargs="*", metavar="CHECK", help="disks, shares, moves or space (all)")
+    parser.add("--disk-mb", type=int, default=100, help="disks: size of each file system (100)")
+    parser.add("--data-mb", type=int, default=54, help="disks: size of the data set (54)")
+    parser.add("--quads", type=int, default=1_000_000, help="shares: all quads; space: half (1000000)")
+    options = parser.parse()
     options.checks = options.checks or list(CHECKS)
     for check in set(options.checks) - set(CHECKS):
         parser.error(f"there is no check {check}; choose from {', '.join(CHECKS)}")
@@ -249,4 +241,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

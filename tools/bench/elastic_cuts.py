@@ -12,22 +12,18 @@ skew      A hot range is split off and spread over six nodes, and then nothing m
 """
 
 import argparse
-import concurrent.futures
 import contextlib
-import http.client
 import itertools
 import os
 import pathlib
 import random
 import statistics
-import sys
 import threading
 import time
 from collections.abc import Callable, Iterable, Iterator
 
+from harness import ZONES, Arguments, Cluster, Json, Workers, await_quiet, require, run_checks, running, say
 from lib.releases import FOUNDERS, GROW_PATH, LOAD_GRAPH, PROGRAM_VARIABLES, digest, unpack_archive
-from real_cluster import HOST, REQUEST_SECONDS, UPDATE_HEADERS, ZONES, Cluster, Json
-from real_cluster import await_quiet, basic_login, require, run_checks, say
 
 JOINERS = (4, 5, 6)
 ARCHIVES = {"cc73618": "cc73618/clean", "eacbf9c": "eacbf9c/accounts"}
@@ -58,42 +54,25 @@ class Clients:
         self.make = make
         # When each update was sent, and when it was acknowledged.
         self.times: list[tuple[float, float]] = []
-        self.stopping = threading.Event()
-        pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(len(nodes)))
-        stack.callback(self.stopping.set)
-        self.threads = [pool.submit(self.write, *client) for client in enumerate(nodes)]
+        self.nodes = nodes
+        self.workers = Workers(stack, self.write, range(len(nodes)))
 
-    def write(self, client: int, node: int) -> None:
-        login = {"Authorization": basic_login(self.cluster.login)} if self.cluster.login else {}
-        port = self.cluster.http_ports[node]
-        connection = http.client.HTTPConnection(HOST, port, timeout=REQUEST_SECONDS)
-        with contextlib.closing(connection):
-            for count in itertools.count():
-                if self.stopping.wait(WRITER_PAUSE_SECONDS):
-                    return
-                update, sent = self.make(client, count), time.monotonic()
-                connection.request("POST", "/sparql", update.encode(), UPDATE_HEADERS | login)
-                response = connection.getresponse()
-                text = response.read().decode()
-                require(response.status == 200, f"node {node}: {response.status} {text}: {update}")
+    def write(self, number: int, stopping: threading.Event) -> None:
+        with self.cluster.client(self.nodes[number]) as client:
+            counts = itertools.count()
+            while not stopping.wait(WRITER_PAUSE_SECONDS):
+                update, sent = self.make(number, next(counts)), time.monotonic()
+                client.update(update).must(200)
                 self.times.append((sent, time.monotonic()))
-
-    def check(self) -> None:
-        """Raises the error that has ended a client, if there is one."""
-        for thread in self.threads:
-            if thread.done():
-                thread.result()
 
     def stop(self) -> int:
         """Returns the number of acknowledged updates."""
-        self.stopping.set()
-        for thread in self.threads:
-            thread.result()
+        self.workers.stop()
         return len(self.times)
 
     def longest_ms(self, begin: float, end: float) -> float:
         """Returns the longest time of an update that was under way between these two times."""
-        self.check()
+        self.workers.check()
         spans = [done - sent for sent, done in list(self.times) if done >= begin and sent <= end]
         require(spans, "no update was acknowledged")
         return 1000 * max(spans)
@@ -135,19 +114,18 @@ def numbered_triples(quads: int) -> Iterator[str]:
 
 
 def shard_command(cluster: Cluster, *words: object) -> str:
-    return cluster.run("shard", *map(str, words), "-e", cluster.endpoints())
+    return cluster.cli("shard", *map(str, words))
 
 
 def check_commands(stack: contextlib.ExitStack, options: argparse.Namespace) -> None:
-    cluster = Cluster(stack, options.quadraft)
-    cluster.found(4, "--replicas", "3")
+    cluster = Cluster(stack, options.quadraft).found(4, "--replicas", "3")
     cluster.text(1, "POST", "/balance/pause")
     load_lines(cluster, numbered_triples(2000))
     before = digest(cluster, 1)
     clients = Clients(stack, cluster, [1, 4], insert_marks)
 
     def says(code: int, text: str, words: str) -> None:
-        done = cluster.command("shard", *words.split(), "-e", cluster.endpoints())
+        done = cluster.try_cli("shard", *words.split())
         require(done.returncode == code and text in done.stdout, f"shard {words}: {done}")
 
     says(0, "Shard 1 is split at bucket 8192 into shards 1 and 2", "split 1")
@@ -172,9 +150,7 @@ def check_commands(stack: contextlib.ExitStack, options: argparse.Namespace) -> 
 def upgrade_folders(cluster: Cluster, program: str, convert: bool) -> None:
     def restart_all() -> None:
         for node in FOUNDERS:
-            cluster.stop(node)
-            cluster.start(node)
-            cluster.wait_until_ready()
+            cluster.restart(node)
 
     cluster.program = program
     restart_all()
@@ -209,7 +185,7 @@ def grow_released(options: argparse.Namespace, commit: str) -> None:
         cluster.text(1, "DELETE", "/settings/shard-quads")
         cluster.wait_until_balanced(len(cluster.nodes()))
         written = stop_and_count_marks(cluster, clients)
-        cluster.text(4, "POST", "/sparql", f"DROP GRAPH {LOAD_GRAPH}", UPDATE_HEADERS)
+        cluster.update(4, f"DROP GRAPH {LOAD_GRAPH}")
         for node in cluster.nodes():
             require(digest(cluster, node) == before, f"node {node} has another digest")
         shards = len(cluster.get(1, "/shards"))
@@ -228,13 +204,11 @@ def check_released(_stack: contextlib.ExitStack, options: argparse.Namespace) ->
 
 def measure_pause(options: argparse.Namespace, quads: int) -> float:
     """Returns the median of the longest write during each split, in milliseconds."""
-    with contextlib.ExitStack() as stack:
-        cluster = Cluster(stack, options.quadraft)
-        cluster.found(len(FOUNDERS), "--replicas", "3")
+    with running(options.quadraft, len(FOUNDERS), "--replicas", "3") as cluster:
         cluster.text(1, "POST", "/balance/pause")
         lines: Iterator[str]
         if options.data:
-            lines = itertools.islice(stack.enter_context(open(options.data, encoding="utf-8")), quads)
+            lines = itertools.islice(cluster.stack.enter_context(open(options.data, encoding="utf-8")), quads)
         else:
             lines = numbered_triples(quads)
         load_lines(cluster, lines)
@@ -242,9 +216,8 @@ def measure_pause(options: argparse.Namespace, quads: int) -> float:
         usual, pauses, durations, written = [], [], [], 0
         for number in range(options.rounds):
             # The nodes share the cores, and the load or the last merge has left them runs to merge.
-            pids = [process.pid for process in cluster.processes.values()]
-            require(await_quiet(pids, SETTLE_SECONDS_MAX), "the nodes do not come to rest")
-            clients = Clients(stack, cluster, list(FOUNDERS), marks_of_round(number))
+            require(await_quiet(cluster.pids(), SETTLE_SECONDS_MAX), "the nodes do not come to rest")
+            clients = Clients(cluster.stack, cluster, list(FOUNDERS), marks_of_round(number))
             time.sleep(2 * WATCH_SECONDS)
             begun = time.monotonic()
             usual.append(clients.longest_ms(begun - WATCH_SECONDS, begun))
@@ -288,7 +261,7 @@ def wait_until_steady(cluster: Cluster, clients: Clients, quiet_seconds: float) 
     last = None
     while time.monotonic() < changed + quiet_seconds:
         require(time.monotonic() < begun + SETTLE_SECONDS_MAX, "the cluster does not come to rest")
-        clients.check()
+        clients.workers.check()
         now = placement_of(cluster)
         if now != last or not cluster.get(1, "/balance")["balanced"]:
             last, changed = now, time.monotonic()
@@ -305,7 +278,7 @@ def measure_shares(cluster: Cluster, clients: Clients, when: str, seconds: float
     first, updates = used(), len(clients.times)
     time.sleep(seconds)
     spent = [after - before for before, after in zip(first, used())]
-    clients.check()
+    clients.workers.check()
     shares = [one / sum(spent) for one in spent]
     rows = cluster.get(1, "/shards")
     hot = [row for row in rows if row["buckets"][0] <= HOT_BUCKETS[-1]]
@@ -325,8 +298,7 @@ def measure_shares(cluster: Cluster, clients: Clients, when: str, seconds: float
 
 
 def check_skew(stack: contextlib.ExitStack, options: argparse.Namespace) -> None:
-    cluster = Cluster(stack, options.quadraft)
-    cluster.found(2 * len(ZONES), "--replicas", "3")
+    cluster = Cluster(stack, options.quadraft).found(2 * len(ZONES), "--replicas", "3")
     cluster.text(1, "PUT", "/settings/shard-load", str(options.shard_load))
     hot = find_hot_subjects(cluster)
     values = (f'<{one}> <urn:value> "{n}" .\n' for one in hot for n in range(VALUES_PER_SUBJECT))
@@ -365,11 +337,8 @@ def check_skew(stack: contextlib.ExitStack, options: argparse.Namespace) -> None
 
 
 def parse_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    parser.add_argument("--quadraft", required=True, help="the program")
-    checks = parser.add_subparsers(required=True, metavar="CHECK")
+    parser = Arguments(__doc__, "quadraft")
+    checks = parser.add_subparsers(required=True, metavar="CHECK", parser_class=argparse.ArgumentParser)
 
     def add_check(name: str, check: Callable[..., None]) -> Callable[..., object]:
         command = checks.add_parser(name)
@@ -390,7 +359,7 @@ def parse_options() -> argparse.Namespace:
     add("--quads", type=int, default=1_000_000, help="the size of the data (1000000)")
     add("--seconds", type=float, default=30, help="the length of each measurement (30)")
     add("--shard-load", type=int, default=10, help="the setting, low enough for six clients (10)")
-    return parser.parse_args()
+    return parser.parse()
 
 
 def main() -> None:
@@ -400,4 +369,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

@@ -11,28 +11,17 @@ soak  Six nodes serve transfers and sums for an hour, with crashes, moves, split
 
 import argparse
 import collections
-import concurrent.futures
 import contextlib
+import functools
 import itertools
 import random
 import statistics
-import sys
 import threading
 import time
 
+from harness import MB, QUERY_HEADERS, UPDATE_HEADERS, ZONES, Arguments, Cluster, Workers, require, run_checks, say
 from lib.digests import exported_digest
 from lib.six_nodes import STAR, load_items
-from real_cluster import (
-    CONNECTION_ERRORS,
-    MB,
-    QUERY_HEADERS,
-    UPDATE_HEADERS,
-    ZONES,
-    Cluster,
-    require,
-    run_checks,
-    say,
-)
 
 FEW_NODES = 6
 SHARDS_PER_NODE = 2
@@ -110,11 +99,8 @@ def run_client(cluster: Cluster, items: int, stop: threading.Event) -> collectio
         sums = random.randrange(TRANSFERS_PER_SUM) == 0
         text = TOTAL if sums else transfer_between(*random.sample(range(items), 2))
         headers = QUERY_HEADERS if sums else UPDATE_HEADERS
-        outcome = "failed requests"
-        with contextlib.suppress(*CONNECTION_ERRORS):
-            answer = cluster.call(random.choice(WATCHED_NODES), "POST", "/sparql", text, headers)
-            if answer.status // 100 == 2:
-                outcome = "sums" if sums else "transfers"
+        answer = cluster.attempt(random.choice(WATCHED_NODES), "POST", "/sparql", text, headers)
+        outcome = "failed requests" if answer.status // 100 != 2 else "sums" if sums else "transfers"
         if outcome == "sums":
             require(int(answer.text.split()[1]) == sum(range(items)), f"a wrong {answer.text}")
         counts[outcome] += 1
@@ -127,8 +113,7 @@ def disturb(cluster: Cluster, kind: str) -> bool:
         node = random.choice([one for one in cluster.nodes() if one not in WATCHED_NODES])
         cluster.kill(node)
         time.sleep(random.uniform(0, 8))
-        cluster.start(node)
-        cluster.wait_until_ready()
+        cluster.restart(node)
         return True
     lower, upper = random.choice(list(itertools.pairwise(cluster.get(1, "/shards"))))
     target = random.choice([node for node in cluster.nodes() if node not in lower["members"]])
@@ -138,7 +123,7 @@ def disturb(cluster: Cluster, kind: str) -> bool:
         "merges": ["shard", "merge", lower["shard"], upper["shard"]],
         "backups": ["backup", "create", cluster.folder / "backups"],
     }[kind]
-    done = cluster.command(*map(str, words), "-e", cluster.endpoints())
+    done = cluster.try_cli(*map(str, words))
     require(done.returncode == 0 or kind != "backups", f"a backup failed: {done.stdout}")
     return done.returncode == 0
 
@@ -147,20 +132,17 @@ def check_soak(stack: contextlib.ExitStack, options: argparse.Namespace) -> None
     cluster = Cluster(stack, options.quadraft)
     # Small caches are full early in the run.
     found_and_load(cluster, FEW_NODES, options.items, "--cache-mb", "8", "--fragment-cache-mb", "1")
-    stop, end = threading.Event(), time.monotonic() + 60 * options.minutes
-    pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(1))
-    stack.callback(stop.set)
-    client = pool.submit(run_client, cluster, options.items, stop)
+    end = time.monotonic() + 60 * options.minutes
+    client = Workers(stack, functools.partial(run_client, cluster), [options.items])
     counts: collections.Counter[str] = collections.Counter()
     memory: list[float] = []
     kinds = itertools.cycle(("crashes", "moves", "splits", "merges", "backups"))
-    while time.monotonic() < end and not client.done():
+    while time.monotonic() < end and not client.futures[0].done():
         time.sleep(options.minutes / 2)
         memory += (cluster.metric(node, "process_resident_memory_bytes") for node in WATCHED_NODES)
         kind = next(kinds)
         counts[kind if disturb(cluster, kind) else "refused commands"] += 1
-    stop.set()
-    counts += client.result()
+    counts += client.stop()[0]
     say("soak: " + ", ".join(f"{count:,} {what}" for what, count in counts.items()))
     require(counts["transfers"] and counts["sums"], "the cluster served no requests")
     length = len(memory) // 4
@@ -168,8 +150,7 @@ def check_soak(stack: contextlib.ExitStack, options: argparse.Namespace) -> None
     say("soak: a node's MB in the four quarters: " + ", ".join(f"{mb:.0f}" for mb in quarters))
 
     disturb(cluster, "backups")
-    restored = Cluster(stack, options.quadraft)
-    restored.found(3, "--replicas", "3")
+    restored = Cluster(stack, options.quadraft).found(3, "--replicas", "3")
     restored.run("backup", "restore", str(cluster.folder / "backups"), "--into", restored.endpoints())
     digest = exported_digest(cluster, 1)
     require(exported_digest(restored, 1) == digest, "the restore differs from the data")
@@ -181,20 +162,16 @@ CHECKS = {"many": check_many, "soak": check_soak}
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    add = parser.add_argument
-    add("checks", nargs="+", choices=list(CHECKS))
-    add("--quadraft", required=True, help="the program")
-    add("--items", type=int, default=25_000, help="the subjects, of two quads each (25,000)")
-    add("--nodes", type=int, default=50, help="many: the size of the large cluster (50)")
-    add("--minutes", type=float, default=60, help="soak: the length of the run (60)")
-    options = parser.parse_args()
+    parser = Arguments(__doc__, "quadraft")
+    parser.add("checks", nargs="+", choices=list(CHECKS))
+    parser.add("--items", type=int, default=25_000, help="the subjects, of two quads each (25,000)")
+    parser.add("--nodes", type=int, default=50, help="many: the size of the large cluster (50)")
+    parser.add("--minutes", type=float, default=60, help="soak: the length of the run (60)")
+    options = parser.parse()
     for name in options.checks:
         with contextlib.ExitStack() as stack:
             CHECKS[name](stack, options)
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

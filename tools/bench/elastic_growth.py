@@ -18,7 +18,6 @@ tools/released builds.
 """
 
 import argparse
-import concurrent.futures
 import contextlib
 import fcntl
 import itertools
@@ -30,15 +29,14 @@ import re
 import select
 import signal
 import subprocess
-import sys
 import threading
 import time
 from typing import BinaryIO
 
+from harness import NO_ANSWER, QUERY_HEADERS, UPDATE_HEADERS, WAIT_SECONDS, Answer, Arguments, Cluster, Failure
+from harness import Workers, basic_login, in_session, require, run_checks, say
 from lib.releases import FOUNDERS, GROW_PATH, LOAD_GRAPH, PROGRAM_VARIABLES, RecordCheck
 from lib.releases import digest, repeat_in_session, unpack_archive
-from real_cluster import CONNECTION_ERRORS, QUERY_HEADERS, UPDATE_HEADERS, WAIT_SECONDS
-from real_cluster import Answer, Cluster, Failure, basic_login, require, run_checks, say
 
 ARCHIVES = ["cc73618/killed", "eacbf9c/accounts", "eacbf9c/shards-clean", "eacbf9c/shards-killed"]
 # The line that a node logs at each step. HEIR stands for the group that inherits the first shard.
@@ -106,7 +104,7 @@ class CrashingCluster(Cluster):
                 return False
             del self.traps[steps[0]]
             self.crashes.append(steps[0])
-            self.restart(self.nodes() if self.kills_all else [node])
+            self.crash(self.nodes() if self.kills_all else [node])
             return True
 
     def disarm(self) -> list[str]:
@@ -132,7 +130,7 @@ class CrashingCluster(Cluster):
             self.disarm()
             super().close(kind, error, traceback)
 
-    def restart(self, nodes: list[int]) -> None:
+    def crash(self, nodes: list[int]) -> None:
         with self.lock:
             for node in nodes:
                 self.kill(node)
@@ -141,7 +139,7 @@ class CrashingCluster(Cluster):
 
     def restart_with(self, program: str) -> None:
         self.program = program
-        self.restart(self.nodes())
+        self.crash(self.nodes())
         self.wait_until_ready()
 
 
@@ -153,54 +151,43 @@ class Writers:
         self.done = [0] * WRITERS
         # A release that has just restarted may ignore a login, and its leader then answers 403.
         self.repeated_refusals = {403, 409, 429}
-        self.stopping = threading.Event()
         self.abandoned = threading.Event()
-        pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(WRITERS))
+        self.workers = Workers(stack, self.write, range(WRITERS))
         stack.callback(self.abandoned.set)
-        self.clients = [pool.submit(self.write, number) for number in range(WRITERS)]
 
     def send_until_known(self, path: str, body: str, headers: dict[str, str]) -> Answer:
         deadline = time.monotonic() + WAIT_SECONDS
         last: object = None
         while time.monotonic() < deadline and not self.abandoned.is_set():
-            try:
-                node, repeated = random.choice(self.cluster.nodes()), self.repeated_refusals
-                last = answer = self.cluster.call(node, "POST", path, body, headers)
-                if answer.status in (200, 201):
-                    return answer
-                require(answer.status in repeated or answer.status >= 500, f"{body}: {answer}")
-            except CONNECTION_ERRORS as error:
-                last = error
+            node, repeated = random.choice(self.cluster.nodes()), self.repeated_refusals
+            last = answer = self.cluster.attempt(node, "POST", path, body, headers)
+            if answer.status not in (NO_ANSWER, *repeated) and answer.status < 500:
+                return answer.must(200, 201)
             time.sleep(WRITER_PAUSE_SECONDS)
         raise Failure(f"a write has no outcome after {WAIT_SECONDS} s: {last}")
 
-    def write(self, number: int) -> None:
+    def write(self, number: int, stopping: threading.Event) -> None:
         session = json.loads(self.send_until_known("/sessions", "", {}).text)["session"]
         counter = f"<urn:writer:{number}> <urn:count>"
-        while not self.stopping.wait(WRITER_PAUSE_SECONDS):
+        while not stopping.wait(WRITER_PAUSE_SECONDS):
             sequence = self.done[number] + 1
             # An update that is done twice adds a second mark, and counts twice.
             update = f"""WITH {LOAD_GRAPH} DELETE {{ {counter} ?old }}
                 INSERT {{ {counter} ?new . <urn:mark:{number}:{sequence}> <urn:saw> ?new }}
                 WHERE {{ OPTIONAL {{ {counter} ?old }} BIND(COALESCE(?old, 0) + 1 AS ?new) }}"""
-            headers = {"Quadraft-Session": session, "Quadraft-Sequence": str(sequence)}
-            self.send_until_known("/sparql", update, UPDATE_HEADERS | headers)
+            self.send_until_known("/sparql", update, UPDATE_HEADERS | in_session(session, sequence))
             self.done[number] = sequence
 
     def wait_for_progress(self) -> None:
         before = list(self.done)
         self.cluster.wait_for(
             "every client has written again",
-            lambda: any(c.done() for c in self.clients) or all(map(int.__gt__, self.done, before)),
+            lambda: any(c.done() for c in self.workers.futures) or all(map(int.__gt__, self.done, before)),
         )
-        for client in self.clients:
-            if client.done():
-                client.result()
+        self.workers.check()
 
     def stop_and_check(self) -> None:
-        self.stopping.set()
-        for client in self.clients:
-            client.result()
+        self.workers.stop()
         wanted = [[f"urn:writer:{number}", str(done)] for number, done in enumerate(self.done)]
         counters = f"SELECT ?w ?n FROM {LOAD_GRAPH} {{ ?w <urn:count> ?n }} ORDER BY ?w"
         marks = f"SELECT (COUNT(*) AS ?n) FROM {LOAD_GRAPH} {{ ?mark <urn:saw> ?count }}"
@@ -215,15 +202,14 @@ def fill_with_release(cluster: Cluster, shards: int) -> RecordCheck:
     triples = " ".join(f"<urn:s:{number}> <urn:p> {number}, [] ." for number in range(200))
     session = json.loads(cluster.text(1, "POST", "/sessions"))["session"]
     update = f"INSERT DATA {{ {triples} }}"
-    headers = UPDATE_HEADERS | {"Quadraft-Session": session, "Quadraft-Sequence": "1"}
-    cluster.text(1, "POST", "/sparql", update, headers)
+    cluster.update(1, update, in_session(session, 1))
     for user, role in (("root", "admin"), ("guest", "reader")):
         account = json.dumps({"password": f"test-only-{user}", "role": role})
         cluster.wait_for(
             f"the account {user} exists",
             lambda: cluster.text(1, "PUT", f"/users/{user}", account, JSON_HEADERS) is not None,
         )
-    cluster.run("config", "set", "auth", "required", "-e", cluster.endpoints())
+    cluster.cli("config", "set", "auth", "required")
     cluster.login = "root:test-only-root"
 
     def check(node: int) -> None:
@@ -296,7 +282,7 @@ def run_once(
         upgrade(cluster, writers, options.quadraft, before)
         shards, missed = grow(cluster, writers, steps)
         writers.stop_and_check()
-        cluster.text(4, "POST", "/sparql", f"DROP GRAPH {LOAD_GRAPH}", UPDATE_HEADERS)
+        cluster.update(4, f"DROP GRAPH {LOAD_GRAPH}")
         for node in cluster.nodes():
             require(digest(cluster, node) == before, f"node {node} has another digest")
             check_records(node)
@@ -324,18 +310,14 @@ def run_until_all_are_hit(
 
 
 def parse_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    add = parser.add_argument
-    add("--quadraft", required=True, help="the program")
-    add("--archives", type=pathlib.Path, help="the folder with the archives of the releases")
-    add("--only", nargs="+", choices=ARCHIVES, default=ARCHIVES, help="which archives (all)")
-    add("--shards", nargs="+", type=int, default=[1, 7], help="without archives: shards (1 7)")
-    add("--kill", nargs="+", choices=["one", "all"], default=["one", "all"], help="nodes (both)")
-    add("--steps", nargs="+", choices=STEPS, default=list(STEPS), help="where to kill (all)")
-    add("--separately", action="store_true", help="give each step a run of its own")
-    return parser.parse_args()
+    parser = Arguments(__doc__, "quadraft")
+    parser.add("--archives", type=pathlib.Path, help="the folder with the archives of the releases")
+    parser.add("--only", nargs="+", choices=ARCHIVES, default=ARCHIVES, help="which archives (all)")
+    parser.add("--shards", nargs="+", type=int, default=[1, 7], help="without archives: shards (1 7)")
+    parser.add("--kill", nargs="+", choices=["one", "all"], default=["one", "all"], help="nodes (both)")
+    parser.add("--steps", nargs="+", choices=STEPS, default=list(STEPS), help="where to kill (all)")
+    parser.add("--separately", action="store_true", help="give each step a run of its own")
+    return parser.parse()
 
 
 def main() -> None:
@@ -347,4 +329,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

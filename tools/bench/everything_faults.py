@@ -25,20 +25,18 @@ import shutil
 import signal
 import ssl
 import subprocess
-import sys
 import threading
 import time
 from collections.abc import Callable
 
-from broken_links import found
-from lib.everything_clients import OPENING, PROLOGUE, SECRET, Bank, Client, Session
-from real_cluster import HOST, Cluster, free_ports, require, run_checks, say
+from harness import HOST, PASSWORD, Arguments, Cluster, Workers, found_behind_proxies, free_ports, require, run_checks
+from harness import say, skip
+from lib.everything_clients import OPENING, PROLOGUE, SECRET, Bank, Login, Session
 
 NODES = range(1, 5)
 DATASETS = ("ds", "books")
 WRITERS = 2
 FAULT_SECONDS, CALM_SECONDS, THINK_SECONDS = 2.5, 2.5, 0.15
-PASSWORD = "a password that is long enough"
 BOOKING = PROLOGUE + "INSERT { GRAPH :booked { $subject :booked [] } } WHERE {}"
 # Each of these must succeed while the faults come and go.
 FEATURES = set("sessions transactions shapes queries inference search past stale feed live erasure backups".split())
@@ -47,7 +45,7 @@ FEATURES = set("sessions transactions shapes queries inference search past stale
 def start_proxy(stack: contextlib.ExitStack, cluster: Cluster, nginx: str) -> tuple[int, ssl.SSLContext]:
     folder, port = cluster.folder, free_ports(1)[0]
     cluster.run("cert", f"{folder}/ca", "proxy", HOST)
-    server = cluster.run("gen", "nginx", "-e", cluster.endpoints())
+    server = cluster.cli("gen", "nginx")
     kinds = ("client_body", "proxy", "fastcgi", "uwsgi", "scgi")
     (folder / "nginx.conf").write_text(f"""daemon off; master_process off; pid {folder}/nginx.pid; events {{}}
         http {{ access_log off; {" ".join(f"{kind}_temp_path {folder}/nginx.{kind};" for kind in kinds)}
@@ -61,29 +59,25 @@ def start_proxy(stack: contextlib.ExitStack, cluster: Cluster, nginx: str) -> tu
 class Run:
     def __init__(self, stack: contextlib.ExitStack, program: str, nginx: str) -> None:
         self.cluster = cluster = Cluster(stack, program, len(NODES))
-        self.key, self.backups = f"file:{cluster.folder}/key", f"{cluster.folder}/backups"
-        (cluster.folder / "key").touch(0o600)
-        (cluster.folder / "key").write_text(cluster.run("keys", "generate"))
+        self.key = f"file:{cluster.secret_file('key', cluster.run('keys', 'generate'))}"
+        self.backups = f"{cluster.folder}/backups"
         flags = ("--master-key", self.key, "--encryption", "on", "--audit", "changes", "--audit-must")
-        self.links = found(stack, cluster, NODES, "--shards", "3", *flags)
+        self.links = found_behind_proxies(cluster, NODES, "--shards", "3", *flags)
         port, tls = start_proxy(stack, cluster, nginx)
-        cluster.wait_for("the cluster is finalized", lambda: cluster.get(1, "/upgrade")["finalized"])
+        cluster.await_formats()
         cluster.text(1, "PUT", "/users/root", json.dumps({"role": "admin", "password": PASSWORD}))
-        self.admin = Client(port, tls, self.create_token("root", "admin"))
-        self.run("dataset", "create", DATASETS[1])
+        self.admin = Login(port, tls, self.create_token("root", "admin"))
+        self.cluster.cli("dataset", "create", DATASETS[1])
         self.admins = {name: dataclasses.replace(self.admin, dataset=name) for name in DATASETS}
         self.banks = {}
         for name in DATASETS:
-            self.banks[name] = Bank(Client(port, tls, self.create_token(name, "none"), name))
-            self.run("grant", name, "read,insert,delete", "--to", "token", "--dataset", name, "--graph", "urn:e:bank")
-        self.run("config", "set", "auth", "required")
+            self.banks[name] = Bank(Login(port, tls, self.create_token(name, "none"), name))
+            self.cluster.cli("grant", name, "read,insert,delete", "--to", "token", "--dataset", name, "--graph", "urn:e:bank")
+        self.cluster.cli("config", "set", "auth", "required")
         cluster.login, os.environ["QUADRAFT_TOKEN"] = f"root:{PASSWORD}", self.admin.token
         self.sessions = {name: Session(admin) for name, admin in self.admins.items()}
         self.persons = 0
         self.succeeded: collections.Counter[str] = collections.Counter()
-
-    def run(self, *words: str) -> str:
-        return self.cluster.run(*words, "-e", self.cluster.endpoints())
 
     def create_token(self, name: str, role: str) -> str:
         made = self.cluster.text(1, "PUT", f"/tokens/{name}", json.dumps({"role": role}))
@@ -95,9 +89,9 @@ class Run:
             admin.must("PUT", "/indexes/labels", '{"kind": "text", "predicates": ["urn:e:label"]}')
         self.admin.must("PUT", "/sagas/book", json.dumps({"steps": [{"name": "book", "do": {"update": BOOKING}}]}))
         self.admin.must("PUT", "/triggers/book", '{"saga": "book", "predicate": "<urn:e:amount>"}')
-        self.run("ledger", "create", "bank", "--graph-prefix", "urn:e:bank")
-        self.run("balance", "pause")
-        self.run("backup", "create", self.backups, "--backup-key", self.key)
+        self.cluster.cli("ledger", "create", "bank", "--graph-prefix", "urn:e:bank")
+        self.cluster.cli("balance", "pause")
+        self.cluster.cli("backup", "create", self.backups, "--backup-key", self.key)
 
     def erase_person(self) -> str:
         """Both datasets get a person, whom one of them loses."""
@@ -160,8 +154,8 @@ class Run:
         def first_shards(count: int) -> list[str]:
             return [str(shard["shard"]) for shard in self.cluster.get(node, "/shards")[:count]]
 
-        self.cluster.wait_for("a shard splits", lambda: self.run("shard", "split", *first_shards(1)))
-        self.cluster.wait_for("two shards merge", lambda: self.run("shard", "merge", *first_shards(2)))
+        self.cluster.wait_for("a shard splits", lambda: self.cluster.cli("shard", "split", *first_shards(1)))
+        self.cluster.wait_for("two shards merge", lambda: self.cluster.cli("shard", "merge", *first_shards(2)))
 
     def rotate_keys(self, _node: int) -> None:
         self.admin.must("POST", "/keys/rotate")
@@ -183,7 +177,7 @@ class Run:
         visits = "SELECT ?g { GRAPH ?g { :x :y 1 } }"
         self.cluster.wait_for("the visits expire", lambda: not self.admin.select(visits).rows())
         require(len(self.admins["books"].select(visits).rows()) == self.persons, "a visit has expired in books")
-        (folder / "ledger.key").write_text(self.run("ledger", "key", "bank") + "\n")
+        (folder / "ledger.key").write_text(self.cluster.cli("ledger", "key", "bank") + "\n")
         for receipt in list(bank.committed)[:: max(1, len(receipts) // 5)]:
             proof = self.admin.must("POST", "/ledgers/bank/proof", f'<{receipt}> <urn:e:label> "paid" <urn:e:bank> .')
             (folder / "proof").write_text(proof.text)
@@ -194,16 +188,15 @@ class Run:
         require(all(node["verified"] for node in report["nodes"]), f"an audit log is broken: {report}")
 
     def check_restore(self, stack: contextlib.ExitStack) -> None:
-        self.run("backup", "create", self.backups, "--backup-key", self.key)
+        self.cluster.cli("backup", "create", self.backups, "--backup-key", self.key)
         expected = {name: admin.export() for name, admin in self.admins.items()}
-        self.run("compact", "--erase")
+        self.cluster.cli("compact", "--erase")
         for node in NODES:
             self.cluster.stop(node)
         for path in self.cluster.folder.rglob("*"):
             if path.is_file() and path.name != "reserve":
                 require(SECRET.encode() not in path.read_bytes(), f"{path} has plain text")
-        restored = Cluster(stack, self.cluster.program, 1)
-        restored.found(1, "--shards", "2", "--replicas", "1")
+        restored = Cluster(stack, self.cluster.program, 1).found(1, "--shards", "2", "--replicas", "1")
         restored.run("backup", "restore", self.backups, "--backup-key", self.key, "--into", restored.endpoints())
         restored.login = self.cluster.login
         for name, quads in expected.items():
@@ -215,21 +208,16 @@ def check(arguments: argparse.Namespace, nginx: str) -> None:
     with contextlib.ExitStack() as stack:
         run, draw = Run(stack, arguments.quadraft, nginx), random.Random(arguments.seed)
         run.prepare()
-        operations, stopping = run.operations(random.Random(draw.random())), threading.Event()
-        pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(len(operations)))
-        stack.callback(stopping.set)
-        clients = [pool.submit(run.repeat, operation, stopping) for operation in operations]
+        clients = Workers(stack, run.repeat, run.operations(random.Random(draw.random())))
         faults: list[Callable[[int], None]] = [run.kill, run.kill_all, run.pause, run.cut_off, run.reshape, run.rotate_keys]
         faults *= arguments.rounds
         for fault in draw.sample(faults, len(faults)):
-            if concurrent.futures.wait(clients, CALM_SECONDS, concurrent.futures.FIRST_EXCEPTION).done:
+            if concurrent.futures.wait(clients.futures, CALM_SECONDS, concurrent.futures.FIRST_EXCEPTION).done:
                 break
             fault(draw.choice(NODES))
             run.cluster.wait_until_ready()
         time.sleep(CALM_SECONDS)
-        stopping.set()
-        for client in clients:
-            client.result()
+        clients.stop()
         require(FEATURES <= set(run.succeeded), f"these never succeeded: {FEATURES - set(run.succeeded)}")
         run.check_banks()
         run.check_background_work()
@@ -238,21 +226,14 @@ def check(arguments: argparse.Namespace, nginx: str) -> None:
         say(f"seed {arguments.seed}, {len(faults)} faults: ok; {counts}")
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    parser.add_argument("--quadraft", required=True, help="the program")
-    parser.add_argument("--rounds", type=int, default=3, help="how often each fault happens")
-    parser.add_argument("--seed", type=int, default=1, help="chooses the faults' order and nodes")
-    arguments = parser.parse_args()
+def main() -> None:
+    arguments = Arguments(__doc__, "quadraft", rounds=3, seed=1).parse()
     servers = pathlib.Path(os.environ.get("QUADRAFT_SERVERS") or "/usr/bin")
     nginx = shutil.which("nginx", path=f"{servers}:{servers.parent}/sbin:/usr/sbin")
     if nginx is None:
-        say("SKIPPED: nginx is missing; tools/test_services fetches it")
-        return 1 if os.environ.get("CI") == "true" else 0
-    return run_checks(functools.partial(check, arguments, nginx))
+        skip("nginx is missing; tools/test_services fetches it")
+    check(arguments, nginx)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_checks(main)

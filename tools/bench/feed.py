@@ -19,13 +19,11 @@ import json
 import selectors
 import socket
 import statistics
-import subprocess
-import sys
 import threading
 import time
 from collections.abc import Iterator
 
-from real_cluster import HOST, UPDATE_HEADERS, Cluster, require, run_checks, say
+from harness import HOST, Arguments, Cluster, Workers, bench_writes, require, run_checks, running, say, take_turns
 
 NODES = 3
 FILTERED_CONSUMERS = 100
@@ -39,64 +37,47 @@ class Consumers:
 
     def __init__(self, stack: contextlib.ExitStack, cluster: Cluster, queries: list[str]) -> None:
         self.ended = 0
-        self.selector = stack.enter_context(selectors.DefaultSelector())
+        selector = stack.enter_context(selectors.DefaultSelector())
         for number, query in enumerate(queries):
             port = cluster.http_ports[number % NODES + 1]
             connection = stack.enter_context(socket.create_connection((HOST, port)))
             head = f"GET /changes?{query} HTTP/1.0\r\nAccept: text/event-stream\r\n\r\n"
             connection.sendall(head.encode())
-            self.selector.register(connection, selectors.EVENT_READ, connection)
-        self.stopping = threading.Event()
-        thread = threading.Thread(target=self.read)
-        thread.start()
-        stack.callback(thread.join)
-        stack.callback(self.stopping.set)
+            selector.register(connection, selectors.EVENT_READ, connection)
+        self.reader = Workers(stack, self.read, [selector])
         cluster.wait_for(
             "all consumers are served",
             lambda: cluster.total("quadraft_feed_consumers") == len(queries),
         )
 
-    def read(self) -> None:
-        while not self.stopping.is_set():
-            for key, _ in self.selector.select(0.1):
+    def read(self, selector: selectors.BaseSelector, stopping: threading.Event) -> None:
+        while not stopping.is_set():
+            for key, _ in selector.select(0.1):
                 if not key.data.recv(READ_BYTES):
                     self.ended += 1
-                    self.selector.unregister(key.data)
+                    selector.unregister(key.data)
 
 
 @contextlib.contextmanager
 def new_cluster(options: argparse.Namespace, shards: int) -> Iterator[Cluster]:
-    with contextlib.ExitStack() as stack:
-        cluster = Cluster(stack, options.quadraft)
-        cluster.found(NODES, "--shards", str(shards), *(["--replicas", "3"] * options.elastic))
+    with running(options.quadraft, NODES, "--shards", str(shards), *(["--replicas", "3"] * options.elastic)) as cluster:
         cluster.wait_for("the feed is offered", lambda: cluster.text(1, "GET", "/changes"))
         yield cluster
-
-
-def write_rate(options: argparse.Namespace, cluster: Cluster, warm_up: float) -> tuple[float, int]:
-    """Returns the writes in a second, and all that were measured."""
-    command = [options.bench_http, "--endpoints", cluster.endpoints().replace("http://", "")]
-    command += ["--clients", str(options.clients), "--seconds", str(options.seconds)]
-    command += ["--warm-up", str(warm_up), "--only", "write", "-o", "json"]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
-    require(done.returncode == 0, f"bench-http failed: {done.stdout}{done.stderr}")
-    run = json.loads(done.stdout)[0]
-    require(run["ok"] and not run["errors"], f"bench-http reports {run}")
-    return run["ok"] / run["seconds"], run["ok"]
 
 
 def rate_beside(options: argparse.Namespace, shards: int, queries: list[str]) -> float:
     with new_cluster(options, shards) as cluster, contextlib.ExitStack() as stack:
         consumers = Consumers(stack, cluster, queries)
-        rate, writes = write_rate(options, cluster, warm_up=1)
-        cluster.text(1, "POST", "/sparql", "INSERT DATA { <urn:watched:0> a 1 }", UPDATE_HEADERS)
-        wanted = writes + 1 if queries == [""] else min(len(queries), 1)
+        run = bench_writes(options, cluster, warm_up=1)
+        cluster.update(1, "INSERT DATA { <urn:watched:0> a 1 }")
+        wanted = run["ok"] + 1 if queries == [""] else min(len(queries), 1)
         cluster.wait_for(
             f"the consumers have {wanted} quads",
             lambda: cluster.total("quadraft_feed_quads_total") >= wanted,
         )
+        consumers.reader.check()
         require(not consumers.ended, f"{consumers.ended} streams have ended")
-    return rate
+    return run["per_second"]
 
 
 def median_delay_ms(options: argparse.Namespace, shards: int) -> float:
@@ -108,7 +89,7 @@ def median_delay_ms(options: argparse.Namespace, shards: int) -> float:
                 time.sleep(DELAY_PAUSE_SECONDS)
                 subject, sent = f"<urn:delay:{number}>", time.monotonic()
                 update = f"INSERT DATA {{ {subject} <urn:is> 1 }}"
-                cluster.text(1, "POST", "/sparql", update, UPDATE_HEADERS)
+                cluster.update(1, update)
                 require(any(subject.encode() in line for line in stream), "the stream has ended")
                 delays.append(1000 * (time.monotonic() - sent))
     return statistics.median(delays)
@@ -117,7 +98,7 @@ def median_delay_ms(options: argparse.Namespace, shards: int) -> float:
 def catch_up_factor(options: argparse.Namespace, shards: int) -> float:
     with new_cluster(options, shards) as cluster:
         cursor = json.loads(cluster.text(1, "PUT", "/feeds/bench"))["cursor"]
-        rate, writes = write_rate(options, cluster, warm_up=0)
+        run = bench_writes(options, cluster, warm_up=0)
         began, quads, more = time.monotonic(), 0, True
         while more:
             with cluster.request(2, "GET", f"/changes?since={cursor}") as page:
@@ -125,41 +106,29 @@ def catch_up_factor(options: argparse.Namespace, shards: int) -> float:
                 quads += page.read().count(b"\nA ")
                 cursor = page.headers["Quadraft-Cursor"]
                 more = page.headers["Quadraft-More"] == "true"
-        require(quads >= writes, f"the pages have {quads} quads of {writes} writes")
-        return quads / (time.monotonic() - began) / rate
+        require(quads >= run["ok"], f"the pages have {quads} quads of {run['ok']} writes")
+        return quads / (time.monotonic() - began) / run["per_second"]
 
 
 def measure(options: argparse.Namespace) -> None:
     filters = [f"subj=urn:watched:{number}" for number in range(FILTERED_CONSUMERS)]
-    loads: dict[str, list[str]] = {"none": [], "one": [""], "many": filters}
+    loads: list[list[str]] = [[], [""], filters]
     say("shards  writes/s  one (0.9)  many (0.8)  delay ms (50)  catch-up (5)")
     for shards in options.shards:
-        runs = [
-            {name: rate_beside(options, shards, queries) for name, queries in loads.items()}
-            for _ in range(options.runs)
-        ]
-        none, one, many = (statistics.median(run[name] for run in runs) for name in loads)
+        runs = take_turns(loads, lambda queries: rate_beside(options, shards, queries), options.rounds)
+        none, one, many = (statistics.median(rates) for rates in runs)
         delay, factor = median_delay_ms(options, shards), catch_up_factor(options, shards)
         rates = f"{none:8.0f}  {one / none:9.2f}  {many / none:10.2f}"
         say(f"{shards:6}  {rates}  {delay:13.1f}  {factor:12.1f}")
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    add = parser.add_argument
-    add("--quadraft", required=True, help="the program")
-    add("--bench-http", required=True, help="the program //tools/bench:bench-http")
-    add("--shards", type=int, nargs="+", default=[1, 7], help="the numbers of shards to measure")
-    add("--elastic", action="store_true", help="found the clusters with --replicas 3")
-    add("--seconds", type=float, default=10, help="the length of each run of writes")
-    add("--clients", type=int, default=64, help="connections that write")
-    add("--runs", type=int, default=3, help="runs of which the median rate counts")
-    add("--samples", type=int, default=200, help="updates whose delay is measured")
-    options = parser.parse_args()
-    return run_checks(lambda: measure(options))
+def main() -> None:
+    parser = Arguments(__doc__, "quadraft", "bench-http", shards=[1, 7], seconds=10, clients=64, rounds=3)
+    parser.add("--elastic", action="store_true", help="found the clusters with --replicas 3")
+    parser.add("--samples", type=int, default=200, help="updates whose delay is measured")
+    options = parser.parse()
+    measure(options)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_checks(main)

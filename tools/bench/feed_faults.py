@@ -10,7 +10,6 @@ digest of the cluster's export, without a reset and without a row that changed n
 """
 
 import argparse
-import concurrent.futures
 import contextlib
 import functools
 import json
@@ -19,14 +18,12 @@ import pathlib
 import random
 import shutil
 import subprocess
-import sys
 import threading
 import time
 
-from broken_links import Proxy, found
+from harness import UPDATE_HEADERS, Arguments, Cluster, Json, Proxy, Workers, found_behind_proxies, require, run_checks
+from harness import say, skip, write_random_texts
 from lib.digests import digest_of, exported_digest
-from real_cluster import CONNECTION_ERRORS, UPDATE_HEADERS, Cluster, Json
-from real_cluster import require, run_checks, say, write_random_texts
 
 NODES = range(1, 7)
 SUBJECTS = 300
@@ -75,7 +72,7 @@ class EventSourceMirror:
 class Watcher:
     def __init__(self, stack: contextlib.ExitStack, cluster: Cluster) -> None:
         self.file = cluster.folder / "watch.rdfp"
-        cluster.run("feed", "create", "copy", "-e", cluster.endpoints())
+        cluster.cli("feed", "create", "copy")
         command = [cluster.program, "watch", "--feed", "copy", "--initial", "--ack"]
         command += ["-e", cluster.endpoints(), "--timeout", "180"]
         with open(self.file, "wb") as output:
@@ -107,10 +104,8 @@ def write(cluster: Cluster, seed: int, stopping: threading.Event) -> int:
         value = f'"v{generator.randrange(10**6)}"'
         update = f"DELETE WHERE {{ {first} ?p ?o }} ; INSERT DATA {{ {first} <urn:is> {value} . "
         update += f"GRAPH <urn:links> {{ {second} <urn:after> {first} }} }}"
-        with contextlib.suppress(*CONNECTION_ERRORS):
-            node = generator.choice(NODES)
-            answer = cluster.call(node, "POST", "/sparql?timeout=2000", update, UPDATE_HEADERS)
-            acknowledged += answer.status == 200
+        answer = cluster.attempt(generator.choice(NODES), "POST", "/sparql?timeout=2000", update, UPDATE_HEADERS)
+        acknowledged += answer.status == 200
     return acknowledged
 
 
@@ -119,7 +114,7 @@ def change_shards(cluster: Cluster) -> None:
         return cluster.get(1, "/shards")
 
     def until_done(what: str, *words: str) -> None:
-        cluster.wait_for(what, lambda: cluster.run("shard", *words, "-e", cluster.endpoints()), 1)
+        cluster.wait_for(what, lambda: cluster.cli("shard", *words), 1)
 
     until_done("a shard is split", "split", str(shards()[0]["shard"]))
     until_done("two shards are merged", "merge", *(str(row["shard"]) for row in shards()[-2:]))
@@ -134,8 +129,7 @@ def harm(cluster: Cluster, links: Links, mirror: EventSourceMirror) -> None:
     cluster.kill(killed)
     cluster.wait_for("the mirror leaves a dead node", lambda: mirror.serving_node() != killed)
     time.sleep(FAULT_SECONDS)
-    cluster.start(killed)
-    cluster.wait_until_ready()
+    cluster.restart(killed)
     isolated = mirror.serving_node()
     for link, proxy in links.items():
         proxy.cut = isolated in link
@@ -148,29 +142,25 @@ def harm(cluster: Cluster, links: Links, mirror: EventSourceMirror) -> None:
 
 
 def check_forced_erasure(cluster: Cluster) -> None:
-    cluster.run("feed", "create", "late", "-e", cluster.endpoints())
-    cluster.text(1, "POST", "/sparql", "INSERT DATA { <urn:late> a 1 }", UPDATE_HEADERS)
-    said = cluster.run("compact", "--erase", "--force", "-e", cluster.endpoints())
+    cluster.cli("feed", "create", "late")
+    cluster.update(1, "INSERT DATA { <urn:late> a 1 }")
+    said = cluster.cli("compact", "--erase", "--force")
     require("start again:\n  late\n" in said, f"the forced erasure says: {said}")
 
 
 def check(arguments: argparse.Namespace, module: pathlib.Path) -> None:
     with contextlib.ExitStack() as stack:
         cluster = Cluster(stack, arguments.quadraft)
-        links = found(stack, cluster, NODES, "--shards", "3")
-        cluster.run("balance", "pause", "-e", cluster.endpoints())
+        links = found_behind_proxies(cluster, NODES, "--shards", "3")
+        cluster.cli("balance", "pause")
         write_random_texts(cluster.folder / "initial.nt", INITIAL_QUADS, INITIAL_LITERAL_BYTES)
         cluster.load(cluster.folder / "initial.nt")
         mirror, watcher = EventSourceMirror(stack, cluster, module), Watcher(stack, cluster)
         cluster.wait_for("the mirror has the initial quads", lambda: mirror.counts()["changes"])
-        stopping = threading.Event()
-        pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(WRITERS))
-        stack.callback(stopping.set)
-        writers = [pool.submit(write, cluster, seed, stopping) for seed in range(WRITERS)]
+        writers = Workers(stack, functools.partial(write, cluster), range(WRITERS))
         for _ in range(arguments.rounds):
             harm(cluster, links, mirror)
-        stopping.set()
-        updates = sum(writer.result() for writer in writers)
+        updates = sum(writers.stop())
 
         def agreed() -> str:
             digests = (exported_digest(cluster, 1), mirror.digest(), watcher.digest())
@@ -181,27 +171,21 @@ def check(arguments: argparse.Namespace, module: pathlib.Path) -> None:
         counts = mirror.counts()
         require(updates and counts["parts"] and counts["changes"] > 1, f"too little: {counts}")
         require(not counts["resets"] and not counts["surprises"], f"the mirror says {counts}")
-        listed = json.loads(cluster.run("feed", "list", "-o", "json", "-e", cluster.endpoints()))
+        listed = json.loads(cluster.cli("feed", "list", "-o", "json"))
         require([feed["state"] for feed in listed["feeds"]] == ["held"], f"the feeds are {listed}")
-        cluster.run("compact", "--erase", "-e", cluster.endpoints())
+        cluster.cli("compact", "--erase")
         require(watcher.digest() == digest, "the erasure has disturbed the named feed")
         check_forced_erasure(cluster)
         say(f"{updates} updates, digest {digest}, mirror {counts}")
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    parser.add_argument("--quadraft", required=True, help="the program")
-    parser.add_argument("--rounds", type=int, default=3, help="how often each fault happens")
-    arguments = parser.parse_args()
+def main() -> None:
+    arguments = Arguments(__doc__, "quadraft", rounds=3).parse()
     module = find_eventsource()
     if module is None or shutil.which("node") is None:
-        say("SKIPPED: node or Debian's node-eventsource is missing")
-        return 1 if os.environ.get("CI") == "true" else 0
-    return run_checks(functools.partial(check, arguments, module))
+        skip("node or Debian's node-eventsource is missing")
+    check(arguments, module)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_checks(main)

@@ -11,16 +11,14 @@ QuadRaft's edges are straight in longitude and latitude, and those of PostGIS's 
 great circles. For distances and buffers, PostGIS therefore gets the edges divided into short ones.
 """
 
-import argparse
 import collections
 import contextlib
 import os
 import pathlib
 import subprocess
-import sys
 
+from harness import Arguments, require, run_checks, say
 from lib.postgres import Postgres, find_extended_programs
-from real_cluster import require, run_checks, say
 
 TOLERANCE = 0.005
 # Each test must hold for at least so many pairs.
@@ -108,13 +106,11 @@ def compare_measures(cases: list[list[str]], rows: list[list[str]]) -> list[str]
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    parser.add_argument("--cases", required=True, help="the program //core/geo:peer_cases")
+    parser = Arguments(__doc__)
+    parser.add("--cases", required=True, help="the program //core/geo:peer_cases")
     found = find_extended_programs("postgis")
-    parser.add_argument("--postgis", type=pathlib.Path, default=found, help="the folder with initdb")
-    options = parser.parse_args()
+    parser.add("--postgis", type=pathlib.Path, default=found, help="the folder with initdb")
+    options = parser.parse()
     if not options.postgis and "TEST_TMPDIR" in os.environ and os.environ.get("CI") != "true":
         say("SKIPPED: PostGIS is not installed")
         return
@@ -140,4 +136,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

@@ -7,14 +7,12 @@ In the rows "after a write", an unrelated update precedes each look-up, so that 
 ontology again. The time of the updates is measured apart and subtracted.
 """
 
-import argparse
-import contextlib
 import pathlib
 import random
 import statistics
-import sys
 
-from real_cluster import QUERY_HEADERS, UPDATE_HEADERS, Cluster, await_quiet, require, run_checks, say
+from harness import QUERY_HEADERS, UPDATE_HEADERS, Arguments, Cluster, await_quiet, require, run_checks, running, say
+from harness import take_turns
 
 PREFIXES = """PREFIX : <urn:q:> PREFIX rdfs: <http://www.w3.org/2000/01/rdf-schema#>
 PREFIX owl: <http://www.w3.org/2002/07/owl#>
@@ -58,20 +56,15 @@ def time_lookups(cluster: Cluster, regime: str, queries: list[str], with_writes:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--quadraft", required=True, help="the program")
-    parser.add_argument("--size", type=int, default=266_000, help="triples (266000)")
-    parser.add_argument("--lookups", type=int, default=2000, help="look-ups in each turn (2000)")
-    parser.add_argument("--turns", type=int, default=3, help="measured turns of each case (3)")
-    parser.add_argument("--settle", type=float, default=SETTLE_SECONDS_MAX, help="longest wait for an idle node (30)")
-    options = parser.parse_args()
+    parser = Arguments(__doc__, "quadraft", rounds=3, settle=SETTLE_SECONDS_MAX)
+    parser.add("--size", type=int, default=266_000, help="triples (266000)")
+    parser.add("--lookups", type=int, default=2000, help="look-ups in each turn (2000)")
+    options = parser.parse()
     people = options.size // TRIPLES_OF_A_PERSON
-    with contextlib.ExitStack() as stack:
-        cluster = Cluster(stack, options.quadraft, 1)
-        cluster.found(1)
+    with running(options.quadraft, 1) as cluster:
         write_data(cluster.folder / "people.ttl", people)
         cluster.load(cluster.folder / "people.ttl")
-        cluster.text(1, "POST", "/sparql", f"{PREFIXES} INSERT DATA {{ GRAPH :ontology {{ {ONTOLOGY} }} }}", UPDATE_HEADERS)
+        cluster.update(1, f"{PREFIXES} INSERT DATA {{ GRAPH :ontology {{ {ONTOLOGY} }} }}")
         await_quiet(cluster.pids(), options.settle)
         say(f"{'look-up':20} {'plain us':>8} {'rdfs':>6} {'owl2-rl':>8}")
         for name, with_writes in [*((name, False) for name in LOOKUPS), ("types", True)]:
@@ -80,11 +73,11 @@ def main() -> None:
             for regime in REGIMES[1:]:
                 answer = cluster.text(1, "POST", f"/sparql?entailment={regime}", PREFIXES + queries[0], QUERY_HEADERS)
                 require(expected in answer, f"{name} under {regime}: {answer}")
-            turns = [[time_lookups(cluster, one, queries, with_writes) for one in REGIMES] for _ in range(options.turns)]
-            plain, rdfs, owl = (statistics.median(turn[i] for turn in turns) for i in range(len(REGIMES)))
+            turns = take_turns(REGIMES, lambda one: time_lookups(cluster, one, queries, with_writes), options.rounds)
+            plain, rdfs, owl = (statistics.median(times) for times in turns)
             title = f"{name} after a write" if with_writes else name
             say(f"{title:20} {plain * 1e6:8.0f} {rdfs / plain:6.2f} {owl / plain:8.2f}")
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

@@ -7,15 +7,13 @@ The generator writes the inferred triples. One node gets them all. The other get
 ones, and the part of LUBM's ontology from which the rest follows. Their answers must be equal.
 """
 
-import argparse
 import contextlib
 import pathlib
 import statistics
 import subprocess
-import sys
 import time
 
-from real_cluster import QUERY_HEADERS, Cluster, await_quiet, require, run_checks, say
+from harness import QUERY_HEADERS, Arguments, Cluster, await_quiet, require, run_checks, say
 
 UB = "http://swat.cse.lehigh.edu/onto/univ-bench.owl#"
 SUBCLASSES = {
@@ -71,13 +69,7 @@ def measure(cluster: Cluster, regime: str, query: str, seconds: float) -> tuple[
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--quadraft", required=True, help="the program")
-    parser.add_argument("--generate", required=True, help="the generator of this folder")
-    parser.add_argument("--triples", type=int, default=200_000, help="triples of the closure (200000)")
-    parser.add_argument("--seconds", type=float, default=1, help="time for each query on each node (1)")
-    parser.add_argument("--settle", type=float, default=30, help="longest wait for idle nodes (30)")
-    options = parser.parse_args()
+    options = Arguments(__doc__, "quadraft", "generate", triples=200_000, seconds=1, settle=30).parse()
     with contextlib.ExitStack() as stack:
         stored, derived = (Cluster(stack, options.quadraft, 1) for _ in range(2))
         closure, asserted = stored.folder / "closure.nt", derived.folder / "asserted.ttl"
@@ -100,4 +92,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

@@ -10,17 +10,14 @@ machine with too few cores for the rates to rise.
 """
 
 import argparse
-import collections
 import contextlib
 import json
 import os
 import pathlib
-import statistics
 import subprocess
-import sys
 import typing
 
-from real_cluster import require, run_checks, say
+from harness import Arguments, compare_each, require, run_checks, say
 from tls_cost import TlsCluster
 
 Figures = dict[str, float]
@@ -44,7 +41,7 @@ def take_turn(cluster: TlsCluster, options: argparse.Namespace) -> Figures:
     command = [options.bench_http, "--endpoints", cluster.endpoints(), "-o", "json"]
     command += ["--clients", f"{options.clients},1", "--seconds", str(options.seconds)]
     command += ["--warm-up", "0"]
-    environment = os.environ | {"SSL_CERT_FILE": cluster.authority}
+    environment = os.environ | {"SSL_CERT_FILE": str(cluster.authority)}
     output = b""
     times = [times_of(cluster)]
     with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, bufsize=0) as bench:
@@ -69,42 +66,24 @@ def take_turn(cluster: TlsCluster, options: argparse.Namespace) -> Figures:
     return figures
 
 
-def compare(options: argparse.Namespace) -> None:
-    turns: dict[str, list[tuple[float, float]]] = collections.defaultdict(list)
+def report(options: argparse.Namespace) -> None:
     with contextlib.ExitStack() as stack:
         alone, threaded = (
             TlsCluster(stack, options.quadraft, True, None, options.nodes, ["--io-threads", count])
             for count in ("1", str(options.io_threads))
         )
-        for _ in range(options.turns):
-            without, with_them = take_turn(alone, options), take_turn(threaded, options)
-            for name, figure in without.items():
-                turns[name].append((figure, with_them[name]))
+        figures = compare_each(alone, threaded, lambda cluster: take_turn(cluster, options), options.rounds)
     say(f"{'':48}{'loop alone':>11}{'threads':>9}{'ratio':>7}  ratios of the turns")
-    for name, pairs in turns.items():
-        before, after = (statistics.median(column) for column in zip(*pairs))
-        ratios = [second / first for first, second in pairs]
-        spread = f"{min(ratios):.2f} to {max(ratios):.2f}"
-        say(f"{name:48}{before:11.2f}{after:9.2f}{statistics.median(ratios):7.2f}  {spread}")
+    for name, both in figures.items():
+        say(f"{name:48}{both.a:11.2f}{both.b:9.2f}{both.median_ratio:7.2f}  {both.spread()}")
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    add = parser.add_argument
-    add("--quadraft", required=True, help="the program")
-    add("--bench-http", required=True, help="the program //tools/bench:bench-http")
-    add("--nodes", type=int, default=1, help="the nodes of each cluster (1)")
-    add("--io-threads", type=int, default=3, help="the setting of the cluster with threads (3)")
-    add("--clients", type=int, default=64, help="the connections of a load, at least 2 (64)")
-    add("--turns", type=int, default=5, help="the turns of each cluster (5)")
-    add("--seconds", type=float, default=2, help="the length of each of a turn's four runs (2)")
-    options = parser.parse_args()
-    if options.clients < 2:
-        parser.error("--clients must be at least 2")
-    compare(options)
+    parser = Arguments(__doc__, "quadraft", "bench-http", nodes=1, clients=64, rounds=5, seconds=2)
+    parser.add("--io-threads", type=int, default=3, help="the setting of the cluster with threads (3)")
+    options = parser.parse(clients=2)
+    report(options)
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

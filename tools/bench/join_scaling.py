@@ -10,11 +10,10 @@ import contextlib
 import os
 import pathlib
 import statistics
-import sys
 import time
 
+from harness import QUERY_HEADERS, Arguments, Cluster, await_quiet, require, run_checks, say
 from lib.six_nodes import ASKED_NODE, found_without_moves
-from real_cluster import QUERY_HEADERS, Cluster, await_quiet, require, run_checks, say
 
 KINDS = 50
 QUIET_SECONDS_MAX = 30
@@ -25,20 +24,17 @@ JOINS = {"on a subject": BY_SUBJECT, "on an object": BY_OBJECT}
 
 
 def parse_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    parser.add_argument("checks", nargs="+", choices=["quota", "budget"])
-    parser.add_argument("--quadraft", default="bazel-bin/tools/quadraft")
-    parser.add_argument("--pairs", type=int, default=500_000, help="each has six triples")
-    parser.add_argument("--budget-mb", type=int, default=32, help="of memory, and of spill space")
-    parser.add_argument("--cores", type=float, default=0.125, help="the quota of each node")
-    parser.add_argument("--replicas", type=int, default=1, help="for `quota`")
-    parser.add_argument("--runs", type=int, default=3)
-    parser.add_argument(
+    parser = Arguments(__doc__, rounds=3)
+    parser.add("checks", nargs="+", choices=["quota", "budget"])
+    parser.add("--quadraft", default="bazel-bin/tools/quadraft")
+    parser.add("--pairs", type=int, default=500_000, help="each has six triples")
+    parser.add("--budget-mb", type=int, default=32, help="of memory, and of spill space")
+    parser.add("--cores", type=float, default=0.125, help="the quota of each node")
+    parser.add("--replicas", type=int, default=1, help="for `quota`")
+    parser.add(
         "--cgroup", type=pathlib.Path, help="a control group whose children get the CPU controller"
     )
-    options = parser.parse_args()
+    options = parser.parse()
     if "quota" in options.checks and options.cgroup is None:
         parser.error("`quota` needs --cgroup")
     return options
@@ -88,7 +84,7 @@ def times_under_quota(options: argparse.Namespace, nodes: int) -> dict[str, floa
             time_join(cluster, query, options.pairs)
         for pid in cluster.pids():
             limit_processor(groups, options, pid)
-        runs = range(options.runs)
+        runs = range(options.rounds)
         times = {
             name: statistics.median(time_join(cluster, query, options.pairs) for _ in runs)
             for name, query in JOINS.items()
@@ -123,4 +119,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

@@ -7,29 +7,16 @@ Three of four nodes hold the only shard. The replica of a follower moves to the 
 then each further follower's moves to the node that has become free.
 """
 
-import argparse
 import base64
-import contextlib
 import hashlib
 import random
 import re
-import sys
 import time
 
-from real_cluster import MB, Cluster, Json, await_quiet, require, run_checks, say
+from harness import MB, Arguments, Cluster, Json, await_quiet, require, run_checks, running, say
 
 NODES = 4
 QUIET_SECONDS_MAX = 30
-
-
-def parse_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    parser.add_argument("--quadraft", required=True, help="the program")
-    parser.add_argument("--literal-mb", type=int, default=30, help="size of the literal (30)")
-    parser.add_argument("--moves", type=int, default=3, help="number of moves (3)")
-    return parser.parse_args()
 
 
 def shard_of(cluster: Cluster) -> Json:
@@ -49,7 +36,7 @@ def move_follower(cluster: Cluster) -> int:
     (target,) = set(cluster.nodes()) - set(shard["voters"])
     before, began = terms_with_leaders(cluster), time.monotonic()
     places = ["--from", str(source), "--to", str(target)]
-    cluster.run("shard", "move", str(shard["shard"]), *places, "-e", cluster.endpoints())
+    cluster.cli("shard", "move", str(shard["shard"]), *places)
     took = time.monotonic() - began
     await_quiet(cluster.pids(), QUIET_SECONDS_MAX)
     elections = len(terms_with_leaders(cluster) - before)
@@ -58,12 +45,13 @@ def move_follower(cluster: Cluster) -> int:
 
 
 def main() -> None:
-    options = parse_options()
+    parser = Arguments(__doc__, "quadraft")
+    parser.add("--literal-mb", type=int, default=30, help="size of the literal (30)")
+    parser.add("--moves", type=int, default=3, help="number of moves (3)")
+    options = parser.parse()
     literal = base64.b64encode(random.Random(1).randbytes(options.literal_mb * MB * 3 // 4))
-    with contextlib.ExitStack() as stack:
-        cluster = Cluster(stack, options.quadraft)
-        cluster.found(NODES, "--shards", "1", "--replicas", "3")
-        cluster.run("balance", "pause", "-e", cluster.endpoints())
+    with running(options.quadraft, NODES, "--shards", "1", "--replicas", "3") as cluster:
+        cluster.cli("balance", "pause")
         data = cluster.folder / "literal.nt"
         data.write_bytes(b'<urn:s> <urn:text> "%s" .\n' % literal)
         cluster.load(data)
@@ -76,4 +64,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

@@ -11,12 +11,11 @@ import argparse
 import contextlib
 import hashlib
 import re
-import sys
 
+from harness import Arguments, Cluster, await_quiet, require, run_checks, say, temporary_folder
 from lib.six_nodes import ASKED_NODE, found_without_moves
 from lib.suites import QUIET_SECONDS_MAX, generate, measure, queries_of
 from peers.answers import difference
-from real_cluster import Cluster, await_quiet, require, run_checks, say, temporary_folder
 
 # These queries have more than one subject.
 JOINS = ("Q2", "Q7", "Q8", "Q9", "Q12", "Q13")
@@ -67,18 +66,12 @@ def compare(options: argparse.Namespace, outer: contextlib.ExitStack) -> None:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    add = parser.add_argument
-    add("partitioners", nargs="+", help="values of `partition plan --by`")
-    add("--random-iris", action="store_true", help="hide what the subjects' IRIs have in common")
-    add("--quadraft", required=True, help="the program")
-    add("--generate", required=True, help="the program //tools/bench:generate")
-    add("--triples", type=int, default=1_000_000, help="the size of the data (1,000,000)")
+    parser = Arguments(__doc__, "quadraft", "generate", triples=1_000_000)
+    parser.add("partitioners", nargs="+", help="values of `partition plan --by`")
+    parser.add("--random-iris", action="store_true", help="hide what the subjects' IRIs have in common")
     with contextlib.ExitStack() as stack:
-        compare(parser.parse_args(), stack)
+        compare(parser.parse(), stack)
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

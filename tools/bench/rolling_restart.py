@@ -10,30 +10,18 @@ The nodes have small disks, so that they cut their logs early. These are tmpfs i
 of the script's own, which needs `unshare`.
 """
 
-import argparse
 import base64
-import concurrent.futures
 import contextlib
+import functools
 import itertools
 import json
 import random
-import sys
 import threading
 import time
 
+from harness import CONNECTION_ERRORS, UPDATE_HEADERS, Answer, Arguments, Cluster, Failure, Headers, Json, Workers
+from harness import in_session, require, run_checks, say
 from lib.small_disks import enter_mount_namespace, found_on_small_disks
-from real_cluster import (
-    CONNECTION_ERRORS,
-    UPDATE_HEADERS,
-    Answer,
-    Cluster,
-    Failure,
-    Headers,
-    Json,
-    require,
-    run_checks,
-    say,
-)
 
 NODES = 6
 DISK_MB = 96
@@ -57,10 +45,8 @@ def run_client(cluster: Cluster, client: int, stop: threading.Event) -> int:
     session = json.loads(send_to_any_node(cluster, client, "/sessions", "", {}).text)["session"]
     done = 0
     while not stop.wait(CLIENT_PAUSE_SECONDS):
-        headers = {"Quadraft-Session": session, "Quadraft-Sequence": str(done + 1)}
         text = f"INSERT DATA {{ [] <urn:client> {client} }}"
-        answer = send_to_any_node(cluster, client + done, "/sparql", text, UPDATE_HEADERS | headers)
-        require(answer.status == 200, f"client {client} got {answer.status} {answer.text}")
+        send_to_any_node(cluster, client + done, "/sparql", text, UPDATE_HEADERS | in_session(session, done + 1)).must(200)
         done += 1
     return done
 
@@ -85,7 +71,7 @@ def outdate(cluster: Cluster, stopped: int) -> list[int]:
     held = max(group_status(cluster, node, shard["group"])["last_index"] for node in others)
     for _ in range(BALLAST_WRITES_MAX):
         update = f"INSERT DATA {{ <{subject}> <urn:text> {objects} }}"
-        cluster.text(others[0], "POST", "/sparql", update, UPDATE_HEADERS)
+        cluster.update(others[0], update)
         groups = [group_status(cluster, node, shard["group"]) for node in others]
         if all(group["log_begins_after"] > held for group in groups):
             return others
@@ -94,7 +80,7 @@ def outdate(cluster: Cluster, stopped: int) -> list[int]:
 
 def restart(cluster: Cluster, node: int) -> bool:
     """Returns true if `can-stop` was seen to protect another voter during the snapshot."""
-    cluster.run("node", "can-stop", str(node), "--wait", CAN_STOP_SECONDS, "-e", cluster.endpoints())
+    cluster.cli("node", "can-stop", str(node), "--wait", CAN_STOP_SECONDS)
     cluster.stop(node)
     other = outdate(cluster, node)[0]
     cluster.start(node)
@@ -116,29 +102,21 @@ def check_rolling_restart(program: str) -> None:
         flags = ("--shards", "4", "--replicas", "3", "--move-mb", "1")
         cluster = found_on_small_disks(stack, program, DISK_MB, NODES, *flags)
         # A shard that moved away from a stopped node would spare it the snapshot.
-        cluster.run("balance", "pause", "-e", cluster.endpoints())
-        stop = threading.Event()
-        pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(CLIENTS))
-        stack.callback(stop.set)
-        clients = [pool.submit(run_client, cluster, client, stop) for client in range(CLIENTS)]
+        cluster.cli("balance", "pause")
+        clients = Workers(stack, functools.partial(run_client, cluster), range(CLIENTS))
         protected = [restart(cluster, node) for node in range(1, NODES + 1)]
-        stop.set()
-        acknowledged = sum(client.result() for client in clients)
+        acknowledged = sum(clients.stop())
         require(any(protected), "/stopz never refused while a node received its snapshot")
         stored = cluster.select(1, "SELECT (COUNT(*) AS ?n) { ?s <urn:client> ?o }")
         require(stored == [[str(acknowledged)]], f"{acknowledged} updates left {stored} quads")
         say(f"{NODES} nodes were restarted during {acknowledged} updates, and none had an error")
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    parser.add_argument("--quadraft", required=True, help="the program")
-    options = parser.parse_args()
+def main() -> None:
+    options = Arguments(__doc__, "quadraft").parse()
     enter_mount_namespace()
-    return run_checks(lambda: check_rolling_restart(options.quadraft))
+    check_rolling_restart(options.quadraft)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_checks(main)

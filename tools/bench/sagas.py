@@ -12,25 +12,13 @@ done or money is lost.
 
 import argparse
 import concurrent.futures
-import contextlib
 import dataclasses
-import http.client
 import json
 import random
-import sys
 import time
 from collections.abc import Callable
 
-from real_cluster import (
-    HOST,
-    REQUEST_SECONDS,
-    UPDATE_HEADERS,
-    Cluster,
-    cpu_seconds,
-    require,
-    run_checks,
-    say,
-)
+from harness import UPDATE_HEADERS, Arguments, Client, Cluster, require, run_checks, running, say
 
 NODES = 3
 GOAL = 0.15
@@ -80,21 +68,17 @@ def saga_request(name: str, source: str, target: str) -> tuple[str, str, str]:
 def run_client(port: int, client: int, request: Request, options: argparse.Namespace) -> int:
     generator, count = random.Random(client), 0
     end = time.monotonic() + options.seconds
-    with contextlib.closing(http.client.HTTPConnection(HOST, port, timeout=REQUEST_SECONDS)) as link:
+    with Client(port) as link:
         while time.monotonic() < end:
             source, target = (f"<urn:a:{i}>" for i in generator.sample(range(options.accounts), 2))
             method, path, body = request(f"{client}-{count}", source, target)
-            link.request(method, path, body.encode(), UPDATE_HEADERS if method == "POST" else {})
-            response = link.getresponse()
-            text = response.read().decode()
-            require(response.status // 100 == 2, f"{method} {path}: {response.status} {text}")
+            link.call(method, path, body, UPDATE_HEADERS if method == "POST" else {}).must()
             count += 1
     return count
 
 
 def measure(cluster: Cluster, request: Request, options: argparse.Namespace) -> Rate:
-    pids = [process.pid for process in cluster.processes.values()]
-    used, began = sum(cpu_seconds(pids).values()), time.monotonic()
+    used, began = cluster.cpu_seconds(), time.monotonic()
     with concurrent.futures.ThreadPoolExecutor(options.clients) as pool:
         ports = [cluster.http_ports[1 + client % NODES] for client in range(options.clients)]
         runs = [pool.submit(run_client, port, i, request, options) for i, port in enumerate(ports)]
@@ -106,15 +90,13 @@ def measure(cluster: Cluster, request: Request, options: argparse.Namespace) -> 
         return not busy and not cluster.get(1, "/sagas?state=unfinished&limit=1")["sagas"]
 
     cluster.wait_for("all sagas have ended", at_rest, pause=0.02)
-    return Rate(operations, time.monotonic() - began, sum(cpu_seconds(pids).values()) - used)
+    return Rate(operations, time.monotonic() - began, cluster.cpu_seconds() - used)
 
 
 def compare(options: argparse.Namespace, shards: int) -> None:
-    with contextlib.ExitStack() as stack:
-        cluster = Cluster(stack, options.quadraft)
-        cluster.found(NODES, "--shards", str(shards))
+    with running(options.quadraft, NODES, "--shards", str(shards)) as cluster:
         money = "".join(f"<urn:a:{i}> <urn:money> 0 . " for i in range(options.accounts))
-        cluster.text(1, "POST", "/sparql", f"INSERT DATA {{ {money} }}", UPDATE_HEADERS)
+        cluster.update(1, f"INSERT DATA {{ {money} }}")
         cluster.wait_for(
             "the saga is defined", lambda: cluster.text(1, "PUT", "/sagas/transfer", definition())
         )
@@ -131,21 +113,13 @@ def compare(options: argparse.Namespace, shards: int) -> None:
         )
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--quadraft", required=True, help="the program to measure")
-    parser.add_argument("--shards", type=int, nargs="+", default=[1, 7])
-    parser.add_argument("--seconds", type=float, default=10, help="for which the clients send")
-    parser.add_argument("--clients", type=int, default=32)
-    parser.add_argument("--accounts", type=int, default=10_000)
-    options = parser.parse_args()
-
-    def run() -> None:
-        for shards in options.shards:
-            compare(options, shards)
-
-    return run_checks(run)
+def main() -> None:
+    parser = Arguments(__doc__, "quadraft", shards=[1, 7], seconds=10, clients=32)
+    parser.add("--accounts", type=int, default=10_000)
+    options = parser.parse()
+    for shards in options.shards:
+        compare(options, shards)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_checks(main)

@@ -17,10 +17,9 @@ import hashlib
 import json
 import pathlib
 import subprocess
-import sys
 from collections.abc import Callable
 
-from real_cluster import Json, require, run_checks, say
+from harness import Arguments, Json, require, run_checks, say
 from scaling_plot import Curves, plot
 from scaling_real import measure_real
 
@@ -206,25 +205,22 @@ STEPS = {"fit": step_fit, "curve": step_curve, "bends": step_bends}
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    add = parser.add_argument
-    add("steps", nargs="+", choices=list(STEPS))
-    add("--runs", required=True, type=pathlib.Path, help="the folder for the results of runs")
-    add("--quadraft", default="bazel-bin/tools/quadraft", help="the program (%(default)s)")
-    add("--sim", default="bazel-bin/tools/quadraft-sim", help="the simulator (%(default)s)")
-    add("--costs", default="sim/scale/costs.txt", type=pathlib.Path, help="(%(default)s)")
-    add("--svg", default="docs/scaling.svg", type=pathlib.Path, help="(%(default)s)")
+    parser = Arguments(__doc__)
+    parser.add("steps", nargs="+", choices=list(STEPS))
+    parser.add("--runs", required=True, type=pathlib.Path, help="the folder for the results of runs")
+    parser.add("--quadraft", default="bazel-bin/tools/quadraft", help="the program (%(default)s)")
+    parser.add("--sim", default="bazel-bin/tools/quadraft-sim", help="the simulator (%(default)s)")
+    parser.add("--costs", default="sim/scale/costs.txt", type=pathlib.Path, help="(%(default)s)")
+    parser.add("--svg", default="docs/scaling.svg", type=pathlib.Path, help="(%(default)s)")
     sizes = [12, 24, 48, 99, 300, 999]
-    add("--sizes", nargs="+", type=int, default=sizes, help="data nodes, ascending %(default)s")
-    add("--logins", action="store_true", help="curve: every request has a token")
-    add("--bend-size", type=int, default=99, help="bends: the larger cluster (%(default)s)")
-    options = parser.parse_args()
+    parser.add("--sizes", nargs="+", type=int, default=sizes, help="data nodes, ascending %(default)s")
+    parser.add("--logins", action="store_true", help="curve: every request has a token")
+    parser.add("--bend-size", type=int, default=99, help="bends: the larger cluster (%(default)s)")
+    options = parser.parse()
     options.runs.mkdir(parents=True, exist_ok=True)
     for name in options.steps:
         STEPS[name](options)
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

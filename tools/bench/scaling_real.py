@@ -10,7 +10,7 @@ import socket
 import statistics
 import time
 
-from real_cluster import HOST, UPDATE_HEADERS, Cluster, cpu_seconds, require
+from harness import HOST, Cluster, cpu_seconds, require
 
 SUBJECTS_PER_SHARD = 60
 LONG_LITERAL_BYTES = 8192
@@ -45,7 +45,7 @@ def populate(cluster: Cluster, size: int) -> list[list[int]]:
         shards[cluster.get(1, f"/shards?subject=urn:s:{number}")["shard"]].append(number)
     for numbers in shards.values():
         quads = "".join(f"<urn:s:{number}> <urn:number> {number} . " for number in numbers)
-        cluster.text(1, "POST", "/sparql", f"INSERT DATA {{ {quads}}}", UPDATE_HEADERS)
+        cluster.update(1, f"INSERT DATA {{ {quads}}}")
     return list(shards.values())
 
 

@@ -13,16 +13,16 @@ With --check, the exit code is 1 if a goal is missed.
 
 import argparse
 import contextlib
-import json
+import itertools
 import pathlib
 import random
 import statistics
 import subprocess
-import sys
 import threading
 import time
 
-from real_cluster import Cluster, await_quiet, require, run_checks, say, temporary_folder
+from harness import Arguments, Cluster, Comparison, Workers, await_quiet, bench_writes, compare_each, report_goals
+from harness import require, run_checks, running, say, temporary_folder
 
 PREDICATES = 10
 LOOKUPS = 300
@@ -60,39 +60,27 @@ def cold_queries(subjects: int) -> list[str]:
 
 
 def write_rate(options: argparse.Namespace, cluster: Cluster) -> float:
-    command = [options.bench_http, "--endpoints", cluster.endpoints().replace("http://", "")]
-    command += ["--clients", str(options.clients), "--seconds", str(options.seconds)]
-    command += ["--warm-up", "0.5", "--only", "write", "-o", "json"]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
-    require(done.returncode == 0, f"bench-http failed: {done.stdout}{done.stderr}")
-    run = json.loads(done.stdout)[0]
-    require(run["ok"] and not run["errors"], f"bench-http reports {run}")
-    return float(run["ok"] / run["seconds"])
+    return bench_writes(options, cluster, warm_up=0.5)["per_second"]
 
 
 def rate_in_sweeps(options: argparse.Namespace, cluster: Cluster) -> float:
     """A new rotation begins as soon as any node has finished the one before."""
-    stop = threading.Event()
 
-    def keep_rotating() -> None:
+    def keep_rotating(node: int, stop: threading.Event) -> None:
         while not stop.wait(SWEEP_POLL_SECONDS):
-            if any(node["state"] == "encrypted" for node in cluster.get(1, "/keys")["nodes"]):
-                cluster.text(1, "POST", "/keys/rotate")
+            if any(one["state"] == "encrypted" for one in cluster.get(node, "/keys")["nodes"]):
+                cluster.text(node, "POST", "/keys/rotate")
 
     before, began = cluster.total("quadraft_key_sweep_bytes_total"), time.monotonic()
     cluster.text(1, "POST", "/keys/rotate")
-    operator = threading.Thread(target=keep_rotating)
-    operator.start()
-    try:
-        rate = write_rate(options, cluster)
-    finally:
-        stop.set()
-        operator.join()
+    operator = Workers(cluster.stack, keep_rotating, [1])
+    rate = write_rate(options, cluster)
+    operator.stop()
     copied = cluster.total("quadraft_key_sweep_bytes_total") - before
     require(copied > 0, "no sweep has run")
     speed = copied / len(cluster.nodes()) / (time.monotonic() - began) / 1e6
     say(f"  each node's sweep copied {speed:.1f} MB/s")
-    cluster.run("keys", "status", "--wait", "-e", cluster.endpoints())
+    cluster.cli("keys", "status", "--wait")
     return rate
 
 
@@ -100,9 +88,7 @@ def cold_rate(options: argparse.Namespace, cluster: Cluster, answers: list[objec
     """The first cluster fills `answers`, and all later ones must give the same."""
     times = []
     for _ in range(options.restarts):
-        cluster.stop(1)
-        cluster.start(1)
-        cluster.wait_until_ready()
+        cluster.restart(1)
         began = time.monotonic()
         found: list[object] = [
             cluster.select(1, query) for query in cold_queries(options.quads // PREDICATES)
@@ -116,15 +102,13 @@ def cold_rate(options: argparse.Namespace, cluster: Cluster, answers: list[objec
 def measure(
     options: argparse.Namespace, data: pathlib.Path, flags: list[str], answers: list[object]
 ) -> Figures:
-    with contextlib.ExitStack() as stack:
-        cluster = Cluster(stack, options.quadraft)
-        cluster.found(options.nodes, *flags)
-        cluster.wait_for("the formats are new", lambda: cluster.get(1, "/upgrade")["finalized"])
+    with running(options.quadraft, options.nodes, *flags) as cluster:
+        cluster.await_formats()
         require(cluster.metric(1, "quadraft_encrypted") == bool(flags), "the encryption differs")
         began = time.monotonic()
         cluster.load(data)
         figures = {"load": options.quads / (time.monotonic() - began)}
-        cluster.run("compact", "-e", cluster.endpoints())
+        cluster.cli("compact")
         await_quiet(cluster.pids(), options.settle)
         figures["disk"] = cluster.disk_bytes(1) / 1e6
         figures["cold queries"] = cold_rate(options, cluster, answers)
@@ -135,42 +119,23 @@ def measure(
     return figures
 
 
-def report(plain: list[Figures], sealed: list[Figures]) -> list[str]:
+def report(figures: dict[str, Comparison]) -> list[str]:
     """Prints the medians and the range of the rounds' ratios, and returns the missed goals."""
     missed = []
     say(f"{'':18} {'plain':>12} {'encrypted':>12} {'':9} {'ratio':>6}  range        goal")
     for name, (unit, least, most) in GOALS.items():
-        ratios = [one[name] / other[name] for one, other in zip(sealed, plain)]
-        ratio = statistics.median(ratios)
-        medians = [statistics.median(one[name] for one in rounds) for rounds in (plain, sealed)]
+        both, ratio = figures[name], figures[name].median_ratio
         goal = f"at least {least}" if least else f"at most {most}"
-        say(
-            f"{name:18} {medians[0]:12,.2f} {medians[1]:12,.2f} {unit:9} {ratio:6.3f}"
-            f"  {min(ratios):.3f}-{max(ratios):.3f}  {goal}"
-        )
+        say(f"{name:18} {both.a:12,.2f} {both.b:12,.2f} {unit:9} {ratio:6.3f}  {both.spread(3, '-')}  {goal}")
         if (least and ratio < least) or (most and ratio > most):
             missed.append(name)
     return missed
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    add = parser.add_argument
-    add("--quadraft", required=True, help="the program")
-    add("--bench-http", required=True, help="the load generator")
-    add("--quads", type=int, default=1_000_000, help="the size of the dataset (1,000,000)")
-    add("--nodes", type=int, default=3, help="the size of each cluster (3)")
-    add("--clients", type=int, default=64, help="the clients that write (64)")
-    add("--seconds", type=float, default=5, help="the length of each run of writes (5)")
-    add("--restarts", type=int, default=3, help="the runs of the cold queries in a round (3)")
-    add("--rounds", type=int, default=3, help="the rounds (3)")
-    add("--settle", type=float, default=30, help="seconds to await an idle node (30)")
-    add("--check", action="store_true", help="fails if a goal is missed")
-    options = parser.parse_args()
-    if options.quads < PREDICATES or min(options.rounds, options.restarts, options.nodes) < 1:
-        parser.error(f"--quads must be at least {PREDICATES}, and the other counts at least 1")
+    parser = Arguments(__doc__, "quadraft", "bench-http", quads=1_000_000, nodes=3, clients=64, seconds=5, rounds=3, settle=30, goals=True)
+    parser.add("--restarts", type=int, default=3, help="the runs of the cold queries in a round (3)")
+    options = parser.parse(quads=PREDICATES, rounds=1, restarts=1, nodes=1)
     with contextlib.ExitStack() as stack:
         folder = temporary_folder(stack)
         data, key = folder / "data.ttl", folder / "master.key"
@@ -178,17 +143,16 @@ def main() -> None:
         key.touch(mode=0o600)
         key.write_bytes(subprocess.check_output([options.quadraft, "keys", "generate"]))
         flags = ["--master-key", f"file:{key}", "--encryption", "on"]
-        kinds: dict[str, list[str]] = {"plain": [], "encrypted": flags}
-        figures: dict[str, list[Figures]] = {kind: [] for kind in kinds}
         answers: list[object] = []
-        for number in range(options.rounds):
-            for kind in sorted(kinds, reverse=number % 2 == 0):
-                say(f"Round {number + 1}, {kind}")
-                figures[kind].append(measure(options, data, kinds[kind], answers))
-    missed = report(figures["plain"], figures["encrypted"])
-    say(f"These goals are missed: {', '.join(missed)}." if missed else "All goals are met.")
-    require(not (missed and options.check), "a goal is missed")
+        turns = itertools.count()
+
+        def take_turn(kind: str) -> Figures:
+            say(f"Round {next(turns) // 2 + 1}, {kind}")
+            return measure(options, data, flags if kind == "encrypted" else [], answers)
+
+        missed = report(compare_each("plain", "encrypted", take_turn, options.rounds))
+    report_goals(missed, options.check)
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

@@ -18,21 +18,12 @@ import os
 import pathlib
 import random
 import statistics
-import sys
 import typing
 from collections.abc import Callable
 
+from harness import Arguments, Cluster, await_quiet, cpu_seconds, require, run_checks, say, temporary_folder
 from lib.postgres import Postgres, find_extended_programs
 from lib.suites import QUIET_SECONDS_MAX
-from real_cluster import (
-    Cluster,
-    await_quiet,
-    cpu_seconds,
-    require,
-    run_checks,
-    say,
-    temporary_folder,
-)
 
 WEST, SOUTH, WIDTH, HEIGHT = 0, 42, 20, 10
 TOWNS = 200
@@ -134,12 +125,10 @@ def load_quadraft(
         for kind, texts in (("point", points), ("polygon", polygons)):
             for number, text in enumerate(texts):
                 file.write(f'<urn:{kind}:{number}> <urn:{kind}> "{text}"^^{WKT} .\n')
-    cluster = Cluster(stack, program)
-    cluster.found(1)
-    # An index needs the newest formats, which a cluster allows itself only before it has data.
-    cluster.wait_for("the formats are new", lambda: cluster.get(1, "/upgrade")["finalized"])
+    cluster = Cluster(stack, program).found(1)
+    cluster.await_formats()
     cluster.load(data)
-    cluster.run("index", "create", "places", "--geo", "-e", cluster.endpoints())
+    cluster.cli("index", "create", "places", "--geo")
     return System(lambda search: int(cluster.select(1, search.sparql)[0][0]), cluster.pids())
 
 
@@ -190,20 +179,13 @@ def benchmark(stack: contextlib.ExitStack, options: argparse.Namespace) -> None:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    add = parser.add_argument
-    add("--quadraft", help="the program")
+    parser = Arguments(__doc__, seed=1, settle=QUIET_SECONDS_MAX)
+    parser.add("--quadraft", help="the program")
     found = find_extended_programs("postgis")
-    add("--postgis", type=pathlib.Path, default=found, help="the folder with its initdb")
-    add("--points", type=int, default=1_000_000, help="with a polygon for each 100 (1,000,000)")
-    add("--draws", type=int, default=50, help="the boxes and circles of each size (50)")
-    add("--seed", type=int, default=1, help="the seed of the data and the searches (1)")
-    add("--settle", type=float, default=QUIET_SECONDS_MAX, help="seconds to await idle servers (60)")
-    options = parser.parse_args()
-    if options.points < POINTS_PER_POLYGON or options.draws < 1:
-        parser.error(f"--points must be at least {POINTS_PER_POLYGON}, and --draws at least 1")
+    parser.add("--postgis", type=pathlib.Path, default=found, help="the folder with its initdb")
+    parser.add("--points", type=int, default=1_000_000, help="with a polygon for each 100 (1,000,000)")
+    parser.add("--draws", type=int, default=50, help="the boxes and circles of each size (50)")
+    options = parser.parse(points=POINTS_PER_POLYGON, draws=1)
     if not options.postgis and "TEST_TMPDIR" in os.environ and os.environ.get("CI") != "true":
         say("SKIPPED: PostGIS is not installed")
         return
@@ -213,4 +195,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

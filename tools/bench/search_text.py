@@ -14,34 +14,18 @@ a goal is missed.
 import argparse
 import contextlib
 import dataclasses
-import http.client
 import json
 import pathlib
 import random
 import sqlite3
 import statistics
-import sys
 import time
 from collections.abc import Callable
 
+from harness import Arguments, Client, Cluster, Failure, await_quiet, cpu_seconds, free_ports, require, run_checks, say
+from harness import temporary_folder
 from lib import lucene, wordnet
 from peers import virtuoso
-from real_cluster import (
-    HOST,
-    QUERY_HEADERS,
-    REQUEST_SECONDS,
-    UPDATE_HEADERS,
-    Cluster,
-    Failure,
-    Headers,
-    await_quiet,
-    cpu_seconds,
-    free_ports,
-    require,
-    run_checks,
-    say,
-    temporary_folder,
-)
 
 GLOSS = "http://www.w3.org/2004/02/skos/core#definition"
 LABEL = "http://www.w3.org/2004/02/skos/core#prefLabel"
@@ -65,7 +49,7 @@ GOALS = {"FTS5": 0.5, "Virtuoso": 0.5, "prefix": 0.02, "building": 1, "bytes": 1
 class System:
     pid: int | None
     # This returns the rows of a query.
-    ask: Callable[[str], list[str]]
+    ask: Callable[[str], list[list[str]]]
 
     def used(self) -> float:
         return time.process_time() if self.pid is None else cpu_seconds([self.pid])[self.pid]
@@ -82,38 +66,15 @@ class System:
         return min(times) / len(queries)
 
 
-class Client:
-    """Posts over one connection, which it opens again after a pause."""
-
-    IDLE_SECONDS_MAX = 2
-
-    def __init__(self, stack: contextlib.ExitStack, port: int) -> None:
-        self.connection = http.client.HTTPConnection(HOST, port, timeout=REQUEST_SECONDS)
-        self.last_use = time.monotonic()
-        stack.callback(self.connection.close)
-
-    def post(self, body: str, headers: Headers) -> list[str]:
-        """Returns the lines of the answer after the first."""
-        if time.monotonic() - self.last_use > self.IDLE_SECONDS_MAX:
-            self.connection.close()
-        self.connection.request("POST", "/sparql", body.encode(), headers)
-        response = self.connection.getresponse()
-        text = response.read().decode()
-        self.last_use = time.monotonic()
-        require(response.status // 100 == 2, f"{body}: {response.status} {text.strip()}")
-        return text.splitlines()[1:]
-
-
 class Node:
     """One node with the data."""
 
     def __init__(self, stack: contextlib.ExitStack, options: argparse.Namespace, data: pathlib.Path):
         self.settle_seconds: float = options.settle
-        self.cluster = Cluster(stack, options.quadraft)
-        self.cluster.found(1)
+        self.cluster = Cluster(stack, options.quadraft).found(1)
         self.cluster.load(data)
-        self.client = Client(stack, self.cluster.http_ports[1])
-        self.system = System(self.cluster.pids()[0], lambda q: self.client.post(q, QUERY_HEADERS))
+        self.client = stack.enter_context(self.cluster.client(1))
+        self.system = System(self.cluster.pids()[0], self.client.select)
 
     def settled_seconds(self) -> float:
         """Returns the processor time so far, once the background work is done."""
@@ -121,7 +82,7 @@ class Node:
         return self.cluster.cpu_seconds()
 
     def index(self, *words: str) -> str:
-        return self.cluster.run("index", *words, "-e", self.cluster.endpoints())
+        return self.cluster.cli("index", *words)
 
     def create_index(self, name: str, analyzer: str, predicate: str) -> float:
         before = self.settled_seconds()
@@ -164,9 +125,9 @@ def start_virtuoso(stack: contextlib.ExitStack, data: pathlib.Path) -> System:
         f"DB.DBA.RDF_OBJ_FT_RULE_ADD(null, '{GLOSS}', 'bench');"
         "DB.DBA.VT_INC_INDEX_DB_DBA_RDF_OBJ(); checkpoint;"
     )
-    client = Client(stack, server.http_port)
+    client = stack.enter_context(Client(server.http_port))
     headers = {"Content-Type": virtuoso.FORM, "Accept": "text/csv"}
-    return System(server.process.pid, lambda query: client.post(virtuoso.query_body(query), headers))
+    return System(server.process.pid, lambda query: client.call("POST", "/sparql", virtuoso.query_body(query), headers).rows())
 
 
 def draw_words(draw: random.Random, glosses: list[str], count: int, adjacent: bool) -> list[str]:
@@ -241,7 +202,7 @@ def measure_writes(plain: Node, indexed: Node, glosses: list[str], count: int) -
     for number in range(count):
         update = f"INSERT DATA {{ {triple(f'new{number}', GLOSS, f'{draw.choice(glosses)} {number}')} }}"
         for node in draw.sample(nodes, len(nodes)):
-            node.client.post(update, UPDATE_HEADERS)
+            node.client.update(update)
     await_quiet(plain.cluster.pids() + indexed.cluster.pids(), plain.settle_seconds)
     without, with_index = (node.cluster.cpu_seconds() - start for node, start in zip(nodes, before))
     say(f"\nA write takes {with_index / count * 1e6:.0f} µs, and {without / count * 1e6:.0f} without an index.")
@@ -295,26 +256,19 @@ def measure(stack: contextlib.ExitStack, options: argparse.Namespace) -> None:
     report(ratios, options.check)
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    parser.add_argument("--quadraft", help="the built program")
-    parser.add_argument("--synsets", type=int, help="uses only so many of the 117,659")
-    parser.add_argument("--queries", type=int, default=200, help="of each kind")
-    parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--writes", type=int, default=20000)
-    parser.add_argument("--settle", type=float, default=120, help="most seconds to wait for idle nodes")
-    parser.add_argument("--check", action="store_true")
-    options = parser.parse_args()
-
-    def checks() -> None:
-        try:
-            with contextlib.ExitStack() as stack:
-                measure(stack, options)
-        except virtuoso.VirtuosoError as error:
-            raise Failure(str(error)) from error
-
-    return run_checks(checks)
+def main() -> None:
+    parser = Arguments(__doc__, rounds=3, settle=120, goals=True)
+    parser.add("--quadraft", help="the built program")
+    parser.add("--synsets", type=int, help="uses only so many of the 117,659")
+    parser.add("--queries", type=int, default=200, help="of each kind")
+    parser.add("--writes", type=int, default=20000)
+    options = parser.parse()
+    try:
+        with contextlib.ExitStack() as stack:
+            measure(stack, options)
+    except virtuoso.VirtuosoError as error:
+        raise Failure(str(error)) from error
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_checks(main)

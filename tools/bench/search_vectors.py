@@ -16,27 +16,14 @@ import argparse
 import contextlib
 import dataclasses
 import functools
-import http.client
 import math
 import operator
 import os
 import random
-import sys
 from collections.abc import Callable, Sequence
 
+from harness import Arguments, Client, Failure, await_quiet, cpu_seconds, require, run_checks, running, say
 from lib.postgres import Postgres, find_extended_programs
-from real_cluster import (
-    HOST,
-    QUERY_HEADERS,
-    REQUEST_SECONDS,
-    Cluster,
-    Failure,
-    await_quiet,
-    cpu_seconds,
-    require,
-    run_checks,
-    say,
-)
 
 PREDICATE = "http://example.org/embedding"
 SUBJECT = "http://example.org/item/"
@@ -159,20 +146,14 @@ def measure_pgvector(options: argparse.Namespace, vectors: list[str], queries: l
     return Figures(exact, approximate, build_seconds)
 
 
-def nearest(connection: http.client.HTTPConnection, option: str, vector: str) -> set[int]:
+def nearest(client: Client, option: str, vector: str) -> set[int]:
     arguments = f'<{PREDICATE}> "{vector}"^^<{DATATYPE}> {LIMIT} {option}'
     query = f"SELECT ?s {{ (?s ?score) <urn:quadraft:nearest> ({arguments}) }}"
-    connection.request("POST", "/sparql", query.encode(), QUERY_HEADERS)
-    response = connection.getresponse()
-    text = response.read().decode()
-    require(response.status == 200, f"qr:nearest got {response.status}: {text}")
-    return {int(line.removeprefix(SUBJECT)) for line in text.split()[1:]}
+    return {int(subject.removeprefix(SUBJECT)) for (subject,) in client.select(query)}
 
 
 def measure_quadraft(options: argparse.Namespace, vectors: list[str], queries: list[str]) -> Figures:
-    with contextlib.ExitStack() as stack:
-        cluster = Cluster(stack, options.quadraft)
-        cluster.found(1, "--shards", "1")
+    with running(options.quadraft, 1, "--shards", "1") as cluster:
         path = cluster.folder / "vectors.nt"
         with open(path, "w", encoding="utf-8") as file:
             for number, vector in enumerate(vectors):
@@ -184,17 +165,16 @@ def measure_quadraft(options: argparse.Namespace, vectors: list[str], queries: l
 
         before = meter.used()
         definition = f"--vector --dimensions {options.dimensions} --metric cosine --predicate {PREDICATE}"
-        cluster.run("index", "create", "embeddings", *definition.split(), "-e", cluster.endpoints())
+        cluster.cli("index", "create", "embeddings", *definition.split())
         build_seconds = meter.used() - before
         meter.settle()
 
-        connection = http.client.HTTPConnection(HOST, cluster.http_ports[1], timeout=REQUEST_SECONDS)
-        stack.callback(connection.close)
+        client = cluster.stack.enter_context(cluster.client(1))
 
         def search_with(probes: int) -> Search:
-            return functools.partial(nearest, connection, f'"probes:{probes}"')
+            return functools.partial(nearest, client, f'"probes:{probes}"')
 
-        exact = meter.searches(functools.partial(nearest, connection, ""))
+        exact = meter.searches(functools.partial(nearest, client, ""))
         say(f"QuadRaft: exact {1000 * exact.seconds:.3f} ms, index built in {build_seconds:.2f} s")
         approximate = meter.climb("QuadRaft with probes", PROBES, search_with, exact)
     return Figures(exact, approximate, build_seconds)
@@ -221,24 +201,21 @@ def compare(options: argparse.Namespace) -> None:
         say(f"| {what} | {1000 * own:,.2f} ms | {1000 * other:,.2f} ms | {own / other:.2f} | {goal} |")
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    parser.add_argument("--quadraft", help="the program")
-    parser.add_argument("--vectors", type=int, default=100_000)
-    parser.add_argument("--dimensions", type=int, default=384)
-    parser.add_argument("--queries", type=int, default=200, help="how many searches are timed")
-    parser.add_argument("--settle", type=float, default=120, help="seconds to wait for an idle node")
-    options = parser.parse_args()
-    if options.vectors < LIMIT or options.dimensions < 2 or options.queries < 1:
-        parser.error(f"it needs at least {LIMIT} vectors, 2 dimensions and 1 query")
+def main() -> None:
+    parser = Arguments(__doc__, settle=120)
+    parser.add("--quadraft", help="the program")
+    parser.add("--vectors", type=int, default=100_000)
+    parser.add("--dimensions", type=int, default=384)
+    parser.add("--queries", type=int, default=200, help="how many searches are timed")
+    options = parser.parse(vectors=LIMIT, dimensions=2, queries=1)
     options.postgres = find_extended_programs("vector")
     if options.postgres is None and "TEST_TMPDIR" in os.environ:
         say("SKIPPED: pgvector is not installed")
-        return 0
+        return
     if options.postgres is None:
         parser.error('pgvector is not installed; run eval "$(tools/test_services)" first')
-    return run_checks(lambda: compare(options))
+    compare(options)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_checks(main)

@@ -15,17 +15,16 @@ The first three need the packages libapache-jena-java, default-jdk-headless and 
 import argparse
 import collections
 import contextlib
-import json
 import pathlib
 import random
 import statistics
 import subprocess
-import sys
 import time
 from collections.abc import Callable
 
+from harness import Arguments, Cluster, Failure, await_quiet, bench_http, compare_each, cpu_seconds, require
+from harness import run_checks, running, say
 from peers import jena
-from real_cluster import UPDATE_HEADERS, Cluster, Failure, await_quiet, cpu_seconds, require, run_checks, say
 
 PREFIXES = """PREFIX : <urn:q:> PREFIX sh: <http://www.w3.org/ns/shacl#> PREFIX qr: <urn:quadraft:>
 PREFIX rdf: <http://www.w3.org/1999/02/22-rdf-syntax-ns#> PREFIX xsd: <http://www.w3.org/2001/XMLSchema#>
@@ -154,9 +153,9 @@ def time_validation(options: argparse.Namespace, stack: contextlib.ExitStack, cl
     await_quiet(cluster.pids(), options.settle)
     results = results_of(validate(cluster, PEOPLE_SHAPES))
     require(results and results == results_of(peer.validate(PEOPLE_SHAPES)), "the reports differ")
-    ours = median_seconds(lambda: validate(cluster, PEOPLE_SHAPES), cluster.cpu_seconds, options.turns)
+    ours = median_seconds(lambda: validate(cluster, PEOPLE_SHAPES), cluster.cpu_seconds, options.rounds)
     pid = peer.process.pid
-    theirs = median_seconds(lambda: peer.validate(PEOPLE_SHAPES), lambda: cpu_seconds([pid])[pid], options.turns)
+    theirs = median_seconds(lambda: peer.validate(PEOPLE_SHAPES), lambda: cpu_seconds([pid])[pid], options.rounds)
     say(f"{results.total()} results: QuadRaft {ours:.3f} s, Jena {theirs:.3f} s, ratio {ours / theirs:.2f}")
 
 
@@ -206,8 +205,8 @@ def time_algorithms(options: argparse.Namespace, _: contextlib.ExitStack, cluste
         def in_igraph() -> None:
             values.append(compute(igraph.Graph.Read_Edgelist(str(cluster.folder / "edges.txt"))))
 
-        ours = median_seconds(in_quadraft, cluster.cpu_seconds, options.turns)
-        theirs = median_seconds(in_igraph, time.process_time, options.turns)
+        ours = median_seconds(in_quadraft, cluster.cpu_seconds, options.rounds)
+        theirs = median_seconds(in_igraph, time.process_time, options.rounds)
         agree = name == "communities" or abs(values[0] - values[-1]) <= 1e-4 * values[-1]
         require(agree, f"{name}: QuadRaft has {values[0]}, and igraph {values[-1]}")
         say(f"{name:12} {ours:10.3f} {theirs:9.3f} {ours / theirs:6.2f}")
@@ -218,9 +217,9 @@ def time_commits(options: argparse.Namespace, stack: contextlib.ExitStack, _: Cl
     plain, shaped = (Cluster(stack, options.quadraft, options.nodes) for _ in range(2))
     for cluster in (plain, shaped):
         cluster.found(options.nodes, *options.flags.split())
-        cluster.wait_for("final formats", lambda: cluster.run("upgrade", "finalize", "-e", cluster.endpoints()))
+        cluster.finalize()
     shapes = f"GRAPH <http://rdf4j.org/schema/rdf4j#SHACLShapeGraph> {{ {PEOPLE_SHAPES} {WRITTEN_SHAPES} }}"
-    shaped.text(1, "POST", "/sparql", f"{PREFIXES} INSERT DATA {{ {shapes} }}", UPDATE_HEADERS)
+    shaped.update(1, f"{PREFIXES} INSERT DATA {{ {shapes} }}")
     data = plain.folder / "data.nt"
     data.write_text("".join(f'<urn:s:{n}> <http://bench.example/p> "{n}" .\n' for n in range(options.size)))
     say("triples  clients  plain/s  shapes/s  ratio  ratio by processor time")
@@ -229,52 +228,39 @@ def time_commits(options: argparse.Namespace, stack: contextlib.ExitStack, _: Cl
             cluster.load(data)
             await_quiet(cluster.pids(), options.settle)
         for clients in (1, 64):
-            runs = [[write_rates(options, one, clients) for one in (plain, shaped)] for _ in range(options.turns)]
-            without, cheap, under, dear = (
-                statistics.median([run[side][figure] for run in runs]) for side in (0, 1) for figure in (0, 1))
-            say(f"{size:7} {clients:8} {without:8.0f} {under:9.0f} {under / without:6.2f} {dear / cheap:6.2f}")
+            rates, by_cpu = compare_each(plain, shaped, lambda one: write_rates(options, one, clients), options.rounds).values()
+            say(f"{size:7} {clients:8} {rates.a:8.0f} {rates.b:9.0f} {rates.ratio_of_medians:6.2f} {by_cpu.ratio_of_medians:6.2f}")
 
 
-def write_rates(options: argparse.Namespace, cluster: Cluster, clients: int) -> tuple[float, float]:
+def write_rates(options: argparse.Namespace, cluster: Cluster, clients: int) -> dict[str, float]:
     """Returns the writes for each second, and for each second of the nodes' processor time."""
-    command = [options.bench_http, "--endpoints", cluster.endpoints(), "--only", "write", "-o", "json"]
-    command += ["--clients", str(clients), "--seconds", str(options.seconds), "--warm-up", "0"]
     before = cluster.cpu_seconds()
-    (row,) = json.loads(subprocess.check_output(command))
-    require(row["errors"] == 0, f"writes failed: {row['error_kinds']}")
-    return row["per_second"], row["per_second"] * options.seconds / (cluster.cpu_seconds() - before)
+    (row,) = bench_http(options.bench_http, cluster, only="write", clients=clients, seconds=options.seconds, warm_up=0)
+    return {"clock": row["per_second"], "processor": row["per_second"] * options.seconds / (cluster.cpu_seconds() - before)}
 
 
 ROWS = {"reports": compare_reports, "shacl": time_validation, "graphs": time_algorithms, "commits": time_commits}
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    add = parser.add_argument
-    add("rows", nargs="+", choices=ROWS)
-    add("--quadraft", required=True, help="the program")
-    add("--generate-shapes", help="//sim/oracle/knowledge:generate-shapes, for the row reports")
-    add("--bench-http", help="//tools/bench:bench-http, for the row commits")
-    add("--nodes", type=int, default=1, help="nodes of each cluster in the row commits (1)")
-    add("--flags", default="", help="further flags of those nodes")
-    add("--seconds", type=float, default=2, help="the time of each run in that row (2)")
-    add("--cases", type=int, default=1000, help="generated cases, at most 1000 (1000)")
-    add("--size", type=int, default=1_000_000, help="triples or edges (1000000)")
-    add("--turns", type=int, default=3, help="measured runs of each case (3)")
-    add("--settle", type=float, default=SETTLE_SECONDS_MAX, help="longest wait for an idle node (30)")
-    options = parser.parse_args()
+    parser = Arguments(__doc__, "quadraft", rounds=3, settle=SETTLE_SECONDS_MAX)
+    parser.add("rows", nargs="+", choices=ROWS)
+    parser.add("--generate-shapes", help="//sim/oracle/knowledge:generate-shapes, for the row reports")
+    parser.add("--bench-http", help="//tools/bench:bench-http, for the row commits")
+    parser.add("--nodes", type=int, default=1, help="nodes of each cluster in the row commits (1)")
+    parser.add("--flags", default="", help="further flags of those nodes")
+    parser.add("--seconds", type=float, default=2, help="the time of each run in that row (2)")
+    parser.add("--cases", type=int, default=1000, help="generated cases, at most 1000 (1000)")
+    parser.add("--size", type=int, default=1_000_000, help="triples or edges (1000000)")
+    options = parser.parse()
     if "reports" in options.rows and not options.generate_shapes:
         parser.error("the row reports needs --generate-shapes")
     if "commits" in options.rows and not options.bench_http:
         parser.error("the row commits needs --bench-http")
     for row in options.rows:
-        with contextlib.ExitStack() as stack:
-            cluster = Cluster(stack, options.quadraft, 1)
-            cluster.found(1)
-            ROWS[row](options, stack, cluster)
+        with running(options.quadraft, 1) as cluster:
+            ROWS[row](options, cluster.stack, cluster)
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

@@ -9,17 +9,10 @@ are counted per write.
 """
 
 import argparse
-import collections
 import concurrent.futures
-import contextlib
-import http.client
-import json
-import statistics
-import subprocess
-import sys
 import time
 
-from real_cluster import HOST, UPDATE_HEADERS, Cluster, require, run_checks, say
+from harness import Arguments, Cluster, bench_http, compare_each, require, run_checks, running, say
 
 NODES = 3
 HOT_CLIENTS = 16
@@ -38,27 +31,16 @@ WORKLOADS: dict[str, list[str] | None] = {
 }
 
 
-def rate_of_bench(cluster: Cluster, options: argparse.Namespace, flags: list[str]) -> float:
-    command = [options.bench_http, "--endpoints", cluster.endpoints().replace("http://", "")]
-    command += ["--clients", "64", "--seconds", str(options.seconds), "--warm-up", "0.3", "-o", "json"]
-    report = json.loads(subprocess.run(command + flags, stdout=subprocess.PIPE, check=True).stdout)[-1]
-    require(report["errors"] == 0, f"requests failed: {report}")
-    return float(report["per_second"])
-
-
 def rate_of_increments(cluster: Cluster, seconds: float) -> float:
     counters = f"SELECT ?a ?b {{ {HOT.format('?a', '?b')} }}"
     before = int(cluster.select(1, counters)[0][0])
     begun = time.monotonic()
 
     def increment(client: int) -> int:
-        connection = http.client.HTTPConnection(HOST, cluster.http_ports[client % NODES + 1])
         done = 0
-        with contextlib.closing(connection):
+        with cluster.client(client % NODES + 1) as link:
             while time.monotonic() < begun + seconds:
-                connection.request("POST", "/sparql", INCREMENT.encode(), UPDATE_HEADERS)
-                answer = connection.getresponse()
-                require(answer.status // 100 == 2, f"an increment failed: {answer.read()!r}")
+                link.update(INCREMENT)
                 done += 1
         return done
 
@@ -69,43 +51,33 @@ def rate_of_increments(cluster: Cluster, seconds: float) -> float:
     return rate
 
 
-def run_turn(cluster: Cluster, options: argparse.Namespace, flags: list[str] | None) -> list[float]:
+def run_turn(cluster: Cluster, options: argparse.Namespace, flags: list[str] | None) -> dict[str, float]:
     """Returns the rate, and the entries and the Raft messages for each write."""
     names = ("updates", "raft_appended_entries", "peer_messages_received")
     before = {name: cluster.total(f"quadraft_{name}_total") for name in names}
     if flags is None:
         rate = rate_of_increments(cluster, options.seconds)
     else:
-        rate = rate_of_bench(cluster, options, flags)
+        rate = bench_http(options.bench_http, cluster, *flags, clients=64, seconds=options.seconds, warm_up=0.3)[-1]["per_second"]
     writes, entries, messages = (cluster.total(f"quadraft_{name}_total") - before[name] for name in names)
-    return [rate, entries / NODES / writes, messages / writes]
+    return {"rate": rate, "entries": entries / NODES / writes, "messages": messages / writes}
+
+
+def measure(options: argparse.Namespace, shards: int, flags: list[str] | None) -> dict[str, float]:
+    with running(options.quadraft, NODES, "--shards", str(shards)) as cluster:
+        cluster.update(1, f"INSERT DATA {{ {HOT.format(0, 0)} }}")
+        homes = {cluster.get(1, f"/shards?subject=urn:hot:{name}")["shard"] for name in "ac"}
+        require(len(homes) == min(shards, 2), "the hot subjects lie in one shard")
+        return run_turn(cluster, options, flags)
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    add = parser.add_argument
-    add("--quadraft", required=True, help="the program")
-    add("--bench-http", required=True, help="the program //tools/bench:bench-http")
-    add("--turns", type=int, default=3, help="the turns of each workload on each cluster (3)")
-    add("--seconds", type=float, default=2, help="the length of a turn (2)")
-    options = parser.parse_args()
+    options = Arguments(__doc__, "quadraft", "bench-http", rounds=3, seconds=2).parse()
     for workload, flags in WORKLOADS.items():
-        turns = collections.defaultdict(list)
-        for shards in (1, 7) * options.turns:
-            with contextlib.ExitStack() as stack:
-                cluster = Cluster(stack, options.quadraft)
-                cluster.found(NODES, "--shards", str(shards))
-                cluster.text(1, "POST", "/sparql", f"INSERT DATA {{ {HOT.format(0, 0)} }}", UPDATE_HEADERS)
-                homes = {cluster.get(1, f"/shards?subject=urn:hot:{name}")["shard"] for name in "ac"}
-                require(len(homes) == min(shards, 2), "the hot subjects lie in one shard")
-                turns[shards].append(run_turn(cluster, options, flags))
-        alone = statistics.median(turn[0] for turn in turns[1])
-        rate, entries, messages = (statistics.median(column) for column in zip(*turns[7]))
-        counts = "" if flags == [] else f"; {entries:.1f} entries and {messages:.1f} messages"
-        say(f"{workload}: {rate:,.0f} a second against {alone:,.0f} ({rate / alone:.2f}){counts}")
+        rate, entries, messages = compare_each(1, 7, lambda shards: measure(options, shards, flags), options.rounds).values()
+        counts = "" if flags == [] else f"; {entries.b:.1f} entries and {messages.b:.1f} messages"
+        say(f"{workload}: {rate.b:,.0f} a second against {rate.a:,.0f} ({rate.ratio_of_medians:.2f}){counts}")
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

@@ -15,60 +15,16 @@ import contextlib
 import dataclasses
 import random
 import re
-import socket
 import sys
-import threading
 import time
 
-from real_cluster import HOST, Cluster, Failure, require, run_checks
+from harness import HOST, Arguments, Cluster, Failure, Proxy, require, run_checks
 
 NODES = (1, 2, 3)
 MIB = 1 << 20
-READ_BYTES = 64 << 10
-# A link may make up for this much time that the proxy lost waiting for the processor.
-CATCH_UP_SECONDS = 0.01
 # Nodes move leaders that have led for ten seconds, and they check that every five.
 SETTLE_SECONDS = 17
 TRIPLE_HEADERS = {"Content-Type": "application/n-triples"}
-
-
-class Proxy:
-    """Forwards each connection to `target_port` at no more than `bytes_per_second`.
-
-    A node opens one connection to each peer and only sends on it, so a connection is a link.
-    """
-
-    def __init__(self, target_port: int, bytes_per_second: float, buffer_bytes: int) -> None:
-        self.target_port = target_port
-        self.bytes_per_second = bytes_per_second
-        self.forwarded_bytes = 0
-        self.lock = threading.Lock()
-        self.listener = socket.socket()
-        if buffer_bytes > 0:
-            self.listener.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, buffer_bytes)
-        self.listener.bind((HOST, 0))
-        self.listener.listen()
-        self.port: int = self.listener.getsockname()[1]
-        threading.Thread(target=self.accept, daemon=True).start()
-
-    def accept(self) -> None:
-        with contextlib.suppress(OSError):
-            while True:
-                source, _ = self.listener.accept()
-                threading.Thread(target=self.forward, args=(source,), daemon=True).start()
-
-    def forward(self, source: socket.socket) -> None:
-        address = (HOST, self.target_port)
-        with source, contextlib.suppress(OSError), socket.create_connection(address) as target:
-            target.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            free_at = 0.0
-            while data := source.recv(READ_BYTES):
-                free_at = max(free_at, time.monotonic() - CATCH_UP_SECONDS)
-                free_at += len(data) / self.bytes_per_second
-                time.sleep(max(0.0, free_at - time.monotonic()))
-                target.sendall(data)
-                with self.lock:
-                    self.forwarded_bytes += len(data)
 
 
 class SlowCluster(Cluster):
@@ -77,12 +33,11 @@ class SlowCluster(Cluster):
     def __init__(self, stack: contextlib.ExitStack, options: argparse.Namespace, shards: int) -> None:
         super().__init__(stack, options.quadraft[0], len(NODES))
         self.proxies = {
-            node: Proxy(port, options.mbit * 1e6 / 8, options.buffer_kib << 10)
+            node: Proxy(stack, port, options.mbit * 1e6 / 8, options.buffer_kib << 10)
             for node, port in self.peer_ports.items()
         }
         peers = ",".join(f"{node}={HOST}:{proxy.port}" for node, proxy in self.proxies.items())
         for node, proxy in self.proxies.items():
-            stack.callback(proxy.listener.close)
             self.program = options.quadraft[(node - 1) % len(options.quadraft)]
             self.flags[node] = ["--shards", str(shards), "--peers", peers]
             self.flags[node] += ["--bind", f"{HOST}:{proxy.target_port}"]
@@ -153,18 +108,14 @@ def measure(options: argparse.Namespace, shards: int, lines: list[bytes]) -> Res
 
 
 def parse_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    add = parser.add_argument
-    add("--quadraft", nargs="+", required=True, help="the program, or one for each node")
-    add("--shards", nargs="+", type=int, default=[1, 7], help="numbers of shards (1 7)")
-    add("--mib", type=int, default=56, help="size of the update (56)")
-    add("--literal-bytes", type=int, default=4096, help="length of each literal (4096)")
-    add("--mbit", type=float, default=100, help="bandwidth of each link in Mbit/s (100)")
-    add("--buffer-kib", type=int, default=0, help="receive buffer of a proxy (the kernel's choice)")
-    add("--timeout-ms", type=int, default=30000, help="timeout of the update (30000)")
-    return parser.parse_args()
+    parser = Arguments(__doc__, shards=[1, 7])
+    parser.add("--quadraft", nargs="+", required=True, help="the program, or one for each node")
+    parser.add("--mib", type=int, default=56, help="size of the update (56)")
+    parser.add("--literal-bytes", type=int, default=4096, help="length of each literal (4096)")
+    parser.add("--mbit", type=float, default=100, help="bandwidth of each link in Mbit/s (100)")
+    parser.add("--buffer-kib", type=int, default=0, help="receive buffer of a proxy (the kernel's choice)")
+    parser.add("--timeout-ms", type=int, default=30000, help="timeout of the update (30000)")
+    return parser.parse()
 
 
 def main() -> None:
@@ -185,4 +136,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

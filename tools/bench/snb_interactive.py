@@ -20,23 +20,14 @@ import contextlib
 import itertools
 import os
 import pathlib
-import sys
 import typing
 from collections.abc import Sequence
 
+from harness import Arguments, Cluster, await_quiet, cpu_seconds, require, run_checks, say, temporary_folder
 from lib.postgres import Postgres, find_programs
 from lib.six_nodes import ASKED_NODE, found_without_moves
 from lib.suites import QUIET_SECONDS_MAX
-from real_cluster import (
-    Cluster,
-    await_quiet,
-    cpu_seconds,
-    require,
-    run_checks,
-    say,
-    temporary_folder,
-)
-from snb.clients import Client, Rows, SparqlClient, SqlClient
+from snb.clients import System, Rows, SparqlClient, SqlClient
 from snb.concurrent_updates import insert_concurrently
 from snb.generator import UPDATES, Event, generate
 from snb.reads import COMPLEX_READS, SHORT_READS, Read, answer
@@ -56,7 +47,7 @@ class Run(typing.NamedTuple):
     seconds: dict[str, float]
 
 
-def run_on(client: Client, operations: Sequence[Operation]) -> Run:
+def run_on(client: System, operations: Sequence[Operation]) -> Run:
     """Background work counts for the operation during which it happens."""
     run = Run(client.name, [], collections.defaultdict(float))
     pids = client.pids()
@@ -72,7 +63,7 @@ def run_on(client: Client, operations: Sequence[Operation]) -> Run:
     return run
 
 
-def compare(phase: str, clients: list[Client], operations: Sequence[Operation]) -> list[Run]:
+def compare(phase: str, clients: list[System], operations: Sequence[Operation]) -> list[Run]:
     """Runs the operations on each system in turn. The first system is the reference."""
     reference, *others = runs = [run_on(client, operations) for client in clients]
     reads = [operation for operation in operations if isinstance(operation, Read)]
@@ -129,11 +120,6 @@ def write_triples(path: pathlib.Path, rows: list[Row]) -> int:
     return count
 
 
-def await_formats(cluster: Cluster) -> None:
-    """Transactions need the newest formats, which a cluster allows itself only before its data."""
-    cluster.wait_for("the formats are new", lambda: cluster.get(ASKED_NODE, "/upgrade")["finalized"])
-
-
 def start_clusters(stack: contextlib.ExitStack, options: argparse.Namespace) -> dict[str, Cluster]:
     clusters = {"one node": Cluster(stack, options.quadraft)}
     clusters["one node"].found(1)
@@ -141,7 +127,7 @@ def start_clusters(stack: contextlib.ExitStack, options: argparse.Namespace) -> 
         clusters["six nodes"] = Cluster(stack, options.quadraft)
         found_without_moves(clusters["six nodes"])
     for cluster in clusters.values():
-        await_formats(cluster)
+        cluster.await_formats()
     return clusters
 
 
@@ -159,7 +145,7 @@ def benchmark(stack: contextlib.ExitStack, options: argparse.Namespace) -> None:
     reads, mix = chooser.all_reads(options.draws), chooser.mix(updates)
 
     clusters = start_clusters(stack, options)
-    clients: list[Client] = [reference]
+    clients: list[System] = [reference]
     for name, cluster in clusters.items():
         cluster.load(data)
         clients.append(SparqlClient(name, cluster))
@@ -185,24 +171,16 @@ def benchmark(stack: contextlib.ExitStack, options: argparse.Namespace) -> None:
 
 
 def parse_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    add = parser.add_argument
-    add("--quadraft", required=True, help="the program")
-    add("--postgres", type=pathlib.Path, default=find_programs(), help="the folder with initdb")
-    add("--six-nodes", action="store_true", help="also runs on an elastic cluster of six nodes")
-    add("--persons", type=int, default=1425, help="the size (1,425, for over a million quads)")
-    add("--seed", type=int, default=1, help="the seed of the data and the parameters (1)")
-    add("--updates", type=int, default=1000, help="the least number of updates in the mix (1,000)")
-    add("--concurrent-updates", type=int, default=1000, help="the most after the mix (1,000)")
-    add("--clients", type=int, default=8, help="the clients that send those at once (8)")
-    add("--draws", type=int, default=5, help="runs of each read before and after the mix (5)")
-    add("--settle", type=float, default=QUIET_SECONDS_MAX, help="seconds to await idle nodes (60)")
-    add("--keep-data", type=pathlib.Path, metavar="FILE.nt", help="keeps the loaded triples")
-    options = parser.parse_args()
-    if options.persons < PERSONS_MIN or min(options.draws, options.clients) < 1:
-        parser.error(f"--persons must be at least {PERSONS_MIN}, and --draws and --clients 1")
+    parser = Arguments(__doc__, "quadraft", seed=1, settle=QUIET_SECONDS_MAX)
+    parser.add("--postgres", type=pathlib.Path, default=find_programs(), help="the folder with initdb")
+    parser.add("--six-nodes", action="store_true", help="also runs on an elastic cluster of six nodes")
+    parser.add("--persons", type=int, default=1425, help="the size (1,425, for over a million quads)")
+    parser.add("--updates", type=int, default=1000, help="the least number of updates in the mix (1,000)")
+    parser.add("--concurrent-updates", type=int, default=1000, help="the most after the mix (1,000)")
+    parser.add("--clients", type=int, default=8, help="the clients that send those at once (8)")
+    parser.add("--draws", type=int, default=5, help="runs of each read before and after the mix (5)")
+    parser.add("--keep-data", type=pathlib.Path, metavar="FILE.nt", help="keeps the loaded triples")
+    options = parser.parse(persons=PERSONS_MIN, draws=1, clients=1)
     return options
 
 
@@ -218,4 +196,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

@@ -20,25 +20,20 @@ code is 1. A missed goal is only marked in the table. Nodes keep their data belo
 """
 
 import argparse
-import collections
 import contextlib
-import http.client
-import json
 import os
 import pathlib
 import re
 import statistics
 import subprocess
-import sys
 import threading
 import time
 from collections.abc import Callable, Iterable
 
 import storage_data
+from harness import CONNECTION_ERRORS, MB, WAIT_SECONDS, Arguments, Client, Cluster, Failure, await_quiet, bench_http
+from harness import compare_each, free_ports, require, run_checks, say, temporary_folder
 from peers import virtuoso
-from real_cluster import CONNECTION_ERRORS, HOST, MB, REQUEST_SECONDS, WAIT_SECONDS
-from real_cluster import Cluster, Failure, await_quiet, free_ports, require, run_checks, say
-from real_cluster import temporary_folder
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 ROWS = ("size", "spread", "load", "large", "answers", "small")
@@ -65,10 +60,7 @@ def ask(port: int, query: str, as_form: bool = False) -> tuple[bytes, float]:
     kind = virtuoso.FORM if as_form else "application/sparql-query"
     headers = {"Content-Type": kind, "Accept": "text/tab-separated-values"}
     start = time.monotonic()
-    connection = http.client.HTTPConnection(HOST, port, timeout=REQUEST_SECONDS)
-    with contextlib.closing(connection):
-        connection.request("POST", "/sparql", body.encode(), headers)
-        response = connection.getresponse()
+    with Client(port) as client, client.request("POST", "/sparql", body, headers) as response:
         text = response.read()
     seconds = time.monotonic() - start
     require(response.status == 200, f"{query[-200:]}: {response.status} {text[:300]!r}")
@@ -311,26 +303,18 @@ class Benchmark:
         self.table.add("large", what, cells, "at most 3", many / few <= 3)
 
     def take_turns(self, clusters: list[Cluster], what: str, *flags: str) -> None:
-        """The order alternates, so that a machine that gets slower or faster favours neither."""
-        rates: dict[tuple[str, int], list[float]] = collections.defaultdict(list)
-        for number in range(self.options.rounds):
-            for side in (0, 1) if number % 2 == 0 else (1, 0):
-                command = [self.options.bench, "--endpoints", clusters[side].endpoints(), *flags]
-                command += ["--clients", "64", "--seconds", str(self.options.seconds)]
-                command += ["--warm-up", "0.5", "--output", "json"]
-                done = subprocess.run(command, capture_output=True, text=True, check=False)
-                require(done.returncode == 0, f"bench-http failed: {done.stdout}{done.stderr}")
-                for row in json.loads(done.stdout):
-                    require("wrong answer" not in row["error_kinds"], f"a wrong answer: {row}")
-                    if row["errors"] > 0:
-                        say(f"{clusters[side].program}: some requests failed: {row['error_kinds']}")
-                    rates[row["what"], side].append(row["per_second"])
-        for kind, title in (("write", "small writes"), ("read", "point reads")):
-            old, new = rates[kind, 0], rates[kind, 1]
-            ratios = [ours / theirs for ours, theirs in zip(new, old)]
-            ratio = statistics.median(ratios)
-            say(f"{title}, the ratios of the rounds: {', '.join(f'{one:.2f}' for one in ratios)}")
-            cells = [f"{statistics.median(old):,.0f}", f"{statistics.median(new):,.0f} ({ratio:.2f})"]
+        def rates_of(cluster: Cluster) -> dict[str, float]:
+            rows = bench_http(self.options.bench, cluster, *flags, strict=False, clients=64, seconds=self.options.seconds, warm_up=0.5)
+            for row in rows:
+                require("wrong answer" not in row["error_kinds"], f"a wrong answer: {row}")
+                if row["errors"] > 0:
+                    say(f"{cluster.program}: some requests failed: {row['error_kinds']}")
+            return {title: row["per_second"] for title, row in zip(("small writes", "point reads"), rows, strict=True)}
+
+        for title, rates in compare_each(clusters[0], clusters[1], rates_of, self.options.rounds).items():
+            ratio = rates.median_ratio
+            say(f"{title}, the ratios of the rounds: {', '.join(f'{one:.2f}' for one in rates.ratios)}")
+            cells = [f"{rates.a:,.0f}", f"{rates.b:,.0f} ({ratio:.2f})"]
             self.table.add("small", f"{title} a second{what}", cells, "at least 0.95", ratio >= 0.95)
 
     def measure_small(self, stack: contextlib.ExitStack) -> None:
@@ -373,22 +357,18 @@ class Benchmark:
 
 
 def parse_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    add, built = parser.add_argument, ROOT / "bazel-bin" / "tools"
-    add("--data", type=pathlib.Path, required=True, help="the folder for generated data (5 GB)")
-    add("--prepare", action="store_true", help="only generate the data")
-    add("--rows", type=lambda text: text.split(","), default=ROWS, help="comma-separated (all)")
-    add("--scale", type=float, default=1, help="a factor for all numbers of triples (1)")
-    add("--idle-seconds", type=float, default=60, help="from a load to its size on disk (60)")
-    add("--rounds", type=int, default=4, help="turns of each program at small requests (4)")
-    add("--seconds", type=float, default=1.5, help="of writes, and of reads, in each turn (1.5)")
-    add("--quadraft", default=str(built / "quadraft"), help="the program to judge")
-    add("--baseline", help=f"an optimised build (that of `tools/released {BASELINE_COMMIT} opt`)")
-    add("--generate", default=str(built / "bench/generate"), help="the generator of the data")
-    add("--bench", default=str(built / "bench/bench-http"), help="the generator of small requests")
-    options = parser.parse_args()
+    parser = Arguments(__doc__, rounds=4, seconds=1.5)
+    built = ROOT / "bazel-bin" / "tools"
+    parser.add("--data", type=pathlib.Path, required=True, help="the folder for generated data (5 GB)")
+    parser.add("--prepare", action="store_true", help="only generate the data")
+    parser.add("--rows", type=lambda text: text.split(","), default=ROWS, help="comma-separated (all)")
+    parser.add("--scale", type=float, default=1, help="a factor for all numbers of triples (1)")
+    parser.add("--idle-seconds", type=float, default=60, help="from a load to its size on disk (60)")
+    parser.add("--quadraft", default=str(built / "quadraft"), help="the program to judge")
+    parser.add("--baseline", help=f"an optimised build (that of `tools/released {BASELINE_COMMIT} opt`)")
+    parser.add("--generate", default=str(built / "bench/generate"), help="the generator of the data")
+    parser.add("--bench", default=str(built / "bench/bench-http"), help="the generator of small requests")
+    options = parser.parse()
     if unknown := set(options.rows) - set(ROWS):
         parser.error(f"--rows: there is no {', '.join(sorted(unknown))}; choose from {ROWS}")
     if options.scale < 0.01 or options.rounds < 1:
@@ -420,4 +400,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

@@ -16,15 +16,14 @@ import json
 import pathlib
 import random
 import subprocess
-import sys
 import time
 import typing
 import uuid
 
+from harness import Arguments, Cluster, require, run_checks, say, temporary_folder
 from lib.bank import Bank
 from lib.six_nodes import ASKED_NODE, found_without_moves
 from lib.suites import measure
-from real_cluster import UPDATE_HEADERS, Cluster, require, run_checks, say, temporary_folder
 
 SYSTEM_PYTHON = "/usr/bin/python3"
 JOINS = {
@@ -76,7 +75,7 @@ def measure_joins(cluster: Cluster, label: str) -> tuple[float, list[list[str]]]
 
 def back_up(cluster: Cluster, place: pathlib.Path) -> str:
     """Returns the digest of the data."""
-    cluster.run("backup", "create", str(place), "-e", cluster.endpoints())
+    cluster.cli("backup", "create", str(place))
     return str(json.loads(cluster.run("backup", "list", str(place), "-o", "json"))[-1]["digest"])
 
 
@@ -106,12 +105,12 @@ def compare_with_igraph(cluster: Cluster, network: Network) -> None:
 def apply_under_load(stack: contextlib.ExitStack, cluster: Cluster) -> str:
     """Returns what the command has printed."""
     bank = Bank(stack, cluster)
-    report = cluster.run("partition", "apply", "-e", cluster.endpoints())
+    report = cluster.cli("partition", "apply")
     require("The best choice is communities" in report, report)
     require("the partitioner subjects" in report, report)
     time.sleep(SECONDS_AFTER_CHANGE)
     bank.stop()
-    cluster.text(ASKED_NODE, "POST", "/sparql", "DROP GRAPH <urn:bank>", UPDATE_HEADERS)
+    cluster.update(ASKED_NODE, "DROP GRAPH <urn:bank>")
     longest = 1000 * max(bank.times)
     return f"{report}\nNone of {len(bank.times)} requests failed, and the longest took {longest:.0f} ms."
 
@@ -134,23 +133,18 @@ def compare(options: argparse.Namespace, outer: contextlib.ExitStack) -> None:
         say(f"The digest is {digest} before and after.")
         compare_with_igraph(cluster, network)
         require(after <= before / 2, "the joins move more than half the bytes")
-        again = cluster.run("partition", "apply", "-e", cluster.endpoints())
+        again = cluster.cli("partition", "apply")
         require("so the cluster keeps it" in again, again)
-    restored = Cluster(outer, options.quadraft)
-    restored.found(1, "--shards", "2", "--replicas", "1")
+    restored = Cluster(outer, options.quadraft).found(1, "--shards", "2", "--replicas", "1")
     restored.run("backup", "restore", str(folder / "chain"), "--into", restored.endpoints())
     require(back_up(restored, folder / "restored") == digest, "the restored digest differs")
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    add = parser.add_argument
-    add("--quadraft", required=True, help="the program")
-    add("--subjects", type=int, default=30_000, help="the number of people (30,000)")
-    add("--stray", type=float, default=0.1, help="the share of links that go anywhere (0.1)")
-    options = parser.parse_args()
+    parser = Arguments(__doc__, "quadraft")
+    parser.add("--subjects", type=int, default=30_000, help="the number of people (30,000)")
+    parser.add("--stray", type=float, default=0.1, help="the share of links that go anywhere (0.1)")
+    options = parser.parse()
     probe = [SYSTEM_PYTHON, "-c", "import igraph"]
     if subprocess.run(probe, stderr=subprocess.DEVNULL, check=False).returncode != 0:
         say("SKIPPED: Debian's python3-igraph is missing")
@@ -160,4 +154,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

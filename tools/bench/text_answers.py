@@ -14,16 +14,14 @@ import argparse
 import collections
 import contextlib
 import dataclasses
-import os
 import pathlib
 import re
 import subprocess
-import sys
 from collections.abc import Callable
 
+from harness import Arguments, require, run_checks, say, skip, temporary_folder
 from lib import lucene, wordnet
 from lib.text_queries import Generator, foreign_texts
-from real_cluster import require, run_checks, say, temporary_folder
 
 OVERLAP_MIN = 0.95
 FRAGMENT_SIZE = 30
@@ -126,17 +124,15 @@ def check(options: argparse.Namespace) -> None:
     require(overlap >= OVERLAP_MIN, f"the best ten must overlap by {OVERLAP_MIN:.0%}")
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    parser.add_argument("--driver", required=True, help="the built //core/text:search_driver")
-    parser.add_argument("--queries", type=int, default=10000)
-    parser.add_argument("--seed", type=int, default=1)
-    options = parser.parse_args()
+def main() -> None:
+    parser = Arguments(__doc__, seed=1)
+    parser.add("--driver", required=True, help="the built //core/text:search_driver")
+    parser.add("--queries", type=int, default=10000)
+    options = parser.parse()
     if not (lucene.installed() and wordnet.installed()):
-        say("SKIPPED: it needs a JDK, liblucene8-java and wordnet-base")
-        return 1 if os.environ.get("CI") == "true" else 0
-    return run_checks(lambda: check(options))
+        skip("it needs a JDK, liblucene8-java and wordnet-base")
+    check(options)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_checks(main)

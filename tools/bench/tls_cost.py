@@ -13,28 +13,12 @@ both ends spend on one handshake.
 """
 
 import argparse
-import collections
 import contextlib
-import http.client
-import json
-import os
 import secrets
-import ssl
 import statistics
-import subprocess
-import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 
-from real_cluster import (
-    HOST,
-    REQUEST_SECONDS,
-    UPDATE_HEADERS,
-    Cluster,
-    Headers,
-    require,
-    run_checks,
-    say,
-)
+from harness import HOST, Arguments, Cluster, Comparison, bench_http, compare, require, run_checks, say, take_turns
 
 NODES = 3
 # Each variant says whether the clients use TLS, and whether the nodes do.
@@ -62,12 +46,11 @@ class TlsCluster(Cluster):
         more_flags: Iterable[str] = (),
     ) -> None:
         super().__init__(stack, program, size)
-        self.https = https
-        self.authority = str(self.folder / "ca.crt")
         self.secrets = [secrets.token_hex(32), secrets.token_hex(32)]
         flags = list(more_flags)
         if https:
             self.run("cert", str(self.folder), "server", HOST)
+            self.authority = str(self.folder / "ca.crt")
             flags += ["--tls-cert", str(self.folder / "server.crt")]
             flags += ["--tls-key", str(self.folder / "server.key")]
         if group:
@@ -77,61 +60,28 @@ class TlsCluster(Cluster):
 
     def swap_secrets(self) -> None:
         self.secrets.reverse()
-        fresh = self.folder / "secret.new"
-        fresh.touch(0o600)
-        fresh.write_text("\n".join(self.secrets))
-        fresh.rename(self.folder / "secret")
-
-    def endpoints(self) -> str:
-        return super().endpoints().replace("http:", "https:" if self.https else "http:")
-
-    @contextlib.contextmanager
-    def request(
-        self, node: int, method: str, path: str, body: str = "", headers: Headers | None = None
-    ) -> Iterator[http.client.HTTPResponse]:
-        if not self.https:
-            with super().request(node, method, path, body, headers) as response:
-                yield response
-            return
-        context = ssl.create_default_context(cafile=self.authority)
-        connection = http.client.HTTPSConnection(
-            HOST, self.http_ports[node], timeout=REQUEST_SECONDS, context=context
-        )
-        with contextlib.closing(connection):
-            connection.request(method, path, body.encode() or None, headers or {})
-            yield connection.getresponse()
+        self.secret_file("secret.new", "\n".join(self.secrets)).rename(self.folder / "secret")
 
 
-def rates_of(cluster: TlsCluster, options: argparse.Namespace) -> dict[str, float]:
+def rates_of(variant: str, options: argparse.Namespace) -> dict[str, float]:
     """Returns the writes and the reads per second."""
-    command = [options.bench_http, "--endpoints", cluster.endpoints(), "-o", "json"]
-    command += ["--clients", str(options.clients), "--seconds", str(options.seconds)]
-    command += ["--warm-up", str(options.seconds / 4)]
-    environment = os.environ | {"SSL_CERT_FILE": cluster.authority}
-    done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
-    require(done.returncode == 0, f"bench-http failed: {done.stdout}{done.stderr}")
-    return {row["what"]: row["per_second"] for row in json.loads(done.stdout)}
+    https, between_nodes = VARIANTS[variant]
+    with contextlib.ExitStack() as stack:
+        cluster = TlsCluster(stack, options.quadraft, https, "CECPQ2" if between_nodes else None)
+        load = {"clients": options.clients, "seconds": options.seconds, "warm_up": options.seconds / 4}
+        rows = bench_http(options.bench_http, cluster, strict=False, **load)
+        require((cluster.total(POST_QUANTUM) > 0) == between_nodes, f"the nodes of '{variant}' do not talk as that name says")
+    return {row["what"]: row["per_second"] for row in rows}
 
 
 def compare_rates(options: argparse.Namespace) -> None:
-    turns = collections.defaultdict(list)
-    for _ in range(options.turns):
-        for variant, (https, between_nodes) in VARIANTS.items():
-            with contextlib.ExitStack() as stack:
-                group = "CECPQ2" if between_nodes else None
-                cluster = TlsCluster(stack, options.quadraft, https, group)
-                turns[variant].append(rates_of(cluster, options))
-                require(
-                    (cluster.total(POST_QUANTUM) > 0) == between_nodes,
-                    f"the nodes of '{variant}' do not talk as that name says",
-                )
+    turns = take_turns(list(VARIANTS), lambda variant: rates_of(variant, options), options.rounds)
     for what in ("write", "read"):
-        plain = [turn[what] for turn in turns["no TLS"]]
+        plain, *others = ([turn[what] for turn in side] for side in turns)
         say(f"{what}s without TLS: {statistics.median(plain):,.0f} a second")
-        for variant in list(VARIANTS)[1:]:
-            ratios = [turn[what] / base for turn, base in zip(turns[variant], plain)]
-            spread = f"{min(ratios):.2f} to {max(ratios):.2f}"
-            say(f"  with {variant}: {statistics.median(ratios):.2f} of that (turns: {spread})")
+        for variant, rates in zip(list(VARIANTS)[1:], others):
+            both = Comparison(f"{what}s with {variant}", plain, rates)
+            say(f"  with {variant}: {both.median_ratio:.2f} of that (turns: {both.spread()})")
 
 
 def seconds_of_a_handshake(cluster: TlsCluster) -> float:
@@ -143,7 +93,7 @@ def seconds_of_a_handshake(cluster: TlsCluster) -> float:
 
     def count_new_ends() -> float | None:
         for node in cluster.nodes():
-            cluster.text(node, "POST", "/sparql", "INSERT DATA { <urn:s> <urn:p> 1 }", UPDATE_HEADERS)
+            cluster.update(node, "INSERT DATA { <urn:s> <urn:p> 1 }")
         ends = cluster.total(HANDSHAKES) - ends_before
         # The leader has a connection to each follower and one from it, each with two ends.
         return ends if ends >= 4 * (NODES - 1) and ends % 2 == 0 else None
@@ -156,32 +106,20 @@ def compare_handshakes(options: argparse.Namespace) -> None:
     with contextlib.ExitStack() as stack:
         classical = TlsCluster(stack, options.quadraft, False, "X25519")
         hybrid = TlsCluster(stack, options.quadraft, False, "CECPQ2")
-        turns = [
-            (seconds_of_a_handshake(classical), seconds_of_a_handshake(hybrid))
-            for _ in range(options.reconnects)
-        ]
+        times = compare(classical, hybrid, seconds_of_a_handshake, options.reconnects, "handshake")
         require(classical.total(POST_QUANTUM) == 0, "the cluster with X25519 has used CECPQ2")
         require(hybrid.total(POST_QUANTUM) > 0, "the cluster with CECPQ2 has not used it")
-    without, with_it = (statistics.median(column) for column in zip(*turns))
-    say(f"a handshake between nodes with X25519: {without * 1e6:,.0f} µs at both ends together")
-    say(f"  with CECPQ2: {with_it / without:.2f} times that ({with_it * 1e6:,.0f} µs)")
+    say(f"a handshake between nodes with X25519: {times.a * 1e6:,.0f} µs at both ends together")
+    say(f"  with CECPQ2: {times.ratio_of_medians:.2f} times that ({times.b * 1e6:,.0f} µs)")
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    add = parser.add_argument
-    add("--quadraft", required=True, help="the program")
-    add("--bench-http", required=True, help="the program //tools/bench:bench-http")
-    add("--clients", type=int, default=64, help="the number of connections (64)")
-    add("--turns", type=int, default=5, help="the turns of each variant (5)")
-    add("--seconds", type=float, default=2, help="the length of a turn's writes and reads (2)")
-    add("--reconnects", type=int, default=40, help="the turns of handshakes (40)")
-    options = parser.parse_args()
+    parser = Arguments(__doc__, "quadraft", "bench-http", clients=64, rounds=5, seconds=2)
+    parser.add("--reconnects", type=int, default=40, help="the turns of handshakes (40)")
+    options = parser.parse()
     compare_rates(options)
     compare_handshakes(options)
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

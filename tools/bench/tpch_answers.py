@@ -13,7 +13,6 @@ supplier, and Q17 finds no part. They run once more with other parameters, and a
 answers that this script computes from the tables.
 """
 
-import argparse
 import collections
 import contextlib
 import gzip
@@ -21,10 +20,9 @@ import os
 import pathlib
 import re
 import subprocess
-import sys
 from fractions import Fraction
 
-from real_cluster import Cluster, require, run_checks, say
+from harness import Arguments, Cluster, require, run_checks, say
 
 QUERIES = pathlib.Path(__file__).parent / "peers" / "tpch.txt"
 # The reference was computed with the fraction of scale factor 1.
@@ -157,20 +155,11 @@ def read_cases(folder: pathlib.Path) -> list[tuple[str, str, str, Expected]]:
     return cases
 
 
-def parse_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    add = parser.add_argument
-    add("--quadraft", required=True, help="the program")
-    add("--generate", required=True, help="the generator, which converts the tables")
-    shards = os.environ.get("QUADRAFT_TEST_SHARDS", "1")
-    add("--shards", default=shards, help="shards of the node ($QUADRAFT_TEST_SHARDS, or 1)")
-    return parser.parse_args()
-
-
 def main() -> None:
-    options = parse_options()
+    parser = Arguments(__doc__, "quadraft", "generate")
+    shards = os.environ.get("QUADRAFT_TEST_SHARDS", "1")
+    parser.add("--shards", default=shards, help="shards of the node ($QUADRAFT_TEST_SHARDS, or 1)")
+    options = parser.parse()
     shared = os.environ.get("QUADRAFT_SHARED")
     folder = pathlib.Path(shared or "", "data", "tpch")
     if not shared or not folder.is_dir():
@@ -195,4 +184,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

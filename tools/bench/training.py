@@ -9,14 +9,10 @@ correct program. The suites `knowledge` and `sparqloscope` are left out, so they
 """
 
 import argparse
-import contextlib
-import json
-import subprocess
-import sys
 
+from harness import Arguments, Cluster, bench_http, run_checks, running, say
 from lib.suites import generate, queries_in
 from peers.suites import SUITES
-from real_cluster import Cluster, require, run_checks, say
 
 SUITES_OF_ONE_NODE = ("lubm", "sp2bench", "bsbm", "watdiv", "tpch")
 SUITES_OF_THE_CLUSTER = ("lubm", "watdiv")
@@ -44,16 +40,11 @@ def run_suite(options: argparse.Namespace, cluster: Cluster, suite: str) -> None
 
 def run_load(options: argparse.Namespace, cluster: Cluster) -> None:
     for flags in LOADS:
-        command = [options.bench_http, "--endpoints", cluster.endpoints(), *flags]
-        command += ["--seconds", str(options.seconds), "--warm-up", "0", "-o", "json"]
-        for row in json.loads(subprocess.check_output(command)):
-            require(row["errors"] == 0, f"requests failed: {row['error_kinds']}")
+        bench_http(options.bench_http, cluster, *flags, seconds=options.seconds, warm_up=0)
 
 
 def train(options: argparse.Namespace, size: int, flags: list[str], suite: str | None) -> None:
-    with contextlib.ExitStack() as stack:
-        cluster = Cluster(stack, options.quadraft, size)
-        cluster.found(size, *flags)
+    with running(options.quadraft, size, *flags) as cluster:
         if suite is None:
             run_load(options, cluster)
         else:
@@ -64,15 +55,7 @@ def train(options: argparse.Namespace, size: int, flags: list[str], suite: str |
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    parser.add_argument("--quadraft", required=True, help="the program")
-    parser.add_argument("--generate", required=True, help="the generator of data")
-    parser.add_argument("--bench-http", required=True, help="the load generator")
-    parser.add_argument("--triples", type=int, default=100_000, help="of each suite (100000)")
-    parser.add_argument("--seconds", type=float, default=1.5, help="of each kind of load (1.5)")
-    options = parser.parse_args()
+    options = Arguments(__doc__, "quadraft", "generate", "bench-http", triples=100_000, seconds=1.5).parse()
     for suite in SUITES_OF_ONE_NODE:
         train(options, 1, [], suite)
     train(options, 3, [], None)
@@ -82,4 +65,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

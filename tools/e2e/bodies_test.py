@@ -10,7 +10,6 @@ only so long after its deadline. With --ordinary, the node must instead store or
 
 import argparse
 import contextlib
-import http.client
 import itertools
 import json
 import pathlib
@@ -21,7 +20,7 @@ import time
 import urllib.parse
 
 sys.path.append(str(pathlib.Path(__file__).parents[1] / "bench"))
-from real_cluster import HOST, UPDATE_HEADERS, Cluster, require, run_checks, say  # noqa: E402
+from harness import CONNECTION_ERRORS, UPDATE_HEADERS, Client, Cluster, require, run_checks, say  # noqa: E402
 
 RESIDENT_CAP = 2 << 30
 # This limit protects the machine. It applies to each request, because the allocator keeps the
@@ -164,17 +163,9 @@ def operations_of(api, timeout):
 
 def send(cluster, method, target, media_type, body):
     """Returns the status, and the start of the answer."""
-    with contextlib.closing(http.client.HTTPConnection(HOST, cluster.http_ports[1], timeout=120)) as connection:
-        suffix = "; boundary=b" if media_type.startswith("multipart/") else ""
-        connection.request(method, target, body.encode(), {"Content-Type": media_type + suffix})
-        response = connection.getresponse()
+    headers = {"Content-Type": media_type + ("; boundary=b" if media_type.startswith("multipart/") else "")}
+    with Client(cluster.http_ports[1], timeout=120) as client, client.request(method, target, body, headers) as response:
         return response.status, response.read(200)
-
-
-def start(stack, options, flags):
-    cluster = Cluster(stack, options.program, 1)
-    cluster.found(1, *flags)
-    return cluster
 
 
 def memory_of(cluster, field):
@@ -204,7 +195,7 @@ def check_ordinary_bodies(stack, options, flags):
         ("ds", "/update", "application/sparql-update", "INSERT DATA {%s}" % data),
         ("books", "/books/update", "application/sparql-update", "INSERT DATA {%s}" % data.replace("e:student", "_:student")),
     ):
-        cluster = start(stack, options, flags)
+        cluster = Cluster(stack, options.program, 1).found(1, *flags)
         if dataset != "ds":
             cluster.text(1, "POST", f"/$/datasets?dbName={dataset}")
         status, text = send(cluster, "POST", target, media_type, prefix + body)
@@ -233,7 +224,7 @@ def main():
         if options.ordinary:
             check_ordinary_bodies(stack, options, flags)
             return
-        cluster = start(stack, options, flags)
+        cluster = Cluster(stack, options.program, 1).found(1, *flags)
         operations = sorted(operations_of(json.loads(cluster.text(1, "GET", "/openapi.json")), options.timeout))
         for media_type, group in itertools.groupby(operations, lambda one: one[0]):
             for (_, method, target), (name, body) in itertools.product(group, bodies_of(media_type, options.bytes).items()):
@@ -252,10 +243,10 @@ def main():
                     check_memory(cluster)
                     if status < 300 or status == 504:
                         cluster.call(1, "POST", "/update", "DROP ALL", UPDATE_HEADERS)
-                except (OSError, MemoryError, http.client.HTTPException) as error:
+                except (MemoryError, *CONNECTION_ERRORS) as error:
                     status, text, late = 500, f"{error!r}; {cluster.log(1).read_text()[-100:]!r}", 0
                     cluster.kill(1)
-                    cluster = start(stack, options, flags)
+                    cluster = Cluster(stack, options.program, 1).found(1, *flags)
                 if status == 500 or (options.late is not None and late > options.late):
                     faults.append(case)
                     say(f"{case}: {status}, {late:.1f} s late: {text}")
@@ -264,4 +255,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

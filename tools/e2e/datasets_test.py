@@ -15,7 +15,8 @@ import sys
 import urllib.parse
 
 sys.path.append(str(pathlib.Path(__file__).parents[1] / "bench"))
-from real_cluster import QUERY_HEADERS, UPDATE_HEADERS, Cluster, basic_login, require, run_checks, say  # noqa: E402
+from harness import PASSWORD, QUERY_HEADERS, UPDATE_HEADERS, Cluster, basic_login, expect, require, run_checks, running  # noqa: E402
+from harness import say  # noqa: E402
 
 PREFIXES = """PREFIX : <urn:e:> PREFIX sh: <http://www.w3.org/ns/shacl#> PREFIX text: <http://jena.apache.org/text#>
 PREFIX rdfs: <http://www.w3.org/2000/01/rdf-schema#> PREFIX root: <http://rdf4j.org/schema/rdf4j#SHACLShapeGraph>
@@ -24,27 +25,17 @@ EVERYTHING = "SELECT ?g ?s ?o { { ?s :title ?o } UNION { GRAPH ?g { ?s :title ?o
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 
 
-def expect(actual, expected):
-    require(actual == expected, f"got {actual!r:.2000}, expected {expected!r:.2000}")
-
-
 def update(cluster, dataset, text, headers=None, node=1):
     return cluster.call(node, "POST", f"/{dataset}/update", PREFIXES + text, UPDATE_HEADERS | (headers or {}))
 
 
 def must(cluster, dataset, text, headers=None):
-    answer = update(cluster, dataset, text, headers)
-    require(answer.status // 100 == 2, f"{text}: {answer}")
-    return answer
+    return update(cluster, dataset, text, headers).must()
 
 
 def rows(cluster, dataset, text=EVERYTHING, query=""):
     answer = cluster.text(cluster.nodes()[-1], "POST", f"/{dataset}/sparql{query}", PREFIXES + text, QUERY_HEADERS)
     return answer.splitlines()[1:]
-
-
-def run(cluster, *words):
-    return cluster.run(*words, "-e", cluster.endpoints())
 
 
 def titles(name):
@@ -53,7 +44,7 @@ def titles(name):
 
 def check_creation(cluster):
     expect(cluster.call(1, "GET", "/books/sparql?query=ASK%7B%7D").status, 404)
-    run(cluster, "dataset", "create", "books")
+    cluster.cli("dataset", "create", "books")
     configuration = '[] <http://www.openrdf.org/config/repository#repositoryID> "films" .'
     put = (1, "PUT", "/repositories/films", configuration, {"Content-Type": "text/turtle"})
     expect(cluster.call(*put).status, 204)
@@ -101,7 +92,7 @@ def check_joint_dry_run(cluster):
     """Either buyer satisfies the shape, so only the erasure of both violates it."""
     must(cluster, "films", "INSERT DATA { :order :for :ann, :bob GRAPH root: { :S sh:targetNode :order ; sh:path :for ; sh:minCount 1 } }")
     for other, needs_force in (("bob", True), ("cem", False)):
-        said = run(cluster, "erase", "--dry-run", "--subject", "urn:e:ann", "--subject", f"urn:e:{other}")
+        said = cluster.cli("erase", "--dry-run", "--subject", "urn:e:ann", "--subject", f"urn:e:{other}")
         expect(said.count("needs --force in the dataset films"), int(needs_force))
     expect(cluster.call(1, "POST", "/erasures", "subject=urn:e:ann&with=urn:e:bob", FORM).status, 400)
     must(cluster, "films", "DROP GRAPH root:")
@@ -130,7 +121,7 @@ def check_isolation(cluster):
     require("/films/sparql" in cluster.text(1, "GET", "/films/sparql"), "the description names another endpoint")
     file = cluster.folder / "many.nq"
     file.write_text("".join(f'<urn:e:s{n}> <urn:e:n> "{n}" <urn:e:many> .\n' for n in range(12_000)))
-    run(cluster, "load", str(file), "--dataset", "films", "--quiet")
+    cluster.cli("load", str(file), "--dataset", "films", "--quiet")
     count = "SELECT (COUNT(*) AS ?n) { GRAPH :many { ?s ?p ?o } }"
     expect([rows(cluster, name, count) for name in ("ds", "films")], [["0"], ["12000"]])
 
@@ -174,7 +165,7 @@ def check_own_schemas(cluster):
     must(cluster, "ds", second + " ; DELETE DATA { :b :title 'absent' }")
     must(cluster, "ds", second.replace("INSERT", "DELETE"))
 
-    run(cluster, "dataset", "set", "books", "--entailment", "rdfs")
+    cluster.cli("dataset", "set", "books", "--entailment", "rdfs")
     must(cluster, "films", "INSERT DATA { :Novel rdfs:subClassOf :Film . :a a :Novel }")
     must(cluster, "books", "INSERT DATA { :Novel rdfs:subClassOf :Book . :a a :Novel }")
     kinds = "SELECT ?c { :a a ?c VALUES ?c { :Book :Film } }"
@@ -192,24 +183,23 @@ def check_own_schemas(cluster):
 def check_erasure_and_backups(stack, cluster):
     for dataset in ("books", "ds"):
         must(cluster, dataset, "INSERT DATA { GRAPH :visits { :mallory :p :q } }")
-    expect(run(cluster, "export", "--subject", "urn:e:mallory", "--dataset", "books").strip(), "<urn:e:mallory> <urn:e:p> <urn:e:q> <urn:e:visits> .")
+    expect(cluster.cli("export", "--subject", "urn:e:mallory", "--dataset", "books").strip(), "<urn:e:mallory> <urn:e:p> <urn:e:q> <urn:e:visits> .")
     for dataset in ("ds", "books"):
         visits = "SELECT ?o { GRAPH :visits { :mallory :p ?o } }"
         expect(len(rows(cluster, dataset, visits)), 1)
-        run(cluster, "erase", "--subject", "urn:e:mallory", "--dataset", dataset, "--no-compact")
+        cluster.cli("erase", "--subject", "urn:e:mallory", "--dataset", dataset, "--no-compact")
         expect(rows(cluster, dataset, visits), [])
     must(cluster, "books", "INSERT DATA { :eve :p 1 GRAPH :eve { :x :p 2 } }")
     backups = str(cluster.folder / "backups")
-    run(cluster, "backup", "create", backups)
-    run(cluster, "erase", "--subject", "urn:e:eve")
+    cluster.cli("backup", "create", backups)
+    cluster.cli("erase", "--subject", "urn:e:eve")
     gone = "SELECT * { { :eve ?p ?o } UNION { GRAPH :eve { ?s ?p ?o } } }"
     expect(rows(cluster, "books", gone), [])
     # Only the cluster knows of the erasure so far, and the next backup tells the place.
     cluster.run("backup", "restore", backups, "--number", "1", "--dataset", "books", "--as", "copy", "--into", cluster.endpoints())
-    run(cluster, "backup", "create", backups)
+    cluster.cli("backup", "create", backups)
 
-    whole = Cluster(stack, cluster.program, 1)
-    whole.found(1, "--shards", "2", "--replicas", "1")
+    whole = Cluster(stack, cluster.program, 1).found(1, "--shards", "2", "--replicas", "1")
     whole.run("backup", "restore", backups, "--number", "1", "--into", whole.endpoints())
     for there, name in ((cluster, "copy"), (whole, "books")):
         expect((rows(there, name), rows(there, name, gone)), (titles("books"), []))
@@ -226,24 +216,24 @@ def check_restore_to_a_moment(stack, program):
         one.found(1, "--shards", "2", "--replicas", "1")
     backups = str(cluster.folder / "backups")
     for name in ("again", "gone"):
-        run(cluster, "dataset", "create", name)
-    run(cluster, "backup", "create", backups)
-    run(cluster, "dataset", "drop", "again", "--yes")
+        cluster.cli("dataset", "create", name)
+    cluster.cli("backup", "create", backups)
+    cluster.cli("dataset", "drop", "again", "--yes")
     for name in ("again", "hr", "brief"):
-        run(cluster, "dataset", "create", name)
+        cluster.cli("dataset", "create", name)
         must(cluster, name, f"INSERT DATA {{ :a :title '{name} one' GRAPH :g {{ :b :title '{name} two' }} }}")
-    run(cluster, "ledger", "create", "books", "--all-graphs")
+    cluster.cli("ledger", "create", "books", "--all-graphs")
     cluster.text(1, "GET", "/ledgers/books/checkpoint")
-    run(cluster, "merge", "create", "urn:quadraft:merge:notes")
-    run(cluster, "dataset", "create", "empty")
-    run(cluster, "dataset", "drop", "gone", "--yes")
+    cluster.cli("merge", "create", "urn:quadraft:merge:notes")
+    cluster.cli("dataset", "create", "empty")
+    cluster.cli("dataset", "drop", "gone", "--yes")
     shapes = "INSERT DATA { GRAPH root: { :S sh:targetNode :a ; sh:path :title ; sh:maxCount 1 } }"
     moment = json.loads(must(cluster, "hr", shapes).text)["log_index"]
-    run(cluster, "dataset", "create", "late")
+    cluster.cli("dataset", "create", "late")
     cluster.text(1, "DELETE", "/ledgers/books")
     must(cluster, "hr", "DROP ALL")
-    run(cluster, "dataset", "drop", "brief", "--yes")
-    run(cluster, "backup", "create", backups)
+    cluster.cli("dataset", "drop", "brief", "--yes")
+    cluster.cli("backup", "create", backups)
 
     said = restored.run("backup", "restore", backups, "--to-index", str(moment), "--into", restored.endpoints())
     require("warning" not in said, said)
@@ -258,18 +248,18 @@ def check_restore_to_a_moment(stack, program):
 
 
 def check_restore_of_first_dataset(cluster):
-    run(cluster, "merge", "create", "urn:quadraft:merge:stock")
+    cluster.cli("merge", "create", "urn:quadraft:merge:stock")
     must(cluster, "ds", "INSERT DATA { GRAPH <urn:quadraft:merge:stock> { :nail :stock 7 } }")
     backups = str(cluster.folder / "sealed")
     provider = "tr A-Za-z N-ZA-Mn-za-m #"
-    run(cluster, "backup", "create", backups, "--backup-key", f"command:{provider}")
+    cluster.cli("backup", "create", backups, "--backup-key", f"command:{provider}")
     restore = ("backup", "restore", backups, "--dataset", "ds", "--into", cluster.endpoints(), "--backup-key")
     said = cluster.run(*restore, f"command:{provider}", "--as", "first")
     require("urn:quadraft:restored:" in said, said)
     expect(rows(cluster, "first", "SELECT ?g { GRAPH ?g { :nail :stock 7 } }"), ["urn:quadraft:restored:urn:quadraft:merge:stock"])
 
-    cluster.run("erase", "--subject", "urn:e:nail", "--dataset", "first", "--no-compact", "-e", cluster.endpoints())
-    run(cluster, "dataset", "drop", "first", "--yes")
+    cluster.cli("erase", "--subject", "urn:e:nail", "--dataset", "first", "--no-compact")
+    cluster.cli("dataset", "drop", "first", "--yes")
     cluster.run(*restore, f"command:{provider}", "--as", "first")
     expect(rows(cluster, "first", "SELECT ?g { GRAPH ?g { :nail :stock 7 } }"), [])
 
@@ -287,7 +277,7 @@ def check_descriptions(cluster):
 
 
 def check_reserved_names(cluster):
-    refused = cluster.command("grant", "critics", "read", "--all", "--to", "group", "--dataset", "console", "-e", cluster.endpoints())
+    refused = cluster.try_cli("grant", "critics", "read", "--all", "--to", "group", "--dataset", "console")
     require(refused.returncode == 2 and "own paths" in refused.stdout, refused.stdout)
 
 
@@ -296,19 +286,16 @@ def check_drop(cluster):
         return sum(cluster.metric(node, "quadraft_dropped_dataset_quads_total") for node in cluster.nodes())
 
     quads = int(cluster.text(1, "GET", "/repositories/films/size"))
-    run(cluster, "dataset", "drop", "films", "--yes")
+    cluster.cli("dataset", "drop", "films", "--yes")
     for node in cluster.nodes():
         expect(update(cluster, "films", "INSERT DATA { :a :p 1 }", node=node).status, 404)
-    run(cluster, "dataset", "create", "films")
+    cluster.cli("dataset", "create", "films")
     expect((rows(cluster, "films"), cluster.get(1, "/films/indexes")), ([], []))
     cluster.wait_for("the dropped quads are gone", lambda: stored() == quads)
     if len(cluster.nodes()) > 1:
         shard = str(cluster.get(1, "/shards")[0]["shard"])
-        cluster.wait_for("a split", lambda: run(cluster, "shard", "split", shard))
-    for node in cluster.nodes():
-        cluster.stop(node)
-        cluster.start(node)
-    cluster.wait_until_ready()
+        cluster.wait_for("a split", lambda: cluster.cli("shard", "split", shard))
+    cluster.restart(*cluster.nodes())
     expect([cluster.wait_for("an answer", lambda: rows(cluster, name)) for name in ("ds", "books")], [titles("ds"), titles("books")])
 
 
@@ -326,18 +313,15 @@ def check_graphdb_client(cluster):
 
 
 def check_rights(cluster):
-    password = cluster.folder / "password"
-    password.write_text("a password that is long enough")
-    for name, role in (("root", "admin"), ("reader", "reader"), ("tenant", "none")):
-        run(cluster, "user", "add", name, "--role", role, "--password-file", str(password))
-    run(cluster, "grant", "tenant", "read,insert", "--graph", "urn:e:g", "--dataset", "books")
-    run(cluster, "config", "set", "auth", "required")
+    cluster.add_users(root="admin", reader="reader", tenant="none")
+    cluster.cli("grant", "tenant", "read,insert", "--graph", "urn:e:g", "--dataset", "books")
+    cluster.cli("config", "set", "auth", "required")
     cluster.wait_for("logins are required", lambda: update(cluster, "books", "DROP GRAPH :none").status == 401)
-    cluster.login = f"tenant:{password.read_text()}"
+    cluster.login = f"tenant:{PASSWORD}"
     expect(rows(cluster, "books"), titles("books")[1:])
     must(cluster, "books", "INSERT DATA { GRAPH :g { :c :p 1 } }")
     with cluster.request(1, "GET", "/books/changes", headers={"Accept": "text/event-stream"}) as stream:
-        as_root = {"Authorization": basic_login(f"root:{password.read_text()}")}
+        as_root = {"Authorization": basic_login(f"root:{PASSWORD}")}
         cluster.text(1, "PUT", "/users/late", '{"role": "none"}', as_root)
         must(cluster, "books", "INSERT DATA { GRAPH :g { :c :p 2 } }")
         events = (line for line in stream if line.strip() in (b"event: change", b"event: end"))
@@ -346,7 +330,7 @@ def check_rights(cluster):
         expect(update(cluster, name, "INSERT DATA { :c :p 1 }").status, status)
     expect([one["id"] for one in cluster.get(1, "/rest/repositories")], ["books"])
     expect(cluster.call(1, "DELETE", "/repositories/books").status, 403)
-    cluster.login = f"reader:{password.read_text()}"
+    cluster.login = f"reader:{PASSWORD}"
     expect((rows(cluster, "ds"), cluster.call(1, "GET", "/books/data").status), (titles("ds"), 404))
     expect(cluster.call(1, "GET", "/copy/data", headers=as_root).status, 200)
 
@@ -355,18 +339,16 @@ def main():
     with contextlib.ExitStack() as stack:
         check_restore_to_a_moment(stack, sys.argv[1])
     for size, flags in ((1, ()), (3, ("--shards", "4", "--replicas", "1"))):
-        with contextlib.ExitStack() as stack:
-            cluster = Cluster(stack, sys.argv[1], size)
-            cluster.found(size, *flags)
-            cluster.wait_for("the formats are final", lambda: run(cluster, "upgrade", "finalize"))
+        with running(sys.argv[1], size, *flags) as cluster:
+            cluster.finalize()
             for check in (check_creation, check_isolation, check_endpoint_paths, check_history_and_feeds, check_sessions_and_transactions, check_own_schemas):
                 check(cluster)
             check_joint_dry_run(cluster)
-            check_erasure_and_backups(stack, cluster)
+            check_erasure_and_backups(cluster.stack, cluster)
             for check in (check_drop, check_graphdb_client, check_restore_of_first_dataset, check_descriptions, check_reserved_names, check_rights):
                 check(cluster)
             say(f"datasets on {size} node(s): ok")
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

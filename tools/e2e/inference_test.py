@@ -6,7 +6,6 @@
 It runs on one node, and on an elastic cluster in which most shards are remote.
 """
 
-import contextlib
 import json
 import os
 import pathlib
@@ -14,7 +13,7 @@ import sys
 import urllib.parse
 
 sys.path.append(str(pathlib.Path(__file__).parents[1] / "bench"))
-from real_cluster import QUERY_HEADERS, UPDATE_HEADERS, Cluster, require, run_checks, say  # noqa: E402
+from harness import PASSWORD, QUERY_HEADERS, UPDATE_HEADERS, expect, require, run_checks, running, say  # noqa: E402
 
 PREFIXES = """PREFIX : <urn:e:> PREFIX rdfs: <http://www.w3.org/2000/01/rdf-schema#>
 PREFIX owl: <http://www.w3.org/2002/07/owl#> PREFIX onto: <http://www.ontotext.com/>
@@ -29,10 +28,6 @@ RDF_XML = {"Content-Type": "application/rdf+xml"}
 OWL_DIRECT = "ENTAILMENT <http://www.w3.org/ns/entailment/OWL-Direct> "
 
 
-def expect(actual, expected):
-    require(actual == expected, f"got {actual!r:.2000}, expected {expected!r:.2000}")
-
-
 def names(cluster, path, query=PETS, node=1):
     lines = cluster.text(node, "POST", path, PREFIXES + query, QUERY_HEADERS).split()
     return sorted(line.removeprefix("urn:e:") for line in lines[1:])
@@ -42,12 +37,8 @@ def update(cluster, text, path="/sparql", node=1):
     cluster.text(node, "POST", path, PREFIXES + text, UPDATE_HEADERS)
 
 
-def command(cluster, *words):
-    return cluster.command(*words, "-e", cluster.endpoints())
-
-
 def configure(cluster, regime, pets):
-    cluster.run("config", "set", "entailment", regime, "-e", cluster.endpoints())
+    cluster.cli("config", "set", "entailment", regime)
     cluster.wait_for(f"all nodes use {regime}", lambda: all(names(cluster, "/sparql", node=n) == pets for n in cluster.nodes()))
 
 
@@ -96,31 +87,28 @@ def check_setting(cluster):
 
 
 def check_command(cluster):
-    expect(command(cluster, "infer").returncode, 2)
-    expect(command(cluster, "infer", "--into", "no iri").returncode, 2)
-    expect(command(cluster, "infer", "--check").returncode, 0)
+    expect(cluster.try_cli("infer").returncode, 2)
+    expect(cluster.try_cli("infer", "--into", "no iri").returncode, 2)
+    expect(cluster.try_cli("infer", "--check").returncode, 0)
     contradiction = "GRAPH :ontology { :Pet owl:disjointWith :Tool } :rex a :Tool"
     update(cluster, f"INSERT DATA {{ {contradiction} }}")
-    done = command(cluster, "infer", "--check")
+    done = cluster.try_cli("infer", "--check")
     require(done.returncode == 1 and "inconsistent" in done.stdout and "urn:e:rex" in done.stdout, done.stdout)
     update(cluster, f"DELETE DATA {{ {contradiction} }}")
 
-    cluster.run("infer", "--into", "urn:e:inferred", "-e", cluster.endpoints())
+    cluster.cli("infer", "--into", "urn:e:inferred")
     expect(names(cluster, "/sparql", "SELECT ?x { GRAPH :inferred { ?x a :Pet } }"), ["rex", "thomas", "tom"])
     expect(names(cluster, "/sparql", "SELECT ?x { GRAPH :inferred { ?x a :Cat } }"), ["thomas"])
     update(cluster, "DROP GRAPH :inferred")
 
 
 def check_rights(cluster):
-    password, at = cluster.folder / "password", ("-e", cluster.endpoints())
-    password.write_text("a password that is long enough")
-    for name, role in (("root", "admin"), ("guest", "reader")):
-        cluster.run("user", "add", name, "--role", role, "--password-file", str(password), *at)
-    cluster.run("grant", "guest", "read", "--graph", "urn:e:ontology", "--deny", *at)
-    cluster.run("config", "set", "auth", "required", *at)
+    cluster.add_users(root="admin", guest="reader")
+    cluster.cli("grant", "guest", "read", "--graph", "urn:e:ontology", "--deny")
+    cluster.cli("config", "set", "auth", "required")
     cluster.wait_for("logins are required", lambda: cluster.call(1, "POST", RDFS, "ASK {}", QUERY_HEADERS).status == 401)
     for user, pets in (("root", ["tom"]), ("guest", []), ("root", ["tom"])):
-        cluster.login = f"{user}:{password.read_text()}"
+        cluster.login = f"{user}:{PASSWORD}"
         expect(names(cluster, RDFS), pets)
         expect(names(cluster, RDFS, "SELECT ?x { ?x a :Cat }"), ["tom"])
 
@@ -158,10 +146,8 @@ def check_owl_suite(cluster):
 
 def main():
     for size, flags in ((1, ()), (3, ("--shards", "4", "--replicas", "1"))):
-        with contextlib.ExitStack() as stack:
-            cluster = Cluster(stack, sys.argv[1], size)
-            cluster.found(size, *flags)
-            cluster.wait_for("the formats are final", lambda: cluster.run("upgrade", "finalize", "-e", cluster.endpoints()))
+        with running(sys.argv[1], size, *flags) as cluster:
+            cluster.finalize()
             check_owl_suite(cluster)
             update(cluster, f"INSERT DATA {{ {DATA} }}")
             for check in (check_parameters, check_changed_ontology, check_updates, check_setting, check_command, check_rights):
@@ -169,4 +155,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

@@ -15,7 +15,7 @@ import sys
 import urllib.parse
 
 sys.path.append(str(pathlib.Path(__file__).parents[1] / "bench"))
-from real_cluster import UPDATE_HEADERS, Cluster, basic_login, require, run_checks  # noqa: E402
+from harness import PASSWORD, UPDATE_HEADERS, Cluster, basic_login, expect, require, run_checks  # noqa: E402
 
 PEOPLE = 3000
 PREFIXES = """PREFIX : <urn:e:> PREFIX sh: <http://www.w3.org/ns/shacl#> PREFIX qr: <urn:quadraft:>
@@ -62,10 +62,6 @@ def answers(cluster):
     return found + [select(cluster, ALGORITHM % name, "ORDER BY ?n") for name in ("pageRank", "communities")]
 
 
-def expect(actual, expected):
-    require(actual == expected, f"got {actual!r:.2000}, expected {expected!r:.2000}")
-
-
 def check_refusals(cluster):
     for parameters, shapes, status, named in (
         ("graph=urn:e:missing", SHAPES, 404, "urn:e:missing"),
@@ -90,7 +86,7 @@ def check_command(cluster):
         (["absent.ttl"], 2, "absent.ttl"),
         ([], 0, "The default graph is empty"),
     ):
-        done = cluster.command("validate", str(shapes), *flags, "-e", cluster.endpoints())
+        done = cluster.try_cli("validate", str(shapes), *flags)
         require(done.returncode == code and text in done.stdout, f"{flags}: {done}")
 
 
@@ -104,7 +100,7 @@ def check_transactions(cluster):
         return cluster.run("transaction", "begin", "-e", cluster.endpoints().split(",")[0])
 
     def commit(name):
-        return cluster.command("transaction", "commit", name, "-e", cluster.endpoints()).returncode
+        return cluster.try_cli("transaction", "commit", name).returncode
 
     before, writer = timestamp(cluster), begin()
     inside = {"Quadraft-Transaction": writer}
@@ -127,19 +123,16 @@ def check_transactions(cluster):
 
 
 def check_rights(cluster):
-    password, at = cluster.folder / "password", ("-e", cluster.endpoints())
-    password.write_text("a password that is long enough")
-    for name, role in (("root", "admin"), ("reader", "reader")):
-        cluster.run("user", "add", name, "--role", role, "--password-file", str(password), *at)
-    cluster.run("grant", "reader", "read", "--graph", "urn:e:secret", "--deny", *at)
+    cluster.add_users(root="admin", reader="reader")
+    cluster.cli("grant", "reader", "read", "--graph", "urn:e:secret", "--deny")
     require(select(cluster, DISTANCE % (":spy", ":p1")), "there is no path from the hidden graph")
-    cluster.run("config", "set", "auth", "required", *at)
+    cluster.cli("config", "set", "auth", "required")
     cluster.wait_for("logins are required", lambda: validate(cluster).status == 401)
-    cluster.login = f"reader:{password.read_text()}"
+    cluster.login = f"reader:{PASSWORD}"
     expect(offenders(cluster), ["dog", "p7", "p9"])
     expect(validate(cluster, "graph=urn:e:secret").status, 404)
     expect(select(cluster, DISTANCE % (":spy", ":p1")), [])
-    as_root = {"Authorization": basic_login(f"root:{password.read_text()}")}
+    as_root = {"Authorization": basic_login(f"root:{PASSWORD}")}
     expect(offenders(cluster, headers=as_root), ["dog", "p7", "p9", "spy"])
 
 
@@ -155,7 +148,7 @@ def main():
 
         def split(number):
             shard = str(elastic.get(1, "/shards")[number]["shard"])
-            return elastic.run("shard", "split", shard, "-e", elastic.endpoints())
+            return elastic.cli("shard", "split", shard)
 
         expected = answers(alone)
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
@@ -170,4 +163,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

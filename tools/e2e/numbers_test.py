@@ -6,14 +6,16 @@ The rules are those under "Numbers" in docs/functions.md.
 """
 
 import decimal
-import json
+import pathlib
 import random
 import sys
 import unittest
 import urllib.parse
-import urllib.request
 from decimal import Decimal
 from typing import Callable
+
+sys.path.append(str(pathlib.Path(__file__).parents[1] / "bench"))
+from harness import Answer, Client  # noqa: E402
 
 URL = sys.argv[1]
 PREFIXES = (
@@ -36,18 +38,15 @@ EDGES = [
 YEARS = [-999999999999, -300000000000, -13798000000, -4540000000, -44, 1969, 12020, 999999999999]
 
 
-def send(kind: str, text: str) -> bytes:
-    body = urllib.parse.urlencode({kind: PREFIXES + text}).encode()
-    request = urllib.request.Request(f"{URL}/sparql", body)
-    if kind == "query":
-        request.add_header("Accept", "application/sparql-results+json")
-    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as response:
-        return response.read()
+def send(kind: str, text: str) -> Answer:
+    accept = {"Accept": "application/sparql-results+json"} if kind == "query" else {}
+    with Client(URL, {"Content-Type": "application/x-www-form-urlencoded"}) as client:
+        return client.call("POST", "/sparql", urllib.parse.urlencode({kind: PREFIXES + text}), accept).must()
 
 
 def select(text: str) -> list[list[str]]:
     """Returns the lexical forms of each row. An unbound variable has the text 'unbound'."""
-    answer = json.loads(send("query", text))
+    answer = send("query", text).json()
     return [
         [row[name]["value"] if name in row else "unbound" for name in answer["head"]["vars"]]
         for row in answer["results"]["bindings"]

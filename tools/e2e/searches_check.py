@@ -7,11 +7,13 @@
 import concurrent.futures
 import itertools
 import os
+import pathlib
 import random
 import sys
-import urllib.error
 import urllib.parse
-import urllib.request
+
+sys.path.append(str(pathlib.Path(__file__).parents[1] / "bench"))
+from harness import Answer, Client, insist  # noqa: E402
 
 GEO = "http://www.opengis.net/ont/geosparql#"
 PREFIXES = f"""PREFIX : <urn:> PREFIX text: <http://jena.apache.org/text#> PREFIX qr: <urn:quadraft:> PREFIX geo: <{GEO}>
@@ -60,27 +62,19 @@ def searches(draw: random.Random) -> list[str]:
     ]
 
 
-def send(url: str, form: dict[str, str], transaction: str = "") -> tuple[int, str, str]:
-    """Returns the status, the body and the timestamp of the response."""
-    headers = {"Accept": "text/csv, */*;q=0.1"} | ({"Quadraft-Transaction": transaction} if transaction else {})
-    request = urllib.request.Request(url, urllib.parse.urlencode(form).encode(), headers)
-    try:
-        with urllib.request.urlopen(request, timeout=120) as response:
-            return response.status, response.read().decode(), response.headers.get("Quadraft-Timestamp", "")
-    except urllib.error.HTTPError as error:
-        return error.code, error.read().decode(), ""
+def send(url: str, path: str, transaction: str = "", **form: str) -> Answer:
+    headers = {"Accept": "text/csv, */*;q=0.1", "Content-Type": "application/x-www-form-urlencoded"}
+    with Client(url, {"Quadraft-Transaction": transaction} if transaction else {}, timeout=120) as client:
+        return client.call("POST", path, urllib.parse.urlencode(form), headers)
 
 
 def ask(url: str, query: str, transaction: str = "", at: str = "") -> list[str]:
-    status, body, _ = send(f"{url}/sparql" + (f"?at={at}" if at else ""), {"query": PREFIXES + query}, transaction)
-    assert status == 200, f"{status} {body} for {query}"
-    return sorted(body.splitlines()[1:])
+    answer = send(url, "/sparql" + (f"?at={at}" if at else ""), transaction, query=PREFIXES + query)
+    return sorted(answer.must(200).text.splitlines()[1:])
 
 
 def update(url: str, text: str, transaction: str = "") -> str:
-    status, body, timestamp = send(f"{url}/sparql", {"update": PREFIXES + text}, transaction)
-    assert status in (200, 204), f"{status} {body} for {text}"
-    return timestamp
+    return send(url, "/sparql", transaction, update=PREFIXES + text).must(200, 204).headers.get("quadraft-timestamp", "")
 
 
 def compare(urls: list[str], until: str) -> None:
@@ -99,7 +93,7 @@ def compare(urls: list[str], until: str) -> None:
 
 
 def begin(url: str) -> str:
-    return send(f"{url}/transactions", {})[1].split('"')[3]
+    return send(url, "/transactions").json()["transaction"]
 
 
 def transact(url: str) -> None:
@@ -110,9 +104,7 @@ def transact(url: str) -> None:
         word = f"race{race_and_racer[0]}"
         text = (f"INSERT {{ :{word}-{race_and_racer[1]} :text '{word}' }} "
                 f"WHERE {{ FILTER NOT EXISTS {{ ?s text:query (:text '{word}') }} }}")
-        while (response := send(f"{url}/sparql", {"update": PREFIXES + text}))[0] == 409:
-            continue
-        assert response[0] == 200, response
+        insist(lambda: send(url, "/sparql", update=PREFIXES + text), [409], pause=0).must(200)
 
     with concurrent.futures.ThreadPoolExecutor(RACERS) as pool:
         list(pool.map(insert_unless_found, itertools.product(range(RACES), range(RACERS))))
@@ -125,8 +117,8 @@ def transact(url: str) -> None:
     update(url, "DELETE DATA { :old :text 'zebra' } ; INSERT DATA { :first :text 'okapi' }", first)
     update(url, "INSERT DATA { :second :text 'okapi' }", second)
     assert found("okapi zebra", first) == ["urn:first"] and found("okapi zebra") == ["urn:old"]
-    assert send(f"{url}/transactions/{first}/commit", {})[0] == 200
-    assert send(f"{url}/transactions/{second}/commit", {})[0] == 409, "a phantom has gone unnoticed"
+    assert send(url, f"/transactions/{first}/commit").status == 200
+    assert send(url, f"/transactions/{second}/commit").status == 409, "a phantom has gone unnoticed"
     assert found("okapi zebra") == ["urn:first"] and found("okapi zebra", at=before) == ["urn:old"]
     update(url, "DELETE { ?s :text ?o } WHERE { (?s ?score ?o) text:query (:text 'race* okapi') }")
     print(f"{RACES} races of {RACERS} updates each have one winner")

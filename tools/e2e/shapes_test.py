@@ -10,7 +10,6 @@ Both run on one node, and on an elastic cluster in which most shards are remote.
 """
 
 import concurrent.futures
-import contextlib
 import json
 import os
 import pathlib
@@ -19,7 +18,7 @@ import sys
 import urllib.parse
 
 sys.path.append(str(pathlib.Path(__file__).parents[1] / "bench"))
-from real_cluster import UPDATE_HEADERS, Cluster, basic_login, require, run_checks, say  # noqa: E402
+from harness import PASSWORD, UPDATE_HEADERS, Cluster, basic_login, expect, require, run_checks, running, say  # noqa: E402
 
 ROOT = "http://rdf4j.org/schema/rdf4j#SHACLShapeGraph"
 REPORT_TYPE = "application/shacl-validation-report+n-quads"
@@ -32,17 +31,12 @@ TURTLE = {"Content-Type": "text/turtle"}
 INVALID = ":eve a :Person ; :age 1 , 2 ."
 
 
-def expect(actual, expected):
-    require(actual == expected, f"got {actual!r:.2000}, expected {expected!r:.2000}")
-
-
 def update(cluster, text, headers=None, node=1, query=""):
     return cluster.call(node, "POST", "/sparql" + query, PREFIXES + text, UPDATE_HEADERS | (headers or {}))
 
 
 def must(cluster, text, headers=None):
-    answer = update(cluster, text, headers)
-    require(answer.status // 100 == 2, f"{text}: {answer}")
+    update(cluster, text, headers).must()
 
 
 def is_refusal(answer, naming="urn:e:eve"):
@@ -51,10 +45,6 @@ def is_refusal(answer, naming="urn:e:eve"):
 
 def refused(answer, naming="urn:e:eve"):
     require(is_refusal(answer, naming), f"expected a report about {naming}: {answer}")
-
-
-def command(cluster, *words):
-    return cluster.command(*words, "-e", cluster.endpoints())
 
 
 def check_new_shapes(cluster):
@@ -93,23 +83,23 @@ def check_other_routes(cluster):
     file = cluster.folder / "people.ttl"
     people = "".join(f":p{n} a :Person ; :age {n} .\n" for n in range(3000))
     file.write_text(PREFIXES + people + INVALID)
-    done = command(cluster, "load", str(file))
+    done = cluster.try_cli("load", str(file))
     require(done.returncode == 1 and "urn:e:eve" in done.stdout and "each batch" in done.stdout, done.stdout)
     file.write_text(PREFIXES + people)
     cluster.load(file)
 
     patch = cluster.folder / "change.rdfp"
     patch.write_text('A <urn:e:ada> <urn:e:age> "old" .\n')
-    done = command(cluster, "patch", str(patch))
+    done = cluster.try_cli("patch", str(patch))
     require(done.returncode == 1 and "violate the shapes: <urn:e:ada>" in done.stdout, done.stdout)
 
     saga = cluster.folder / "saga.json"
     saga.write_text(json.dumps({"steps": [{"name": "add", "do": {"update": f"{PREFIXES} INSERT DATA {{ {INVALID} }}"}}]}))
-    expect(command(cluster, "saga", "define", "add", str(saga)).returncode, 0)
-    done = command(cluster, "saga", "start", "add", "1", "{}", "--wait", "30")
+    expect(cluster.try_cli("saga", "define", "add", str(saga)).returncode, 0)
+    done = cluster.try_cli("saga", "start", "add", "1", "{}", "--wait", "30")
     require("undone" in done.stdout and "violate the shapes" in done.stdout, done.stdout)
 
-    done = command(cluster, "erase", "--subject", "urn:e:p7", "--dry-run")
+    done = cluster.try_cli("erase", "--subject", "urn:e:p7", "--dry-run")
     expect(done.returncode, 0)
 
 
@@ -154,38 +144,31 @@ def check_still_enforced(cluster):
 
 
 def check_operations(stack, cluster):
-    for node in cluster.nodes():
-        cluster.stop(node)
-        cluster.start(node)
-    cluster.wait_until_ready()
+    cluster.restart(*cluster.nodes())
     check_still_enforced(cluster)
     is_elastic = len(cluster.nodes()) > 1
     if is_elastic:
         shard = str(cluster.get(1, "/shards")[0]["shard"])
-        cluster.wait_for("a split", lambda: cluster.run("shard", "split", shard, "-e", cluster.endpoints()))
+        cluster.wait_for("a split", lambda: cluster.cli("shard", "split", shard))
         check_still_enforced(cluster)
     backups = str(cluster.folder / "backups")
-    cluster.run("backup", "create", backups, "-e", cluster.endpoints())
-    restored = Cluster(stack, cluster.program, 1)
-    restored.found(1, "--shards", "2", "--replicas", "1")
+    cluster.cli("backup", "create", backups)
+    restored = Cluster(stack, cluster.program, 1).found(1, "--shards", "2", "--replicas", "1")
     restored.run("backup", "restore", backups, "--into", restored.endpoints())
     check_still_enforced(restored)
 
 
 def check_rights(cluster):
-    password, at = cluster.folder / "password", ("-e", cluster.endpoints())
-    password.write_text("a password that is long enough")
-    for name, role in (("root", "admin"), ("writer", "writer")):
-        cluster.run("user", "add", name, "--role", role, "--password-file", str(password), *at)
-    cluster.run("grant", "writer", "manage", "--graph", "urn:e:own", *at)
-    cluster.run("config", "set", "auth", "required", *at)
+    cluster.add_users(root="admin", writer="writer")
+    cluster.cli("grant", "writer", "manage", "--graph", "urn:e:own")
+    cluster.cli("config", "set", "auth", "required")
     cluster.wait_for("logins are required", lambda: update(cluster, "DROP GRAPH :none").status == 401)
-    cluster.login = f"writer:{password.read_text()}"
+    cluster.login = f"writer:{PASSWORD}"
     for text in ("DROP GRAPH root:", "DROP ALL", "DELETE DATA { GRAPH root: { :Age sh:maxCount 1 } }"):
         expect(update(cluster, text).status, 403)
     must(cluster, "INSERT DATA { :Pupil rdfs:subClassOf :Child }")
 
-    as_root = {"Authorization": basic_login(f"root:{password.read_text()}")}
+    as_root = {"Authorization": basic_login(f"root:{PASSWORD}")}
     must(cluster, "DROP GRAPH root:", as_root)
     must(cluster, f"INSERT DATA {{ {INVALID} GRAPH :shapes {{ {SHAPES} }} }}")
     expect(update(cluster, "INSERT DATA { GRAPH root: { :own sh:shapesGraph :shapes } }").status, 403)
@@ -243,12 +226,10 @@ def main():
         say("UNAVAILABLE: QUADRAFT_SHARED has no data/shacl-commits")
         return
     for size, flags in ((1, ()), (3, ("--shards", "4", "--replicas", "1"))):
-        with contextlib.ExitStack() as stack:
-            cluster = Cluster(stack, program, size)
-            cluster.found(size, *flags)
-            cluster.wait_for("the formats are final", lambda: cluster.run("upgrade", "finalize", "-e", cluster.endpoints()))
-            {"routes": check_routes, "suite": check_suite}[part](stack, cluster)
+        with running(program, size, *flags) as cluster:
+            cluster.finalize()
+            {"routes": check_routes, "suite": check_suite}[part](cluster.stack, cluster)
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

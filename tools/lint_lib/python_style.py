@@ -19,7 +19,7 @@ SHEBANG = re.compile(rb"#!.*\bpython")
 # tools/e2e holds only tests, with their mocks and clients.
 TEST = re.compile(r"^tools/e2e/|_(self)?test(\.py)?$")
 # These folders are imported as packages by the scripts of their parent folder.
-PACKAGES = ("tools/bench/lib", "tools/bench/snb")
+PACKAGES = ("tools/bench/harness", "tools/bench/lib", "tools/bench/snb")
 # Scripts of other folders import modules from these.
 SHARED_FOLDERS = ("tools/bench", "third_party/units")
 

@@ -1,4 +1,4 @@
-"""The programs, the data and the stopwatch of the scripts `backup` and `increment`."""
+"""The programs and the stopwatch of the scripts `backup` and `increment`."""
 
 import os
 import pathlib
@@ -6,7 +6,7 @@ import subprocess
 import sys
 import time
 
-from real_cluster import Cluster, require
+from harness import Cluster, require
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 
@@ -19,16 +19,6 @@ def built_program(variable: str, package: str, name: str) -> str:
     build = subprocess.run(["bazel", "build", label], cwd=ROOT, stdout=sys.stderr, check=False)
     require(build.returncode == 0, f"{label} does not build; {variable} can name a built program")
     return str(ROOT / "bazel-bin" / package / name)
-
-
-def triple(number: int) -> str:
-    subject, predicate = f"http://example.org/s{number // 5}", f"http://example.org/p{number % 5}"
-    return f'<{subject}> <{predicate}> "{number} some text to be longer" .\n'
-
-
-def write_triples(path: pathlib.Path, count: int) -> None:
-    with open(path, "w", encoding="ascii") as file:
-        file.writelines(map(triple, range(count)))
 
 
 def timed(cluster: Cluster, *words: str) -> tuple[float, str]:

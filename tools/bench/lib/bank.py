@@ -6,13 +6,12 @@
 """
 
 import collections
-import concurrent.futures
 import contextlib
 import random
 import threading
 import time
 
-from real_cluster import UPDATE_HEADERS, Cluster, require
+from harness import Cluster, Workers, require
 
 ACCOUNTS = 60
 OPENING_BALANCE = 1000
@@ -40,18 +39,15 @@ class Bank:
         self.cluster = cluster
         # The seconds that each request took.
         self.times: list[float] = []
-        self.stopping = threading.Event()
         rows = (f"<urn:account:{one}> <urn:balance> {OPENING_BALANCE} ." for one in range(ACCOUNTS))
         opening = f"INSERT DATA {{ GRAPH <urn:bank> {{ {' '.join(rows)} }} }}"
-        cluster.text(cluster.nodes()[0], "POST", "/sparql", opening, UPDATE_HEADERS)
-        pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(len(cluster.nodes())))
-        stack.callback(self.stopping.set)
-        self.clients = [pool.submit(self.serve, node) for node in cluster.nodes()]
+        cluster.update(cluster.nodes()[0], opening)
+        self.clients = Workers(stack, self.serve, cluster.nodes())
 
-    def serve(self, node: int) -> collections.Counter[int]:
+    def serve(self, node: int, stopping: threading.Event) -> collections.Counter[int]:
         """Returns what the client's transfers have added to each account."""
         draw, changes = random.Random(node), collections.Counter[int]()
-        while not self.stopping.wait(PAUSE_SECONDS):
+        while not stopping.wait(PAUSE_SECONDS):
             begun = time.monotonic()
             if draw.randrange(AUDIT_ONE_IN) == 0:
                 total = self.cluster.select(node, f"SELECT (SUM(?balance) AS ?n) {{ {BALANCES} }}")
@@ -59,14 +55,13 @@ class Bank:
             else:
                 (source, target), amount = draw.sample(range(ACCOUNTS), 2), draw.randrange(1, 50)
                 update = transfer_of(source, target, amount)
-                self.cluster.text(node, "POST", "/sparql", update, UPDATE_HEADERS)
+                self.cluster.update(node, update)
                 changes.update({source: -amount, target: amount})
             self.times.append(time.monotonic() - begun)
         return changes
 
     def stop(self) -> None:
-        self.stopping.set()
-        changes = [client.result() for client in self.clients]
+        changes = self.clients.stop()
         expected = [
             [f"urn:account:{one}", str(OPENING_BALANCE + sum(change[one] for change in changes))]
             for one in range(ACCOUNTS)

@@ -3,7 +3,7 @@
 import hashlib
 from collections.abc import Iterable
 
-from real_cluster import Cluster, require
+from harness import Cluster, require
 
 
 def digest_of(lines: Iterable[bytes]) -> str:

@@ -6,21 +6,19 @@ refuses some transfers. Every write is sent in a session until its outcome is kn
 
 import collections
 import contextlib
-import csv
 import dataclasses
-import http.client
 import itertools
 import json
 import random
 import ssl
 import time
-from collections.abc import Iterator
 
-from real_cluster import CONNECTION_ERRORS, HOST, QUERY_HEADERS, UPDATE_HEADERS, WAIT_SECONDS
-from real_cluster import Failure, Headers, require
+from harness import CONNECTION_ERRORS, NO_ANSWER, QUERY_HEADERS, UPDATE_HEADERS, WAIT_SECONDS, Answer, Client, Failure
+from harness import Headers, in_session, insist, require
 
 ACCOUNTS, OPENING_BALANCE = 8, 100
 ATTEMPT_SECONDS, RETRY_SECONDS = 4, 0.1
+TRANSIENT = (NO_ANSWER, 429, 502, 503, 504)
 PROLOGUE = """PREFIX : <urn:e:> PREFIX sh: <http://www.w3.org/ns/shacl#>
 PREFIX rdfs: <http://www.w3.org/2000/01/rdf-schema#> PREFIX text: <http://jena.apache.org/text#>
 """
@@ -37,22 +35,7 @@ RECEIPT_PATTERNS = ("?s :amount []", "?s a :Entry", "?s text:query (:label 'paid
 
 
 @dataclasses.dataclass
-class Reply:
-    # This is 0 if no answer came.
-    status: int
-    text: str
-    headers: Headers
-
-    def is_transient(self) -> bool:
-        return self.status in (0, 429, 502, 503, 504)
-
-    def rows(self) -> list[list[str]]:
-        require(self.status == 200, f"a query gets {self.status} {self.text}")
-        return list(csv.reader(self.text.splitlines()))[1:]
-
-
-@dataclasses.dataclass
-class Client:
+class Login:
     """Sends the requests of one login in one dataset to the proxy."""
 
     port: int
@@ -60,38 +43,20 @@ class Client:
     token: str
     dataset: str = ""
 
-    @contextlib.contextmanager
-    def open(
-        self, method: str, path: str, body: str, headers: Headers
-    ) -> Iterator[http.client.HTTPResponse]:
-        sent = {"Authorization": f"Bearer {self.token}"} | headers
-        prefix = f"/{self.dataset}" if self.dataset else ""
-        link = http.client.HTTPSConnection(HOST, self.port, timeout=ATTEMPT_SECONDS, context=self.tls)
-        with contextlib.closing(link):
-            link.request(method, prefix + path, body.encode(), sent)
-            yield link.getresponse()
+    def connect(self) -> Client:
+        return Client(self.port, {"Authorization": f"Bearer {self.token}"}, self.tls, ATTEMPT_SECONDS)
 
-    def send(self, method: str, path: str, body: str = "", headers: Headers | None = None) -> Reply:
-        try:
-            with self.open(method, path, body, headers or {}) as response:
-                received = {name.lower(): value for name, value in response.getheaders()}
-                return Reply(response.status, response.read().decode(), received)
-        except CONNECTION_ERRORS as error:
-            return Reply(0, repr(error), {})
+    def send(self, method: str, path: str, body: str = "", headers: Headers | None = None) -> Answer:
+        with self.connect() as client:
+            return client.attempt(method, f"/{self.dataset}{path}" if self.dataset else path, body, headers)
 
-    def insist(self, method: str, path: str, body: str = "", headers: Headers | None = None) -> Reply:
-        deadline = time.monotonic() + WAIT_SECONDS
-        while (reply := self.send(method, path, body, headers)).is_transient():
-            require(time.monotonic() < deadline, f"{method} {path} keeps getting {reply}")
-            time.sleep(RETRY_SECONDS)
-        return reply
+    def insist(self, method: str, path: str, body: str = "", headers: Headers | None = None) -> Answer:
+        return insist(lambda: self.send(method, path, body, headers), TRANSIENT, pause=RETRY_SECONDS)
 
-    def must(self, method: str, path: str, body: str = "", headers: Headers | None = None) -> Reply:
-        reply = self.insist(method, path, body, headers)
-        require(reply.status // 100 == 2, f"{method} {path} {body:.200} gets {reply}")
-        return reply
+    def must(self, method: str, path: str, body: str = "", headers: Headers | None = None) -> Answer:
+        return self.insist(method, path, body, headers).must()
 
-    def select(self, query: str, parameters: str = "") -> Reply:
+    def select(self, query: str, parameters: str = "") -> Answer:
         return self.must("POST", f"/sparql?{parameters}", PROLOGUE + query, QUERY_HEADERS)
 
     def export(self) -> set[str]:
@@ -100,15 +65,15 @@ class Client:
 
 
 class Session:
-    def __init__(self, client: Client) -> None:
+    def __init__(self, client: Login) -> None:
         self.client = client
         self.name = json.loads(client.must("POST", "/sessions").text)["session"]
         self.sequence = 0
 
-    def write(self, path: str, body: str = "") -> Reply:
+    def write(self, path: str, body: str = "") -> Answer:
         """Returns the outcome that the session keeps."""
         self.sequence += 1
-        headers = {"Quadraft-Session": self.name, "Quadraft-Sequence": str(self.sequence)}
+        headers = in_session(self.name, self.sequence)
         deadline = time.monotonic() + WAIT_SECONDS
         while True:
             reply = self.client.insist("POST", path, body, headers | (UPDATE_HEADERS if body else {}))
@@ -118,14 +83,13 @@ class Session:
             require(time.monotonic() < deadline, f"{body} keeps getting {reply}")
 
     def update(self, text: str) -> None:
-        reply = self.write("/update", PROLOGUE + text)
-        require(reply.status == 200, f"{text} gets {reply}")
+        self.write("/update", PROLOGUE + text).must(200)
 
 
 class Bank:
     """The model of one dataset. Each method does one operation, and returns what has succeeded."""
 
-    def __init__(self, tenant: Client) -> None:
+    def __init__(self, tenant: Login) -> None:
         self.tenant = tenant
         self.numbers = itertools.count()
         # The payer, the payee and the amount of each receipt that was ever sent.
@@ -152,11 +116,11 @@ class Bank:
         if reply.status == 200:
             self.committed[receipt] = json.loads(reply.text)["log_index"]
             return kind
-        require(reply.status in (409, 410) or reply.is_transient(), f"{receipt} gets {reply}")
+        reply.must(409, 410, *TRANSIENT)
         self.refused.add(receipt)
         return "shapes" if "violate the shapes" in reply.text else ""
 
-    def transact(self, session: Session, balances: str, change: str) -> Reply:
+    def transact(self, session: Session, balances: str, change: str) -> Answer:
         """The client itself carries the balances from its read to its write."""
         name = json.loads(self.tenant.must("POST", "/transactions").text)["transaction"]
         inside = {"Quadraft-Transaction": name}
@@ -218,8 +182,8 @@ class Bank:
     def follow_live_query(self) -> str:
         query = PROLOGUE + "SELECT (SUM(?b) AS ?sum) (SUM(?b * ?b) AS ?x) { GRAPH ?g { ?s :balance ?b } }"
         headers = QUERY_HEADERS | {"Accept": "text/event-stream"}
-        with contextlib.suppress(*CONNECTION_ERRORS):
-            with self.tenant.open("POST", "/sparql", query, headers) as stream:
+        with contextlib.suppress(*CONNECTION_ERRORS), self.tenant.connect() as client:
+            with client.request("POST", f"/{self.tenant.dataset}/sparql", query, headers) as stream:
                 for line in stream:
                     if line.startswith(b"data:") and b'"added"' in line:
                         totals = [int(row["sum"]["value"]) for row in json.loads(line[5:])["added"]]

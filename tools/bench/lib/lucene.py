@@ -7,7 +7,7 @@ import pathlib
 import shutil
 import subprocess
 
-from real_cluster import require
+from harness import require
 
 JARS = pathlib.Path("/usr/share/java")
 MODULES = ("core", "analyzers-common", "queryparser", "queries", "highlighter", "memory")

@@ -18,7 +18,7 @@ import time
 import typing
 from collections.abc import Iterable, Sequence
 
-from real_cluster import POLL_SECONDS, WAIT_SECONDS, Failure, require
+from harness import POLL_SECONDS, WAIT_SECONDS, Failure, require
 
 END_OF_ANSWER = "end-of-answer"
 # The data fits in memory. Compiling and parallel workers would only add processor time to short

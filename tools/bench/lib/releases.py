@@ -5,7 +5,7 @@ import pathlib
 import subprocess
 from collections.abc import Callable
 
-from real_cluster import HOST, UPDATE_HEADERS, Cluster, require
+from harness import HOST, UPDATE_HEADERS, Cluster, in_session, require
 
 FOUNDERS = (1, 2, 3)
 PROGRAM_VARIABLES = {"cc73618": "QUADRAFT_RELEASED", "eacbf9c": "QUADRAFT_RELEASED_WITH_SHARDS"}
@@ -27,7 +27,7 @@ def digest(cluster: Cluster, node: int) -> str:
 
 
 def repeat_in_session(cluster: Cluster, node: int, session: str, number: int, update: str) -> None:
-    headers = UPDATE_HEADERS | {"Quadraft-Session": session, "Quadraft-Sequence": str(number)}
+    headers = UPDATE_HEADERS | in_session(session, number)
     answer = cluster.call(node, "POST", "/sparql", update, headers)
     require(answer.outcome == "repeated", f"node {node} has forgotten an old update: {answer}")
 

@@ -1,6 +1,6 @@
 """The cluster of six nodes on which the scripts measure queries, and a simple data set for it."""
 
-from real_cluster import Cluster
+from harness import Cluster
 
 SIX_NODES = (6, "--shards", "12", "--replicas", "3", "--fragment-cache-mb", "0")
 ASKED_NODE = 1

@@ -5,7 +5,7 @@ import os
 import subprocess
 import sys
 
-from real_cluster import Cluster
+from harness import Cluster
 
 NAMESPACE_VARIABLE = "IN_MOUNT_NAMESPACE"
 

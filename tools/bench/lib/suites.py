@@ -8,8 +8,8 @@ import subprocess
 import time
 import typing
 
+from harness import QUERY_HEADERS, Cluster, Failure, cpu_seconds
 from lib.six_nodes import ASKED_NODE, moved_bytes
-from real_cluster import QUERY_HEADERS, Cluster, Failure, cpu_seconds
 
 QUIET_SECONDS_MAX = 60
 

@@ -11,14 +11,11 @@ blank node, but it can find the triple by its placeholder. Named graphs are not 
 """
 
 import array
-import contextlib
-import http.client
-import json
 import pathlib
 import random
 from collections.abc import Iterator
 
-from real_cluster import CONNECTION_ERRORS, HOST, REQUEST_SECONDS, UPDATE_HEADERS, Failure, require
+from harness import UPDATE_HEADERS, Client, require
 
 CHANGED_SHARE = 0.1
 TRIPLES_PER_UPDATE = 20
@@ -82,15 +79,8 @@ class Changes:
 
     def apply(self, port: int) -> int:
         """Sends the updates one after the other, and returns the number of replaced triples."""
-        connection = http.client.HTTPConnection(HOST, port, timeout=REQUEST_SECONDS)
-        with contextlib.closing(connection):
+        with Client(port) as client:
             for update, triples in self.updates():
-                try:
-                    connection.request("POST", "/sparql", update, UPDATE_HEADERS)
-                    response = connection.getresponse()
-                    text = response.read().decode(errors="replace").strip()
-                except CONNECTION_ERRORS as error:
-                    raise Failure(f"an update got no answer: {error!r}") from None
-                done = response.status == 200 and json.loads(text)["deleted"] == triples
-                require(done, f"an update of {triples} triples got {response.status} {text}")
+                answer = client.attempt("POST", "/sparql", update.decode(), UPDATE_HEADERS).must(200)
+                require(answer.json()["deleted"] == triples, f"an update of {triples} triples got {answer.text}")
         return sum(map(len, self.offsets))

@@ -1,32 +1,16 @@
 """Sends the workload's queries and updates to QuadRaft and to PostgreSQL."""
 
 import contextlib
-import csv
-import http.client
-import io
-import json
 import pathlib
 import re
-import time
 import typing
 from collections.abc import Iterator, Mapping
 
+from harness import Cluster, Conflict, Failure, require
 from lib.postgres import Postgres
 from lib.six_nodes import ASKED_NODE
-from real_cluster import (
-    HOST,
-    QUERY_HEADERS,
-    REQUEST_SECONDS,
-    UPDATE_HEADERS,
-    Cluster,
-    Failure,
-    Headers,
-    require,
-)
 from snb import schema
 
-# The client replaces a connection that was idle for this long, before the node would close it.
-IDLE_SECONDS_MAX = 5
 # The client gives up on an update after this many conflicts.
 CONFLICTS_MAX = 20
 
@@ -59,7 +43,7 @@ class Queries:
         return self.prologue + fill(self.sections[name])
 
 
-class Client(typing.Protocol):
+class System(typing.Protocol):
     name: str
 
     def select(self, query: str, parameters: Parameters) -> Rows:
@@ -75,62 +59,29 @@ class Client(typing.Protocol):
         """Returns the processes whose processor time counts."""
 
 
-class Conflict(Failure):
-    """The node has refused a request with 409."""
-
-
 class SparqlClient:
     """Has one connection, and counts the commits of its updates."""
 
     def __init__(self, name: str, cluster: Cluster) -> None:
         self.name, self.cluster = name, cluster
         self.queries = Queries("reads.rq", "person:", " ")
-        port = cluster.http_ports[ASKED_NODE]
-        self.connection = http.client.HTTPConnection(HOST, port, timeout=REQUEST_SECONDS)
-        self.last_use = time.monotonic()
-        # These headers put a request into the open transaction, if there is one.
-        self.inside: Headers = {}
+        self.client = cluster.client(ASKED_NODE)
         self.commits = self.conflicts = 0
 
-    def post(self, path: str, body: str = "", headers: Headers | None = None) -> str:
-        if time.monotonic() > self.last_use + IDLE_SECONDS_MAX:
-            self.connection.close()
-        self.connection.request("POST", path, body.encode(), self.inside | (headers or {}))
-        response = self.connection.getresponse()
-        text = response.read().decode()
-        self.last_use = time.monotonic()
-        if response.status // 100 != 2:
-            kind = Conflict if response.status == http.HTTPStatus.CONFLICT else Failure
-            raise kind(f"{self.name}: POST {path}: {response.status} {text}\n{body}")
-        return text
-
-    @contextlib.contextmanager
-    def transaction(self, parameters: str = "") -> Iterator[None]:
-        identifier = json.loads(self.post("/transactions" + parameters))["transaction"]
-        self.inside = {"Quadraft-Transaction": identifier}
-        try:
-            yield
-        finally:
-            self.inside = {}
-        self.post(f"/transactions/{identifier}/commit")
-
     def snapshot(self) -> typing.ContextManager[None]:
-        return self.transaction("?read-only=true")
-
-    def rows(self, text: str) -> Rows:
-        return list(csv.reader(io.StringIO(self.post("/sparql", text, QUERY_HEADERS))))[1:]
+        return self.client.transaction("?read-only=true")
 
     def select(self, query: str, parameters: Parameters) -> Rows:
-        return self.rows(self.queries.text(query, parameters))
+        return self.client.select(self.queries.text(query, parameters))
 
     def insert(self, rows: list[schema.Row]) -> None:
         for _ in range(CONFLICTS_MAX):
             self.commits += 1
             with contextlib.suppress(Conflict):
-                with self.transaction():
-                    wrong = self.rows(schema.sparql_check(rows))
+                with self.client.transaction():
+                    wrong = self.client.select(schema.sparql_check(rows))
                     require(not wrong, f"{self.name}: {wrong} violates a key of {rows}")
-                    self.post("/sparql", schema.sparql_insert(rows), UPDATE_HEADERS)
+                    self.client.update(schema.sparql_insert(rows))
                 return
             self.conflicts += 1
         raise Failure(f"{self.name}: {CONFLICTS_MAX} commits of {rows} have conflicted")

@@ -5,13 +5,13 @@ import queue
 from collections.abc import Sequence
 
 from snb import schema
-from snb.clients import Client
+from snb.clients import System
 from snb.generator import Event
 
 
-def insert_concurrently(clients: Sequence[Client], updates: Sequence[Event]) -> None:
+def insert_concurrently(clients: Sequence[System], updates: Sequence[Event]) -> None:
     """An update waits only for the earlier ones that create an entity which it refers to."""
-    idle: queue.SimpleQueue[Client] = queue.SimpleQueue()
+    idle: queue.SimpleQueue[System] = queue.SimpleQueue()
     for client in clients:
         idle.put(client)
 

@@ -6,7 +6,7 @@ import itertools
 import re
 import typing
 
-from snb.clients import Client, Rows
+from snb.clients import System, Rows
 
 COMPLEX_READS = tuple(f"IC{number}" for number in range(1, 15))
 SHORT_READS = tuple(f"IS{number}" for number in range(1, 8))
@@ -30,7 +30,7 @@ class Search:
         self.frontier = {start}
         self.parents: dict[int, list[int]] = {start: []}
 
-    def advance(self, client: Client) -> None:
+    def advance(self, client: System) -> None:
         level: dict[int, list[int]] = {}
         persons: list[Path] = [(person,) for person in sorted(self.frontier)]
         for person, friend in client.select("friends", {"Persons": persons}):
@@ -44,7 +44,7 @@ class Search:
         return [(*path, person) for path in paths] or [(person,)]
 
 
-def shortest_paths(client: Client, start: int, end: int) -> list[Path]:
+def shortest_paths(client: System, start: int, end: int) -> list[Path]:
     """Advances the end with the smaller frontier, until the two meet or one is exhausted."""
     forward, backward = Search(start), Search(end)
     while forward.frontier and backward.frontier and not forward.frontier & backward.frontier:
@@ -57,7 +57,7 @@ def shortest_paths(client: Client, start: int, end: int) -> list[Path]:
     ]
 
 
-def weighted_paths(client: Client, paths: list[Path]) -> Rows:
+def weighted_paths(client: System, paths: list[Path]) -> Rows:
     def edges(path: Path) -> list[Path]:
         return [*itertools.pairwise(path), *itertools.pairwise(reversed(path))]
 
@@ -77,7 +77,7 @@ def canonical(field: str) -> str:
     return "|".join(sorted(field.split("|")))
 
 
-def answer(client: Client, read: Read) -> Rows:
+def answer(client: System, read: Read) -> Rows:
     if read.name in PATH_READS:
         start, end = int(read.parameters["Person"]), int(read.parameters["OtherPerson"])
         with client.snapshot():

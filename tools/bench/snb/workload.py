@@ -1,6 +1,6 @@
 """Chooses the parameters of the reads, and interleaves the reads with the updates."""
 
-from real_cluster import Failure, require
+from harness import Failure, require
 from snb import generator
 from snb.clients import SqlClient
 from snb.generator import DAY, UPDATES, Event, Network

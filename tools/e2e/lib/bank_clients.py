@@ -9,12 +9,15 @@ On standard error it ends with the longest time that one request took, including
 """
 
 import concurrent.futures
-import http.client
 import json
 import os
+import pathlib
 import random
 import sys
 import time
+
+sys.path.append(str(pathlib.Path(__file__).parents[2] / "bench"))
+from harness import NO_ANSWER, QUERY_HEADERS, UPDATE_HEADERS, Answer, Client, in_session, insist  # noqa: E402
 
 ACCOUNTS = 40
 OPENING_BALANCE = 100
@@ -22,11 +25,10 @@ CLIENTS = 3
 READ_EVERY = 5
 PATIENCE_SECONDS = 90
 REQUEST_SECONDS = 30
-UPDATE = {"Content-Type": "application/sparql-update"}
-QUERY = {"Content-Type": "application/sparql-query", "Accept": "text/csv"}
+TRANSIENT = (NO_ANSWER, 503, 504)
 
 
-class Client:
+class Teller:
     longest_seconds = 0.0
 
     def __init__(self, nodes: list[str], number: int) -> None:
@@ -35,41 +37,31 @@ class Client:
 
     def send(self, path: str, body: str, headers: dict[str, str]) -> str:
         """Tries the nodes in turn until one gives a definite answer, which must be a success."""
-        began, last = time.monotonic(), ""
-        while time.monotonic() < began + PATIENCE_SECONDS:
-            node = self.nodes[self.turn % len(self.nodes)]
-            connection = http.client.HTTPConnection(node, timeout=REQUEST_SECONDS)
-            try:
-                connection.request("POST", path, body, headers)
-                answer = connection.getresponse()
-                last = answer.read().decode()
-                if answer.status < 300:
-                    Client.longest_seconds = max(Client.longest_seconds, time.monotonic() - began)
-                    return last
-                if answer.status not in (503, 504):
-                    raise RuntimeError(f"{node} answered {answer.status}: {last}")
-            except (OSError, http.client.HTTPException) as error:
-                last = repr(error)
-            finally:
-                connection.close()
-            self.turn += 1
-            time.sleep(0.05)
-        raise RuntimeError(f"no node answered for {PATIENCE_SECONDS} s: {last}")
+
+        def attempt() -> Answer:
+            with Client(self.nodes[self.turn % len(self.nodes)], timeout=REQUEST_SECONDS) as client:
+                answer = client.attempt("POST", path, body, headers)
+            self.turn += answer.status in TRANSIENT
+            return answer
+
+        began = time.monotonic()
+        text = insist(attempt, TRANSIENT, PATIENCE_SECONDS, pause=0.05).must().text
+        Teller.longest_seconds = max(Teller.longest_seconds, time.monotonic() - began)
+        return text
 
     def update(self, text: str) -> None:
         self.sequence += 1
-        numbered = {"Quadraft-Session": self.session, "Quadraft-Sequence": str(self.sequence)}
-        self.send("/sparql", text, UPDATE | numbered)
+        self.send("/sparql", text, UPDATE_HEADERS | in_session(self.session, self.sequence))
 
     def balances(self) -> list[int]:
-        text = self.send("/sparql", "SELECT ?a ?b { ?a <urn:balance> ?b }", QUERY)
+        text = self.send("/sparql", "SELECT ?a ?b { ?a <urn:balance> ?b }", QUERY_HEADERS)
         rows = [line.rpartition(":")[2].split(",") for line in text.split()[1:]]
         return [int(balance) for _, balance in sorted(rows, key=lambda row: int(row[0]))]
 
 
 def transfer_until(nodes: list[str], number: int, stop: str) -> tuple[int, list[int]]:
     """Returns the number of transfers, and their sum for each account."""
-    client, generator, moved = Client(nodes, number), random.Random(number), [0] * ACCOUNTS
+    client, generator, moved = Teller(nodes, number), random.Random(number), [0] * ACCOUNTS
     while not os.path.exists(stop):
         source, target = generator.sample(range(ACCOUNTS), 2)
         amount = generator.randint(1, 9)
@@ -88,7 +80,7 @@ def transfer_until(nodes: list[str], number: int, stop: str) -> tuple[int, list[
 
 def main() -> None:
     nodes, stop = sys.argv[1].split(","), sys.argv[2]
-    banker = Client(nodes, 0)
+    banker = Teller(nodes, 0)
     accounts = (f"<urn:account:{n}> <urn:balance> {OPENING_BALANCE} ." for n in range(ACCOUNTS))
     banker.update(f"INSERT DATA {{ {' '.join(accounts)} }}")
     print("opened", flush=True)
@@ -98,7 +90,7 @@ def main() -> None:
     if (found := banker.balances()) != expected:
         sys.exit(f"the balances are {found} instead of {expected}")
     print(f"{sum(count for count, _ in results)} transfers")
-    print(f"{Client.longest_seconds:.2f} s at most", file=sys.stderr)
+    print(f"{Teller.longest_seconds:.2f} s at most", file=sys.stderr)
 
 
 if __name__ == "__main__":

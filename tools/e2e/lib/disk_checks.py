@@ -9,7 +9,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).parents[2] / "bench"))
-from real_cluster import UPDATE_HEADERS, Cluster, require, run_checks, say  # noqa: E402
+from harness import Cluster, require, run_checks, running, say  # noqa: E402
 
 # These updates are small enough to be padded, and together fill more than one segment.
 UPDATES = 420
@@ -22,7 +22,7 @@ ZEROS = bytes(64)
 def insert(cluster: Cluster, number: int) -> None:
     literal = base64.b64encode(random.Random(number).randbytes(LITERAL_BYTES * 3 // 4)).decode()
     update = f'INSERT DATA {{ <urn:s:{number}> <urn:p> "{literal}" }}'
-    cluster.text(1, "POST", "/sparql", update, UPDATE_HEADERS)
+    cluster.update(1, update)
 
 
 def padded_segments(cluster: Cluster) -> list[bool]:
@@ -41,17 +41,14 @@ def crash_and_start(cluster: Cluster, program: str, quads: int) -> None:
     require(newest == (kind in ("ext2/ext3", "xfs")), f"on {kind}, the log has zeros: {newest}")
     require(not any(older), "an older segment has zeros")
     cluster.program = program
-    cluster.start(1)
-    cluster.wait_until_ready()
+    cluster.restart(1)
     require(cluster.select(1, COUNT) == [[str(quads)]], "the crash has lost an update")
 
 
 def check_crashes(program: str, encrypted: bool) -> None:
     with contextlib.ExitStack() as stack:
         cluster = Cluster(stack, program, 1)
-        key = cluster.folder / "key"
-        key.touch(0o600)
-        key.write_text(cluster.run("keys", "generate"))
+        key = cluster.secret_file("key", cluster.run("keys", "generate"))
         cluster.found(1, *(["--master-key", f"file:{key}", "--encryption", "on"] * encrypted))
         for number in range(UPDATES):
             insert(cluster, number)
@@ -66,14 +63,10 @@ def check_crashes(program: str, encrypted: bool) -> None:
 
 
 def check_return_to_release(program: str, released: str) -> None:
-    with contextlib.ExitStack() as stack:
-        cluster = Cluster(stack, released, 1)
-        cluster.found(1)
+    with running(released, 1) as cluster:
         insert(cluster, 0)
-        cluster.stop(1)
         cluster.program = program
-        cluster.start(1)
-        cluster.wait_until_ready()
+        cluster.restart(1)
         insert(cluster, 1)
         crash_and_start(cluster, released, 2)
 
@@ -90,21 +83,19 @@ def misses_of_a_repeated_scan(cluster: Cluster) -> float:
 
 
 def check_budgets(program: str) -> None:
-    with contextlib.ExitStack() as stack:
-        cluster = Cluster(stack, program, 1)
-        cluster.found(1)
-        data, to = cluster.folder / "data.ttl", ("-e", cluster.endpoints())
+    with running(program, 1) as cluster:
+        data = cluster.folder / "data.ttl"
         data.write_text("".join(f"<urn:s:{n}> <urn:p> {n} .\n" for n in range(CACHED_QUADS)))
         cluster.load(data)
-        cluster.run("config", "set", "shard-background-percent", "1=50", *to)
-        cluster.run("compact", *to)
+        cluster.cli("config", "set", "shard-background-percent", "1=50")
+        cluster.cli("compact")
         require(cluster.metric(1, "quadraft_background_work_seconds_total") > 0, "nothing is charged")
         require(misses_of_a_repeated_scan(cluster) == 0, "the rows do not stay in the cache")
-        cluster.run("config", "set", "shard-cache-mb", "1=1", *to)
+        cluster.cli("config", "set", "shard-cache-mb", "1=1")
         require(misses_of_a_repeated_scan(cluster) > 0, "the shard exceeds its part of the cache")
-        cluster.run("config", "set", "shard-cache-mb", "1=64", "9=1", *to)
+        cluster.cli("config", "set", "shard-cache-mb", "1=64", "9=1")
         require(misses_of_a_repeated_scan(cluster) == 0, "the shard's part has not grown")
-        refused = cluster.command("config", "set", "shard-cache-mb", "1:64", *to)
+        refused = cluster.try_cli("config", "set", "shard-cache-mb", "1:64")
         require(refused.returncode != 0 and "such as 3=10" in refused.stdout, refused.stdout)
 
 
@@ -121,4 +112,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

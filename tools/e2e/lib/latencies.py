@@ -6,10 +6,13 @@ A kind is write (one quad), read (one subject), stale (the same, at most 10 s ol
 count of all quads).
 """
 
-import http.client
+import pathlib
 import statistics
 import sys
 import time
+
+sys.path.append(str(pathlib.Path(__file__).parents[2] / "bench"))
+from harness import Client  # noqa: E402
 
 REQUESTS = 60
 LOOKUP = "SELECT ?b { <urn:account:%d> <urn:balance> ?b }"
@@ -21,22 +24,18 @@ KINDS = {
 }
 
 
-def measure(connection: http.client.HTTPConnection, kind: str) -> str:
+def measure(client: Client, kind: str) -> str:
     form, parameters, text = KINDS[kind]
     headers = {"Content-Type": f"application/sparql-{form}"}
     times = []
     for number in range(REQUESTS):
         began = time.monotonic()
-        connection.request("POST", "/sparql" + parameters, text % (number % 40), headers)
-        answer = connection.getresponse()
-        body = answer.read()
-        if answer.status != 200:
-            sys.exit(f"{kind}: {answer.status} {body.decode()}")
+        client.call("POST", "/sparql" + parameters, text % (number % 40), headers).must(200)
         times.append(1000 * (time.monotonic() - began))
     high = statistics.quantiles(times, n=100, method="inclusive")[98]
     return f"{kind} {statistics.median(times):.1f} {high:.1f}"
 
 
 if __name__ == "__main__":
-    node = http.client.HTTPConnection(sys.argv[1], timeout=30)
+    node = Client(sys.argv[1], timeout=30)
     print(*(measure(node, kind) for kind in sys.argv[2:]), sep="; ")

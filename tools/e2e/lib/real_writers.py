@@ -5,12 +5,15 @@
 Every other client keeps its connection. A refused one means: the next node. Each write adds one quad. With sessions a client sends a
 write again until it knows its outcome, as exactly-once sessions allow: only a definite "no" is an error then.
 """
-import http.client
 import json
 import os
+import pathlib
 import sys
 import threading
 import time
+
+sys.path.append(str(pathlib.Path(__file__).parents[2] / "bench"))
+from harness import Client  # noqa: E402
 
 nodes, clients, stop = sys.argv[1].split(","), int(sys.argv[2]), sys.argv[3]
 in_sessions = sys.argv[4:] == ["sessions"]
@@ -18,32 +21,26 @@ done, errors = [0] * clients, []
 TRIES_MAX = 400
 
 
-class Client:
+class Writer:
     def __init__(self, number):
         self.number, self.node, self.kept = number, number % len(nodes), None
 
     def connect(self):
         while self.kept is None:
-            self.kept = http.client.HTTPConnection(nodes[self.node], timeout=60)
+            self.kept = Client(nodes[self.node], timeout=60)
             try:
-                self.kept.connect()
+                self.kept.connection.connect()
             except ConnectionRefusedError:
                 self.kept, self.node = None, (self.node + 1) % len(nodes)
 
     def send(self, path, text, headers):
         """(status, body); 0: the connection broke."""
         self.connect()
-        try:
-            self.kept.request("POST", path, text, headers)
-            answer = self.kept.getresponse()
-            body = answer.read().decode()
-            if self.number % 2 or answer.will_close:
-                self.kept.close()
-                self.kept = None
-            return answer.status, body
-        except Exception as error:  # Whatever it was: the client has no answer.
+        answer = self.kept.attempt("POST", path, text, headers)
+        if self.number % 2 or self.kept.connection.sock is None:
+            self.kept.connection.close()
             self.kept = None
-            return 0, repr(error)
+        return answer.status, answer.text
 
     def send_until_known(self, path, text, headers):
         for _ in range(TRIES_MAX):
@@ -74,7 +71,7 @@ class Client:
                 errors.append(f"client {self.number}, node {self.node + 1}, at {time.time() % 60:.3f} s of the minute: {status} {body}")
 
 
-threads = [threading.Thread(target=Client(number).write) for number in range(clients)]
+threads = [threading.Thread(target=Writer(number).write) for number in range(clients)]
 for thread in threads:
     thread.start()
 for thread in threads:

@@ -20,16 +20,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).parents[2] / "bench"))
 
-from real_cluster import (  # noqa: E402
-    CONNECTION_ERRORS,
-    HOST,
-    UPDATE_HEADERS,
-    Cluster,
-    Json,
-    require,
-    run_checks,
-    say,
-)
+from harness import HOST, NO_ANSWER, Cluster, Json, require, run_checks, say  # noqa: E402
 
 ACCOUNTS = 4
 OPENING_BALANCE = 1000
@@ -124,7 +115,7 @@ def set_up(cluster: Cluster, url: str) -> None:
     cluster.found(4 if elastic else 3, *flags, *(["--replicas", "3"] if elastic else []))
     os.environ["QUADRAFT_ENDPOINT"] = cluster.endpoints()
     money = "".join(f"<urn:account:{i}> <urn:money> {OPENING_BALANCE} . " for i in range(ACCOUNTS))
-    cluster.text(1, "POST", "/sparql", f"INSERT DATA {{ {money} }}", UPDATE_HEADERS)
+    cluster.update(1, f"INSERT DATA {{ {money} }}")
     mark = {"name": "mark", "do": {"update": "INSERT { [] <urn:audited> $object } WHERE {}"}}
     for name, text in (("transfer", definition(url)), ("audit", json.dumps({"steps": [mark]}))):
         path = cluster.folder / f"{name}.json"
@@ -159,12 +150,8 @@ def start_transfers(cluster: Cluster, nodes: list[int], numbers: range) -> None:
     for number in numbers:
 
         def start() -> bool:
-            with contextlib.suppress(*CONNECTION_ERRORS):
-                path = f"/sagas/transfer/{number}"
-                answer = cluster.call(random.choice(nodes), "PUT", path, parameters_of(number))
-                require(answer.status in (200, 201, 503, 504), answer.text)
-                return answer.status < 300
-            return False
+            answer = cluster.attempt(random.choice(nodes), "PUT", f"/sagas/transfer/{number}", parameters_of(number))
+            return answer.must(NO_ANSWER, 200, 201, 503, 504).status in (200, 201)
 
         cluster.wait_for(f"transfer {number} has started", start)
 
@@ -209,12 +196,11 @@ def check(program: str, transfers: int) -> None:
                 cluster.wait_for("a call has come", lambda: service.calls > calls, pause=0.005)
                 cluster.kill(nodes[kill])
                 starts.result()
-                cluster.start(nodes[kill])
-                cluster.wait_until_ready()
+                cluster.restart(nodes[kill])
         check_end(cluster, service, transfers)
         cluster.run("trigger", "drop", "audit")
         cluster.run("saga", "undefine", "audit")
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(lambda: check(sys.argv[1], int(sys.argv[2]) if sys.argv[2:] else 90)))
+    run_checks(lambda: check(sys.argv[1], int(sys.argv[2]) if sys.argv[2:] else 90))

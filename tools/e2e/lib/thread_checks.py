@@ -11,7 +11,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).parents[2] / "bench"))
 
-from real_cluster import WAIT_SECONDS, Cluster, require, run_checks, say  # noqa: E402
+from harness import WAIT_SECONDS, Cluster, require, run_checks, say  # noqa: E402
 
 DIGITS = " ".join(f"VALUES ?{name} {{ 0 1 2 3 4 5 6 7 8 9 }}" for name in "abcdef")
 LONG_QUERY = f"SELECT (COUNT(DISTINCT CONCAT(STR(?a), STR(?f))) AS ?n) {{ {DIGITS} }}"
@@ -104,4 +104,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

@@ -16,8 +16,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).parents[3] / "bench"))
 
 import faults  # noqa: E402
 import proxy  # noqa: E402
+from harness import require, run_checks, say  # noqa: E402
 from model import LAST, SUM, integer  # noqa: E402
-from real_cluster import require, run_checks, say  # noqa: E402
 from sites import GRAPH, SUBJECTS, TAG, World  # noqa: E402
 
 CONFLICTS = """PREFIX qr: <urn:quadraft:> SELECT DISTINCT ?s ?p {
@@ -130,14 +130,14 @@ def rejoin_a_copied_folder(world):
     ship.stop(1)
     shutil.copytree(ship.data(1), copy, ignore=shutil.ignore_patterns("reserve"))
     heard = set(world.model.heard["ship"])
-    ship.restart()
+    ship.restart(1)
     world.write(ship, inserts=[("<urn:item:3>", TAG, '"after the copy"')])
     world.sync(ship, hub)
     ship.stop(1)
     shutil.rmtree(ship.data(1))
     copy.rename(ship.data(1))
     world.model.heard["ship"] = heard
-    ship.restart()
+    ship.restart(1)
     only_here = ("<urn:item:3>", TAG, '"on the copy"')
     world.write(ship, inserts=[only_here])
     ship.expect(1, "merge rejoin", "merge", "sync")
@@ -171,7 +171,7 @@ def restore_a_backup(world):
     shutil.rmtree(ship.data(1))
     ship.run("backup", "restore", "place", "--data", str(ship.data(1)))
     world.model.heard["ship"] = heard
-    ship.restart()
+    ship.restart(1)
     ship.wait_for("the restored site is paused", lambda: ship.status()["state"] == "paused")
     require(ship.status()["site"] != name, "the restored site has kept its name")
     world.check(ship)
@@ -189,7 +189,7 @@ def erase_while_a_site_is_offline(world):
     world.write(ship, inserts=[(person, LAST, f'"shown {shown}"'), (SUBJECTS[0], TAG, person)])
     world.converge()
     world.write(ship, inserts=[(person, TAG, f'"offline {offline}"'), (person, SUM, integer(5))])
-    ship.update(f"INSERT DATA {{ {person} {TAG} 'ordinary' }}")
+    ship.update(1, f"INSERT DATA {{ {person} {TAG} 'ordinary' }}")
     ship.run("compact")
     require(all(has_text(ship, mark) for mark in marks), "the search misses text that is there")
     for site in (ship, shop):
@@ -197,7 +197,7 @@ def erase_while_a_site_is_offline(world):
     ship.stop(1)
     hub.run("erase", "--subject", person)
     hub.expect(1, "has not confirmed 1 of the erasures", "erase", "status")
-    ship.restart()
+    ship.restart(1)
     # The ship's copy reaches the shop first, and still does not get back to the hub.
     require(shop.try_sync(ship.url)["ok"], "the shop cannot sync with the ship")
     world.model.forget(person)
@@ -229,7 +229,7 @@ def leave(world):
     world.write(shop, inserts=[("<urn:item:5>", TAG, '"farewell"')])
     ship.stop(1)
     shop.expect(1, "force", "merge", "leave", GRAPH)
-    ship.restart()
+    ship.restart(1)
     shop.expect(0, "Other sites keep theirs", "merge", "leave", GRAPH)
     world.synced(shop, ship)
     require(not shop.lines(), "the shop has kept its copy")
@@ -253,4 +253,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(run_checks(main))
+    run_checks(main)

@@ -3,7 +3,7 @@ import concurrent.futures
 import json
 import time
 
-from real_cluster import CONNECTION_ERRORS, Failure, require, say
+from harness import CONNECTION_ERRORS, Failure, require, say
 from sites import GRAPH, TAG
 
 # A round merges 100,000 dots in one transaction, so this takes three.
@@ -63,7 +63,7 @@ def break_off(site, peer, receiver, victim, before):
             raise Failure(f"the round has ended before the crash: {syncing.result()}")
         victim.kill(1)
         require(not syncing.result()["ok"], "the round has ended before the crash")
-    victim.restart()
+    victim.restart(1)
     arrived = bulk_at(receiver)
     require(0 < arrived < BULK_QUADS, f"the {receiver.name} has {arrived} quads of the round")
     say(f"  After a crash of the {victim.name}, the {receiver.name} has {arrived:,} quads.")
@@ -97,7 +97,7 @@ def run_timed_rounds(world):
     hub.stop(1)
     world.write(ship, inserts=[("<urn:timed>", TAG, '"from the ship"')])
     ship.wait_for("a round has failed", lambda: "error" in ship.status()["peers"][0])
-    hub.restart()
+    hub.restart(1)
     world.write(hub, inserts=[("<urn:timed>", TAG, '"from the hub"')])
     world.synced(ship, hub)
     ship.wait_for("the timed rounds have merged", lambda: world.check(ship, hub) or True)

@@ -4,7 +4,7 @@ import http.client
 import http.server
 import threading
 
-from real_cluster import HOST
+from harness import HOST
 
 # These are from core/proto/merge.proto.
 STEP_FIELD, REQUEST_DOTS, REQUEST_VECTOR, ANSWER_DOTS = 2, 14, 15, 12

@@ -11,8 +11,8 @@ import random
 import subprocess
 import urllib.parse
 
+from harness import HOST, Cluster, require
 from model import LAST, SUM, Model, integer
-from real_cluster import HOST, UPDATE_HEADERS, Cluster, require
 
 GRAPH = "urn:quadraft:merge:stock"
 TAG = "<http://example.org/tag>"
@@ -26,9 +26,10 @@ class Site(Cluster):
         self.name, self.token = name, None
         self.url = f"http://{HOST}:{self.http_ports[1]}"
 
-    def request(self, node, method, path, body="", headers=None):
-        login = {"Authorization": f"Bearer {self.token}"} if self.token else {}
-        return super().request(node, method, path, body, login | (headers or {}))
+    def client(self, node):
+        client = super().client(node)
+        client.headers |= {"Authorization": f"Bearer {self.token}"} if self.token else {}
+        return client
 
     def command(self, *words):
         """Keeps the errors apart from the output."""
@@ -49,9 +50,6 @@ class Site(Cluster):
     def run(self, *words):
         return self.expect(0, "", *words).strip()
 
-    def await_formats(self):
-        self.wait_for("the formats are new", lambda: self.get(1, "/upgrade")["finalized"])
-
     def status(self):
         return json.loads(self.run("merge", "status", GRAPH, "--digest", "-o", "json"))[0]
 
@@ -61,17 +59,10 @@ class Site(Cluster):
         require(answer.status in (200, 404), f"the {self.name} answers {answer}")
         return set(answer.text.splitlines(keepends=True)) if answer.status == 200 else set()
 
-    def update(self, text):
-        return json.loads(self.text(1, "POST", "/sparql", text, UPDATE_HEADERS))
-
     def try_sync(self, peer_url):
         body = json.dumps({"graph": GRAPH, "peer": peer_url})
         headers = {"Content-Type": "application/json"}
         return json.loads(self.text(1, "POST", "/merges/sync", body, headers))
-
-    def restart(self, node=1):
-        self.start(node)
-        self.wait_until_ready()
 
 
 class World:
@@ -85,19 +76,14 @@ class World:
         for site, right, shards in ((self.ship, "manage", "1"), (self.shop, "read", "2")):
             token = self.hub.run("token", "create", site.name, "--role", "none")
             self.hub.run("grant", site.name, right, "--graph", GRAPH, "--to", "token")
-            logins = site.folder / "logins"
-            logins.touch(mode=0o600)
-            logins.write_text(f"{self.hub.url}/ bearer {token}\n")
+            logins = site.secret_file("logins", f"{self.hub.url}/ bearer {token}\n")
             site.found(1, "--shards", shards, "--remote-logins", str(logins))
         for site in self.sites:
             site.await_formats()
 
     def found_hub(self):
         hub = self.hub
-        key, password = hub.folder / "key", hub.folder / "password"
-        for path in (key, password):
-            path.touch(mode=0o600)
-            path.write_text(os.urandom(32).hex())
+        key, password = (hub.secret_file(name, os.urandom(32).hex()) for name in ("key", "password"))
         for node in range(1, 5):
             hub.flags[node] = [*hub.peer_flags(range(1, 5)), "--shards", "3", "--replicas", "3"]
             hub.flags[node] += ["--auth", "required", "--master-key", f"file:{key}"]
@@ -118,7 +104,7 @@ class World:
             f"{verb} DATA {{ GRAPH <{GRAPH}> {{ {' . '.join(map(' '.join, triples))} }} }}"
             for verb, triples in (("DELETE", deletes), ("INSERT", inserts)) if triples
         ]
-        answer = site.update("; ".join(operations))
+        answer = site.update(1, "; ".join(operations)).json()
         self.model.update(site.name, deletes, inserts)
         return answer
 

@@ -1,164 +1,38 @@
-"""Starts clusters of real nodes on loopback, for the scripts of this folder.
+"""Clusters of real nodes on loopback."""
 
-    with contextlib.ExitStack() as stack:
-        cluster = Cluster(stack, "bazel-bin/tools/quadraft")
-        cluster.found(6, "--shards", "12", "--replicas", "3")
-        print(cluster.select(4, "SELECT (COUNT(*) AS ?n) { ?s ?p ?o }"))
-
-A check that fails raises Failure, and `run_checks` turns that into a message and the exit code 1.
-"""
-
-import base64
 import contextlib
-import csv
-import dataclasses
 import http.client
-import io
-import itertools
 import json
 import os
 import pathlib
-import random
 import re
-import signal
-import socket
+import resource
+import ssl
 import subprocess
-import tempfile
 import time
-import typing
 from collections.abc import Callable, Iterable, Iterator
 
-HOST = "127.0.0.1"
+from .checks import Failure, require
+from .client import CONNECTION_ERRORS, WAIT_SECONDS, Answer, Client, Headers, Json, basic_login
+from .machine import HOST, Result, cpu_seconds, free_ports, temporary_folder
+
 ZONES = "abc"
 NODES_MAX = 8
-PORTS_SKIPPED_MAX = 1000
-RESERVATIONS_MAX = 256
-MB = 1 << 20
 POLL_SECONDS = 0.1
-WAIT_SECONDS = 180
-REQUEST_SECONDS = 300
 LOG_TAIL_LINES = 15
-# Processes are quiet if they use less than this share of a core in each of so many seconds. A node
-# begins its idle work about five seconds after a load.
-QUIET_SHARE = 0.08
-QUIET_SECONDS = 6
-QUERY_HEADERS = {"Content-Type": "application/sparql-query", "Accept": "text/csv"}
-UPDATE_HEADERS = {"Content-Type": "application/sparql-update"}
-# A request fails with one of these if its node is down or dies.
-CONNECTION_ERRORS = (OSError, http.client.HTTPException)
-
-Headers = dict[str, str]
-Json = typing.Any
-Result = typing.TypeVar("Result")
-
-
-class Failure(Exception):
-    """The cluster did not do what it promises."""
-
-
-def require(condition: object, message: str) -> None:
-    if not condition:
-        raise Failure(message)
-
-
-def run_checks(checks: Callable[[], None]) -> int:
-    # Ending by an exception stops the nodes.
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
-    try:
-        checks()
-    except Failure as failure:
-        print(f"FAILED: {failure}", *getattr(failure, "__notes__", []), sep="\n")
-        return 1
-    return 0
-
-
-def say(line: str) -> None:
-    print(line, flush=True)
-
-
-def ports_to_try() -> Iterator[int]:
-    """QUADRAFT_BENCH_PORTS=FIRST-LAST confines the servers to a range. Port 0 is any free one."""
-    first, _, last = os.environ.get("QUADRAFT_BENCH_PORTS", "0-0").partition("-")
-    return itertools.cycle(range(int(first), int(last) + 1))
-
-
-PORTS = ports_to_try()
-RESERVATIONS: list[socket.socket] = []
-
-
-def reserve_port(port: int) -> int:
-    """Keeps the kernel from assigning a port to others. A server with SO_REUSEADDR can use it."""
-    if len(RESERVATIONS) == RESERVATIONS_MAX:
-        RESERVATIONS.pop(0).close()
-    held = socket.socket()
-    RESERVATIONS.append(held)
-    held.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    held.bind((HOST, port))
-    return int(held.getsockname()[1])
-
-
-def free_ports(count: int) -> list[int]:
-    ports: list[int] = []
-    for port in itertools.islice(PORTS, count + PORTS_SKIPPED_MAX):
-        if port not in ports:
-            with contextlib.suppress(OSError):
-                ports.append(reserve_port(port))
-        if len(ports) == count:
-            return ports
-    raise Failure(f"found only {len(ports)} of {count} free ports; see QUADRAFT_BENCH_PORTS")
-
-
-def temporary_folder(stack: contextlib.ExitStack) -> pathlib.Path:
-    parent = os.environ.get("TEST_TMPDIR") or os.environ.get("QUADRAFT_BENCH_DIR")
-    return pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir=parent)))
-
-
-def cpu_seconds(pids: Iterable[int]) -> dict[int, float]:
-    seconds = {}
-    for pid in pids:
-        with contextlib.suppress(OSError):
-            # This is the clock that clock_getcpuclockid(3) returns on Linux.
-            seconds[pid] = time.clock_gettime(~pid << 3 | 2)
-    return seconds
-
-
-def await_quiet(pids: list[int], seconds_max: float) -> bool:
-    """Waits until the processes have stopped working. Returns false if the time ran out first."""
-    deadline, quiet = time.monotonic() + seconds_max, 0
-    while pids and quiet < QUIET_SECONDS:
-        if time.monotonic() >= deadline:
-            return False
-        before = cpu_seconds(pids)
-        time.sleep(1)
-        used = [seconds - before.get(pid, 0) for pid, seconds in cpu_seconds(pids).items()]
-        quiet = quiet + 1 if max(used, default=0) < QUIET_SHARE else 0
-    return True
-
-
-def write_random_texts(path: pathlib.Path, quads: int, literal_bytes: int) -> None:
-    """Writes triples <urn:s:N> <urn:text> "...", whose literals the nodes can hardly compress."""
-    generator = random.Random(1)
-    with open(path, "wb") as file:
-        for number in range(quads):
-            literal = base64.b64encode(generator.randbytes(literal_bytes * 3 // 4))
-            file.write(b'<urn:s:%d> <urn:text> "%s" .\n' % (number, literal))
-
-
-@dataclasses.dataclass
-class Answer:
-    status: int
-    text: str
-    outcome: str | None
+PASSWORD = "a password that is long enough"
 
 
 class Cluster:
     """Nodes, numbered from 1. Closing `stack` kills them and removes their folders."""
 
     def __init__(self, stack: contextlib.ExitStack, program: str, size_max: int = NODES_MAX) -> None:
-        self.program = program
+        self.stack, self.program = stack, program
         self.folder = temporary_folder(stack)
         # NAME:PASSWORD, if the cluster asks for a login.
         self.login: str | None = None
+        # The file with the certificate that clients trust, if the nodes serve HTTPS.
+        self.authority: str | None = None
         self.flags: dict[int, list[str]] = {}
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
         ports = free_ports(2 * size_max)
@@ -186,7 +60,8 @@ class Cluster:
         return self.folder / f"node{node}.log"
 
     def endpoints(self) -> str:
-        return ",".join(f"http://{HOST}:{self.http_ports[node]}" for node in self.nodes())
+        scheme = "https" if self.authority else "http"
+        return ",".join(f"{scheme}://{HOST}:{self.http_ports[node]}" for node in self.nodes())
 
     def peer_flags(self, nodes: Iterable[int]) -> list[str]:
         """The addresses are pinned, because a folder from elsewhere remembers other ones."""
@@ -214,7 +89,15 @@ class Cluster:
         self.processes[node].wait(WAIT_SECONDS)
         del self.processes[node]
 
-    def found(self, size: int, *flags: str) -> None:
+    def restart(self, *nodes: int) -> None:
+        """Stops each node if it runs, and starts it with `program`. Then waits until all are ready."""
+        for node in nodes:
+            if node in self.processes:
+                self.stop(node)
+            self.start(node)
+        self.wait_until_ready()
+
+    def found(self, size: int, *flags: str) -> "Cluster":
         """Starts a new cluster. The nodes of an elastic one are in three zones."""
         founders = range(1, size + 1)
         for node in founders:
@@ -223,6 +106,7 @@ class Cluster:
                 self.flags[node] += ["--zone", ZONES[(node - 1) % len(ZONES)]]
             self.start(node)
         self.wait_until_ready()
+        return self
 
     def found_variant(self, shards: str) -> None:
         """Starts the smallest cluster of the test's variant (node/testing/node_tests.bzl).
@@ -287,40 +171,50 @@ class Cluster:
 
         self.wait_for(f"{size} nodes are balanced", balanced)
 
+    def await_formats(self) -> None:
+        """Waits for the newest formats, which a cluster allows itself only before it has data."""
+        self.wait_for("the formats are new", lambda: self.get(1, "/upgrade")["finalized"])
+
+    def finalize(self) -> None:
+        self.wait_for("the formats are final", lambda: self.cli("upgrade", "finalize"))
+
+    def client(self, node: int) -> Client:
+        """Returns a client that keeps its connection. The methods below open one for each request."""
+        login = {"Authorization": basic_login(self.login)} if self.login else {}
+        tls = ssl.create_default_context(cafile=self.authority) if self.authority else None
+        client = Client(self.http_ports[node], login, tls)
+        client.name = f"node {node}"
+        return client
+
     @contextlib.contextmanager
     def request(
         self, node: int, method: str, path: str, body: str = "", headers: Headers | None = None
     ) -> Iterator[http.client.HTTPResponse]:
-        sent = {"Authorization": basic_login(self.login)} if self.login else {}
-        port = self.http_ports[node]
-        connection = http.client.HTTPConnection(HOST, port, timeout=REQUEST_SECONDS)
-        with contextlib.closing(connection):
-            connection.request(method, path, body.encode() or None, sent | (headers or {}))
-            yield connection.getresponse()
+        with self.client(node) as client, client.request(method, path, body, headers) as response:
+            yield response
 
-    def call(
-        self, node: int, method: str, path: str, body: str = "", headers: Headers | None = None
-    ) -> Answer:
-        with self.request(node, method, path, body, headers) as response:
-            text = response.read().decode()
-            return Answer(response.status, text, response.getheader("Quadraft-Outcome"))
+    def call(self, node: int, method: str, path: str, body: str = "", headers: Headers | None = None) -> Answer:
+        with self.client(node) as client:
+            return client.call(method, path, body, headers)
 
-    def text(
-        self, node: int, method: str, path: str, body: str = "", headers: Headers | None = None
-    ) -> str:
+    def attempt(self, node: int, method: str, path: str, body: str = "", headers: Headers | None = None) -> Answer:
+        with self.client(node) as client:
+            return client.attempt(method, path, body, headers)
+
+    def text(self, node: int, method: str, path: str, body: str = "", headers: Headers | None = None) -> str:
         """Returns the body of a successful answer."""
-        answer = self.call(node, method, path, body, headers)
-        where = f"{method} {path} {body:.200} at node {node}"
-        require(answer.status // 100 == 2, f"{where}: {answer.status} {answer.text.strip()}")
-        return answer.text
+        return self.call(node, method, path, body, headers).must().text
 
     def get(self, node: int, path: str) -> Json:
-        return json.loads(self.text(node, "GET", path))
+        return self.call(node, "GET", path).json()
 
     def select(self, node: int, query: str) -> list[list[str]]:
-        """Returns the rows of the answer, without its header."""
-        text = self.text(node, "POST", "/sparql", query, QUERY_HEADERS)
-        return list(csv.reader(io.StringIO(text)))[1:]
+        with self.client(node) as client:
+            return client.select(query)
+
+    def update(self, node: int, text: str, headers: Headers | None = None) -> Answer:
+        with self.client(node) as client:
+            return client.update(text, headers)
 
     def command(self, *words: str) -> subprocess.CompletedProcess[str]:
         """Runs a command of the program. Its output and its errors are in `stdout`."""
@@ -338,8 +232,33 @@ class Cluster:
         require(done.returncode == 0, f"quadraft {' '.join(words)}: {done.stdout.strip()}")
         return done.stdout.strip()
 
+    def cli(self, *words: str) -> str:
+        """Runs a command against the running nodes. It must succeed, unlike that of `try_cli`."""
+        return self.run(*words, "-e", self.endpoints())
+
+    def try_cli(self, *words: str) -> subprocess.CompletedProcess[str]:
+        return self.command(*words, "-e", self.endpoints())
+
+    def command_seconds(self, *words: str) -> float:
+        """Runs a command, and returns its processor time. A running node's time does not count."""
+        before = resource.getrusage(resource.RUSAGE_CHILDREN)
+        self.run(*words)
+        after = resource.getrusage(resource.RUSAGE_CHILDREN)
+        return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
+
     def load(self, path: pathlib.Path) -> None:
-        self.run("load", str(path), "--quiet", "-e", self.endpoints())
+        self.cli("load", str(path), "--quiet")
+
+    def secret_file(self, name: str, text: str) -> pathlib.Path:
+        """Writes a file that only its owner can read, as the program demands for keys."""
+        (self.folder / name).touch(0o600)
+        (self.folder / name).write_text(text)
+        return self.folder / name
+
+    def add_users(self, **roles: str) -> None:
+        """Adds accounts that log in with PASSWORD."""
+        for name, role in roles.items():
+            self.cli("user", "add", name, "--role", role, "--password-file", str(self.secret_file("password", PASSWORD)))
 
     def metric(self, node: int, name: str) -> float:
         """Returns the sum of the metric over all its labels."""
@@ -359,6 +278,13 @@ class Cluster:
         """Returns the processor time that the running nodes have used together."""
         return sum(cpu_seconds(self.pids()).values())
 
+    def cost(self, work: Callable[[], object], runs: int = 1) -> float:
+        """Returns the mean processor time of all nodes for one run of the work, in seconds."""
+        before = self.cpu_seconds()
+        for _ in range(runs):
+            work()
+        return (self.cpu_seconds() - before) / runs
+
     def disk_bytes(self, node: int, subfolder: str = ".") -> int:
         """Returns the size of the node's files, without the space that it holds in reserve."""
         total = 0
@@ -372,5 +298,8 @@ class Cluster:
         return int(status.partition("VmHWM:")[2].split()[0]) << 10
 
 
-def basic_login(login: str) -> str:
-    return "Basic " + base64.b64encode(login.encode()).decode()
+@contextlib.contextmanager
+def running(program: str, size: int, *flags: str) -> Iterator[Cluster]:
+    """Yields a new cluster that is ready. Its `stack` can hold whatever must end before it."""
+    with contextlib.ExitStack() as stack:
+        yield Cluster(stack, program, max(size, NODES_MAX)).found(size, *flags)
