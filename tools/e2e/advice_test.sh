@@ -5,16 +5,12 @@
 set -euo pipefail
 here=$(dirname "$0")
 source "$here/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/advice
+begin_test advice "$1"
 pids=()
 trap 'end_processes "${pids[@]}"' EXIT
 
-says() { grep -q -- "$1" "$folder/out" || fail "expected '$1' in: $(cat "$folder/out")"; }
 omits() { if grep -q -- "$1" "$folder/out"; then fail "did not expect '$1' in: $(cat "$folder/out")"; fi; }
-works() { "$quadraft" "$@" >"$folder/out" 2>&1 || fail "$*: $(cat "$folder/out")"; }
 refused() { if "$quadraft" "$@" >"$folder/out" 2>&1; then fail "$* is not refused"; fi; }
-field() { python3 -c "import json, sys; print(json.load(sys.stdin)$1)"; }
 forget_cluster() {
   kill_nodes
   rm -r "$folder"/data?
@@ -115,7 +111,7 @@ refused start --data "$folder/new" --replicas 1 --partitioner "$plan"
 says 'plan.json is missing'
 start_node 1
 nodes_ready
-[ "$(curl -fsS "$all/partitioner" | field '["by"]')" = locality ] || fail "the cluster has lost its plan"
+[ "$(curl -fsS "$all/partitioner" | from_json 'it["by"]')" = locality ] || fail "the cluster has lost its plan"
 
 # This bucket does not send the first piece, so the restore stays unfinished until it is ended.
 works update -e "$all" 'DROP ALL'
@@ -137,7 +133,7 @@ works balance pause -e "$all"
 nodes_ready 2
 moved() {
   local from
-  from=$(curl -fsS "$all/shards" | field '[0]["voters"][0]')
+  from=$(curl -fsS "$all/shards" | from_json 'it[0]["voters"][0]')
   "$quadraft" shard move 1 --from "$from" --to $((3 - from)) -o json -e "$all" >"$folder/out" 2>/dev/null
 }
 eventually moved

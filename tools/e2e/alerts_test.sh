@@ -3,9 +3,7 @@
 #   alerts_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/alerts
-mkdir -p "$folder"
+begin_test alerts "$1"
 PATH=$PATH:${QUADRAFT_SERVERS:-}
 export PYTHONPATH=${QUADRAFT_SERVERS:-/usr/bin}/../lib/python3/dist-packages
 if ! command -v prometheus-alertmanager >/dev/null || ! python3 -c 'import aiosmtpd.controller' 2>/dev/null; then

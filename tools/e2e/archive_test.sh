@@ -5,21 +5,13 @@
 set -euo pipefail
 here=$(dirname "$0")
 source "$here/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/archive
+begin_test archive "$1"
 place=$folder/place
 pids=()
 trap 'end_processes "${pids[@]}"' EXIT
 
-backup() { "$quadraft" backup "$@" -e "$all" --scratch "$folder" >"$folder/out" 2>&1; }
-says() { grep -q -- "$1" "$folder/out" || fail "expected '$1' in: $(cat "$folder/out")"; }
-works() { backup "$@" || fail "backup $*: $(cat "$folder/out")"; }
-refused() { # The expected message, then the arguments.
-  if backup "${@:2}"; then fail "backup ${*:2} is not refused: $(cat "$folder/out")"; fi
-  says "$1"
-}
-field() { python3 -c "import json, sys; print(json.load(sys.stdin)$1)"; }
-insert() { "$quadraft" update -e "$all" "INSERT DATA { <urn:$1> <urn:p> 1 }" | field '["log_index"]'; }
+cli() { "$quadraft" backup "$@" -e "$all" --scratch "$folder"; }
+insert() { "$quadraft" update -e "$all" "INSERT DATA { <urn:$1> <urn:p> 1 }" | from_json 'it["log_index"]'; }
 start_schedule() { # PLACE, then the number of the backup that the schedule takes first.
   "$quadraft" backup schedule "$1" -e "$all" >"$folder/schedule.log" 2>&1 &
   schedule=$!
@@ -64,7 +56,7 @@ works prune "$place" --keep 2 --dry-run
 says '^Would delete backups 1, 2, '
 works verify "$place" --number 1
 works prune "$place" --before 3 -o json
-[ "$(field '["backups"]' <"$folder/out")" = '[1, 2]' ] || fail "prune has deleted $(cat "$folder/out")"
+[ "$(from_json 'it["backups"]' <"$folder/out")" = '[1, 2]' ] || fail "prune has deleted $(cat "$folder/out")"
 [ ! -e "$place/000001" ] || fail "backup 1 has left $(ls "$place/000001")"
 insert d >/dev/null
 stop_schedule

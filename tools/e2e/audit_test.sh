@@ -3,10 +3,8 @@
 #   audit_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/audit
+begin_test audit "$1"
 data=$folder/data1
-mkdir -p "$folder"
 others=()
 trap 'end_processes "${others[@]}"' EXIT
 unset QUADRAFT_TOKEN QUADRAFT_USER QUADRAFT_PASSWORD_FILE
@@ -51,7 +49,6 @@ PY
 for _ in $(seq 100); do [ -s "$data/admin-token" ] && break; sleep 0.1; done
 echo 'correct horse' >"$folder/password"
 QUADRAFT_TOKEN=$(cat "$data/admin-token") "$quadraft" user add root --role admin --password-file "$folder/password" >/dev/null || fail "the first admin"
-as_root() { QUADRAFT_USER=root QUADRAFT_PASSWORD_FILE=$folder/password "$quadraft" "$@"; }
 as_root user add rita --role reader --password-file "$folder/password" >/dev/null
 as_root update 'INSERT DATA { <urn:s> <urn:p> 1, 2 . GRAPH <urn:pay> { <urn:s> <urn:p> 3 } }' >/dev/null
 as_root config set query-timeout 20 >/dev/null

@@ -3,10 +3,7 @@
 #   auth_command_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/hardening.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/command
-mkdir -p "$folder"
-trap end_processes EXIT
+begin_test command "$1"
 
 cat >"$folder/judge" <<'END'
 #!/bin/sh

@@ -4,9 +4,7 @@
 #   auth_proxy_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/hardening.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/proxy
-mkdir -p "$folder"
+begin_test proxy "$1"
 nginx=
 trap 'end_processes $nginx' EXIT
 PATH=$PATH:/usr/sbin:${QUADRAFT_SERVERS:+$QUADRAFT_SERVERS/../sbin}

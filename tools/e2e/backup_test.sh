@@ -4,23 +4,15 @@
 #   backup_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/backup
-mkdir -p "$folder"
+begin_test backup "$1"
 others=()
 trap 'end_processes "${others[@]}"' EXIT
 
 found_cluster 3
-canonical() { # URL: the same text for the same dataset, whatever its blank nodes are called
-  curl -fsS "$1/store" -H 'Accept: application/n-quads' >"$folder/dump.nq"
-  "$quadraft" convert "$folder/dump.nq" --to canonical | sha256sum | cut -d' ' -f1
-}
-last() { "$quadraft" backup list "$1" -o json | python3 -c 'import json, sys; print(json.load(sys.stdin)[-1][sys.argv[1]])' "$2"; }
-refused() { # The expected message, then the arguments of `quadraft backup`.
-  if "$quadraft" backup "${@:2}" >"$folder/out" 2>"$folder/error"; then fail "backup ${*:2} is not refused"; fi
-  grep -q -- "$1" "$folder/error" || fail "backup ${*:2} should say '$1': $(cat "$folder/error")"
-}
-update() { "$quadraft" update -e "$all" "$1" | python3 -c 'import json, sys; print(json.load(sys.stdin)["log_index"])'; }
+last() { "$quadraft" backup list "$1" -o json | from_json 'it[-1][sys.argv[1]]' "$2"; }
+stderr_name=error
+cli() { "$quadraft" backup "$@"; }
+update() { "$quadraft" update -e "$all" "$1" | from_json 'it["log_index"]'; }
 
 # A new cluster gets its number when it is finalized, which it does by itself only before its first update.
 eventually "$quadraft" upgrade finalize -e "$all" >/dev/null
@@ -31,7 +23,7 @@ for i in range(30000):
 print('_:b <http://example.org/p> _:c .')
 PY
 "$quadraft" load "$folder/data.nq" -e "$all" --quiet 2>/dev/null
-session=$(curl -fsS -X POST "http://$(http 1)/sessions" | python3 -c 'import json, sys; print(json.load(sys.stdin)["session"])')
+session=$(curl -fsS -X POST "http://$(http 1)/sessions" | from_json 'it["session"]')
 in_session() { # URL, text
   curl -fsS -i "$1/sparql" -H "Quadraft-Session: $session" -H 'Quadraft-Sequence: 1' -H 'Content-Type: application/sparql-update' --data "$2" | tr -d '\r' | grep -i '^quadraft-outcome'
 }

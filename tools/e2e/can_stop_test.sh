@@ -3,17 +3,9 @@
 #   can_stop_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/can-stop
+begin_test can-stop "$1"
 waiter=
 trap 'end_processes $waiter' EXIT
-
-# Runs a command of the program, and checks its exit code and that its output matches a pattern.
-expect() { # CODE PATTERN WORD...
-  local code=0 output
-  output=$("$quadraft" "${@:3}" 2>&1) || code=$?
-  [ "$code" = "$1" ] && grep -Eq "$2" <<<"$output" || fail "quadraft ${*:3} ended with $code: $output"
-}
 
 # Waits until `status`, asked of node 1, prints a line that matches the pattern.
 await_status() { # PATTERN
@@ -28,14 +20,14 @@ await_status() { # PATTERN
 
 found_cluster 3
 first=${nodes[-1]} second=${nodes[-2]}
-expect 2 'the number of one node' node can-stop -e "$all"
-expect 0 "^node $first can stop" node can-stop "$first" --wait 30 -e "$all"
+must_print 2 'the number of one node' node can-stop -e "$all"
+must_print 0 "^node $first can stop" node can-stop "$first" --wait 30 -e "$all"
 
 stop_node "$first" KILL
-expect 1 "^shards? 1.* would have no majority: node $first does not answer" \
+must_print 1 "^shards? 1.* would have no majority: node $first does not answer" \
   node can-stop "$second" -e "$(url "$first"),$all"
-expect 1 '"can_stop": false' node can-stop "$second" --wait 1 -o json -e "$all"
-expect 1 'it is not known whether' node can-stop "$second" -e "$(url "$first")"
+must_print 1 '"can_stop": false' node can-stop "$second" --wait 1 -o json -e "$all"
+must_print 1 'it is not known whether' node can-stop "$second" -e "$(url "$first")"
 await_status '^quadraft: the cluster is degraded'
 
 "$quadraft" node can-stop "$second" --wait 60 -e "$all" >"$folder/waiter.log" 2>&1 &

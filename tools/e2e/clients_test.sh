@@ -4,11 +4,8 @@
 #   clients_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$1
+begin_test clients "$1"
 clients=$(dirname "$0")/lib/clients
-folder=${TEST_TMPDIR:?}/clients
-mkdir -p "$folder"
-trap end_processes EXIT
 
 found_cluster 3 --audit changes
 url=$(url 1)
@@ -16,7 +13,6 @@ url=$(url 1)
 eventually is_finalized
 prefix='PREFIX : <http://example/>'
 
-expect() { [ "$2" = "$3" ] || fail "$1: expected '$3', got '$2'"; }
 status() { curl -s -o "$folder/body" -w '%{http_code}' "$@"; }
 rows() { # PATH QUERY: prints the lines of the CSV answer on one line.
   curl -s "$url$1" -H 'Accept: text/csv' --data-urlencode "query=$prefix $2" |

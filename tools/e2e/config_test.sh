@@ -3,18 +3,12 @@
 #   config_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/config
-mkdir -p "$folder"
-trap end_processes EXIT
+begin_test config "$1"
 plan_cluster 3
 
-expect() { # what, found, expected
-  [ "$2" = "$3" ] || fail "$1: found '$2', expected '$3'"
-}
 value() { # node, setting: its value and where that comes from
   "$quadraft" config show -e "http://$(http "$1")" -o json |
-    python3 -c 'import json, sys; print(*[(r["value"], r["origin"]) for r in json.load(sys.stdin) if r["name"] == sys.argv[1]][0])' "$2"
+    from_json '*[(r["value"], r["origin"]) for r in it if r["name"] == sys.argv[1]][0]' "$2"
 }
 
 cat >"$folder/node1.toml" <<TOML

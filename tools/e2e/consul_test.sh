@@ -7,10 +7,7 @@ source "$here/lib/real_nodes.sh"
 source "$here/lib/namespaces.sh"
 enter_namespaces "$@"
 needs consul
-quadraft=$(readlink -f "$1")
-folder=${TEST_TMPDIR:?}/consul
-mkdir -p "$folder"
-trap end_processes EXIT
+begin_test consul "$(readlink -f "$1")"
 
 export CONSUL_HTTP_ADDR=127.0.0.1:8511
 api() { curl -fsS -H 'X-Consul-Token: root' "http://$CONSUL_HTTP_ADDR/v1/$1"; }

@@ -13,9 +13,7 @@ if [ -z "${IN_NAMESPACE:-}" ]; then
   exec env IN_NAMESPACE=1 PATH="$PATH" unshare --net --mount --kill-child bash "$0" "$@"
 fi
 source "$here/lib/real_nodes.sh"
-quadraft=$(readlink -f "$1")
-folder=${TEST_TMPDIR:?}/discovery
-mkdir -p "$folder"
+begin_test discovery "$(readlink -f "$1")"
 others=()
 trap 'end_processes "${others[@]}"' EXIT
 ip link set lo up

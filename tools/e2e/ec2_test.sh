@@ -7,10 +7,7 @@ source "$here/lib/real_nodes.sh"
 source "$here/lib/namespaces.sh"
 enter_namespaces "$@"
 needs moto_server
-quadraft=$(readlink -f "$1")
-folder=${TEST_TMPDIR:?}/ec2
-mkdir -p "$folder"
-trap end_processes EXIT
+begin_test ec2 "$(readlink -f "$1")"
 
 endpoint=http://127.0.0.1:5000
 export AWS_REGION=eu-west-1 AWS_EC2_METADATA_DISABLED=true HOME=$folder

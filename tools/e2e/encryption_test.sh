@@ -6,25 +6,17 @@
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 source "$here/lib/real_nodes.sh"
-quadraft=$(realpath "$1")
-folder=${TEST_TMPDIR:?}/encryption
-mkdir -p "$folder"
+begin_test encryption "$(realpath "$1")"
 follower=
 trap 'end_processes $follower' EXIT
 
 for name in right wrong next; do (umask 077 && "$quadraft" keys generate >"$folder/$name.key"); done
 key() { echo "file:$folder/$1.key"; }
-run() { "$quadraft" "$@" >"$folder/said" 2>&1 || fail "quadraft $*: $(cat "$folder/said")"; }
-says() { grep -q -- "$1" "$folder/said" || fail "expected '$1' in: $(cat "$folder/said")"; }
-refuses() { # TEXT WORD...
-  if "$quadraft" "${@:2}" >"$folder/said" 2>&1; then fail "quadraft ${*:2} has succeeded"; fi
-  says "$1"
-}
-insert() { run update -e "$all" "INSERT DATA { <urn:marked-subject> <urn:p> \"marked-$1\" }"; }
+insert() { works update -e "$all" "INSERT DATA { <urn:marked-subject> <urn:p> \"marked-$1\" }"; }
 has_quads() { # COUNT
   local node
   for node in "${nodes[@]}"; do
-    run query -e "$(url "$node")" -o csv 'SELECT (COUNT(*) AS ?n) { <urn:marked-subject> ?p ?o }'
+    works query -e "$(url "$node")" -o csv 'SELECT (COUNT(*) AS ?n) { <urn:marked-subject> ?p ?o }'
     says "^$1"
   done
 }
@@ -57,30 +49,30 @@ plan_cluster 3
 start_all
 eventually is_finalized
 insert first
-refuses 'has no master key' config set encryption on -e "$all"
-refuses 'is not encrypted' keys rotate -e "$all"
+refused 'has no master key' config set encryption on -e "$all"
+refused 'is not encrypted' keys rotate -e "$all"
 stop_nodes
 shows_data || fail "a plain folder should show its data"
 start_all --master-key "$(key right)"
-run config set encryption on -e "$all"
-run keys status --wait -e "$all"
+works config set encryption on -e "$all"
+works keys status --wait -e "$all"
 insert second
-run status -e "$all"
+works status -e "$all"
 says ' encrypted'
 if shows_data; then fail "an encrypted folder shows its data"; fi
 
 # The audit log of a running node is followed across a rotation.
-refuses 'needs the master key' audit show --data "$folder/data1"
-refuses 'wrong key' audit verify --data "$folder/data1" --master-key "$(key wrong)"
+refused 'needs the master key' audit show --data "$folder/data1"
+refused 'wrong key' audit verify --data "$folder/data1" --master-key "$(key wrong)"
 "$quadraft" audit show --follow --data "$folder/data1" --master-key "$(key right)" >"$folder/followed" 2>&1 &
 follower=$!
 eventually grep -qs 'Encryption was turned on' "$folder/followed"
-run keys rotate --wait -e "$(url 1)"
+works keys rotate --wait -e "$(url 1)"
 curl -fsS -X POST "$(url 1)/sessions" >/dev/null
 eventually grep -q 'POST /sessions' "$folder/followed"
 kill "$follower"
 follower=
-run audit verify --data "$folder/data1" --master-key "$(key right)"
+works audit verify --data "$folder/data1" --master-key "$(key right)"
 says '^whole'
 curl -fsS "$(url 1)/metrics" "$(url 1)/settings" "$(url 1)/keys" "$(url 1)/log" >"$folder/pages"
 grep -q '^quadraft_encrypted 1' "$folder/pages" || fail "the gauge is missing"
@@ -106,42 +98,42 @@ for release in 3195bf9c ${QUADRAFT_RELEASED_WITH_SHARDS:+eacbf9c} ${QUADRAFT_REL
 done
 last=$folder/data${nodes[-1]}
 before=$(files)
-refuses 'needs the master key' fsck "$last"
-refuses 'wrong key' fsck "$last" --master-key "$(key wrong)"
-refuses 'wrong key' recover --data "$last" --yes --master-key "$(key wrong)"
-run fsck "$last" --master-key "$(key right)"
+refused 'needs the master key' fsck "$last"
+refused 'wrong key' fsck "$last" --master-key "$(key wrong)"
+refused 'wrong key' recover --data "$last" --yes --master-key "$(key wrong)"
+works fsck "$last" --master-key "$(key right)"
 says 'is sound'
 [ "$(files)" = "$before" ] || fail "fsck or a refused recovery has changed a folder"
 
 # The right key opens everything again, and is replaced on the way.
 start_all --master-key "$(key next)" --old-master-key "$(key right)"
 has_quads 3
-run keys status --wait -e "$all"
+works keys status --wait -e "$all"
 says 'No member needs the master key .*right.key'
 cmp "$last/keyring" "$last/keyring-2" || fail "the lost copy of the keyring was not rewritten"
-run compact -e "$all"
+works compact -e "$all"
 stop_nodes
 [ -z "$(find "$folder" -name state-damaged)" ] || fail "a node has taken a key for damage"
 
 python=${QUADRAFT_SERVERS:-}/../../conda/cryptography/bin/python
 if [ -x "$python" ]; then
   "$python" -B "$here/lib/decrypt_folder.py" "$folder/next.key" "$last" "$folder/decrypted" || fail "the folder cannot be decrypted"
-  run fsck "$folder/decrypted"
+  works fsck "$folder/decrypted"
   says 'is sound: .*, 3 quads in its state'
   grep -rlaq marked- "$folder/decrypted/state" || fail "the decrypted store lacks the terms"
-  run audit verify --data "$folder/decrypted"
+  works audit verify --data "$folder/decrypted"
 else
   skip_part "Python's cryptography is not installed: tools/test_services installs it"
 fi
 
 # A recovered folder stays encrypted, and turning encryption off frees it from its key.
 cp -r "$last" "$folder/recovered"
-QUADRAFT_MASTER_KEY=$(key next) run recover --data "$folder/recovered" --yes
-refuses 'needs the master key' fsck "$folder/recovered"
+QUADRAFT_MASTER_KEY=$(key next) works recover --data "$folder/recovered" --yes
+refused 'needs the master key' fsck "$folder/recovered"
 run_node 9 --node "${nodes[-1]}" --data "$folder/recovered" --listen "$(peer 9)" --http "$(http 9)" --master-key "$(key next)"
 nodes_ready 9
-run config set encryption off -e "$(url 9)"
-run keys status --wait -e "$(url 9)"
+works config set encryption off -e "$(url 9)"
+works keys status --wait -e "$(url 9)"
 says ' plain'
 stop_node 9
 run_node 9 --node "${nodes[-1]}" --data "$folder/recovered" --listen "$(peer 9)" --http "$(http 9)"

@@ -8,10 +8,7 @@ source "$here/lib/real_nodes.sh"
 source "$here/lib/namespaces.sh"
 enter_namespaces "$@"
 needs prometheus-alertmanager bearerbox smsbox
-quadraft=$(readlink -f "$1")
-folder=${TEST_TMPDIR:?}/gateways
-mkdir -p "$folder"
-trap end_processes EXIT
+begin_test gateways "$(readlink -f "$1")"
 
 mock=http://127.0.0.1:9000
 python3 "$here/lib/alerts/same_fields.py" 9000 "$folder" 2>"$folder/mock.log" &

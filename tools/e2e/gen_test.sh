@@ -4,9 +4,7 @@
 #   gen_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/gen
-mkdir -p "$folder"
+begin_test gen "$1"
 PATH=$PATH:/usr/sbin:/sbin:${QUADRAFT_SERVERS:-}:${QUADRAFT_SERVERS:+$QUADRAFT_SERVERS/../sbin}
 export QUADRAFT_ENDPOINT=http://127.0.0.1:8001,http://127.0.0.1:8002,http://127.0.0.1:8003
 checked=

@@ -3,9 +3,7 @@
 #   haproxy_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/haproxy
-mkdir -p "$folder"
+begin_test haproxy "$1"
 PATH=$PATH:/usr/sbin:${QUADRAFT_SERVERS:+$QUADRAFT_SERVERS/../sbin}
 command -v haproxy >/dev/null || skip "haproxy is not installed"
 pids=()

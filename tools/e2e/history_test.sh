@@ -4,17 +4,13 @@
 #   history_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$1
+begin_test history "$1"
 clients=$(dirname "$0")/lib/clients
-folder=${TEST_TMPDIR:?}/history
-mkdir -p "$folder"
-trap end_processes EXIT
 
 found_cluster 3 --audit changes
 url=$(url 1)
 eventually is_finalized
 
-expect() { [ "$2" = "$3" ] || fail "$1: expected '$3', got '$2'"; }
 run() { "$quadraft" "$1" -e "$all" "${@:2}"; }
 update() { run update "$1" | sed 's/.*"log_index": //; s/}//'; }
 objects() { run query -o csv "$@" 'SELECT ?o { ?s <urn:p> ?o } ORDER BY ?o' | tr -d '\r' | paste -sd' '; }

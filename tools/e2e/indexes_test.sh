@@ -4,16 +4,12 @@
 #   indexes_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/indexes
-mkdir -p "$folder"
-trap end_processes EXIT
+begin_test indexes "$1"
 
 found_cluster 3 --audit changes
 url=$(url 1)
 eventually is_finalized
 
-expect() { [ "$2" = "$3" ] || fail "$1: expected '$3', got '$2'"; }
 index() { "$quadraft" index -e "$url" "$@"; }
 # Runs `quadraft index`, and expects an exit code and a piece of its output.
 index_says() { # CODE TEXT ARGUMENT...

@@ -4,8 +4,7 @@
 #   key_providers_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/key-providers
+begin_test key-providers "$1"
 place=$folder/place
 mkdir -p "$folder"/{tokens,home}
 vault_pid= schedule=
@@ -14,11 +13,11 @@ unset "${!VAULT_@}" "${!BAO_@}"
 export HOME=$folder/home
 umask 077
 
-backup() { "$quadraft" backup "$@" -e "$all" --scratch "$folder" >"$folder/out" 2>"$folder/error"; }
-works() { backup "$@" || fail "backup $*: $(cat "$folder/error")"; }
+stderr_name=error
+cli() { "$quadraft" backup "$@" -e "$all" --scratch "$folder"; }
 # Lists the place with that provider, which must fail with that message.
 refused() { # MESSAGE PROVIDER
-  ! backup list "$place" --backup-key "$2" || fail "$2 opens the place"
+  ! try_cli list "$place" --backup-key "$2" || fail "$2 opens the place"
   grep -q -- "$1" "$folder/error" || fail "$2 should say '$1': $(cat "$folder/error")"
 }
 # Moves the node and the place from the master key `current` to another, which alone opens the place.
@@ -143,15 +142,14 @@ test_softhsm() {
 ask_vault() { # PATH JSON
   curl -fsS --cacert "$folder/vault-ca/ca.crt" -H "X-Vault-Token: ${root:-}" --data "$2" "$vault_url/v1/$1" 2>>"$folder/curl.log"
 }
-from_json() { python3 -c "import json, sys; print(json.load(sys.stdin)$1)"; }
 is_listening() { (exec 3<>"/dev/tcp/127.0.0.1/${spare_ports[0]}") 2>/dev/null; }
 unseal_vault() {
   ask_vault sys/unseal "{\"key\": \"$unseal_key\"}" >/dev/null
   eventually curl -fs -o /dev/null --cacert "$folder/vault-ca/ca.crt" "$vault_url/v1/sys/health"
 }
 
-new_token() { ask_vault auth/token/create '{"policies": ["wrap"], "period": "1h"}' | from_json '["auth"]["client_token"]' >"$folder/token"; }
-prints() { # PATTERN COMMAND...
+new_token() { ask_vault auth/token/create '{"policies": ["wrap"], "period": "1h"}' | from_json 'it["auth"]["client_token"]' >"$folder/token"; }
+mentions() { # PATTERN COMMAND...
   "${@:2}" >"$folder/printed.log" 2>&1 || true
   grep -q -- "$1" "$folder/printed.log"
 }
@@ -167,21 +165,21 @@ test_token() {
   nodes_ready
   local token
   token="{\"token\": \"$(cat "$folder/token")\"}"
-  eventually prints last_renewal ask_vault auth/token/lookup "$token"
+  eventually mentions last_renewal ask_vault auth/token/lookup "$token"
   ask_vault auth/token/revoke "$token"
-  eventually prints '^quadraft_master_key_failing 1' curl -s "$all/metrics"
-  prints 'could not start again.*HTTP 403' "$quadraft" keys status -e "$all" || fail "keys status"
-  prints 'could not start again' "$quadraft" status -e "$all" || fail "status"
-  prints 'could not start again' "$quadraft" node can-stop 1 -e "$all" || fail "node can-stop"
-  prints 'failing-master-key' "$quadraft" doctor -e "$all" || fail "doctor"
+  eventually mentions '^quadraft_master_key_failing 1' curl -s "$all/metrics"
+  mentions 'could not start again.*HTTP 403' "$quadraft" keys status -e "$all" || fail "keys status"
+  mentions 'could not start again' "$quadraft" status -e "$all" || fail "status"
+  mentions 'could not start again' "$quadraft" node can-stop 1 -e "$all" || fail "node can-stop"
+  mentions 'failing-master-key' "$quadraft" doctor -e "$all" || fail "doctor"
   new_token
-  eventually prints '^quadraft_master_key_failing 0' curl -s "$all/metrics"
+  eventually mentions '^quadraft_master_key_failing 0' curl -s "$all/metrics"
 }
 
 test_vault() {
   eventually is_listening
   ask_vault sys/init '{"secret_shares": 1, "secret_threshold": 1}' >"$folder/init.json"
-  root=$(from_json '["root_token"]' <"$folder/init.json") unseal_key=$(from_json '["keys"][0]' <"$folder/init.json")
+  root=$(from_json 'it["root_token"]' <"$folder/init.json") unseal_key=$(from_json 'it["keys"][0]' <"$folder/init.json")
   unseal_vault
   ask_vault sys/mounts/team/transit '{"type": "transit"}'
   for name in one two; do ask_vault "team/transit/keys/$name" '{}' >/dev/null; done
@@ -233,6 +231,6 @@ if [ -n "$vault" ]; then test_vault; else skip_part "Vault is not installed: too
 delete_cluster
 found_cluster 3 --encryption on --master-key "command:[ ! -e $folder/broken{node} ] && tr A-Za-z N-ZA-Mn-za-m #"
 touch "$folder/broken2"
-eventually prints 'could not start again' "$quadraft" node can-stop 2 -e "$(url 1)"
+eventually mentions 'could not start again' "$quadraft" node can-stop 2 -e "$(url 1)"
 eventually "$quadraft" node can-stop 3 -e "$(url 1)"
 echo "key providers: ok"

@@ -4,12 +4,8 @@
 #   large_drop_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/large_drop
-mkdir -p "$folder"
-trap end_processes EXIT
+begin_test large_drop "$1"
 
-expect() { [ "$2" = "$3" ] || fail "$1: expected '$3', got '$2'"; }
 run() { "$quadraft" "$@" -e "$endpoint"; }
 update() { run update "$1" | sed 's/.*"log_index": //; s/}//'; }
 count() {

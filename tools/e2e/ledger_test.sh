@@ -6,11 +6,8 @@
 set -euo pipefail
 here=$(realpath -s "$(dirname "$0")")
 source "$here/lib/real_nodes.sh"
-quadraft=$(realpath "$1")
-folder=${TEST_TMPDIR:?}/ledger
-mkdir -p "$folder"
+begin_test ledger "$(realpath "$1")"
 cd "$folder"
-trap end_processes EXIT
 # The dictionary stores only what a term does not share with its neighbour, so the marks come last.
 alice='<urn:person:ERASED-MARK> <urn:name> "Alice ERASED-MARK" <urn:books:2027>'
 bob='<urn:bob> <urn:name> "Bob ä \"KEPT-MARK\""@de <urn:books:2027>'
@@ -23,15 +20,7 @@ else
   skip_part "Go is missing, so only the product verifies its proofs"
 fi
 
-run() { "$quadraft" "$@" >out 2>error; }
-works() { run "$@" || fail "$*: $(cat out error)"; }
-says() { grep -q -- "$1" out error || fail "expected '$1' in: $(cat out error)"; }
-ends_with() { # CODE MESSAGE ARGUMENT...
-  local code=0
-  run "${@:3}" || code=$?
-  [ "$code" = "$1" ] || fail "${*:3} ended with $code: $(cat out error)"
-  says "$2"
-}
+stderr_name=error
 save() { works ledger "${@:2}" && cp out "$1"; } # FILE ARGUMENT...
 go_accepts() { [ ! -x check_ledger ] || ./check_ledger "$@" || fail "Go refuses $*"; }
 go_refuses() { [ ! -x check_ledger ] || { ./check_ledger "$@" || true; } | grep -q refused || fail "Go accepts $*"; }

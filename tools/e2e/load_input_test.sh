@@ -3,12 +3,9 @@
 #   load_input_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$(realpath "$1")
-folder=${TEST_TMPDIR:?}/load_input
-mkdir -p "$folder"
+begin_test load_input "$(realpath "$1")"
 cd "$folder"
 export XDG_STATE_HOME=$folder/state
-trap end_processes EXIT
 found_cluster 1
 
 run() { # The expected exit code, then a command of quadraft.

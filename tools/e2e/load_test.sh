@@ -4,12 +4,9 @@
 # It also loads into a node of RELEASE, the newest by default. Release eacbf9c needs the fallback.
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/load
-mkdir -p "$folder"
+begin_test load "$1"
 export XDG_STATE_HOME=$folder/state
 release=${2:-newest}
-trap end_processes EXIT
 
 load() { # The expected exit code, then arguments.
   local code=0

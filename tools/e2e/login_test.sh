@@ -4,11 +4,8 @@
 #   login_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/login
+begin_test login "$1"
 certs=$folder/certs
-mkdir -p "$folder"
-trap end_processes EXIT
 scheme=https
 plan_cluster 3
 unset QUADRAFT_TOKEN QUADRAFT_USER QUADRAFT_PASSWORD_FILE
@@ -38,7 +35,6 @@ for node in "${nodes[@]}"; do
   [ ! -e "$folder/data$node/admin-token" ] || fail "node $node keeps the first admin's token"
 done
 
-as_root() { QUADRAFT_USER=root QUADRAFT_PASSWORD_FILE=$folder/password "$quadraft" "$@"; }
 as_root user add rita --role reader --password-file "$folder/password" >/dev/null
 as_root user add carol --role writer >/dev/null
 token=$(as_root token create ci --role writer --days 30 2>/dev/null)

@@ -8,10 +8,7 @@ source "$here/lib/real_nodes.sh"
 source "$here/lib/namespaces.sh"
 enter_namespaces "$@"
 needs avahi-daemon avahi-browse avahi-publish dbus-daemon
-quadraft=$(readlink -f "$1")
-folder=${TEST_TMPDIR:?}/mdns
-mkdir -p "$folder"
-trap end_processes EXIT
+begin_test mdns "$(readlink -f "$1")"
 
 ip link add lan type bridge mcast_snooping 0
 ip address add 10.9.0.9/24 dev lan

@@ -5,14 +5,12 @@
 #   member_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/members
-mkdir -p "$folder"
+begin_test members "$1"
 writer=
 trap 'end_processes $writer' EXIT
 
 member() { "$quadraft" member "$@" -e "$all" --timeout 30; }
-leader() { member list -o json | python3 -c 'import json, sys; print(json.load(sys.stdin)["leader"])'; }
+leader() { member list -o json | from_json 'it["leader"]'; }
 # Checks the last list. An elastic cluster chooses three or five voters, and its other members are learners.
 has_members() { # COUNT
   local roles='leader|voter'
@@ -81,7 +79,7 @@ has_members "$members"
 was=$(leader)
 member remove "$was" >/dev/null || fail "remove the leader"
 for _ in $(seq 50); do
-  now=$("$quadraft" member list -e "$joiner" -o json | python3 -c 'import json, sys; print(json.load(sys.stdin).get("leader", 0))')
+  now=$("$quadraft" member list -e "$joiner" -o json | from_json 'it.get("leader", 0)')
   [ "$now" != 0 ] && [ "$now" != "$was" ] && break
   sleep 0.1
 done

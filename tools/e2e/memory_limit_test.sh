@@ -4,10 +4,8 @@
 #   memory_limit_test.sh QUADRAFT [LIMIT_MB]
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$1
+begin_test memory "$1"
 limit_mb=${2:-512}
-folder=${TEST_TMPDIR:?}/memory
-mkdir -p "$folder"
 subjects=400000 clients=12
 
 own=$(awk -F: '$2 == "memory" { print "/sys/fs/cgroup/memory" $3 }' /proc/self/cgroup) files=(memory.limit_in_bytes memory.swappiness memory.oom_control)
@@ -64,7 +62,7 @@ triples $subjects | "$quadraft" load --quiet --syntax nt - 2>"$folder/load.log" 
 load=$!
 others+=($load)
 moves=0
-for shard in $("$quadraft" shard list -o json | python3 -c 'import json, sys; print(*(s["shard"] for s in json.load(sys.stdin) if s["voters"] == [2]))'); do
+for shard in $("$quadraft" shard list -o json | from_json '*(s["shard"] for s in it if s["voters"] == [2])'); do
   "$quadraft" shard move "$shard" --from 2 --to 1 >>"$folder/moves.log" 2>&1 || fail "the move of shard $shard failed"
   moves=$((moves + 1))
 done

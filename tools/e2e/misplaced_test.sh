@@ -5,11 +5,8 @@
 set -euo pipefail
 here=$(dirname "$0")
 source "$here/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/misplaced
-mkdir -p "$folder"
+begin_test misplaced "$1"
 tar -C "$folder" --no-same-owner -xzf "$here/testdata/misplaced.tar.gz"
-trap end_processes EXIT
 choose_kind 3
 plan_cluster 1
 export QUADRAFT_ENDPOINT=$all

@@ -3,14 +3,10 @@
 #   partition_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/partition
-mkdir -p "$folder"
-trap end_processes EXIT
+begin_test partition "$1"
 choose_kind 3 1
 
-field() { python3 -c "import json, sys; print(json.load(sys.stdin)$1)"; }
-digest() { "$quadraft" backup list "$1" -o json | field '[-1]["digest"]'; }
+digest() { "$quadraft" backup list "$1" -o json | from_json 'it[-1]["digest"]'; }
 
 # A plan has IRIs of the data, which not every user may read.
 check_rights() { # URL
@@ -43,7 +39,7 @@ check_table() {
   grep -qw 2400 <<<"$answer" || fail "the loaded copy answers $answer"
   "$quadraft" update -e "$all" 'DROP GRAPH <urn:copy>' >/dev/null
   "$quadraft" compact --erase -e "$all" >"$folder/out" || fail "the erasure: $(cat "$folder/out")"
-  [ "$(curl -sS "http://$(http 3)/partitioner" | field '')" = "$(field '' <"$folder/plan.json")" ] || fail "the plan has changed"
+  [ "$(curl -sS "http://$(http 3)/partitioner" | from_json 'it')" = "$(from_json 'it' <"$folder/plan.json")" ] || fail "the plan has changed"
 }
 
 python3 - >"$folder/data.nt" <<'PY'
@@ -66,7 +62,7 @@ last=
 for kind in hybrid locality predicate prefix range hash subjects; do
   [ $kind = subjects ] || "$quadraft" partition plan "$folder/data.nt" --shards 3 --by $kind --queries "$folder/query.rq" -o "$folder/plan.json"
   found_cluster 3 --partitioner "$folder/plan.json"
-  [ "$(curl -sS "http://$(http 2)/partitioner" | field '["by"]')" = $kind ] || fail "the cluster lacks the $kind partitioner"
+  [ "$(curl -sS "http://$(http 2)/partitioner" | from_json 'it["by"]')" = $kind ] || fail "the cluster lacks the $kind partitioner"
   if [ -z "$last" ]; then
     "$quadraft" load "$folder/data.nt" --batch-bytes 65536 -e "$all" --quiet
   else

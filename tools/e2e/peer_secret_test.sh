@@ -4,9 +4,7 @@
 #   peer_secret_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/hardening.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/secret
-mkdir -p "$folder"
+begin_test secret "$1"
 writer=
 trap 'end_processes $writer' EXIT
 plan_cluster 3

@@ -6,8 +6,7 @@
 set -euo pipefail
 here=$(dirname "$0")
 source "$here/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/privacy
+begin_test privacy "$1"
 place=$folder/place
 mkdir -p "$folder/scratch"
 schedule=
@@ -18,20 +17,13 @@ sealed=()
 # The dictionary stores only what a term does not share with its neighbour, so the marks come last.
 alice=urn:person:ERASED-MARK
 
-run() { "$quadraft" "$@" -e "$all" >"$folder/out" 2>"$folder/error"; }
-works() { run "$@" || fail "$*: $(cat "$folder/out" "$folder/error")"; }
-says() { grep -q -- "$1" "$folder/out" "$folder/error" || fail "expected '$1' in: $(cat "$folder/out" "$folder/error")"; }
-ends_with() { # CODE MESSAGE ARGUMENT...
-  local code=0
-  run "${@:3}" || code=$?
-  [ "$code" = "$1" ] || fail "${*:3} ended with $code: $(cat "$folder/out" "$folder/error")"
-  says "$2"
-}
+stderr_name=error
+cli() { "$quadraft" "$@" -e "$all"; }
 backup() { works backup "$1" "$place" "${@:2}" "${sealed[@]}" --scratch "$folder/scratch"; }
 # Inserts quads, and sets `index` to that of the update.
 insert() { # DATA
   index=$(curl -fsS "$(url 1)/sparql" -H 'Content-Type: application/sparql-update' -H 'Accept: application/json' \
-    --data-binary "INSERT DATA { $1 }" | python3 -c 'import json, sys; print(json.load(sys.stdin)["log_index"])')
+    --data-binary "INSERT DATA { $1 }" | from_json 'it["log_index"]')
 }
 dump() { curl -fsS -H 'Accept: application/n-quads' "$(url "$1")/store?all" | sort; }
 has_text() { # TEXT FOLDER...
@@ -173,7 +165,7 @@ works erase forget "$folder/busy"
 echo "A first backup that fails"
 # A folder is in the way of the first piece.
 mkdir -p "$folder/broken/000001/00000000.piece"
-! run backup create "$folder/broken" || fail "the backup has not failed"
+! try_cli backup create "$folder/broken" || fail "the backup has not failed"
 ends_with 1 "$folder/broken holds the text" erase status
 works erase forget "$folder/broken"
 

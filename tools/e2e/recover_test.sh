@@ -4,14 +4,8 @@
 #   recover_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/recover
-trap end_processes EXIT
+begin_test recover "$1"
 
-canonical() {
-  curl -fsS "$1/store" -H 'Accept: application/n-quads' >"$folder/dump.nq"
-  "$quadraft" convert "$folder/dump.nq" --to canonical | sha256sum | cut -d' ' -f1
-}
 outcome() { # URL: what becomes of the first update of the session
   curl -sS -o /dev/null -w '%header{quadraft-outcome}' "$1/sparql" -H "Quadraft-Session: $session" -H 'Quadraft-Sequence: 1' \
     -H 'Content-Type: application/sparql-update' --data 'INSERT DATA { <http://e/once> <http://e/b> 1 }'
@@ -50,7 +44,7 @@ ask='ASK { <http://e/old> ?p ?o }'
 "$quadraft" query -e "$survivor" "$ask" -o json | grep -q false || fail "the old cluster writes into the new one"
 "$quadraft" query -e "http://$(http 3)" 'ASK { <http://e/new> ?p ?o }' -o json | grep -q false || fail "the new cluster writes into the old one"
 
-session=$(curl -fsS -X POST "$survivor/sessions" | python3 -c 'import json, sys; print(json.load(sys.stdin)["session"])')
+session=$(curl -fsS -X POST "$survivor/sessions" | from_json 'it["session"]')
 [ "$(outcome "$survivor")" = done ] || fail "an update in a session is not done"
 "$quadraft" backup create "$folder/b" -e "$survivor" >/dev/null
 expected=$(canonical "$survivor")

@@ -9,10 +9,7 @@ source "$here/lib/real_nodes.sh"
 source "$here/lib/namespaces.sh"
 enter_namespaces "$@"
 needs nft dpipe vde_plug wirefilter
-quadraft=$(readlink -f "$1")
-folder=${TEST_TMPDIR:?}/regions
-mkdir -p "$folder"
-trap end_processes EXIT
+begin_test regions "$(readlink -f "$1")"
 round_trip_ms=${2:-30}
 
 within() { ip netns exec "r$1" "${@:2}"; } # REGION COMMAND...

@@ -3,11 +3,9 @@
 #   restart_test.sh QUADRAFT [CLIENTS [RESTARTS]]
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$1
+begin_test restarts "$1"
 clients=${2:-8}
 restarts=${3:-5}
-folder=${TEST_TMPDIR:?}/restarts
-mkdir -p "$folder"
 writers=
 trap 'end_processes $writers' EXIT
 found_cluster 3
@@ -15,8 +13,8 @@ found_cluster 3
 python3 "$(dirname "$0")/lib/real_writers.py" "${all//http:\/\//}" "$clients" "$folder/stop" >"$folder/outcome" &
 writers=$!
 
-leader_now() { "$quadraft" member list -e "$all" -o json | python3 -c 'import json, sys; print(json.load(sys.stdin)["leader"])'; }
-shard_leader() { "$quadraft" shard list -e "$all" -o json | python3 -c 'import json, sys; print(json.load(sys.stdin)[-1]["leader"])'; }
+leader_now() { "$quadraft" member list -e "$all" -o json | from_json 'it["leader"]'; }
+shard_leader() { "$quadraft" shard list -e "$all" -o json | from_json 'it[-1]["leader"]'; }
 for round in $(seq "$restarts"); do
   sleep 0.5
   # With several shards, the leader of the members and the leader of the last shard take turns.

@@ -3,17 +3,12 @@
 #   restore_into_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/restore_into
-mkdir -p "$folder"
+begin_test restore_into "$1"
 schedule=
 trap 'end_processes $schedule' EXIT
 
-digest() { "$quadraft" backup list "$1" -o json | python3 -c 'import json, sys; print(json.load(sys.stdin)[-1]["digest"])'; }
-refused() { # The expected message, then the arguments of quadraft.
-  if "$quadraft" "${@:2}" >"$folder/out" 2>"$folder/error"; then fail "${*:2} is not refused"; fi
-  grep -q -- "$1" "$folder/error" || fail "${*:2} should say '$1': $(cat "$folder/error")"
-}
+digest() { "$quadraft" backup list "$1" -o json | from_json 'it[-1]["digest"]'; }
+stderr_name=error
 alone() { # PLACE DATA [FLAG...]. Starts a cluster of one node and sets `url`.
   start_alone "$@"
   url=$(url "$1")
@@ -37,7 +32,6 @@ warns_of_logins() { # PLACE
 "$quadraft" backup create "$folder/open" -e "$all" >/dev/null
 warns_of_logins "$folder/open" || fail "a restore does not warn that its accounts are not enforced"
 "$quadraft" config set auth required -e "$all" >/dev/null
-as_root() { QUADRAFT_USER=root QUADRAFT_PASSWORD_FILE=$folder/password "$quadraft" "$@"; }
 as_root backup create "$folder/b" -e "http://$(http 3)" | grep -q ' 30000 quads' || fail "the backup lacks quads"
 "$quadraft" backup verify "$folder/b" --scratch "$folder" >/dev/null
 if warns_of_logins "$folder/b"; then fail "a restore warns although logins are required"; fi
@@ -75,7 +69,7 @@ eventually "$quadraft" upgrade finalize -e "$url" >/dev/null
 "$quadraft" backup schedule "$folder/e" -e "$url" >"$folder/schedule" &
 schedule=$!
 eventually grep -q 'backup 2 is whole' "$folder/schedule"
-update() { "$quadraft" update -e "$url" "$1" | python3 -c 'import json, sys; print(json.load(sys.stdin)["log_index"])'; }
+update() { "$quadraft" update -e "$url" "$1" | from_json 'it["log_index"]'; }
 logged=$(update 'INSERT DATA { <urn:only-in-the-log> <urn:p> 1 }')
 "$quadraft" cluster grow --replicas 1 --yes -e "$url" >/dev/null
 eventually grep -q 'backup 3 is whole' "$folder/schedule"

@@ -5,8 +5,7 @@
 set -euo pipefail
 here=$(dirname "$0")
 source "$here/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/s3
+begin_test s3 "$1"
 mkdir -p "$folder/home/.aws" "$folder/weed"
 plan_cluster 1
 read -r mock_port tls_port proxy_port s3_port weed_ports < <(free_ports 11)
@@ -45,14 +44,8 @@ node=$(url 1)
 "$quadraft" update -e "$node" 'INSERT DATA { <urn:a> <urn:p> 1 . <urn:b> <urn:p> 2 }' >/dev/null
 
 listening() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
-backup() { "$quadraft" backup "$@" -e "$node" --scratch "$folder" >"$folder/out" 2>"$folder/error"; }
-works() { backup "$@" || fail "backup $*: $(cat "$folder/error")"; }
-refused() { # The expected message, then the arguments.
-  local code=0
-  backup "${@:2}" || code=$?
-  [[ $code == [12] ]] || fail "backup ${*:2} ended with $code"
-  grep -q -- "$1" "$folder/error" || fail "backup ${*:2} should say '$1': $(cat "$folder/error")"
-}
+stderr_name=error
+cli() { "$quadraft" backup "$@" -e "$node" --scratch "$folder"; }
 write_credentials() {
   printf '[backups]\naws_access_key_id = key\naws_secret_access_key = %s\n' "$1" >"$HOME/new"
   mv "$HOME/new" "$HOME/.aws/credentials"

@@ -5,8 +5,7 @@
 set -euo pipefail
 here=$(dirname "$0")
 source "$here/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/sealed-backup
+begin_test sealed-backup "$1"
 place=$folder/place
 mkdir -p "$folder/scratch"
 schedule=
@@ -14,19 +13,13 @@ trap 'end_processes $schedule' EXIT
 (umask 077 && for name in old new node; do "$quadraft" keys generate >"$folder/$name.key"; done)
 old=file:$folder/old.key new=file:$folder/new.key master=file:$folder/node.key
 
-backup() { "$quadraft" backup "$@" -e "$all" --scratch "$folder/scratch" >"$folder/out" 2>"$folder/error"; }
-works() { backup "$@" || fail "backup $*: $(cat "$folder/error")"; }
+stderr_name=error
+cli() { "$quadraft" backup "$@" -e "$all" --scratch "$folder/scratch"; }
 says() { grep -q -- "$1" "$folder/out" || fail "expected '$1' in: $(cat "$folder/out")"; }
-refused() { # MESSAGE ARGUMENT...
-  local code=0
-  backup "${@:2}" || code=$?
-  [[ $code == [12] ]] || fail "backup ${*:2} ended with $code"
-  grep -q -- "$1" "$folder/error" || fail "backup ${*:2} should say '$1': $(cat "$folder/error")"
-}
 # Inserts a quad with a marked text, and sets `index` to that of the update.
 insert() { # WORD
   index=$(curl -fsS "$(url 1)/sparql" -H 'Content-Type: application/sparql-update' -H 'Accept: application/json' \
-    --data "INSERT DATA { <urn:$1> <urn:p> 'marked-$1' }" | python3 -c 'import json, sys; print(json.load(sys.stdin)["log_index"])')
+    --data "INSERT DATA { <urn:$1> <urn:p> 'marked-$1' }" | from_json 'it["log_index"]')
 }
 contents() { (cd "$1" && find . -type f ! -name schedule.lock -exec sha256sum {} + | sort -k 2); }
 # Prints the records of all plain pieces below a folder. A piece's head has 40 bytes.

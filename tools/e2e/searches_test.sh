@@ -6,15 +6,12 @@
 set -euo pipefail
 here=$(dirname "$0")
 source "$here/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/searches
-mkdir -p "$folder"
+begin_test searches "$1"
 comparison=
 trap 'end_processes $comparison' EXIT
 (umask 077 && od -An -N32 -tx1 /dev/urandom | tr -d ' \n' >"$folder/key")
 
 check() { python3 "$here/searches_check.py" "$@" || fail "searches_check.py $1"; }
-works() { "$quadraft" "$@" >"$folder/out" 2>&1 || fail "$*: $(cat "$folder/out")"; }
 has_text() { [ -n "$(python3 "$here/privacy_check.py" search "$@")" ]; }
 # Prints the number of a shard, a node that holds it, and one that does not.
 some_shard() {

@@ -3,13 +3,10 @@
 #   settings_check_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$(readlink -f "$1")
-folder=${TEST_TMPDIR:?}/settings
-mkdir -p "$folder"
+begin_test settings "$(readlink -f "$1")"
 cd "$folder"
 : >1.log
 read -r peer web other < <(free_ports 3)
-trap end_processes EXIT
 
 # Writes node.toml with the given lines first, and good values for the settings that they leave out.
 settings() {

@@ -4,10 +4,7 @@
 #   strict_profile_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/hardening.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/strict
-mkdir -p "$folder"
-trap end_processes EXIT
+begin_test strict "$1"
 scheme=https
 plan_cluster 3
 

@@ -4,13 +4,10 @@
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 source "$here/lib/real_nodes.sh"
-quadraft=$(readlink -f "$1")
-folder=${TEST_TMPDIR:?}/systemd
-mkdir -p "$folder"
+begin_test systemd "$(readlink -f "$1")"
 python=/usr/bin/python3 # Debian's modules are for Debian's Python.
 command -v systemd-analyze >/dev/null || skip "systemd-analyze is not installed"
 "$python" -c 'import seccomp' 2>/dev/null || skip "python3-seccomp is not installed"
-trap end_processes EXIT
 scheme=https
 plan_cluster 1
 peers=${peers//127.0.0.1/localhost} # The nodes look up a name.

@@ -6,9 +6,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 source "$here/lib/real_nodes.sh"
 source "$here/lib/namespaces.sh"
 needs nginx haproxy
-quadraft=$1
-folder=${TEST_TMPDIR:?}/tls-proxy
-mkdir -p "$folder"
+begin_test tls-proxy "$1"
 proxies=()
 trap 'end_processes "${proxies[@]}"' EXIT
 

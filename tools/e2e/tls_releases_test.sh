@@ -4,10 +4,7 @@
 #   tls_releases_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/hardening.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/releases
-mkdir -p "$folder"
-trap end_processes EXIT
+begin_test releases "$1"
 find_release 3195bf9c || exit 0
 plan_cluster 3
 for node in "${nodes[@]}"; do "$quadraft" cert "$folder" "n$node" 127.0.0.1 "node:$node" >/dev/null; done

@@ -4,9 +4,7 @@
 #   tls_suites_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/hardening.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/suites
-mkdir -p "$folder"
+begin_test suites "$1"
 old_server=
 trap 'end_processes $old_server' EXIT
 openssl=${QUADRAFT_SERVERS:-/nonexistent}/../../conda/openssl/bin/openssl

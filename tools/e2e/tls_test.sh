@@ -4,11 +4,8 @@
 #   tls_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/tls
+begin_test tls "$1"
 certs=$folder/certs
-mkdir -p "$folder"
-trap end_processes EXIT
 scheme=https
 plan_cluster 3
 invitations=127.0.0.1:${spare_ports[0]}

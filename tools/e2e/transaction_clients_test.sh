@@ -5,16 +5,12 @@
 #   transaction_clients_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$1
+begin_test transactions "$1"
 clients=$(dirname "$0")/lib/clients
-folder=${TEST_TMPDIR:?}/transactions
-mkdir -p "$folder"
-trap end_processes EXIT
 
 found_cluster 3 --audit changes
 eventually is_finalized
 
-expect() { [ "$2" = "$3" ] || fail "$1: expected '$3', got '$2'"; }
 at() { "$quadraft" "${@:2}" -e "$(url "$1")"; } # NODE COMMAND...
 values() { at "$1" query -o csv "${@:2}" 'SELECT ?o { ?s ?p ?o } ORDER BY ?o' | tr -d '\r' | paste -sd' '; }
 reset() { at 1 update 'DROP ALL' >/dev/null; }

@@ -33,11 +33,11 @@ roll_to() { # PROGRAM [NODE...]: one node after the other, and all by default
     nodes_ready "$node"
   done
 }
-finalized() { "$quadraft" upgrade status -e "$all" -o json | python3 -c 'import json, sys; print(json.load(sys.stdin)["finalized"])'; }
+finalized() { "$quadraft" upgrade status -e "$all" -o json | from_json 'it["finalized"]'; }
 
 layouts() { # of all members, with a * if one needs a restart
   "$quadraft" upgrade status -e "$all" -o json |
-    python3 -c 'import json, sys; print(*(m.get("layout", "?") + "*" * m.get("needs_restart", 0) for m in json.load(sys.stdin)["members"]))'
+    from_json '*(m.get("layout", "?") + "*" * m.get("needs_restart", 0) for m in it["members"])'
 }
 loaded() { # node: the checksum of the quads that were loaded
   "$quadraft" query -e "http://$(http "$1")" -o csv 'SELECT * { GRAPH ?g { ?s ?p ?o } }' | sort | cksum

@@ -3,14 +3,8 @@
 #   views_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
-quadraft=$1
-folder=${TEST_TMPDIR:?}/views
-mkdir -p "$folder"
-trap end_processes EXIT
+begin_test views "$1"
 
-expect() { # what, found, expected
-  [ "$2" = "$3" ] || fail "$1: found '$2', expected '$3'"
-}
 show() { # node, path, Python expression about the answer `a`
   curl -fsS "$(url "$1")$2" | python3 -c 'import json, sys; a = json.load(sys.stdin); print(eval(sys.argv[1]))' "$3"
 }

@@ -26,7 +26,3 @@ enter_namespaces() { # THE_TEST'S_ARGUMENT...
   ip link set lo up
 }
 
-# Prints a Python expression over `it`, which is the JSON on standard input.
-from_json() { # EXPRESSION
-  python3 -c "import json, sys; it = json.load(sys.stdin); print($1)"
-}

@@ -73,11 +73,6 @@ triples() { # COUNT
 
 load_triples() { triples 100 | quadraft load --syntax nt - >/dev/null 2>&1; }
 
-# Prints a Python expression over `it`, which is the JSON on standard input.
-from_json() { # EXPRESSION
-  python3 -c "import json, sys; it = json.load(sys.stdin); print($1)"
-}
-
 # Puts the program where tools/up leaves it.
 link_as_after_up() {
   mkdir -p .quadraft/bin

@@ -1,8 +1,7 @@
-# Starts and stops real nodes on loopback. A test sources this file, and sets `quadraft` to the
-# program and `folder` to a folder of its own. Node N keeps its data in $folder/dataN, and appends
-# its output to $folder/N.log.
+# Starts and stops real nodes on loopback, and checks what commands print. Node N keeps its data in
+# $folder/dataN, and appends its output to $folder/N.log.
 #
-#   trap end_processes EXIT
+#   begin_test example "$1"
 #   found_cluster 3 --audit changes
 #   "$quadraft" update -e "$(url 1)" 'INSERT DATA { <urn:a> <urn:p> 1 }'
 #   stop_node 2 KILL
@@ -41,6 +40,13 @@ launcher=()
 # The founders' numbers, and the process of each running node by its number.
 nodes=()
 node_pids=()
+
+# Sets `quadraft` and `folder`. A test that starts other processes than nodes replaces the trap.
+begin_test() { # NAME PROGRAM
+  quadraft=$2 folder=${TEST_TMPDIR:?}/$1
+  mkdir -p "$folder"
+  trap end_processes EXIT
+}
 
 # Reports that a part of the test cannot run, because a server or a tool is missing. tools/test counts the test as skipped.
 # With CI=true the test fails instead.
@@ -245,4 +251,51 @@ fail() {
   echo "FAILED: $1"
   tail -n 20 "$folder"/*.log
   exit 1
+}
+
+expect() { # WHAT FOUND EXPECTED
+  [ "$2" = "$3" ] || fail "$1: expected '$3', got '$2'"
+}
+
+# The checks below run `cli`, which a test may redefine to add the arguments of all its commands.
+# The output goes to $folder/out. So do the errors, unless the test names another file of that folder.
+cli() { "$quadraft" "$@"; }
+stderr_name=out
+try_cli() {
+  : >"$folder/out" 2>"$folder/$stderr_name"
+  cli "$@" >>"$folder/out" 2>>"$folder/$stderr_name"
+}
+last_output() { cat "$folder/out" && { [ "$stderr_name" = out ] || cat "$folder/$stderr_name"; }; }
+works() { try_cli "$@" || fail "$*: $(last_output)"; }
+says() { grep -q -- "$1" "$folder/out" "$folder/$stderr_name" || fail "expected '$1' in: $(last_output)"; }
+ends_with() { # CODE_GLOB PATTERN ARGUMENT...
+  local code=0
+  try_cli "${@:3}" || code=$?
+  # shellcheck disable=SC2053 # The code is a glob.
+  [[ $code == $1 ]] || fail "${*:3} ended with $code: $(last_output)"
+  says "$2"
+}
+refused() { # PATTERN ARGUMENT...
+  ends_with '[12]' "$@"
+  grep -q -- "$1" "$folder/$stderr_name" || fail "${*:2} should say '$1' as an error"
+}
+
+# `must_print` checks what must hold at once. `eventually prints` suits what depends on an election,
+# on background work, or on a node that must answer in time. `fail` shows their said.log.
+prints() { # CODE EXTENDED_PATTERN ARGUMENT...
+  last_code=0
+  cli "${@:3}" >"$folder/said.log" 2>&1 || last_code=$?
+  [ "$last_code" = "$1" ] && grep -qE -- "$2" "$folder/said.log"
+}
+must_print() { prints "$@" || fail "${*:3} ended with $last_code, and should end with $1 and say: $2"; }
+
+as_root() { QUADRAFT_USER=root QUADRAFT_PASSWORD_FILE=$folder/password "$quadraft" "$@"; }
+
+# Prints a Python expression, in which `it` is the JSON of standard input.
+from_json() { python3 -c "import json, sys; it = json.load(sys.stdin); print($1)" "${@:2}"; }
+
+# Prints the same digest for the same dataset, whatever its blank nodes are called.
+canonical() { # URL
+  curl -fsS "$1/store" -H 'Accept: application/n-quads' >"$folder/dump.nq"
+  "$quadraft" convert "$folder/dump.nq" --to canonical | sha256sum | cut -d' ' -f1
 }
