@@ -6,6 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "node/cluster/node_calls.h"
+
 namespace quadraft::node {
 namespace {
 
@@ -20,10 +22,7 @@ bool IsNodeDone(const proto::NodeCompaction& node) {
 
 Task<StatusOr<std::string>> CallMember(RpcEndpoint& rpc, NodeId node, std::string request,
                                        Duration timeout = kMemberCallTimeout) {
-  const auto call = [&](Callback<StatusOr<std::string>>::Done done) {
-    rpc.Call(node, RpcMethod::kCompaction, std::move(request), timeout, std::move(done));
-  };
-  co_return co_await Callback<StatusOr<std::string>>(call);
+  return CallNode(rpc, node, RpcMethod::kCompaction, std::move(request), timeout);
 }
 
 ErasureRequest ErasureOf(const CompactionOptions& options, const Clock& clock) {

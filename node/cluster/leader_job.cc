@@ -104,7 +104,6 @@ Task<void> LeaderJob::Run(JobRun& run) {
       co_await run.wakeup_.Until(due);
       continue;
     }
-    if (run.failures_ == 0) run.failing_since_ = now;
     NoteFailure(run, pause.status());
     while (run.goes_on() && env.clock().Now() < now + retry)
       co_await run.wakeup_.Until(now + retry);
@@ -121,8 +120,10 @@ void LeaderJob::NoteFailure(JobRun& run, const Status& failure) {
   last_key_ = run.key();
   last_error_ = run.error_ = Message(failure);
   last_failed_ = env.clock().WallNow();
-  if (++run.failures_ < LeaderJobs::kFailuresBeforeLog || env.clock().Now() < run.next_log_) return;
-  run.next_log_ = env.clock().Now() + LeaderJobs::kLogInterval;
+  const MonotonicTime now = env.clock().Now();
+  if (run.failures_++ == 0) run.failing_since_ = now;
+  if (now < std::max(run.failing_since_ + LeaderJobs::kLogAfter, run.next_log_)) return;
+  run.next_log_ = now + LeaderJobs::kLogInterval;
   env.Log(LogLevel::kWarning,
           StrCat("the job that ", definition_.what, " fails", run.key().empty() ? "" : " for ",
                  run.key(), ": ", run.error_));

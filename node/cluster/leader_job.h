@@ -150,10 +150,9 @@ class LeaderJob {
 
 class LeaderJobs : public Service {
  public:
-  // The first failures are usual after an election, so a run logs only from this one on, and then
-  // once in each interval.
-  static constexpr uint32_t kFailuresBeforeLog = 3;
-  static constexpr Duration kLogInterval = seconds(600);
+  // Failures are usual during an election, so a run logs them only once they have lasted longer,
+  // and then once in each interval.
+  static constexpr Duration kLogAfter = seconds(3), kLogInterval = seconds(600);
 
   // The references outlive this object, and the tasks are destroyed before it.
   LeaderJobs(Env& env, TaskScope& tasks, Shards& shards)

@@ -1,11 +1,10 @@
 #include "node/cluster/member_layouts.h"
 
-#include <memory>
 #include <string_view>
 #include <utility>
 
 #include "core/base/bytes.h"
-#include "core/base/task_group.h"
+#include "node/cluster/node_calls.h"
 #include "node/shard/shards.h"
 
 namespace quadraft::node {
@@ -42,11 +41,6 @@ MemberLayout MemberLayoutOf(const StatusOr<std::string>& answer) {
           .obstacle = std::string(obstacle),
           .speaks = speaks};
 }
-
-struct LayoutRound {
-  MemberLayouts::Answers answers;
-  TaskGroup requests;
-};
 
 }  // namespace
 
@@ -90,20 +84,15 @@ Task<MemberLayouts::Answers> MemberLayouts::Ask() {
   // A witness does not have the record of the formats, so it must not announce a finalization.
   const bool finalized = !storage_.is_witness() && replicas_.formats() >= kFormatsWithDenseLayout;
   if (finalized) NoteFinalized();
-  const auto round = std::make_shared<LayoutRound>();
-  round->answers[self_] = Own();
   raft::NodeSet others = replicas_.raft(kSystemGroup).configuration().Members();
   others.Erase(self_);
-  round->requests.Add(others.size());
-  for (const NodeId node : others) {
-    rpc_.Call(node, RpcMethod::kLayout, std::string(finalized ? kLayoutRequestFinalized : ""),
-              kAskTimeout, [round, node](const StatusOr<std::string>& answer) {
-                round->answers[node] = MemberLayoutOf(answer);
-                round->requests.Finish();
-              });
-  }
-  co_await round->requests.Wait();
-  co_return round->answers;
+  const std::string request(finalized ? kLayoutRequestFinalized : "");
+  const NodeAnswers answers =
+      co_await CallEach(rpc_, others.nodes(), RpcMethod::kLayout, request, kAskTimeout);
+  Answers layouts;
+  layouts[self_] = Own();
+  for (const auto& [node, answer] : answers) layouts[node] = MemberLayoutOf(answer);
+  co_return layouts;
 }
 
 }  // namespace quadraft::node

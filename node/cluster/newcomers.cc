@@ -9,6 +9,7 @@
 #include "core/base/mutant.h"
 #include "core/replica/codec.h"
 #include "node/base/parallel_steps.h"
+#include "node/cluster/node_calls.h"
 #include "node/shard/shards.h"
 
 namespace quadraft::node {
@@ -125,9 +126,7 @@ std::string Newcomers::Question(bool added) const {
 }
 
 Task<StatusOr<std::string>> Newcomers::Call(NodeId node, RpcMethod method, std::string request) {
-  co_return co_await Callback<StatusOr<std::string>>([&](auto done) {
-    rpc_.Call(node, method, std::move(request), kAskTimeout, std::move(done));
-  });
+  return CallNode(rpc_, node, method, std::move(request), kAskTimeout);
 }
 
 // The methods that an older program knows show its release. It cannot name its cluster, so it

@@ -8,6 +8,7 @@
 #include "core/base/mutant.h"
 #include "core/txn/stamp.h"
 #include "core/txn/transaction.h"
+#include "node/cluster/node_calls.h"
 #include "node/cluster/upgrade.h"
 
 namespace quadraft::node {
@@ -15,9 +16,7 @@ namespace {
 
 Task<StatusOr<std::string>> CallAboutShards(RpcEndpoint& rpc, NodeId peer, RpcMethod method,
                                             std::string request) {
-  co_return co_await Callback<StatusOr<std::string>>([&](auto done) {
-    rpc.Call(peer, method, std::move(request), ShardAgreement::kAskTimeout, std::move(done));
-  });
+  return CallNode(rpc, peer, method, std::move(request), ShardAgreement::kAskTimeout);
 }
 
 // An update of `shard` with a syntax error. An older program answers it at once and changes

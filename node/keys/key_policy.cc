@@ -5,6 +5,7 @@
 
 #include "absl/strings/numbers.h"
 #include "node/base/service.h"
+#include "node/cluster/node_calls.h"
 #include "node/shard/shards.h"
 
 namespace quadraft::node {
@@ -15,10 +16,7 @@ Task<StatusOr<std::string>> CallKeys(RpcEndpoint& rpc, NodeId node, proto::KeysR
                                      Duration timeout) {
   proto::KeysRequest request;
   request.set_kind(kind);
-  Callback<StatusOr<std::string>> answer([&](auto done) {
-    rpc.Call(node, RpcMethod::kKeys, request.SerializeAsString(), timeout, std::move(done));
-  });
-  co_return co_await answer;
+  return CallNode(rpc, node, RpcMethod::kKeys, request.SerializeAsString(), timeout);
 }
 
 KeysPolicy KeyPolicy::InRecords() const {

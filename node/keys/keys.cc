@@ -1,11 +1,9 @@
 #include "node/keys/keys.h"
 
 #include <algorithm>
-#include <memory>
 #include <utility>
 
 #include "core/audit/record.h"
-#include "core/base/task_group.h"
 #include "node/audit/audit_log.h"
 #include "node/keys/keys_page.h"
 #include "node/shard/shards.h"
@@ -30,27 +28,11 @@ Task<StatusOr<std::string>> TryMasterKey(Env& env, seal::SealedFolder* folder) {
   co_return FailedPrecondition("its master key does not work: ", Message(wrapped.status()));
 }
 
-Task<void> ReplyToKeyTrial(Env& env, seal::SealedFolder* folder, RpcEndpoint::Reply reply) {
-  reply(co_await TryMasterKey(env, folder));
-}
-
 StatusOr<KeysRequest::Kind> KindOfKeysRequest(std::string_view bytes) {
   KeysRequest request;
   if (!request.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
     return InvalidArgument("a request about keys is malformed");
   return request.kind();
-}
-
-struct KeysRound {
-  std::map<NodeId, StatusOr<std::string>> answers;
-  TaskGroup calls;
-};
-
-Task<void> KeepKeysAnswer(std::shared_ptr<KeysRound> round, NodeId node,
-                          Task<StatusOr<std::string>> call) {
-  StatusOr<std::string> answer = co_await std::move(call);
-  round->answers[node] = std::move(answer);
-  round->calls.Finish();
 }
 
 StatusOr<KeysReport> ReportIn(const StatusOr<std::string>& answer) {
@@ -68,7 +50,7 @@ void AnswerKeyTrials(Env& env, TaskScope& tasks, RpcEndpoint& rpc, seal::SealedF
                const StatusOr<KeysRequest::Kind> kind = KindOfKeysRequest(request);
                if (!kind.ok() || *kind != KeysRequest::TRY_MASTER_KEY)
                  return reply(Unavailable("the node has not joined a cluster yet"));
-               tasks.Spawn(ReplyToKeyTrial(env, folder, std::move(reply)));
+               tasks.Spawn(ReplyWhenDone(TryMasterKey(env, folder), std::move(reply)));
              });
 }
 
@@ -88,7 +70,7 @@ Keys::Keys(const Parts& parts)
                          [this](NodeId, std::string_view request, RpcEndpoint::Reply reply) {
                            const StatusOr<KeysRequest::Kind> kind = KindOfKeysRequest(request);
                            if (!kind.ok()) return reply(kind.status());
-                           parts_.node.tasks.Spawn(Serve(*kind, std::move(reply)));
+                           parts_.node.tasks.Spawn(ReplyWhenDone(Answer(*kind), std::move(reply)));
                          });
 }
 
@@ -175,29 +157,21 @@ Task<StatusOr<std::string>> Keys::Answer(KeysRequest::Kind kind) {
   co_return Unimplemented("this request about keys is of a newer program");
 }
 
-Task<void> Keys::Serve(KeysRequest::Kind kind, RpcEndpoint::Reply reply) {
-  reply(co_await Answer(kind));
-}
-
 std::vector<NodeId> Keys::Members() const {
   return parts_.node.replicas.raft(kSystemGroup).configuration().Members().nodes();
 }
 
-Task<Keys::Answers> Keys::AskAll(std::vector<NodeId> nodes, KeysRequest::Kind kind,
-                                 Duration timeout) {
-  const auto round = std::make_shared<KeysRound>();
-  round->calls.Add(nodes.size());
-  for (const NodeId node : nodes) {
-    parts_.node.tasks.Spawn(KeepKeysAnswer(
-        round, node,
-        node == parts_.node.self ? Answer(kind) : CallKeys(parts_.node.rpc, node, kind, timeout)));
-  }
-  co_await round->calls.Wait();
-  co_return round->answers;
+Task<NodeAnswers> Keys::AskAll(std::vector<NodeId> nodes, KeysRequest::Kind kind,
+                               Duration timeout) {
+  return AskEach<StatusOr<std::string>>(
+      parts_.node.tasks, std::move(nodes), [=, this](NodeId node) {
+        return node == parts_.node.self ? Answer(kind)
+                                        : CallKeys(parts_.node.rpc, node, kind, timeout);
+      });
 }
 
 Task<Status> Keys::TryMasterKeys(std::vector<NodeId> nodes) {
-  const Answers answers =
+  const NodeAnswers answers =
       co_await AskAll(std::move(nodes), KeysRequest::TRY_MASTER_KEY, kKeyTrialTimeout);
   Status silent;
   for (const auto& [node, answer] : answers) {
@@ -253,7 +227,8 @@ Task<Status> Keys::RequestRotation(MonotonicTime deadline) {
 Task<std::string> Keys::Report() {
   const StatusOr<KeysPolicy> policy = co_await policy_.Confirm();
   std::vector<NodeId> nodes = Members();
-  const Answers answers = co_await AskAll(std::move(nodes), KeysRequest::REPORT, kKeysCallTimeout);
+  const NodeAnswers answers =
+      co_await AskAll(std::move(nodes), KeysRequest::REPORT, kKeysCallTimeout);
   KeysReports reports;
   for (const auto& [node, answer] : answers) reports[node] = ReportIn(answer);
   co_return KeysJson(policy.value_or(policy_.Hint()), policy.ok(), reports);
@@ -262,7 +237,8 @@ Task<std::string> Keys::Report() {
 Task<std::map<NodeId, std::string>> Keys::FailingMasterKeys(std::vector<NodeId> nodes) {
   std::map<NodeId, std::string> failing;
   if (parts_.folder == nullptr || nodes.empty()) co_return failing;
-  const Answers answers = co_await AskAll(std::move(nodes), KeysRequest::REPORT, kKeysCallTimeout);
+  const NodeAnswers answers =
+      co_await AskAll(std::move(nodes), KeysRequest::REPORT, kKeysCallTimeout);
   for (const auto& [node, answer] : answers) {
     const StatusOr<KeysReport> report = ReportIn(answer);
     if (report.ok() && !report->master_problem().empty()) failing[node] = report->master_problem();

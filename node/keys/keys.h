@@ -11,6 +11,7 @@
 #include "core/txn/records.h"
 #include "node/base/service.h"
 #include "node/cluster/cluster_metadata.h"
+#include "node/cluster/node_calls.h"
 #include "node/keys/folder_keeper.h"
 #include "node/keys/key_policy.h"
 #include "node/keys/master_key_watch.h"
@@ -57,11 +58,9 @@ class Keys : public Service {
   Task<std::map<NodeId, std::string>> FailingMasterKeys(std::vector<NodeId> nodes);
 
  private:
-  using Answers = std::map<NodeId, StatusOr<std::string>>;
-
   Task<StatusOr<std::string>> Answer(proto::KeysRequest::Kind kind);
-  Task<void> Serve(proto::KeysRequest::Kind kind, RpcEndpoint::Reply reply);
-  Task<Answers> AskAll(std::vector<NodeId> nodes, proto::KeysRequest::Kind kind, Duration timeout);
+  Task<NodeAnswers> AskAll(std::vector<NodeId> nodes, proto::KeysRequest::Kind kind,
+                           Duration timeout);
   Task<Status> TryMasterKeys(std::vector<NodeId> nodes);
   Task<void> SetForCluster();
   proto::KeysReport OwnReport() const;

@@ -145,7 +145,7 @@ void ClusterView::Ask() {
   round->answers[self] = {.answers = true, .report = Report(), .error = {}};
   // AskForVerdict and AskMembers each close one.
   round->open.Add(2);
-  AskForVerdict(round);
+  parts_.tasks.Spawn(AskForVerdict(round));
   const std::optional<NodeId> leader = parts_.replicas.leader(kSystemGroup);
   if (!leader || !parts_.shards.has_many_nodes()) return AskMembers(round, {});
   if (leader == self) return AskMembers(round, parts_.placement.RecentNodeReports());
@@ -154,20 +154,18 @@ void ClusterView::Ask() {
       [this, round](const StatusOr<std::string>& all) { AskMembers(round, all.value_or("")); });
 }
 
-void ClusterView::AskForVerdict(const RoundPtr& round) {
-  std::vector<KnownGroup> system = SystemGroups(parts_.shards, parts_.replicas);
-  const raft::Configuration& members = parts_.replicas.raft(kSystemGroup).configuration();
+Task<void> ClusterView::AskForVerdict(RoundPtr round) {
   if (parts_.shards.has_many_nodes() && VerdictOfReports(parts_).has_leader) {
     round->verdict = VerdictOfReports(parts_);
-    return CloseOne(round);
+    co_return CloseOne(round);
   }
-  auto judge = [this, round, system = std::move(system),
-                shards = ShardGroups(parts_.shards, parts_.replicas)](const HealthFacts& facts) {
-    round->verdict = VerdictOfSurvey(parts_, system, shards, facts);
-    CloseOne(round);
-  };
-  round->asked += std::ssize(members.Members().nodes());
-  survey_.Ask(members.Members(), std::move(judge));
+  const std::vector<KnownGroup> system = SystemGroups(parts_.shards, parts_.replicas),
+                                shards = ShardGroups(parts_.shards, parts_.replicas);
+  const raft::NodeSet members = parts_.replicas.raft(kSystemGroup).configuration().Members();
+  round->asked += std::ssize(members.nodes());
+  const HealthFacts facts = co_await survey_.Ask(members);
+  round->verdict = VerdictOfSurvey(parts_, system, shards, facts);
+  CloseOne(round);
 }
 
 void ClusterView::AskMembers(const RoundPtr& round, const std::string& forwarded) {

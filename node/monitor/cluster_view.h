@@ -69,7 +69,7 @@ class ClusterView {
 
   Task<RoundPtr> Poll();
   void Ask();
-  void AskForVerdict(const RoundPtr& round);
+  Task<void> AskForVerdict(RoundPtr round);
   // Takes what it can from the encoded NodeReports, and asks the other members.
   void AskMembers(const RoundPtr& round, const std::string& forwarded);
   void OnAnswer(const RoundPtr& round, NodeId from, StatusOr<std::string> answer);

@@ -1,20 +1,11 @@
 #include "node/monitor/health_survey.h"
 
-#include <memory>
-#include <utility>
-
-#include "core/base/task_group.h"
 #include "core/proto/placement.pb.h"
 #include "node/base/detours.h"
+#include "node/cluster/node_calls.h"
 
 namespace quadraft::node {
 namespace {
-
-struct PendingSurvey {
-  HealthFacts facts;
-  TaskGroup requests;
-  absl::AnyInvocable<void(HealthFacts)> done;
-};
 
 void AddAnswer(NodeId node, const StatusOr<std::string>& answer, HealthFacts* facts) {
   if (absl::IsUnimplemented(answer.status())) (*facts)[node].older_program = true;
@@ -47,21 +38,14 @@ std::string HealthSurvey::Describe() const {
   return health.SerializeAsString();
 }
 
-void HealthSurvey::Ask(const raft::NodeSet& nodes, absl::AnyInvocable<void(HealthFacts)> done) {
-  const auto survey = std::make_shared<PendingSurvey>();
-  AddAnswer(parts_.id, Describe(), &survey->facts);
-  raft::NodeSet others = nodes;
-  others.Erase(parts_.id);
-  if (others.empty()) return done(std::move(survey->facts));
-  survey->requests.Add(others.size());
-  survey->done = std::move(done);
-  for (const NodeId node : others) {
-    parts_.rpc.Call(node, RpcMethod::kHealth, {}, kTimeout,
-                    [survey, node](const StatusOr<std::string>& answer) {
-                      AddAnswer(node, answer, &survey->facts);
-                      if (survey->requests.Finish()) survey->done(std::move(survey->facts));
-                    });
-  }
+Task<HealthFacts> HealthSurvey::Ask(raft::NodeSet nodes) {
+  HealthFacts facts;
+  AddAnswer(parts_.id, Describe(), &facts);
+  nodes.Erase(parts_.id);
+  const NodeAnswers answers =
+      co_await CallEach(parts_.rpc, nodes.nodes(), RpcMethod::kHealth, "", kTimeout);
+  for (const auto& [node, answer] : answers) AddAnswer(node, answer, &facts);
+  co_return facts;
 }
 
 }  // namespace quadraft::node

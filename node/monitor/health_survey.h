@@ -1,6 +1,6 @@
 // Asks nodes how their replicas are at this moment. It needs no leader and no quorum.
 //
-//   survey.Ask(nodes, [](HealthFacts facts) { ... JudgeShards(groups, facts, 3) ... });
+//   const HealthFacts facts = co_await survey.Ask(nodes);
 //
 // Use it on the event loop only.
 #ifndef QUADRAFT_NODE_MONITOR_HEALTH_SURVEY_H_
@@ -8,7 +8,6 @@
 
 #include <string>
 
-#include "absl/functional/any_invocable.h"
 #include "node/monitor/watched_parts.h"
 #include "node/placement/shard_health.h"
 
@@ -24,9 +23,9 @@ class HealthSurvey {
   HealthSurvey(const HealthSurvey&) = delete;
   HealthSurvey& operator=(const HealthSurvey&) = delete;
 
-  // Sends one request to each of `nodes`, and calls `done` once all have answered or timed out. The
-  // facts include this node's own. `done` runs inside the call if there is no other node to ask.
-  void Ask(const raft::NodeSet& nodes, absl::AnyInvocable<void(HealthFacts)> done);
+  // Sends one request to each of `nodes`, and returns once all have answered or timed out. The
+  // facts include this node's own.
+  Task<HealthFacts> Ask(raft::NodeSet nodes);
 
  private:
   // Returns this node's encoded proto::NodeHealth.

@@ -41,15 +41,11 @@ Task<void> StopCheck::RunBatches() {
     for (KnownGroup& group : ShardGroups(parts_.shards, parts_.replicas))
       batch->groups.push_back(std::move(group));
     const raft::NodeSet nodes = NodesToAsk(*batch);
-    survey_.Ask(nodes, [batch](HealthFacts facts) {
-      batch->facts = std::move(facts);
-      batch->surveyed.Notify();
-    });
-    co_await batch->surveyed.After(0, parts_.env.clock().Now() + 2 * HealthSurvey::kTimeout);
+    batch->facts = co_await survey_.Ask(nodes);
     std::vector<NodeId> running = batch->subjects.nodes();
     std::erase_if(running, [&batch](NodeId node) { return !batch->facts.contains(node); });
     if (keys_ != nullptr) batch->failing_keys = co_await keys_->FailingMasterKeys(running);
-    if (batch->surveyed.count() != 0) batch->ended.Notify();
+    batch->ended.Notify();
     const auto asked = std::max<int64_t>(1, std::ssize(nodes.nodes()) + std::ssize(running));
     co_await Sleep(parts_.env.executor(), kPauseForEachNode * asked);
   }

@@ -42,14 +42,14 @@ class StopCheck {
 
  private:
   struct Batch {
-    explicit Batch(Env& env) : surveyed(env), ended(env) {}
+    explicit Batch(Env& env) : ended(env) {}
     raft::NodeSet subjects;
     size_t questions = 0;
     // These three are set when `ended` is notified.
     std::vector<KnownGroup> groups;
     HealthFacts facts;
     std::map<NodeId, std::string> failing_keys;
-    Signal surveyed, ended;
+    Signal ended;
   };
 
   Task<void> RunBatches();

@@ -26,10 +26,9 @@ std::string SignedTextOfCall(NodeId to, MemberCalls::Request request) {
 }  // namespace
 
 MemberCalls::MemberCalls(const OperationsContext& context) : context_(context) {
-  context.rpc.Handle(RpcMethod::kOperations,
-                     [this](NodeId from, std::string_view bytes, RpcEndpoint::Reply reply) {
-                       Receive(from, bytes, std::move(reply));
-                     });
+  ServeMembers<Request>(
+      context.rpc, context.tasks, context.replicas, context.id, RpcMethod::kOperations,
+      [this](NodeId from, Request request) { return AnswerMember(from, std::move(request)); });
 }
 
 MemberCalls::Request MemberCalls::RequestOf(Request::Kind kind) {
@@ -52,25 +51,13 @@ void MemberCalls::ServeLater(Request::Kind kind, std::function<Task<Reply>(Reque
   later_[kind] = std::move(handler);
 }
 
-void MemberCalls::Receive(NodeId from, std::string_view bytes, RpcEndpoint::Reply reply) {
-  Request request;
-  if (!request.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-    return reply(InvalidArgument("the request of node ", from, " is malformed"));
-  // A former member has checked the operator's rights against accounts that are out of date.
-  if (!context_.system().configuration().IsMember(from))
-    return reply(Unavailable("node ", context_.id, " does not know node ", from, " as a member"));
+Task<MemberCalls::Reply> MemberCalls::AnswerMember(NodeId from, Request request) {
   if (NeedsSignature(request.kind()) &&
       !context_.signatures.check(SignedTextOfCall(context_.id, request), request.signature())) {
-    return reply(Unavailable("node ", context_.id, " cannot verify the request of node ", from,
-                             "; retry, or ask it directly"));
+    co_return Unavailable("node ", context_.id, " cannot verify the request of node ", from,
+                          "; retry, or ask it directly");
   }
-  context_.tasks.Spawn(AnswerMember(std::move(request), std::move(reply)));
-}
-
-Task<void> MemberCalls::AnswerMember(Request request, RpcEndpoint::Reply reply) {
-  const Reply answer = co_await Answer(std::move(request));
-  if (!answer.ok()) co_return reply(answer.status());
-  reply(answer->SerializeAsString());
+  co_return co_await Answer(std::move(request));
 }
 
 Task<MemberCalls::Reply> MemberCalls::Answer(Request request) {
@@ -91,27 +78,13 @@ Task<MemberCalls::Reply> MemberCalls::Ask(NodeId node, Request request, Duration
         *request.mutable_signature(),
         co_await context_.signatures.sign(std::move(text), context_.Now() + timeout));
   }
-  auto call = [&](Callback<StatusOr<std::string>>::Done done) {
-    context_.rpc.Call(node, RpcMethod::kOperations, request.SerializeAsString(), timeout,
-                      std::move(done));
-  };
-  const StatusOr<std::string> bytes = co_await Callback<StatusOr<std::string>>(std::move(call));
+  const StatusOr<std::string> bytes = co_await CallNode(context_.rpc, node, RpcMethod::kOperations,
+                                                        request.SerializeAsString(), timeout);
   if (absl::IsDeadlineExceeded(bytes.status()))
     co_return DeadlineExceeded("node ", node, " does not answer");
   if (absl::IsUnimplemented(bytes.status()))
     co_return Unimplemented("node ", node, " runs an older program, or has not joined yet");
-  QR_CO_RETURN_IF_ERROR(bytes.status());
-  proto::OperationsReply reply;
-  if (!reply.ParseFromString(*bytes))
-    co_return DataLoss("the answer of node ", node, " is malformed");
-  co_return reply;
-}
-
-Task<void> MemberCalls::AskFor(std::shared_ptr<Survey> survey, NodeId node, Request request,
-                               Duration timeout) {
-  Reply reply = co_await Ask(node, std::move(request), timeout);
-  survey->replies[node] = std::move(reply);
-  survey->open.Finish();
+  co_return ParseAnswer<proto::OperationsReply>(node, bytes);
 }
 
 Task<StatusOr<MemberCalls::Replies>> MemberCalls::AskAll(Request request, Duration timeout) {
@@ -119,19 +92,13 @@ Task<StatusOr<MemberCalls::Replies>> MemberCalls::AskAll(Request request, Durati
     co_return ResourceExhausted("this node is asking all members for ", kSurveysMax,
                                 " requests already; retry later");
   }
-  const raft::Configuration& members = context_.system().configuration();
-  raft::NodeSet all = members.Members();
-  all.Insert(context_.id);
-  std::vector<NodeId> nodes = all.nodes();
-  if (NeedsSignature(request.kind()))
-    std::erase_if(nodes, [&members](NodeId node) { return members.IsWitness(node); });
+  const std::vector<NodeId> nodes =
+      MembersAndSelf(context_.replicas, context_.id, !NeedsSignature(request.kind()));
+  const auto ask = [&](NodeId node) { return Ask(node, request, timeout); };
   ++surveys_;
-  const auto survey = std::make_shared<Survey>();
-  survey->open.Add(nodes.size());
-  for (const NodeId node : nodes) context_.tasks.Spawn(AskFor(survey, node, request, timeout));
-  co_await survey->open.Wait();
+  Replies replies = co_await AskEach<Reply>(context_.tasks, nodes, ask);
   --surveys_;
-  co_return std::move(survey->replies);
+  co_return replies;
 }
 
 std::string UnknownNodesJson(const MemberCalls::Replies& replies) {

@@ -11,13 +11,12 @@
 #include <cstddef>
 #include <functional>
 #include <map>
-#include <memory>
 #include <string>
 #include <vector>
 
 #include "core/base/task.h"
-#include "core/base/task_group.h"
 #include "core/proto/operations.pb.h"
+#include "node/cluster/node_calls.h"
 #include "node/operations/context.h"
 
 namespace quadraft::node {
@@ -51,15 +50,8 @@ class MemberCalls {
   Task<StatusOr<Replies>> AskAll(Request request, Duration timeout = kTimeout);
 
  private:
-  struct Survey {
-    Replies replies;
-    TaskGroup open;
-  };
-
   Task<Reply> Answer(Request request);
-  Task<void> AnswerMember(Request request, RpcEndpoint::Reply reply);
-  void Receive(NodeId from, std::string_view bytes, RpcEndpoint::Reply reply);
-  Task<void> AskFor(std::shared_ptr<Survey> survey, NodeId node, Request request, Duration timeout);
+  Task<Reply> AnswerMember(NodeId from, Request request);
 
   const OperationsContext& context_;
   std::map<Request::Kind, std::function<Reply(const Request&)>> at_once_;

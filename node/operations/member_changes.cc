@@ -96,6 +96,10 @@ MemberChanges::MemberChanges(const OperationsContext& context, MemberCalls& call
   for (const auto kind : {Request::CANCEL_MEMBER_CHANGE, Request::CHECK_CANCEL_MEMBER_CHANGE})
     calls.ServeLater(kind, [this](Request request) { return CancelAsLeader(std::move(request)); });
   if (!context.remembers) return;
+  context.jobs.Add({.name = "member-changes",
+                    .what = "notes the end of changes of the members",
+                    .wanted = [this] { return !Stored().empty(); },
+                    .step = [this](JobRun& run) { return Sweep(run); }});
   context.members.NoteWith(
       [this](raft::Configuration before, raft::ConfigurationChange change, LogIndex index) {
         return Note(std::move(before), std::move(change), index);
@@ -149,10 +153,8 @@ Task<bool> MemberChanges::IsComplete(MemberChange change) const {
     const NodeId node(row.node());
     const bool has_moved = !row.address_before().empty() && row.after() != MemberChange::NONE;
     if ((row.before() != MemberChange::NONE && !has_moved) || node == context_.id) continue;
-    auto call = [this, node](Callback<StatusOr<std::string>>::Done done) {
-      context_.rpc.Call(node, RpcMethod::kHealth, {}, MemberCalls::kTimeout, std::move(done));
-    };
-    const StatusOr<std::string> bytes = co_await Callback<StatusOr<std::string>>(std::move(call));
+    const StatusOr<std::string> bytes =
+        co_await CallNode(context_.rpc, node, RpcMethod::kHealth, "", MemberCalls::kTimeout);
     proto::NodeHealth health;
     if (!bytes.ok() || !health.ParseFromString(*bytes)) co_return false;
     for (const proto::ReplicaHealth& replica : health.replicas()) {
@@ -162,8 +164,10 @@ Task<bool> MemberChanges::IsComplete(MemberChange change) const {
   co_return true;
 }
 
-Task<void> MemberChanges::Sweep() {
-  if (!context_.replicas.is_leader(kSystemGroup) || std::exchange(sweeping_, true)) co_return;
+Task<StatusOr<Duration>> MemberChanges::Sweep(JobRun& run) {
+  // The first step comes right after the change, before any shard can have followed it.
+  if (bool& has_waited = run.State<bool>(); !std::exchange(has_waited, true))
+    co_return kSweepInterval;
   std::vector<txn::RecordChange> ended;
   const std::vector<MemberChange> stored = Stored();
   for (const MemberChange& change : stored) {
@@ -171,12 +175,10 @@ Task<void> MemberChanges::Sweep() {
     if (!ends) ends = co_await IsComplete(change);
     if (ends) ended.push_back(EndOfMemberChange(change));
   }
-  if (!ended.empty()) {
-    const Status deleted =
-        co_await context_.metadata.ChangeAsLeader(ended, context_.Now() + kRecordTimeout);
-    deleted.IgnoreError();  // The next sweep tries again.
-  }
-  sweeping_ = false;
+  const MonotonicTime deadline = context_.Now() + kRecordTimeout;
+  if (!ended.empty())
+    QR_CO_RETURN_IF_ERROR(co_await context_.metadata.ChangeAsLeader(ended, deadline));
+  co_return kSweepInterval;
 }
 
 void MemberChanges::AddTasks(proto::NodeReport* report) const {

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/proto/rpc.pb.h"
+#include "node/cluster/leader_job.h"
 #include "node/operations/member_calls.h"
 
 namespace quadraft::node {
@@ -22,17 +23,18 @@ class MemberChanges {
   // These records describe one cluster's machines, so their prefix keeps them out of backups.
   static constexpr std::string_view kRecords = "placement/member-change/";
   static constexpr Duration kRecordTimeout = seconds(2), kCancelTimeout = seconds(10);
+  static constexpr Duration kSweepInterval = seconds(1);
 
   MemberChanges(const OperationsContext& context, MemberCalls& calls);
 
-  // On the leader, deletes the records of the changes that are complete. Call this once a second.
-  Task<void> Sweep();
   // On the leader, adds a task for each change.
   void AddTasks(proto::NodeReport* report) const;
   // Has the leader cancel the change. Returns the JSON of the members, or that of the dry run.
   Task<StatusOr<std::string>> Cancel(uint64_t id, bool dry_run);
 
  private:
+  // Deletes the records of the changes that are complete.
+  Task<StatusOr<Duration>> Sweep(JobRun& run);
   Task<void> Note(raft::Configuration before, raft::ConfigurationChange change, LogIndex index);
   // Returns the stored changes, including those that a later one has overtaken.
   std::vector<proto::MemberChange> Stored() const;
@@ -42,7 +44,6 @@ class MemberChanges {
 
   const OperationsContext& context_;
   MemberCalls& calls_;
-  bool sweeping_ = false;
 };
 
 }  // namespace quadraft::node

@@ -136,14 +136,14 @@ void NodeSigns::SampleShards() {
   shards_ = std::move(kept);
 }
 
-Task<void> NodeSigns::CallPeer(NodeId node, std::shared_ptr<PeerCalls> calls) {
+Task<proto::NodeSigns::Peer> NodeSigns::CallPeer(NodeId node) {
   MemberCalls::Request ping = MemberCalls::RequestOf(MemberCalls::Request::PING);
   const MonotonicTime began = context_.Now();
   const MemberCalls::Reply reply = co_await calls_.Ask(node, std::move(ping), kPeerTimeout);
   // An error also shows that the peer is reached, but says nothing about its clock.
   const int64_t round_trip_us =
       (reply.ok() ? context_.Now() - began : kPeerTimeout) / microseconds(1);
-  proto::NodeSigns::Peer& peer = calls->peers[node];
+  proto::NodeSigns::Peer peer;
   peer.set_node(node.value());
   peer.set_answers(!absl::IsDeadlineExceeded(reply.status()));
   peer.set_round_trip_us(round_trip_us);
@@ -151,7 +151,7 @@ Task<void> NodeSigns::CallPeer(NodeId node, std::shared_ptr<PeerCalls> calls) {
     peer.set_clock_ahead_us(reply->unix_us() -
                             (context_.env.clock().WallNow().unix_us - round_trip_us / 2));
   }
-  calls->open.Finish();
+  co_return peer;
 }
 
 void NodeSigns::AddPresentState(proto::NodeSigns* signs) const {
@@ -179,12 +179,10 @@ void NodeSigns::AddPresentState(proto::NodeSigns* signs) const {
 }
 
 Task<MemberCalls::Reply> NodeSigns::Collect() {
-  const auto calls = std::make_shared<PeerCalls>();
   const std::vector<NodeId> peers =
       PeersToCall(context_.system().configuration().Members(), context_.id);
-  calls->open.Add(peers.size());
-  for (const NodeId node : peers) context_.tasks.Spawn(CallPeer(node, calls));
-  co_await calls->open.Wait();
+  const auto call = [this](NodeId node) { return CallPeer(node); };
+  auto called = co_await AskEach<proto::NodeSigns::Peer>(context_.tasks, peers, call);
 
   const auto reply = std::make_shared<proto::OperationsReply>();
   if (context_.remembers) {
@@ -197,7 +195,7 @@ Task<MemberCalls::Reply> NodeSigns::Collect() {
   AddPresentState(reply->mutable_signs());
   const std::map<NodeId, NodeId> relays =
       context_.detours == nullptr ? std::map<NodeId, NodeId>() : context_.detours->Relays();
-  for (auto& [node, peer] : calls->peers) {
+  for (auto& [node, peer] : called) {
     peer.set_detoured(relays.contains(node));
     *reply->mutable_signs()->add_peers() = std::move(peer);
   }

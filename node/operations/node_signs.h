@@ -7,10 +7,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <vector>
 
-#include "core/base/task_group.h"
 #include "node/operations/member_calls.h"
 #include "node/operations/usage_meter.h"
 
@@ -38,13 +36,9 @@ class NodeSigns {
     // These are requests per second, with the newest last.
     std::vector<double> rates;
   };
-  struct PeerCalls {
-    std::map<NodeId, proto::NodeSigns::Peer> peers;
-    TaskGroup open;
-  };
 
   Task<MemberCalls::Reply> Collect();
-  Task<void> CallPeer(NodeId node, std::shared_ptr<PeerCalls> calls);
+  Task<proto::NodeSigns::Peer> CallPeer(NodeId node);
   void AddPresentState(proto::NodeSigns* signs) const;
 
   const OperationsContext& context_;

@@ -27,7 +27,6 @@ void Operations::Tick(int64_t number) {
   if (number % kUsageTicks == 1) history_.usage().Add(context_.UnixSeconds(), meter_.TakeSample());
   events_.Look();
   checks_.RunDue();
-  context_.tasks.Spawn(member_changes_.Sweep());
   const int64_t period = history_.has_unsaved_events() ? kEventTicks : kSaveTicks;
   if (number % period == period - 1) context_.tasks.Spawn(history_.Save());
 }

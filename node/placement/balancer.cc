@@ -90,7 +90,6 @@ Task<Status> Balancer::Round() {
   if (!context_.LeadsIn(term)) co_return OkStatus();
   mover_.DriveAll();
   cutter_.DriveAll();
-  repartitioner_.Drive();
   placement::Directory directory = context_.shards.directory();
   Reconcile(directory);
   if (directory != context_.shards.directory()) {

@@ -14,7 +14,6 @@
 #include "node/placement/cutter.h"
 #include "node/placement/grower.h"
 #include "node/placement/mover.h"
-#include "node/placement/repartitioner.h"
 #include "node/placement/replica_steps.h"
 #include "node/placement/reports.h"
 
@@ -29,14 +28,12 @@ class Balancer {
   static constexpr int kGrowthSampleIntervals = 10;
 
   Balancer(PlacementContext& context, PlacementReports& reports, ReplicaSteps& steps, Mover& mover,
-           Cutter& cutter, Repartitioner& repartitioner, Grower& grower,
-           proto::PlacementTotals& totals)
+           Cutter& cutter, Grower& grower, proto::PlacementTotals& totals)
       : context_(context),
         reports_(reports),
         steps_(steps),
         mover_(mover),
         cutter_(cutter),
-        repartitioner_(repartitioner),
         grower_(grower),
         totals_(totals) {}
 
@@ -68,7 +65,6 @@ class Balancer {
   ReplicaSteps& steps_;
   Mover& mover_;
   Cutter& cutter_;
-  Repartitioner& repartitioner_;
   Grower& grower_;
   proto::PlacementTotals& totals_;
   std::set<ShardId> errands_;

@@ -3,15 +3,13 @@
 #include <algorithm>
 
 #include "absl/cleanup/cleanup.h"
+#include "node/cluster/node_calls.h"
 
 namespace quadraft::node {
 
 Task<StatusOr<std::string>> PlacementContext::Call(NodeId to, RpcMethod method, std::string request,
                                                    Duration timeout) {
-  auto start = [&](auto done) {
-    rpc.Call(to, method, std::move(request), timeout, std::move(done));
-  };
-  co_return co_await Callback<StatusOr<std::string>>(std::move(start));
+  return CallNode(rpc, to, method, std::move(request), timeout);
 }
 
 Task<StatusOr<proto::PlacementReport>> PlacementContext::AskForReport(NodeId node,

@@ -53,7 +53,7 @@ struct PlacementController::Components {
   Repartitioner repartitioner{context, reports, steps};
   RepartitionCommands repartitions{context, reports, reporter, repartitioner};
   Grower grower{context, reports};
-  Balancer balancer{context, reports, steps, mover, cutter, repartitioner, grower, totals};
+  Balancer balancer{context, reports, steps, mover, cutter, grower, totals};
   PlacementPages pages{context, reports, mover, cutter};
   PlacementCommands commands{context, reports, reporter, grower, pages, repartitions};
   TransactionJournal journal{context, reporter.summary()};

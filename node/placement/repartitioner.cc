@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -34,12 +35,28 @@ Task<Status> InsistOnStep(PlacementContext& context, ReplicaSteps& steps, ShardI
 // Drives one change for as long as this node leads in one term.
 class Repartitioner::Driver {
  public:
-  static Task<void> Run(Repartitioner& owner, uint64_t id) {
-    Driver driver(owner, id);
-    co_await driver.Drive();
-    owner.driving_ = false;
-    owner.progress_ = {};
-    owner.context_.wake_leader.Notify();
+  Driver(Repartitioner& owner, uint64_t id)
+      : context_(owner.context_),
+        reports_(owner.reports_),
+        steps_(owner.steps_),
+        id_(id),
+        term_(context_.system().term()) {}
+
+  uint64_t id() const { return id_; }
+  const Progress& progress() const { return progress_; }
+
+  // Takes the next step of the directory's change, and returns the pause after it.
+  Task<StatusOr<Duration>> Drive() {
+    change_ = *context_.shards.directory().repartition;
+    sources_ = context_.shards.directory().shards;
+    const Progress before = progress_;
+    const StatusOr<bool> advanced = co_await Advance();
+    const bool has_copied = progress_.share > before.share;
+    NoteFailure(advanced, has_copied);
+    if (progress_.stage != before.stage) pause_ = kPauseMin;
+    if (!advanced.ok() && !has_copied) co_return advanced.status();
+    if (advanced.value_or(false)) co_return Duration(0);
+    co_return std::exchange(pause_, std::min(2 * pause_, kPauseMax));
   }
 
  private:
@@ -55,38 +72,6 @@ class Repartitioner::Driver {
     std::set<NodeId> without_versions;
     proto::ReplicaStepReply last;
   };
-
-  Driver(Repartitioner& owner, uint64_t id)
-      : context_(owner.context_),
-        reports_(owner.reports_),
-        steps_(owner.steps_),
-        progress_(owner.progress_),
-        id_(id),
-        term_(context_.system().term()) {}
-
-  // Copies the change and its sources. Returns false if it has ended, or this node no longer leads.
-  bool Refresh() {
-    const placement::Directory& directory = context_.shards.directory();
-    if (!context_.LeadsIn(term_) || !directory.repartition || directory.repartition->id != id_)
-      return false;
-    change_ = *directory.repartition;
-    sources_ = directory.shards;
-    return true;
-  }
-
-  Task<void> Drive() {
-    Duration pause = kPauseMin;
-    while (Refresh()) {
-      const std::string_view stage = progress_.stage;
-      const double share = progress_.share;
-      const StatusOr<bool> advanced = co_await Advance();
-      NoteFailure(advanced, progress_.share > share);
-      if (progress_.stage != stage) pause = kPauseMin;
-      if (advanced.value_or(false)) continue;
-      co_await Sleep(context_.env.executor(), pause);
-      pause = std::min(2 * pause, kPauseMax);
-    }
-  }
 
   // Operators see a failure once it has lasted, and then until the change advances.
   void NoteFailure(const StatusOr<bool>& advanced, bool has_copied) {
@@ -363,22 +348,44 @@ class Repartitioner::Driver {
   PlacementContext& context_;
   PlacementReports& reports_;
   ReplicaSteps& steps_;
-  Progress& progress_;
+  Progress progress_;
   const uint64_t id_;
   const RaftTerm term_;
-  // These two are as of the last Refresh.
+  // These two are as of the start of the step.
   placement::Repartition change_;
   std::vector<Row> sources_;
   std::map<GroupId, Copy> copies_;
   MonotonicTime next_attempt_at_;
   MonotonicTime advanced_at_ = context_.Now();
-  Duration attempt_pause_ = kAttemptPause;
+  Duration pause_ = kPauseMin, attempt_pause_ = kAttemptPause;
 };
 
-void Repartitioner::Drive() {
-  const std::optional<placement::Repartition>& change = context_.shards.directory().repartition;
-  if (change && !std::exchange(driving_, true))
-    context_.tasks.Spawn(Driver::Run(*this, change->id));
+Repartitioner::Repartitioner(PlacementContext& context, PlacementReports& reports,
+                             ReplicaSteps& steps)
+    : context_(context),
+      reports_(reports),
+      steps_(steps),
+      job_(context.jobs.Add(
+          {.name = "repartition",
+           .what = "changes the partitioner",
+           .wanted = [this] { return context_.shards.directory().repartition.has_value(); },
+           .step = [this](JobRun& run) { return Step(run); },
+           .retry_min = kPauseMin,
+           .retry_max = kPauseMax})) {}
+
+Task<StatusOr<Duration>> Repartitioner::Step(JobRun& run) {
+  // By the reports of an earlier term, all nodes may look dead.
+  reports_.FollowTerm();
+  const uint64_t id = context_.shards.directory().repartition->id;
+  auto& driver = run.State<std::optional<Driver>>();
+  if (!driver || driver->id() != id) driver.emplace(*this, id);
+  return driver->Drive();
+}
+
+Repartitioner::Progress Repartitioner::progress() const {
+  const JobRun* const run = job_.Find();
+  const auto* const driver = run == nullptr ? nullptr : run->FindState<std::optional<Driver>>();
+  return driver == nullptr ? Progress() : (*driver)->progress();
 }
 
 }  // namespace quadraft::node

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "node/cluster/leader_job.h"
 #include "node/placement/context.h"
 #include "node/placement/replica_steps.h"
 #include "node/placement/reports.h"
@@ -37,21 +38,19 @@ class Repartitioner {
     std::string error;
   };
 
-  Repartitioner(PlacementContext& context, PlacementReports& reports, ReplicaSteps& steps)
-      : context_(context), reports_(reports), steps_(steps) {}
+  Repartitioner(PlacementContext& context, PlacementReports& reports, ReplicaSteps& steps);
 
-  // Begins to drive the directory's change, unless that has a driver.
-  void Drive();
-  const Progress& progress() const { return progress_; }
+  Progress progress() const;
 
  private:
   class Driver;
 
+  Task<StatusOr<Duration>> Step(JobRun& run);
+
   PlacementContext& context_;
   PlacementReports& reports_;
   ReplicaSteps& steps_;
-  bool driving_ = false;
-  Progress progress_;
+  const LeaderJob& job_;
 };
 
 }  // namespace quadraft::node
