@@ -1,12 +1,15 @@
 // The list of the product's features, and the part of Node that installs them.
 #include <memory>
 
+#include "node/compliance/compliance.h"
 #include "node/feature/context.h"
 #include "node/feature/feature.h"
 #include "node/feature/placement_terms.h"
 #include "node/feature/write_hints.h"
 #include "node/interactive/feature.h"
+#include "node/keys/keys.h"
 #include "node/node.h"
+#include "node/operations/operations.h"
 
 namespace quadraft::node {
 
@@ -43,6 +46,9 @@ void Node::InstallFeatures() {
   services_.Add<WriteHints>(env_, tasks_, *rpc_, *shards_);
   services_.Lend(*logins_);
   services_.Lend(*account_records_);
+  services_.Lend(*signer_);
+  services_.Lend(options_.settings);
+  LendFront();
   services_.Lend(*authorizer_);
   services_.Lend(*oracle_);
   services_.Lend(*backups_);
@@ -60,13 +66,13 @@ void Node::InstallFeatures() {
 
   MakeLedgers();
 
-  MakeKeys();
+  install(kKeysFeature);
 
   MakePrivacy();
 
-  MakeCompliance();
+  install(kComplianceFeature);
 
-  MakeOperations();
+  install(kOperationsFeature);
 
   MakeIndexes();
 

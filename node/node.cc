@@ -390,7 +390,7 @@ void Node::MakeServices() {
   members_ = std::make_unique<Members>(env_, options_.id, kSystemGroup, *replicas_, same_members_.get(), options_.peer_address);
   newcomers_ = std::make_unique<Newcomers>(env_, options_.id, options_.replica.wire_version, *replicas_, *identity_, *rpc_, tasks_);
   members_->CheckWith([this](const MembersRequest& request) {
-    return PrepareMemberChange(*newcomers_, *keys_, *replicas_, shards_->system(), env_.clock(), request);
+    return PrepareMemberChange(*newcomers_, services_.Get<Keys>(), *replicas_, shards_->system(), env_.clock(), request);
   });
   placement_->TakeOver(*members_);
 }
@@ -447,7 +447,7 @@ Status Node::Follow(RuntimeSettings rules, SettingsInForce settings) {
   const bool locks_out = rules.auth_required && !live_settings_->own().auth_required && !access_->HasAdmin();
   if (locks_out) return FailedPrecondition(kNoAdmin);
   QR_RETURN_IF_ERROR(live_settings_->SetOwn(std::move(rules), std::move(settings)));
-  keys_->OnRecordsChanged();
+  services_.Get<Keys>().OnRecordsChanged();
   ShareSettings();
   return OkStatus();
 }

@@ -137,6 +137,7 @@ class Node {
   void ShareSettings();
   void FollowFormats();
   void MakeWatchers();
+  void LendFront();
   void MakeRoutes();
   void AddDataHandlers();
   void AddOperatorHandlers();
@@ -147,10 +148,7 @@ class Node {
   void MakeFeeds();
   void MakeSagas();
   void MakeLedgers();
-  void MakeKeys();
   void MakePrivacy();
-  void MakeCompliance();
-  void MakeOperations();
   class Indexes& MakeIndexes();
   void MakeDatasets(class Indexes& indexes);
   void MakeMerges();
@@ -237,9 +235,7 @@ class Node {
   class History* history_ = nullptr;
   class Feeds* feeds_ = nullptr;
   class Sagas* sagas_ = nullptr;
-  class Keys* keys_ = nullptr;
   class Privacy* privacy_ = nullptr;
-  class Compliance* compliance_ = nullptr;
   merging::Merges* merges_ = nullptr;
   std::unique_ptr<class Routes> routes_;
   std::unique_ptr<http::HttpServer> http_;

@@ -82,6 +82,7 @@ void Node::MakeRoutes() {
       Dispatcher{env_, tasks_, services_, api, system, *access_, options_.leader_timeout});
   AddDataHandlers();
   InstallFeatures();
+  cluster_view_->stop_check().Consult(services_.Get<Keys>());
   AddOperatorHandlers();
   http_->OnBrokenBody(std::bind_front(&TransactionHandler::NoteBrokenBody,
                                       &services_.Add<TransactionHandler>(*context_)));

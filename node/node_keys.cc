@@ -1,13 +1,11 @@
-// The part of Node that unlocks its folder, and wires the keys of encryption at rest.
+// The part of Node that unlocks its folder.
 #include <chrono>
 #include <memory>
 #include <optional>
 #include <utility>
 
-#include "node/http/handlers.h"
-#include "node/keys/keys.h"
+#include "node/keys/key_policy.h"
 #include "node/keys/sealed_env.h"
-#include "node/monitor/cluster_view.h"
 #include "node/node.h"
 
 namespace quadraft::node {
@@ -15,12 +13,6 @@ namespace {
 
 // A node waits for a silent provider until an operator stops it.
 constexpr Duration kNodePatienceWithProvider = std::chrono::days(365);
-
-// Returns "on", "off", or nothing if the node was not given the setting.
-std::string OwnEncryptionSetting(const SettingsInForce& settings) {
-  const auto own = settings.find("encryption");
-  return own == settings.end() || own->second.origin == "default" ? "" : own->second.value.front();
-}
 
 }  // namespace
 
@@ -49,25 +41,6 @@ Task<void> Node::Unlock(std::shared_ptr<std::optional<Status>> result) {
   FinishLateStart(started);
   if (started.ok() && !converts() && options_.conversion.on_serving)
     options_.conversion.on_serving();
-}
-
-void Node::MakeKeys() {
-  const Keys::Parts parts{.node = {.env = env_,
-                                   .self = options_.id,
-                                   .tasks = tasks_,
-                                   .system = shards_->system(),
-                                   .replicas = *replicas_,
-                                   .rpc = *rpc_,
-                                   .settings = *live_settings_,
-                                   .witness = storage_->is_witness(),
-                                   .started_off = OwnEncryptionSetting(options_.settings) == "off"},
-                          .metadata = *metadata_,
-                          .throttle = replicas_->throttle(),
-                          .folder = sealed_env_ == nullptr ? nullptr : &sealed_env_->folder(),
-                          .audit = audit_ == nullptr ? nullptr : &audit_->log(),
-                          .on_fatal = [this](const Status& refusal) { Fatal(refusal); }};
-  keys_ = AddService<Keys>(parts);
-  cluster_view_->stop_check().Consult(*keys_);
 }
 
 }  // namespace quadraft::node

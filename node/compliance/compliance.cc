@@ -6,33 +6,31 @@
 
 namespace quadraft::node {
 
-Compliance::Compliance(ComplianceContext context)
-    : context_(std::move(context)),
+Compliance::Compliance(const FeatureContext& context)
+    : context_{context, context.services.Get<AuditedFront>(),
+               context.services.Get<AccountRecords>(), context.services.Get<RequestSigner>()},
       ends_(context_),
       logouts_(context_),
       scans_(context_),
       reports_(context_, scans_) {
-  context_.rpc.Handle(RpcMethod::kCompliance,
-                      [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
-                        context_.tasks.Spawn(Answer(std::string(bytes), std::move(reply)));
-                      });
+  context.access.UseClock(&context.env.clock());
+  context_.rpc.Handle(
+      RpcMethod::kCompliance, [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
+        context_.tasks.Spawn(ReplyWhenDone(Answer(std::string(bytes)), std::move(reply)));
+      });
 }
 
-Task<void> Compliance::Answer(std::string bytes, RpcEndpoint::Reply reply) {
+Task<StatusOr<std::string>> Compliance::Answer(std::string bytes) {
   proto::ComplianceCall call;
-  if (!call.ParseFromString(bytes)) co_return reply(DataLoss("it could not decode the call"));
-  if (call.kind() == proto::ComplianceCall::SCAN) {
-    StatusOr<std::string> answer = co_await reports_.Serve(std::move(call));
-    co_return reply(std::move(answer));
-  }
+  if (!call.ParseFromString(bytes)) co_return DataLoss("it could not decode the call");
+  if (call.kind() == proto::ComplianceCall::SCAN)
+    co_return co_await reports_.Serve(std::move(call));
   if (call.kind() != proto::ComplianceCall::CATCH_UP)
-    co_return reply(Unimplemented("it does not know this kind of call"));
+    co_return Unimplemented("it does not know this kind of call");
   // A witness accepts no browser logins.
-  Status fresh;
   if (!context_.system.is_witness())
-    fresh = co_await context_.accounts.Freshen(Logouts::kConfirmTimeout);
-  if (!fresh.ok()) co_return reply(std::move(fresh));
-  reply(std::string());
+    QR_CO_RETURN_IF_ERROR(co_await context_.accounts.Freshen(Logouts::kConfirmTimeout));
+  co_return std::string();
 }
 
 void Compliance::OnRecordsChanged() {

@@ -13,12 +13,15 @@
 #include "node/compliance/local_scans.h"
 #include "node/compliance/logouts.h"
 #include "node/compliance/reports.h"
+#include "node/feature/feature.h"
 
 namespace quadraft::node {
 
+extern const Feature kComplianceFeature;
+
 class Compliance : public Service {
  public:
-  explicit Compliance(ComplianceContext context);
+  explicit Compliance(const FeatureContext& context);
 
   Logouts& logouts() { return logouts_; }
   AuditReports& reports() { return reports_; }
@@ -28,7 +31,7 @@ class Compliance : public Service {
   void AddGauges(std::vector<Gauge>* out) const override;
 
  private:
-  Task<void> Answer(std::string bytes, RpcEndpoint::Reply reply);
+  Task<StatusOr<std::string>> Answer(std::string bytes);
 
   const ComplianceContext context_;
   GrantEnds ends_;

@@ -10,33 +10,21 @@
 #include <string_view>
 #include <vector>
 
-#include "core/audit/record.h"
-#include "core/base/task.h"
-#include "core/env/env.h"
 #include "core/proto/compliance.pb.h"
 #include "node/audit/audit_log.h"
 #include "node/auth/access.h"
 #include "node/auth/account_records.h"
 #include "node/auth/request_signer.h"
-#include "node/base/rpc.h"
+#include "node/cluster/node_calls.h"
+#include "node/feature/context.h"
+#include "node/shard/shards.h"
 
 namespace quadraft::node {
 
-struct ComplianceContext {
-  Env& env;
-  NodeId self;
-  TaskScope& tasks;
-  RpcEndpoint& rpc;
-  Shard& system;
-  AccountRecords& accounts;
-  Access& access;
-  RequestSigner& signer;
-  // Returns the members of the cluster as this node knows them.
-  std::function<std::vector<NodeId>()> members;
+// What the node's HTTP front knows, which this room may not include.
+struct AuditedFront {
   // The value of the setting `audit`: "off", "changes" or "all".
   std::string_view audit_mode;
-  // This is null if the node keeps no audit log.
-  AuditLog* audit = nullptr;
   // These two are the methods of AuditTrail, and are null without an audit log.
   std::function<std::vector<audit::Record>()> under_way;
   std::function<void()> follow_rights;
@@ -44,15 +32,18 @@ struct ComplianceContext {
   std::function<std::map<std::string, int64_t>()> certificate_ends;
   // The number of requests that were answered with 403.
   std::shared_ptr<const uint64_t> denials;
+};
 
-  MonotonicTime Now() const { return env.clock().Now(); }
-  const txn::RecordTable& records() const { return system.state().records(); }
+struct ComplianceContext : FeatureContext, AuditedFront {
+  AccountRecords& accounts;
+  RequestSigner& signer;
 
-  Task<StatusOr<std::string>> Call(NodeId to, proto::ComplianceCall call, Duration timeout) const {
-    auto start = [&](auto done) {
-      rpc.Call(to, RpcMethod::kCompliance, call.SerializeAsString(), timeout, std::move(done));
-    };
-    co_return co_await Callback<StatusOr<std::string>>(std::move(start));
+  // A removal holds before its departure record is applied, so the member counts until then.
+  std::vector<NodeId> members() const {
+    raft::NodeSet all;
+    for (const auto& [index, one] : replicas.raft(kSystemGroup).configurations())
+      all = index <= system.state().applied_index() ? one.Members() : Union(all, one.Members());
+    return all.nodes();
   }
 };
 

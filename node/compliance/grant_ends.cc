@@ -20,7 +20,6 @@ auth::Account AccountWithLimits(const std::string& text) {
 audit::Record RecordOfEnd(const std::string& account, const auth::Grant& grant) {
   const size_t slash = account.find('/');
   audit::Record record;
-  record.from = "node";
   record.method = "END";
   record.path = StrCat("/", account.substr(0, slash), "s", account.substr(slash), "/grants");
   record.right = auth::NameOf(auth::kAdmin);
@@ -30,6 +29,16 @@ audit::Record RecordOfEnd(const std::string& account, const auth::Grant& grant) 
 
 }  // namespace
 
+GrantEnds::GrantEnds(const ComplianceContext& context)
+    : context_(context),
+      job_(context.jobs.Add(
+          {.name = "grant-ends",
+           .what = "revokes the grants that have ended",
+           .wanted = [this] { return next_end_ && !QR_MUTANT("ended-grant-returns"); },
+           .step = [this](JobRun&) { return Step(); },
+           .retry_min = kRetryInterval,
+           .retry_max = kRetryInterval})) {}
+
 void GrantEnds::Review() {
   next_end_.reset();
   VisitAccounts(context_.records(), [this](const std::string&, const std::string& text) {
@@ -37,28 +46,15 @@ void GrantEnds::Review() {
       if (grant.until != 0) next_end_ = std::min(grant.until, next_end_.value_or(grant.until));
     }
   });
-  if (!next_end_ || QR_MUTANT("ended-grant-returns")) return;
-  if (!std::exchange(watching_, true)) context_.tasks.Spawn(Watch());
+  job_.Wake();
 }
 
-Task<void> GrantEnds::Watch() {
-  // Review runs while an entry is applied, so the task waits first.
-  Duration pause{0};
-  while (true) {
-    co_await Sleep(context_.env.executor(), pause);
-    if (!next_end_) break;
-    const int64_t left_us =
-        static_cast<int64_t>(*next_end_) * 1'000'000 - context_.env.clock().WallNow().unix_us;
-    if (left_us > 0) {
-      pause = microseconds(std::min<int64_t>(left_us, kClockInterval / microseconds(1)));
-      continue;
-    }
-    pause = kRetryInterval;
-    if (!context_.system.leads()) continue;
-    const Status removed = co_await RemoveEnded();
-    if (removed.ok()) pause = Duration(0);
-  }
-  watching_ = false;
+Task<StatusOr<Duration>> GrantEnds::Step() {
+  const int64_t left_us = static_cast<int64_t>(*next_end_) * 1'000'000 - context_.WallNow().unix_us;
+  if (left_us > 0)
+    co_return microseconds(std::min<int64_t>(left_us, kClockInterval / microseconds(1)));
+  QR_CO_RETURN_IF_ERROR(co_await RemoveEnded());
+  co_return Duration(0);
 }
 
 Task<Status> GrantEnds::RemoveEnded() {
@@ -80,14 +76,11 @@ Task<Status> GrantEnds::RemoveEnded() {
   });
   if (changes.empty()) co_return Aborted("no grant has ended");
   const MonotonicTime deadline = context_.Now() + AccountRecords::kTimeout;
-  const Status removed = co_await context_.accounts.metadata().ChangeAsLeader(changes, deadline);
-  if (context_.audit == nullptr || !(removed.ok() || absl::IsDeadlineExceeded(removed)))
-    co_return removed;
+  const Status removed = co_await context_.metadata.ChangeAsLeader(changes, deadline);
+  if (!removed.ok() && !absl::IsDeadlineExceeded(removed)) co_return removed;
   for (audit::Record& record : ends) {
-    record.time = now;
-    record.node = context_.self;
     record.status = removed.ok() ? 200 : 504;
-    context_.audit->Write(record);
+    context_.Audit(std::move(record));
   }
   co_return removed;
 }

@@ -1,9 +1,6 @@
 // Logs the ends of grants. When the clock of the system group's leader reaches a grant's end, the
 // leader removes the grant from its account. That is an ordinary revocation, so it reaches open
 // feeds, transactions and sagas, and a clock that is set back cannot undo it.
-//
-// Every node watches the next end, because it may become the leader. No timer runs while no grant
-// has an end.
 #ifndef QUADRAFT_NODE_COMPLIANCE_GRANT_ENDS_H_
 #define QUADRAFT_NODE_COMPLIANCE_GRANT_ENDS_H_
 
@@ -11,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "node/cluster/leader_job.h"
 #include "node/compliance/context.h"
 
 namespace quadraft::node {
@@ -24,19 +22,19 @@ class GrantEnds {
   // One entry of the log changes at most this many accounts.
   static constexpr size_t kAccountsAtOnceMax = 16;
 
-  explicit GrantEnds(const ComplianceContext& context) : context_(context) {}
+  explicit GrantEnds(const ComplianceContext& context);
 
   // Call this when the node starts, and after each change of the accounts. It only takes note.
   void Review();
 
  private:
-  Task<void> Watch();
+  Task<StatusOr<Duration>> Step();
   Task<Status> RemoveEnded();
 
   const ComplianceContext& context_;
   // The earliest end of any grant, in seconds since 1970.
   std::optional<uint64_t> next_end_;
-  bool watching_ = false;
+  LeaderJob& job_;
 };
 
 }  // namespace quadraft::node

@@ -4,23 +4,17 @@
 #include <vector>
 
 #include "node/auth/owner_name.h"
-#include "node/base/parallel_steps.h"
 #include "node/base/service.h"
 #include "node/compliance/report.h"
 
 namespace quadraft::node {
 namespace {
 
-JsonObject LoginJson(const LoginRecord& login) {
-  JsonObject out;
-  AddEscaped(&out, "id", login.id);
-  AddEscaped(&out, "user", login.user);
-  AddEscaped(&out, "proof", login.proof);
-  AddEscaped(&out, "from", login.from);
-  AddEscaped(&out, "agent", login.agent);
-  out.Add("begun", auth::UtcText(login.begun));
-  out.Add("ends", auth::UtcText(login.ends));
-  return out;
+Json LoginJson(const LoginRecord& login) {
+  return {{"id", EscapedJson(login.id)},       {"user", EscapedJson(login.user)},
+          {"proof", EscapedJson(login.proof)}, {"from", EscapedJson(login.from)},
+          {"agent", EscapedJson(login.agent)}, {"begun", auth::UtcText(login.begun)},
+          {"ends", auth::UtcText(login.ends)}};
 }
 
 }  // namespace
@@ -42,12 +36,11 @@ bool Logouts::MaySee(const PrincipalPtr& by, const LoginRecord& login) const {
 
 Task<StatusOr<std::string>> Logouts::List(PrincipalPtr by, std::optional<std::string> user) {
   QR_CO_RETURN_IF_ERROR(co_await Admit(by));
-  std::string rows;
+  Json rows;
   for (const LoginRecord& login : records_.List()) {
-    if (!MaySee(by, login) || (user && login.user != *user)) continue;
-    StrAppend(&rows, rows.empty() ? "" : ",\n ", LoginJson(login).Text());
+    if (MaySee(by, login) && (!user || login.user == *user)) rows.push_back(LoginJson(login));
   }
-  co_return StrCat("{\"logins\": [", rows, "]}");
+  co_return JsonText({{"logins", JsonLines(rows)}});
 }
 
 Task<StatusOr<std::string>> Logouts::End(PrincipalPtr by, std::string id) {
@@ -58,30 +51,14 @@ Task<StatusOr<std::string>> Logouts::End(PrincipalPtr by, std::string id) {
         "there is no such login, or it has ended already; `quadraft user logins` lists the ids");
   }
   QR_CO_RETURN_IF_ERROR(co_await records_.Remove(id, context_.Now() + AccountRecords::kTimeout));
-  const auto waiting = std::make_shared<std::set<NodeId>>();
-  ParallelSteps steps(context_.env, context_.tasks);
-  for (const NodeId member : context_.members()) {
-    if (member == context_.self) continue;
-    waiting->insert(member);
-    steps.Add(Confirm(member, waiting));
-  }
-  // The answer names the members that are late.
-  (co_await steps.Await(context_.Now() + kConfirmTimeout)).IgnoreError();
-  std::string late;
-  for (const NodeId member : *waiting) StrAppend(&late, late.empty() ? "" : ", ", member);
-  JsonObject out;
-  out.AddRaw("ended", LoginJson(*login).Text());
-  out.AddRaw("unconfirmed", StrCat("[", late, "]"));
-  co_return out.Text();
-}
-
-// The step itself always succeeds, so that one failure does not end the wait for the others.
-Task<Status> Logouts::Confirm(NodeId member, std::shared_ptr<std::set<NodeId>> waiting) {
   proto::ComplianceCall call;
   call.set_kind(proto::ComplianceCall::CATCH_UP);
-  const StatusOr<std::string> answer = co_await context_.Call(member, call, kConfirmTimeout);
-  if (answer.ok()) waiting->erase(member);
-  co_return OkStatus();
+  std::vector<NodeId> late = context_.members();
+  std::erase(late, context_.self);
+  const NodeAnswers answers = co_await CallEach(context_.rpc, late, RpcMethod::kCompliance,
+                                                call.SerializeAsString(), kConfirmTimeout);
+  std::erase_if(late, [&answers](NodeId member) { return answers.at(member).ok(); });
+  co_return JsonText({{"ended", LoginJson(*login)}, {"unconfirmed", late}});
 }
 
 }  // namespace quadraft::node

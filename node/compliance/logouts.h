@@ -6,9 +6,7 @@
 #ifndef QUADRAFT_NODE_COMPLIANCE_LOGOUTS_H_
 #define QUADRAFT_NODE_COMPLIANCE_LOGOUTS_H_
 
-#include <memory>
 #include <optional>
-#include <set>
 #include <string>
 
 #include "node/auth/login_records.h"
@@ -34,8 +32,6 @@ class Logouts {
   // Brings the accounts up to date, and checks that `by` is still logged in.
   Task<Status> Admit(PrincipalPtr by);
   bool MaySee(const PrincipalPtr& by, const LoginRecord& login) const;
-  // Removes `member` from `waiting` once it has confirmed.
-  Task<Status> Confirm(NodeId member, std::shared_ptr<std::set<NodeId>> waiting);
 
   const ComplianceContext& context_;
   LoginRecords records_;

@@ -10,75 +10,52 @@ namespace {
 
 using ProtoReport = proto::AuditReport;
 
-template <typename Rows, typename Describe>
-std::string ReportListJson(const Rows& rows, Describe describe) {
-  std::string text;
-  for (const auto& row : rows) StrAppend(&text, text.empty() ? "" : ",\n ", describe(row).Text());
-  return StrCat("[", text, "]");
+Json UseJson(const ProtoReport::Use& use) {
+  return {{"user", EscapedJson(use.user())},     {"purpose", EscapedJson(use.purpose())},
+          {"action", EscapedJson(use.action())}, {"certain", use.certain()},
+          {"requests", use.requests()},          {"without_tls", use.without_tls()},
+          {"first", EscapedJson(use.first())},   {"last", EscapedJson(use.last())}};
 }
 
-JsonObject UseJson(const ProtoReport::Use& use) {
-  JsonObject out;
-  AddEscaped(&out, "user", use.user());
-  AddEscaped(&out, "purpose", use.purpose());
-  AddEscaped(&out, "action", use.action());
-  out.AddRaw("certain", use.certain() ? "true" : "false");
-  out.Add("requests", uint64_t{use.requests()});
-  out.Add("without_tls", uint64_t{use.without_tls()});
-  AddEscaped(&out, "first", use.first());
-  AddEscaped(&out, "last", use.last());
+Json ReportEventJson(const ProtoReport::Event& event) {
+  return {{"section", EscapedJson(event.section())},
+          {"time", EscapedJson(event.time())},
+          {"node", event.node()},
+          {"user", EscapedJson(event.user())},
+          {"what", EscapedJson(event.what())}};
+}
+
+Json GapJson(const ProtoReport::Gap& gap) {
+  Json out;
+  if (gap.node() != 0) out["node"] = gap.node();
+  if (!gap.since().empty()) out["since"] = EscapedJson(gap.since());
+  if (!gap.until().empty()) out["until"] = EscapedJson(gap.until());
+  out["why"] = EscapedJson(gap.why());
   return out;
 }
 
-JsonObject ReportEventJson(const ProtoReport::Event& event) {
-  JsonObject out;
-  AddEscaped(&out, "section", event.section());
-  AddEscaped(&out, "time", event.time());
-  out.Add("node", uint64_t{event.node()});
-  AddEscaped(&out, "user", event.user());
-  AddEscaped(&out, "what", event.what());
-  return out;
+Json CertificateJson(const ProtoReport::Certificate& certificate) {
+  return {{"name", EscapedJson(certificate.name())}, {"ends", EscapedJson(certificate.ends())}};
 }
 
-JsonObject GapJson(const ProtoReport::Gap& gap) {
-  JsonObject out;
-  if (gap.node() != 0) out.Add("node", uint64_t{gap.node()});
-  if (!gap.since().empty()) AddEscaped(&out, "since", gap.since());
-  if (!gap.until().empty()) AddEscaped(&out, "until", gap.until());
-  AddEscaped(&out, "why", gap.why());
-  return out;
+Json ReportNodeJson(const ProtoReport::Node& node) {
+  return {{"node", node.id()},
+          {"audit", EscapedJson(node.audit())},
+          {"records", node.records()},
+          {"verified", node.verified()},
+          {"certificates", JsonLines(node.certificates(), CertificateJson)}};
 }
 
-JsonObject CertificateJson(const ProtoReport::Certificate& certificate) {
-  JsonObject out;
-  AddEscaped(&out, "name", certificate.name());
-  AddEscaped(&out, "ends", certificate.ends());
-  return out;
-}
-
-JsonObject ReportNodeJson(const ProtoReport::Node& node) {
-  JsonObject out;
-  out.Add("node", uint64_t{node.id()});
-  AddEscaped(&out, "audit", node.audit());
-  out.Add("records", uint64_t{node.records()});
-  out.AddRaw("verified", node.verified() ? "true" : "false");
-  out.AddRaw("certificates", ReportListJson(node.certificates(), CertificateJson));
-  return out;
-}
-
-JsonObject HeldRightJson(const HeldRight& held) {
-  JsonObject out;
-  AddEscaped(&out, "account", held.account);
-  AddEscaped(&out, "right", held.right);
-  return out;
+Json HeldRightJson(const HeldRight& held) {
+  return {{"account", EscapedJson(held.account)}, {"right", EscapedJson(held.right)}};
 }
 
 }  // namespace
 
-void AddEscaped(JsonObject* object, std::string_view key, std::string_view text) {
+Json EscapedJson(std::string_view text) {
   std::string quoted;
   audit::AppendQuoted(&quoted, text);
-  object->AddRaw(key, quoted);
+  return RawJson(quoted);
 }
 
 void ReportSum::Add(const ProtoReport& part) {
@@ -144,18 +121,17 @@ ProtoReport ReportSum::Take() {
 
 std::string ReportJson(const proto::ScanQuestion& question, const ProtoReport& report,
                        const std::vector<HeldRight>& rights) {
-  JsonObject out;
-  AddEscaped(&out, "graph", question.graph().empty() ? "default" : question.graph());
-  out.Add("since", audit::TimeText(WallTime{question.since_us()}));
+  Json out = {{"graph", EscapedJson(question.graph().empty() ? "default" : question.graph())},
+              {"since", audit::TimeText(WallTime{question.since_us()})}};
   if (question.until_us() != kOpenReportEndUs)
-    out.Add("until", audit::TimeText(WallTime{question.until_us()}));
-  out.AddRaw("complete", report.gaps().empty() ? "true" : "false");
-  out.AddRaw("uses", ReportListJson(report.uses(), UseJson));
-  out.AddRaw("rights", ReportListJson(rights, HeldRightJson));
-  out.AddRaw("events", ReportListJson(report.events(), ReportEventJson));
-  out.AddRaw("nodes", ReportListJson(report.nodes(), ReportNodeJson));
-  out.AddRaw("gaps", ReportListJson(report.gaps(), GapJson));
-  return out.Text();
+    out["until"] = audit::TimeText(WallTime{question.until_us()});
+  out["complete"] = report.gaps().empty();
+  out["uses"] = JsonLines(report.uses(), UseJson);
+  out["rights"] = JsonLines(rights, HeldRightJson);
+  out["events"] = JsonLines(report.events(), ReportEventJson);
+  out["nodes"] = JsonLines(report.nodes(), ReportNodeJson);
+  out["gaps"] = JsonLines(report.gaps(), GapJson);
+  return JsonText(out);
 }
 
 }  // namespace quadraft::node

@@ -21,7 +21,7 @@
 
 #include "core/base/ids.h"
 #include "core/proto/compliance.pb.h"
-#include "node/base/json.h"
+#include "node/base/json_text.h"
 
 namespace quadraft::node {
 
@@ -67,8 +67,11 @@ struct HeldRight {
 std::string ReportJson(const proto::ScanQuestion& question, const proto::AuditReport& report,
                        const std::vector<HeldRight>& rights);
 
-// Adds a text that a user has chosen. It may hold any bytes.
-void AddEscaped(JsonObject* object, std::string_view key, std::string_view text);
+// Both are for a text that a user has chosen, which may hold any bytes.
+Json EscapedJson(std::string_view text);
+inline void AddEscaped(JsonObject* object, std::string_view key, std::string_view text) {
+  AddMembers(object, {{key, EscapedJson(text)}});
+}
 
 }  // namespace quadraft::node
 

@@ -116,7 +116,8 @@ Task<StatusOr<proto::AuditReport>> AuditReports::Ask(SurveyPtr survey, NodeId me
 Task<StatusOr<proto::ScanAnswer>> AuditReports::PollRemote(NodeId member,
                                                            proto::ComplianceCall call) {
   QR_CO_ASSIGN_OR_RETURN(const std::string bytes,
-                         co_await context_.Call(member, std::move(call), kPollTimeout));
+                         co_await CallNode(context_.rpc, member, RpcMethod::kCompliance,
+                                           call.SerializeAsString(), kPollTimeout));
   proto::ScanAnswer answer;
   if (!answer.ParseFromString(bytes)) co_return DataLoss("its answer could not be decoded");
   co_return answer;

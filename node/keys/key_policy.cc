@@ -7,6 +7,7 @@
 #include "node/base/service.h"
 #include "node/cluster/node_calls.h"
 #include "node/shard/shards.h"
+#include "node/shard/storage.h"
 
 namespace quadraft::node {
 
@@ -19,8 +20,18 @@ Task<StatusOr<std::string>> CallKeys(RpcEndpoint& rpc, NodeId node, proto::KeysR
   return CallNode(rpc, node, RpcMethod::kKeys, request.SerializeAsString(), timeout);
 }
 
+std::string OwnEncryptionSetting(const SettingsInForce& settings) {
+  const auto own = settings.find("encryption");
+  return own == settings.end() || own->second.origin == "default" ? "" : own->second.value.front();
+}
+
+KeyPolicy::KeyPolicy(const FeatureContext& context)
+    : context_(context),
+      witness_(context.storage.is_witness()),
+      started_off_(OwnEncryptionSetting(context.services.Get<SettingsInForce>()) == "off") {}
+
 KeysPolicy KeyPolicy::InRecords() const {
-  const txn::RecordTable& records = parts_.system.state().records();
+  const txn::RecordTable& records = context_.records();
   KeysPolicy policy;
   if (const std::string* const mode = records.Find(kEncryptionRecord)) {
     if (*mode == EncodeSettingValue({"on"})) policy.set_mode(KeysPolicy::ON);
@@ -29,7 +40,7 @@ KeysPolicy KeyPolicy::InRecords() const {
   const std::string* const text = records.Find(kRotationRecord);
   uint64_t rotation = 0;
   if (text != nullptr && absl::SimpleAtoi(*text, &rotation)) policy.set_rotation(rotation);
-  policy.set_finalized(parts_.replicas.formats() >= kFormatsWithApplications);
+  policy.set_finalized(context_.replicas.formats() >= kFormatsWithApplications);
   return policy;
 }
 
@@ -37,38 +48,37 @@ KeysPolicy KeyPolicy::InRecords() const {
 KeysPolicy KeyPolicy::WithOwnSetting(KeysPolicy policy) const {
   const bool unset = policy.mode() == KeysPolicy::UNSET;
   // A full member's settings already follow the record, unless the strict profile overrules it.
-  if (!unset && parts_.witness) return policy;
-  if (parts_.settings.Value("encryption").front() == "on") {
+  if (!unset && witness_) return policy;
+  if (context_.settings.Value("encryption").front() == "on") {
     policy.set_mode(KeysPolicy::ON);
-  } else if (unset && parts_.started_off) {
+  } else if (unset && started_off_) {
     policy.set_mode(KeysPolicy::OFF);
   }
   return policy;
 }
 
-KeysPolicy KeyPolicy::Hint() const { return WithOwnSetting(parts_.witness ? heard_ : InRecords()); }
+KeysPolicy KeyPolicy::Hint() const { return WithOwnSetting(witness_ ? heard_ : InRecords()); }
 
 bool KeyPolicy::HasSettingForCluster() const {
-  if (parts_.witness) return false;
+  if (witness_) return false;
   const KeysPolicy policy = InRecords();
   return policy.finalized() && policy.mode() == KeysPolicy::UNSET &&
          WithOwnSetting(policy).mode() == KeysPolicy::ON;
 }
 
 Task<StatusOr<KeysPolicy>> KeyPolicy::ReadRecords() {
-  if (parts_.witness) co_return Unavailable("node ", parts_.self, " is a witness");
-  QR_CO_RETURN_IF_ERROR(
-      co_await parts_.system.Freshen(parts_.env.clock().Now() + kKeysCallTimeout));
+  if (witness_) co_return Unavailable("node ", context_.self, " is a witness");
+  QR_CO_RETURN_IF_ERROR(co_await context_.system.Freshen(context_.Now() + kKeysCallTimeout));
   co_return InRecords();
 }
 
 Task<StatusOr<KeysPolicy>> KeyPolicy::AskFullMember() {
-  const raft::Configuration members = parts_.replicas.raft(kSystemGroup).configuration();
+  const raft::Configuration members = context_.replicas.raft(kSystemGroup).configuration();
   Status failure = Unavailable("this witness knows no full member yet");
   for (const NodeId node : members.voters()) {
-    if (members.IsWitness(node) || node == parts_.self) continue;
+    if (members.IsWitness(node) || node == context_.self) continue;
     const auto answer =
-        co_await CallKeys(parts_.rpc, node, proto::KeysRequest::POLICY, kKeysCallTimeout);
+        co_await CallKeys(context_.rpc, node, proto::KeysRequest::POLICY, kKeysCallTimeout);
     // No cluster with an older program is encrypted.
     KeysPolicy policy;
     if (absl::IsUnimplemented(answer.status()) || (answer.ok() && policy.ParseFromString(*answer)))
@@ -79,7 +89,7 @@ Task<StatusOr<KeysPolicy>> KeyPolicy::AskFullMember() {
 }
 
 Task<StatusOr<KeysPolicy>> KeyPolicy::Confirm() {
-  if (!parts_.witness) {
+  if (!witness_) {
     QR_CO_ASSIGN_OR_RETURN(const KeysPolicy policy, co_await ReadRecords());
     co_return WithOwnSetting(policy);
   }
@@ -94,28 +104,28 @@ Task<StatusOr<KeysPolicy>> KeyPolicy::Confirm() {
 }
 
 void KeyPolicy::OnRecordsChanged() {
-  if (parts_.witness) return;
+  if (witness_) return;
   const KeysPolicy policy = InRecords();
   const bool used = policy.rotation() > 0 || WithOwnSetting(policy).mode() != KeysPolicy::UNSET;
   if (!used || !policy.finalized()) return;
   std::string encoded = policy.SerializeAsString();
   if (encoded == seen_) return;
   seen_ = std::move(encoded);
-  if (!std::exchange(telling_, true)) parts_.tasks.Spawn(TellWitnesses());
+  if (!std::exchange(telling_, true)) context_.tasks.Spawn(TellWitnesses());
 }
 
 Task<void> KeyPolicy::TellWitnesses() {
   std::string told;
   for (Duration delay(0); told != seen_;) {
-    co_await Sleep(parts_.env.executor(), delay);
+    co_await Sleep(context_.env.executor(), delay);
     delay = std::clamp(delay * 2, kKeysRetryDelayMin, kKeysRetryDelayMax);
     const std::string telling = seen_;
     const raft::NodeSet witnesses =
-        parts_.replicas.raft(kSystemGroup).configuration().state().witnesses;
+        context_.replicas.raft(kSystemGroup).configuration().state().witnesses;
     bool all_heard = true;
     for (const NodeId node : witnesses) {
-      const auto answer =
-          co_await CallKeys(parts_.rpc, node, proto::KeysRequest::POLICY_CHANGED, kKeysCallTimeout);
+      const auto answer = co_await CallKeys(context_.rpc, node, proto::KeysRequest::POLICY_CHANGED,
+                                            kKeysCallTimeout);
       all_heard = all_heard && answer.ok();
     }
     if (all_heard) told = telling;

@@ -13,14 +13,10 @@
 #include <string>
 #include <string_view>
 
-#include "core/base/ids.h"
-#include "core/base/status.h"
-#include "core/base/task.h"
-#include "core/env/env.h"
 #include "core/proto/keys.pb.h"
-#include "core/replica/replica_host.h"
 #include "node/base/rpc.h"
 #include "node/cluster/live_settings.h"
+#include "node/feature/context.h"
 #include "node/shard/shard.h"
 
 namespace quadraft::node {
@@ -37,22 +33,14 @@ inline constexpr Duration kKeysRetryDelayMin = milliseconds(250), kKeysRetryDela
 Task<StatusOr<std::string>> CallKeys(RpcEndpoint& rpc, NodeId node, proto::KeysRequest::Kind kind,
                                      Duration timeout);
 
+// Returns "on", "off", or nothing if the node was not given the setting.
+std::string OwnEncryptionSetting(const SettingsInForce& settings);
+
 class KeyPolicy {
  public:
-  // The references outlive this object, and `tasks` are destroyed before it.
-  struct Parts {
-    Env& env;
-    NodeId self;
-    TaskScope& tasks;
-    Shard& system;
-    const replica::ReplicaHost& replicas;
-    RpcEndpoint& rpc;
-    LiveSettings& settings;
-    bool witness = false;
-    // Whether the node was started with `encryption` explicitly off.
-    bool started_off = false;
-  };
-  explicit KeyPolicy(const Parts& parts) : parts_(parts) {}
+  explicit KeyPolicy(const FeatureContext& context);
+
+  bool witness() const { return witness_; }
 
   // These two include the node's own setting. Confirm fails while the cluster has no leader.
   proto::KeysPolicy Hint() const;
@@ -78,7 +66,10 @@ class KeyPolicy {
   Task<StatusOr<proto::KeysPolicy>> AskFullMember();
   Task<void> TellWitnesses();
 
-  const Parts parts_;
+  const FeatureContext& context_;
+  const bool witness_;
+  // The node was started with `encryption` explicitly off.
+  const bool started_off_;
   // What a witness has last heard.
   proto::KeysPolicy heard_;
   uint64_t changes_ = 0, confirmed_changes_ = 0;

@@ -3,8 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/audit/record.h"
-#include "node/audit/audit_log.h"
+#include "node/base/json_text.h"
 #include "node/keys/keys_page.h"
 #include "node/shard/shards.h"
 
@@ -54,30 +53,31 @@ void AnswerKeyTrials(Env& env, TaskScope& tasks, RpcEndpoint& rpc, seal::SealedF
              });
 }
 
-Keys::Keys(const Parts& parts)
-    : parts_(parts),
-      env_(parts.node.env),
-      policy_(parts.node),
+Keys::Keys(const FeatureContext& context, seal::SealedFolder* folder)
+    : context_(context),
+      folder_(folder),
+      env_(context.env),
+      policy_(context),
       keeper_({.env = env_,
-               .tasks = parts.node.tasks,
-               .folder = parts.folder,
+               .tasks = context.tasks,
+               .folder = folder,
                .policy = policy_,
-               .throttle = parts.throttle,
+               .throttle = context.replicas.throttle(),
                .on_change = [this](const std::string& sentence) { NoteChange(sentence); },
-               .on_fatal = parts.on_fatal}),
-      watch_(env_, parts.folder) {
-  parts_.node.rpc.Handle(RpcMethod::kKeys,
-                         [this](NodeId, std::string_view request, RpcEndpoint::Reply reply) {
-                           const StatusOr<KeysRequest::Kind> kind = KindOfKeysRequest(request);
-                           if (!kind.ok()) return reply(kind.status());
-                           parts_.node.tasks.Spawn(ReplyWhenDone(Answer(*kind), std::move(reply)));
-                         });
+               .on_fatal = context.on_fatal}),
+      watch_(env_, folder) {
+  context_.rpc.Handle(RpcMethod::kKeys,
+                      [this](NodeId, std::string_view request, RpcEndpoint::Reply reply) {
+                        const StatusOr<KeysRequest::Kind> kind = KindOfKeysRequest(request);
+                        if (!kind.ok()) return reply(kind.status());
+                        context_.tasks.Spawn(ReplyWhenDone(Answer(*kind), std::move(reply)));
+                      });
 }
 
 void Keys::Start() {
   started_ = true;
-  parts_.node.tasks.Spawn(watch_.Run(seconds(parts_.node.settings.Number("master-key-check"))));
-  if (parts_.node.witness && parts_.folder != nullptr) policy_.MarkOutdated();
+  context_.tasks.Spawn(watch_.Run(seconds(context_.settings.Number("master-key-check"))));
+  if (policy_.witness() && folder_ != nullptr) policy_.MarkOutdated();
   OnRecordsChanged();
 }
 
@@ -87,7 +87,7 @@ void Keys::OnRecordsChanged() {
   keeper_.Wake();
   if (!setting_for_cluster_ && policy_.HasSettingForCluster()) {
     setting_for_cluster_ = true;
-    parts_.node.tasks.Spawn(SetForCluster());
+    context_.tasks.Spawn(SetForCluster());
   }
 }
 
@@ -110,7 +110,7 @@ Task<void> Keys::SetForCluster() {
         {std::string(kEncryptionRecord), EncodeSettingValue({"on"}), Fingerprint("")});
     const MonotonicTime deadline = env_.clock().Now() + kKeysCallTimeout;
     // The condition of the loop shows whether this node or another has succeeded.
-    (co_await parts_.metadata.Change(std::move(changes), deadline)).IgnoreError();
+    (co_await context_.metadata.Change(std::move(changes), deadline)).IgnoreError();
   }
   setting_for_cluster_ = false;
   obstacle_ = OkStatus();
@@ -128,26 +128,22 @@ KeysReport Keys::OwnReport() const {
 
 void Keys::NoteChange(const std::string& sentence) {
   env_.Log(LogLevel::kInfo, sentence);
-  if (parts_.audit == nullptr) return;
   audit::Record record;
-  record.time = env_.clock().WallNow();
-  record.node = parts_.node.self;
-  record.from = "node";
   record.method = "ROTATE";
   record.path = "/keys";
   record.right = "keys";
   record.text = sentence;
   record.status = 200;
-  parts_.audit->Write(record);
+  context_.Audit(std::move(record));
 }
 
 Task<StatusOr<std::string>> Keys::Answer(KeysRequest::Kind kind) {
-  if (kind == KeysRequest::TRY_MASTER_KEY) co_return co_await TryMasterKey(env_, parts_.folder);
+  if (kind == KeysRequest::TRY_MASTER_KEY) co_return co_await TryMasterKey(env_, folder_);
   if (kind == KeysRequest::POLICY) {
     QR_CO_ASSIGN_OR_RETURN(const KeysPolicy policy, co_await policy_.ReadRecords());
     co_return policy.SerializeAsString();
   }
-  if (kind == KeysRequest::POLICY_CHANGED && parts_.node.witness) policy_.MarkOutdated();
+  if (kind == KeysRequest::POLICY_CHANGED && policy_.witness()) policy_.MarkOutdated();
   OnRecordsChanged();
   if (kind == KeysRequest::POLICY_CHANGED) co_return std::string();
   if (kind == KeysRequest::REPORT) {
@@ -158,16 +154,14 @@ Task<StatusOr<std::string>> Keys::Answer(KeysRequest::Kind kind) {
 }
 
 std::vector<NodeId> Keys::Members() const {
-  return parts_.node.replicas.raft(kSystemGroup).configuration().Members().nodes();
+  return context_.replicas.raft(kSystemGroup).configuration().Members().nodes();
 }
 
 Task<NodeAnswers> Keys::AskAll(std::vector<NodeId> nodes, KeysRequest::Kind kind,
                                Duration timeout) {
-  return AskEach<StatusOr<std::string>>(
-      parts_.node.tasks, std::move(nodes), [=, this](NodeId node) {
-        return node == parts_.node.self ? Answer(kind)
-                                        : CallKeys(parts_.node.rpc, node, kind, timeout);
-      });
+  return AskEach<StatusOr<std::string>>(context_.tasks, std::move(nodes), [=, this](NodeId node) {
+    return node == context_.self ? Answer(kind) : CallKeys(context_.rpc, node, kind, timeout);
+  });
 }
 
 Task<Status> Keys::TryMasterKeys(std::vector<NodeId> nodes) {
@@ -221,7 +215,7 @@ Task<Status> Keys::RequestRotation(MonotonicTime deadline) {
   // begins after each of them was made.
   std::vector<txn::RecordChange> changes;
   changes.push_back({std::string(kRotationRecord), StrCat(policy.rotation() + 1)});
-  co_return co_await parts_.metadata.Change(std::move(changes), deadline);
+  co_return co_await context_.metadata.Change(std::move(changes), deadline);
 }
 
 Task<std::string> Keys::Report() {
@@ -236,7 +230,7 @@ Task<std::string> Keys::Report() {
 
 Task<std::map<NodeId, std::string>> Keys::FailingMasterKeys(std::vector<NodeId> nodes) {
   std::map<NodeId, std::string> failing;
-  if (parts_.folder == nullptr || nodes.empty()) co_return failing;
+  if (folder_ == nullptr || nodes.empty()) co_return failing;
   const NodeAnswers answers =
       co_await AskAll(std::move(nodes), KeysRequest::REPORT, kKeysCallTimeout);
   for (const auto& [node, answer] : answers) {
@@ -275,8 +269,8 @@ void Keys::AddStatus(JsonObject* status) const {
   if (report.state() == KeysReport::PLAIN && policy_.Hint().mode() != KeysPolicy::ON) return;
   status->Add("encryption", "on");
   status->Add("encryption_state", EncryptionStateName(report.state()));
-  if (report.stalled()) status->AddRaw("encryption_stalled", "true");
-  if (!watch_.result().ok()) status->AddRaw("master_key_failing", "true");
+  if (report.stalled()) AddMembers(status, {{"encryption_stalled", true}});
+  if (!watch_.result().ok()) AddMembers(status, {{"master_key_failing", true}});
 }
 
 }  // namespace quadraft::node

@@ -3,7 +3,6 @@
 #ifndef QUADRAFT_NODE_KEYS_KEYS_H_
 #define QUADRAFT_NODE_KEYS_KEYS_H_
 
-#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -12,13 +11,14 @@
 #include "node/base/service.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/cluster/node_calls.h"
+#include "node/feature/feature.h"
 #include "node/keys/folder_keeper.h"
 #include "node/keys/key_policy.h"
 #include "node/keys/master_key_watch.h"
 
 namespace quadraft::node {
 
-class AuditLog;
+extern const Feature kKeysFeature;
 
 // Answers whether the master key works, for a node that waits to be added and has no Keys yet.
 // `folder` is null without a master key.
@@ -26,17 +26,8 @@ void AnswerKeyTrials(Env& env, TaskScope& tasks, RpcEndpoint& rpc, seal::SealedF
 
 class Keys : public Service {
  public:
-  struct Parts {
-    KeyPolicy::Parts node;
-    ClusterMetadata& metadata;
-    replica::Throttle& throttle;
-    // This is null if the node has no master key.
-    seal::SealedFolder* folder = nullptr;
-    // This is null if the node keeps no audit log.
-    AuditLog* audit = nullptr;
-    std::function<void(const Status&)> on_fatal;
-  };
-  explicit Keys(const Parts& parts);
+  // `folder` is null if the node has no master key.
+  Keys(const FeatureContext& context, seal::SealedFolder* folder);
 
   void Start() override;
   void OnRecordsChanged() override;
@@ -67,7 +58,8 @@ class Keys : public Service {
   std::vector<NodeId> Members() const;
   void NoteChange(const std::string& sentence);
 
-  const Parts parts_;
+  const FeatureContext& context_;
+  seal::SealedFolder* const folder_;
   Env& env_;
   KeyPolicy policy_;
   FolderKeeper keeper_;

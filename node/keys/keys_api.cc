@@ -1,6 +1,7 @@
 // The paths for the keys of encryption at rest, and their description.
 #include "node/api/call.h"
 #include "node/keys/keys.h"
+#include "node/keys/sealed_env.h"
 
 namespace quadraft::node {
 namespace {
@@ -12,6 +13,11 @@ HttpAnswer ReportKeys(const Call& call) {
 HttpAnswer RotateKeys(const Call& call) {
   QR_CO_RETURN_IF_ERROR(co_await call.Get<Keys>().RequestRotation(call.Deadline()));
   co_return co_await ReportKeys(call);
+}
+
+void InstallKeys(const FeatureContext& context) {
+  SealedEnv* const sealed = context.services.Find<SealedEnv>();
+  context.services.Add<Keys>(context, sealed == nullptr ? nullptr : &sealed->folder());
 }
 
 // clang-format off
@@ -51,5 +57,7 @@ ApiPart KeysApi() {
           .manual = "encryption.md",
           .rules = &kIgnoresUnknown};
 }
+
+const Feature kKeysFeature = {.install = InstallKeys, .api = KeysApi};
 
 }  // namespace quadraft::node

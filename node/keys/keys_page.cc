@@ -5,7 +5,7 @@
 
 #include "absl/strings/ascii.h"
 #include "core/audit/record.h"
-#include "node/base/json.h"
+#include "node/base/json_text.h"
 #include "store/seal/sealed_folder.h"
 
 namespace quadraft::node {
@@ -31,51 +31,36 @@ std::string_view IdentityOfMaster(std::string_view name) {
   return check == std::string_view::npos ? name : name.substr(check);
 }
 
-std::string NodeJson(NodeId node, const StatusOr<KeysReport>& report) {
-  JsonObject row;
-  row.Add("node", node.value());
-  if (!report.ok()) {
-    row.Add("state", "unknown");
-    row.Add("problem", Message(report.status()));
-    return row.Text();
-  }
-  row.Add("state", EncryptionStateName(report->state()));
-  if (!report->master().empty()) row.Add("master_key", report->master());
-  std::string keys;
-  for (const KeysReport::DataKey& key : report->data_keys()) {
-    JsonObject one;
-    one.Add("id", seal::KeyIdText(key.id()));
-    one.Add("created", DateText(key.created_s()));
-    StrAppend(&keys, keys.empty() ? "" : ", ", one.Text());
-  }
-  row.AddRaw("data_keys", StrCat("[", keys, "]"));
+Json NodeJson(NodeId node, const StatusOr<KeysReport>& report) {
+  if (!report.ok())
+    return {{"node", node}, {"state", "unknown"}, {"problem", Message(report.status())}};
+  Json row = {{"node", node}, {"state", EncryptionStateName(report->state())}};
+  if (!report->master().empty()) row["master_key"] = report->master();
+  row["data_keys"] = JsonList(report->data_keys(), [](const KeysReport::DataKey& key) {
+    return Json{{"id", seal::KeyIdText(key.id())}, {"created", DateText(key.created_s())}};
+  });
   if (!report->data_keys().empty() && report->state() != KeysReport::DECRYPTING) {
-    row.Add("next_rotation",
-            DateText(report->data_keys().rbegin()->created_s() + seal::kKeyLifetimeSeconds));
+    row["next_rotation"] =
+        DateText(report->data_keys().rbegin()->created_s() + seal::kKeyLifetimeSeconds);
   }
-  row.Add("files_left", report->files_left());
-  row.Add("bytes_left", report->bytes_left());
-  row.AddRaw("stalled", report->stalled() ? "true" : "false");
-  if (!report->problem().empty()) row.Add("problem", report->problem());
-  if (!report->master_problem().empty()) row.Add("master_key_problem", report->master_problem());
-  return row.Text();
+  row["files_left"] = report->files_left();
+  row["bytes_left"] = report->bytes_left();
+  row["stalled"] = report->stalled();
+  if (!report->problem().empty()) row["problem"] = report->problem();
+  if (!report->master_problem().empty()) row["master_key_problem"] = report->master_problem();
+  return row;
 }
 
 // A member that has not answered may still need any key.
-std::string DestroyableJson(const KeysReports& reports) {
+Json DestroyableJson(const KeysReports& reports) {
   std::set<std::string_view> former, needed;
   for (const auto& [node, report] : reports) {
-    if (!report.ok()) return "[]";
+    if (!report.ok()) return Json::array();
     needed.insert(IdentityOfMaster(report->master()));
     if (!report->former_master().empty()) former.insert(report->former_master());
   }
-  std::string names;
-  for (const std::string_view name : former) {
-    if (needed.contains(IdentityOfMaster(name))) continue;
-    if (!names.empty()) names += ", ";
-    sparql::AppendJsonString(&names, name);
-  }
-  return StrCat("[", names, "]");
+  std::erase_if(former, [&](auto name) { return needed.contains(IdentityOfMaster(name)); });
+  return former;
 }
 
 }  // namespace
@@ -88,16 +73,12 @@ std::string KeysJson(const KeysPolicy& policy, bool confirmed, const KeysReports
   const bool done = confirmed && std::ranges::all_of(reports, [&](const auto& one) {
                       return one.second.ok() && HasFollowed(policy, *one.second);
                     });
-  std::string nodes;
-  for (const auto& [node, report] : reports)
-    StrAppend(&nodes, nodes.empty() ? "" : ", ", NodeJson(node, report));
-  JsonObject page;
-  page.Add("encryption", absl::AsciiStrToLower(KeysPolicy::Mode_Name(policy.mode())));
-  page.Add("rotations", policy.rotation());
-  page.AddRaw("done", done ? "true" : "false");
-  page.AddRaw("nodes", StrCat("[", nodes, "]"));
-  page.AddRaw("destroyable", DestroyableJson(reports));
-  return page.Text();
+  const auto describe = [](const auto& one) { return NodeJson(one.first, one.second); };
+  return JsonText({{"encryption", absl::AsciiStrToLower(KeysPolicy::Mode_Name(policy.mode()))},
+                   {"rotations", policy.rotation()},
+                   {"done", done},
+                   {"nodes", JsonList(reports, describe)},
+                   {"destroyable", DestroyableJson(reports)}});
 }
 
 }  // namespace quadraft::node

@@ -13,7 +13,6 @@
 
 #include "absl/strings/numbers.h"
 #include "core/env/executor.h"
-#include "node/base/json.h"
 
 namespace quadraft::node {
 namespace {
@@ -147,20 +146,18 @@ double PercentileAt(const ChartSums& sums, size_t point, double share) {
   return lower;
 }
 
-void AddChartRows(const ChartKey& key, const ChartSums& sums, std::vector<std::string>* rows) {
+void AddChartRows(const ChartKey& key, const ChartSums& sums, Json* rows) {
   const auto add = [&](std::string_view statistic, const ChartValues& values) {
     if (values.empty()) return;
     const auto& [name, labels, node] = key;
     std::vector<std::string> numbers;
     numbers.reserve(values.size());
     for (const double value : values) numbers.push_back(JsonNumber(value));
-    JsonObject row;
-    row.Add("name", name);
-    row.AddRaw("labels", LabelsJson(labels));
-    if (node != NodeId()) row.Add("node", node.value());
-    row.Add("statistic", statistic);
-    row.AddRaw("values", JsonRows(numbers, ","));
-    rows->push_back(row.Text());
+    Json row = {{"name", name}, {"labels", RawJson(LabelsJson(labels))}};
+    if (node != NodeId()) row["node"] = node;
+    row["statistic"] = statistic;
+    row["values"] = RawJson(JsonRows(numbers, ","));
+    rows->push_back(std::move(row));
   };
   add(sums.is_rate ? "rate" : "sum", sums.total);
   if (std::get<NodeId>(key) == NodeId()) add("max", sums.most);
@@ -175,16 +172,16 @@ void AddChartRows(const ChartKey& key, const ChartSums& sums, std::vector<std::s
   }
 }
 
-std::string CombinedSeriesJson(const MemberCalls::Replies& replies, const ChartRequest& request) {
+Json CombinedSeriesJson(const MemberCalls::Replies& replies, const ChartRequest& request) {
   std::map<ChartKey, ChartSums> all;
   for (const auto& [node, reply] : replies) {
     if (!reply.ok()) continue;
     for (const proto::ChartSeries& series : reply->series())
       AddChartSeries(series, request.by_node ? node : NodeId(), request.names, &all);
   }
-  std::vector<std::string> rows;
+  Json rows;
   for (const auto& [key, sums] : all) AddChartRows(key, sums, &rows);
-  return JsonRows(rows);
+  return JsonLines(rows);
 }
 
 }  // namespace
@@ -217,7 +214,7 @@ Task<MemberCalls::Reply> Charts::OwnSeries(MemberCalls::Request request) const {
   co_return std::move(*reply);
 }
 
-Task<StatusOr<std::string>> Charts::Json(ChartRequest request) {
+Task<StatusOr<std::string>> Charts::Page(ChartRequest request) {
   const int64_t samples = std::max<int64_t>(1, request.length / kSampleInterval);
   const int64_t step = (samples + kPointsMax - 1) / kPointsMax;
   MemberCalls::Request call = MemberCalls::RequestOf(MemberCalls::Request::CHARTS);
@@ -234,15 +231,13 @@ Task<StatusOr<std::string>> Charts::Json(ChartRequest request) {
     if (absl::IsNotFound(reply.status())) co_return reply.status();
     (*replies)[request.node] = std::move(reply);
   }
-  const auto series = std::make_shared<std::string>();
+  const auto series = std::make_shared<Json>();
   Closure work = [series, replies, request] { *series = CombinedSeriesJson(*replies, request); };
   co_await RunOffloaded(context_.env.executor(), std::move(work));
-  JsonObject out;
-  out.Add("step_s", static_cast<uint64_t>(step * kChartSampleSeconds));
-  out.Add("end", static_cast<uint64_t>(end));
-  out.AddRaw("unknown", UnknownNodesJson(*replies));
-  out.AddRaw("series", *series);
-  co_return out.Text();
+  co_return JsonText({{"step_s", step * kChartSampleSeconds},
+                      {"end", end},
+                      {"unknown", UnknownNodesJson(*replies)},
+                      {"series", std::move(*series)}});
 }
 
 }  // namespace quadraft::node

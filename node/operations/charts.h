@@ -34,7 +34,7 @@ class Charts {
   Charts(const OperationsContext& context, MemberCalls& calls);
 
   // Returns the JSON of the schema ClusterHistory.
-  Task<StatusOr<std::string>> Json(ChartRequest request);
+  Task<StatusOr<std::string>> Page(ChartRequest request);
 
  private:
   Task<MemberCalls::Reply> OwnSeries(MemberCalls::Request request) const;

@@ -17,7 +17,6 @@ namespace quadraft::node {
 struct OperationsContext : WatchedParts {
   Monitoring& monitoring;
   StopCheck& stop_check;
-  Keys& keys;
   LiveSettings& settings;
   Members& members;
   // These two are the same as in WatchedParts, which only reads them.

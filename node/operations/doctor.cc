@@ -8,28 +8,25 @@
 
 #include "core/diagnosis/diagnosis.h"
 #include "core/env/executor.h"
-#include "node/base/json.h"
 #include "node/keys/keys.h"
 #include "node/monitor/verdict.h"
 
 namespace quadraft::node {
 namespace {
 
-std::string FindingJson(const diagnosis::Finding& finding) {
-  JsonObject out;
-  out.Add("cause", diagnosis::NameOf(finding.cause));
-  out.AddRaw("nodes", JsonIds(finding.nodes));
-  if (finding.shard != ShardId()) out.Add("shard", finding.shard.value());
-  out.Add("what", finding.what);
-  out.AddRaw("evidence", JsonStrings(finding.evidence));
-  out.Add("advice", finding.advice);
-  out.Add("command", finding.command);
-  return out.Text();
+Json FindingJson(const diagnosis::Finding& finding) {
+  Json out = {{"cause", diagnosis::NameOf(finding.cause)}, {"nodes", finding.nodes}};
+  if (finding.shard != ShardId()) out["shard"] = finding.shard;
+  out["what"] = finding.what;
+  out["evidence"] = finding.evidence;
+  out["advice"] = finding.advice;
+  out["command"] = finding.command;
+  return out;
 }
 
 }  // namespace
 
-Task<StatusOr<std::string>> Doctor::Json() {
+Task<StatusOr<std::string>> Doctor::Page() {
   const uint64_t seen = examined_.count();
   if (examining_) {
     co_await examined_.After(seen, context_.Now() + 4 * kTimeout);
@@ -71,17 +68,12 @@ Task<StatusOr<std::string>> Doctor::Examine() {
     calls += reply->signs().peers_size();
     learned_s = std::min<int64_t>(learned_s, reply->signs().learned_s());
   }
-  signs.failing_master_keys = co_await context_.keys.FailingMasterKeys(std::move(answering));
+  signs.failing_master_keys = co_await keys_.FailingMasterKeys(std::move(answering));
   shared_until_ = context_.Now() + std::max(kSharedFor, calls * kSharedForEachCall);
-  std::vector<std::string> findings;
-  for (const diagnosis::Finding& finding : diagnosis::Diagnose(signs))
-    findings.push_back(FindingJson(finding));
-  JsonObject out;
-  out.AddRaw("findings", JsonRows(findings));
-  out.Add("nodes", uint64_t{signs.nodes.size()});
-  out.AddRaw("learned_s", StrCat(learned_s));
-  out.AddRaw("unknown", UnknownNodesJson(replies));
-  co_return out.Text();
+  co_return JsonText({{"findings", JsonLines(diagnosis::Diagnose(signs), FindingJson)},
+                      {"nodes", signs.nodes.size()},
+                      {"learned_s", learned_s},
+                      {"unknown", UnknownNodesJson(replies)}});
 }
 
 }  // namespace quadraft::node

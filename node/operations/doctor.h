@@ -19,17 +19,18 @@ class Doctor {
   // A result is shared for this long for each call between two members, and at least kSharedFor.
   static constexpr Duration kSharedForEachCall = milliseconds(2), kSharedFor = seconds(1);
 
-  Doctor(const OperationsContext& context, MemberCalls& calls)
-      : context_(context), calls_(calls), examined_(context.env) {}
+  Doctor(const OperationsContext& context, MemberCalls& calls, Keys& keys)
+      : context_(context), calls_(calls), keys_(keys), examined_(context.env) {}
 
   // Returns the JSON of the schema Diagnosis.
-  Task<StatusOr<std::string>> Json();
+  Task<StatusOr<std::string>> Page();
 
  private:
   Task<StatusOr<std::string>> Examine();
 
   const OperationsContext& context_;
   MemberCalls& calls_;
+  Keys& keys_;
   bool examining_ = false;
   Signal examined_;
   StatusOr<std::string> result_ = std::string();

@@ -6,8 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "node/base/json.h"
-
 namespace quadraft::node {
 namespace {
 
@@ -131,7 +129,7 @@ MemberCalls::Reply Events::OwnEvents(const MemberCalls::Request& request) const 
   return reply;
 }
 
-Task<StatusOr<std::string>> Events::Json(uint32_t limit, int64_t before_unix_ms) {
+Task<StatusOr<std::string>> Events::Page(uint32_t limit, int64_t before_unix_ms) {
   MemberCalls::Request request = MemberCalls::RequestOf(MemberCalls::Request::EVENTS);
   // A page ends between two times, which may take a few more events than its limit.
   request.set_limit(2 * limit);
@@ -139,27 +137,23 @@ Task<StatusOr<std::string>> Events::Json(uint32_t limit, int64_t before_unix_ms)
   QR_CO_ASSIGN_OR_RETURN(const MemberCalls::Replies replies,
                          co_await calls_.AskAll(std::move(request)));
   const std::vector<SeenEvent> merged = MergedEvents(replies);
-  std::vector<std::string> rows;
+  Json rows;
   int64_t oldest = 0;
   for (const SeenEvent& seen : merged | std::views::reverse) {
     if (rows.size() >= limit && seen.event->unix_ms() != oldest) break;
     oldest = seen.event->unix_ms();
-    JsonObject row;
-    row.AddRaw("unix_ms", StrCat(oldest));
-    row.Add("kind", seen.event->kind());
-    row.Add("text", seen.event->text());
-    rows.push_back(row.Text());
+    rows.push_back(
+        {{"unix_ms", oldest}, {"kind", seen.event->kind()}, {"text", seen.event->text()}});
   }
   const bool has_more =
       rows.size() < merged.size() ||
       std::ranges::any_of(
           replies,
           [](const auto& entry) { return entry.second.ok() && entry.second->omitted() > 0; });
-  JsonObject out;
-  out.AddRaw("events", JsonRows(rows));
-  if (has_more) out.AddRaw("next_before", StrCat(oldest));
-  out.AddRaw("unknown", UnknownNodesJson(replies));
-  co_return out.Text();
+  Json out = {{"events", JsonLines(rows)}};
+  if (has_more) out["next_before"] = oldest;
+  out["unknown"] = UnknownNodesJson(replies);
+  co_return JsonText(out);
 }
 
 }  // namespace quadraft::node

@@ -30,7 +30,7 @@ class Events {
   // Records what has changed since the last call.
   void Look();
   // Returns the JSON of the schema Events, with the newest first. `before_unix_ms` may be zero.
-  Task<StatusOr<std::string>> Json(uint32_t limit, int64_t before_unix_ms);
+  Task<StatusOr<std::string>> Page(uint32_t limit, int64_t before_unix_ms);
 
  private:
   void LookAtSelf();

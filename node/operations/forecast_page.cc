@@ -10,7 +10,6 @@
 #include "core/capacity/trend.h"
 #include "core/diagnosis/texts.h"
 #include "core/placement/placer.h"
-#include "node/base/json.h"
 
 namespace quadraft::node {
 namespace {
@@ -42,60 +41,49 @@ double ExpectedPeak(const proto::ResourceUse& use) {
   return std::max(use.used(), use.peak()) + growth;
 }
 
-std::string ResourceJson(const proto::ResourceUse& use, double limit, bool in_bytes) {
+Json ResourceJson(const proto::ResourceUse& use, double limit, bool in_bytes) {
   const auto amount = [in_bytes](double value) {
-    return in_bytes ? JsonNumber(std::round(value), kByteDigits) : JsonNumber(value, 4);
+    return RawJson(in_bytes ? JsonNumber(std::round(value), kByteDigits) : JsonNumber(value, 4));
   };
-  JsonObject out;
-  out.AddRaw("used", amount(use.used()));
-  out.AddRaw("limit", amount(limit));
-  out.AddRaw("peak", amount(std::max(use.peak(), use.used())));
+  Json out = {{"used", amount(use.used())},
+              {"limit", amount(limit)},
+              {"peak", amount(std::max(use.peak(), use.used()))}};
   if (use.has_trend()) {
-    out.AddRaw("per_day", amount(use.trend().per_second() * capacity::kDaySeconds));
-    out.AddRaw("per_day_error", amount(use.trend().per_second_error() * capacity::kDaySeconds));
-    out.AddRaw("window_s", StrCat(use.trend().window_s()));
+    out["per_day"] = amount(use.trend().per_second() * capacity::kDaySeconds);
+    out["per_day_error"] = amount(use.trend().per_second_error() * capacity::kDaySeconds);
+    out["window_s"] = use.trend().window_s();
   }
   if (const std::optional<capacity::RunOut> when = RunOutOf(use, limit)) {
-    out.Add("runs_out_s", static_cast<uint64_t>(when->expected_s));
-    out.Add("earliest_s", static_cast<uint64_t>(when->earliest_s));
-    out.Add("latest_s", static_cast<uint64_t>(when->latest_s));
+    out["runs_out_s"] = static_cast<uint64_t>(when->expected_s);
+    out["earliest_s"] = static_cast<uint64_t>(when->earliest_s);
+    out["latest_s"] = static_cast<uint64_t>(when->latest_s);
   }
-  return out.Text();
+  return out;
 }
 
-std::string NodeForecastJson(NodeId node, const proto::NodeForecast& own) {
-  JsonObject out;
-  out.Add("node", node.value());
-  out.Add("samples", uint64_t{own.samples()});
-  out.AddRaw("span_s", StrCat(own.span_s()));
-  if (own.has_disk()) out.AddRaw("disk", ResourceJson(own.disk(), own.disk().limit(), true));
-  if (own.has_memory())
-    out.AddRaw("memory", ResourceJson(own.memory(), own.memory().limit(), true));
-  if (own.has_processor()) out.AddRaw("processor", ResourceJson(own.processor(), 1, false));
-  return out.Text();
+Json NodeForecastJson(NodeId node, const proto::NodeForecast& own) {
+  Json out = {{"node", node}, {"samples", own.samples()}, {"span_s", own.span_s()}};
+  if (own.has_disk()) out["disk"] = ResourceJson(own.disk(), own.disk().limit(), true);
+  if (own.has_memory()) out["memory"] = ResourceJson(own.memory(), own.memory().limit(), true);
+  if (own.has_processor()) out["processor"] = ResourceJson(own.processor(), 1, false);
+  return out;
 }
 
 // Describes the cluster with `added` more nodes that are like the present ones on average.
-std::string ClusterSizeJson(const proto::NodeForecast& totals, double requests, uint64_t added) {
+Json ClusterSizeJson(const proto::NodeForecast& totals, double requests, uint64_t added) {
   const proto::ResourceUse &disk = totals.cluster_disk(), &busy = totals.cluster_processor();
   const double nodes = busy.limit() + static_cast<double>(added);
-  JsonObject out;
-  out.Add("added", added);
-  out.Add("nodes", static_cast<uint64_t>(nodes));
-  out.AddRaw("disk", ResourceJson(disk, disk.limit() * nodes / busy.limit(), true));
-  out.AddRaw("processor", ResourceJson(busy, nodes, false));
+  Json out = {{"added", added},
+              {"nodes", static_cast<uint64_t>(nodes)},
+              {"disk", ResourceJson(disk, disk.limit() * nodes / busy.limit(), true)},
+              {"processor", ResourceJson(busy, nodes, false)}};
   if (busy.peak() >= kTellingShareMin * busy.limit() && requests > 0)
-    out.AddRaw("requests_per_second", JsonNumber(requests * nodes / busy.peak(), 3));
-  return out.Text();
+    out["requests_per_second"] = RawJson(JsonNumber(requests * nodes / busy.peak(), 3));
+  return out;
 }
 
-std::string IdleJson(std::string_view resource, const std::vector<NodeId>& nodes,
-                     std::string_view what) {
-  JsonObject out;
-  out.Add("resource", resource);
-  out.AddRaw("nodes", JsonIds(nodes));
-  out.Add("what", what);
-  return out.Text();
+Json IdleJson(std::string_view resource, const std::vector<NodeId>& nodes, std::string_view what) {
+  return {{"resource", resource}, {"nodes", nodes}, {"what", what}};
 }
 
 // Ends a sentence about the future with a warning if the samples lack a whole week's cycle.
@@ -105,8 +93,7 @@ std::string JudgedBy(int64_t span_s) {
                 " of samples.");
 }
 
-void AddSpareNodes(const proto::NodeForecast& totals, const ForecastCluster& cluster,
-                   std::vector<std::string>* idle) {
+void AddSpareNodes(const proto::NodeForecast& totals, const ForecastCluster& cluster, Json* idle) {
   const auto nodes = static_cast<uint64_t>(totals.cluster_processor().limit());
   const uint64_t needed =
       placement::NodesWanted({.data_bytes = ExpectedPeak(totals.cluster_disk()),
@@ -123,7 +110,7 @@ void AddSpareNodes(const proto::NodeForecast& totals, const ForecastCluster& clu
                       " Keep enough to survive the loss of some.")));
 }
 
-void AddIdleResources(const MemberCalls::Replies& replies, std::vector<std::string>* idle) {
+void AddIdleResources(const MemberCalls::Replies& replies, Json* idle) {
   using Resource = const proto::ResourceUse& (proto::NodeForecast::*)() const;
   for (const auto& [name, resource] :
        {std::pair<std::string_view, Resource>("disk", &proto::NodeForecast::disk),
@@ -153,7 +140,7 @@ void AddIdleResources(const MemberCalls::Replies& replies, std::vector<std::stri
 
 std::string ForecastJson(const MemberCalls::Replies& replies, const ForecastCluster& cluster,
                          uint64_t added) {
-  std::vector<std::string> nodes, sizes, idle;
+  Json nodes, sizes, idle;
   const proto::NodeForecast* totals = nullptr;
   double requests = 0;
   for (const auto& [node, reply] : replies) {
@@ -174,13 +161,13 @@ std::string ForecastJson(const MemberCalls::Replies& replies, const ForecastClus
     AddSpareNodes(*totals, cluster, &idle);
   }
   AddIdleResources(replies, &idle);
-  JsonObject out;
-  if (cluster.nodes_wanted > 0) out.Add("nodes_wanted", cluster.nodes_wanted);
-  out.AddRaw("nodes", JsonRows(nodes));
-  out.AddRaw("sizes", JsonRows(sizes));
-  out.AddRaw("idle", JsonRows(idle));
-  out.AddRaw("unknown", UnknownNodesJson(replies));
-  return out.Text();
+  Json out;
+  if (cluster.nodes_wanted > 0) out["nodes_wanted"] = cluster.nodes_wanted;
+  out["nodes"] = JsonLines(nodes);
+  out["sizes"] = JsonLines(sizes);
+  out["idle"] = JsonLines(idle);
+  out["unknown"] = UnknownNodesJson(replies);
+  return JsonText(out);
 }
 
 }  // namespace quadraft::node

@@ -16,7 +16,7 @@ struct ForecastCluster {
   uint64_t nodes_wanted = 0;
 };
 
-// `added` is as in Forecasts::Json.
+// `added` is as in Forecasts::Page.
 std::string ForecastJson(const MemberCalls::Replies& replies, const ForecastCluster& cluster,
                          uint64_t added);
 

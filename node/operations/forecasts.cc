@@ -73,7 +73,7 @@ Task<MemberCalls::Reply> Forecasts::OwnForecast() const {
   co_return std::move(*reply);
 }
 
-Task<StatusOr<std::string>> Forecasts::Json(uint64_t added) {
+Task<StatusOr<std::string>> Forecasts::Page(uint64_t added) {
   MemberCalls::Request request = MemberCalls::RequestOf(MemberCalls::Request::FORECAST);
   QR_CO_ASSIGN_OR_RETURN(const MemberCalls::Replies replies,
                          co_await calls_.AskAll(std::move(request)));

@@ -24,7 +24,7 @@ class Forecasts {
 
   // Returns the JSON of the schema Forecast. It describes a cluster with `added` more nodes, or a
   // few such clusters if that is zero.
-  Task<StatusOr<std::string>> Json(uint64_t added);
+  Task<StatusOr<std::string>> Page(uint64_t added);
 
  private:
   Task<MemberCalls::Reply> OwnForecast() const;

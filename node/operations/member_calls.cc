@@ -5,8 +5,6 @@
 #include <cmath>
 #include <utility>
 
-#include "node/base/json.h"
-
 namespace quadraft::node {
 namespace {
 
@@ -101,16 +99,12 @@ Task<StatusOr<MemberCalls::Replies>> MemberCalls::AskAll(Request request, Durati
   co_return replies;
 }
 
-std::string UnknownNodesJson(const MemberCalls::Replies& replies) {
-  std::vector<std::string> rows;
+Json UnknownNodesJson(const MemberCalls::Replies& replies) {
+  Json rows = Json::array();
   for (const auto& [node, reply] : replies) {
-    if (reply.ok()) continue;
-    JsonObject row;
-    row.Add("node", node.value());
-    row.Add("error", Message(reply.status()));
-    rows.push_back(row.Text());
+    if (!reply.ok()) rows.push_back({{"node", node}, {"error", Message(reply.status())}});
   }
-  return JsonRows(rows, ", ");
+  return rows;
 }
 
 std::string JsonNumber(double number, int digits) {

@@ -16,6 +16,7 @@
 
 #include "core/base/task.h"
 #include "core/proto/operations.pb.h"
+#include "node/base/json_text.h"
 #include "node/cluster/node_calls.h"
 #include "node/operations/context.h"
 
@@ -60,7 +61,7 @@ class MemberCalls {
 };
 
 // Returns the JSON array of the schema UnknownNode, for the replies that are errors.
-std::string UnknownNodesJson(const MemberCalls::Replies& replies);
+Json UnknownNodesJson(const MemberCalls::Replies& replies);
 // Returns a number with at most `digits` significant digits, or null if it is not finite.
 std::string JsonNumber(double number, int digits = 6);
 

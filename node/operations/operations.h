@@ -3,10 +3,10 @@
 #define QUADRAFT_NODE_OPERATIONS_OPERATIONS_H_
 
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "node/base/service.h"
+#include "node/feature/feature.h"
 #include "node/operations/charts.h"
 #include "node/operations/doctor.h"
 #include "node/operations/events.h"
@@ -18,6 +18,8 @@
 
 namespace quadraft::node {
 
+extern const Feature kOperationsFeature;
+
 class Operations : public Service {
  public:
   static constexpr Duration kTick = seconds(1);
@@ -25,7 +27,8 @@ class Operations : public Service {
   // new events within kEventTicks.
   static constexpr int kUsageTicks = 60, kSaveTicks = 600, kEventTicks = 10;
 
-  explicit Operations(OperationsContext context) : context_(std::move(context)) {}
+  Operations(const OperationsContext& context, Keys& keys)
+      : context_(context), doctor_(context, calls_, keys) {}
 
   void Start() override;
   Task<void> Drain(MonotonicTime until) override;
@@ -33,7 +36,6 @@ class Operations : public Service {
   void AddTasks(proto::NodeReport* report) const override { member_changes_.AddTasks(report); }
   bool AddReadiness(std::string* lines) const override { return checks_.AddReadiness(lines); }
 
-  const OperationsContext& context() const { return context_; }
   MemberCalls& calls() { return calls_; }
   RemoteControl& remote() { return remote_; }
   Charts& charts() { return charts_; }
@@ -46,7 +48,7 @@ class Operations : public Service {
   Task<void> KeepTicking();
   void Tick(int64_t number);
 
-  const OperationsContext context_;
+  const OperationsContext& context_;
   MemberCalls calls_{context_};
   LocalHistory history_{context_};
   UsageMeter meter_{context_};
@@ -55,7 +57,7 @@ class Operations : public Service {
   Events events_{context_, calls_, history_};
   Forecasts forecasts_{context_, calls_, history_, meter_};
   NodeSigns signs_{context_, calls_, meter_};
-  Doctor doctor_{context_, calls_};
+  Doctor doctor_;
   HealthChecks checks_{context_, history_};
   MemberChanges member_changes_{context_, calls_};
 };

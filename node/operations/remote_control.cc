@@ -7,7 +7,6 @@
 
 #include "core/diagnosis/texts.h"
 #include "node/base/dry_run.h"
-#include "node/base/json.h"
 
 namespace quadraft::node {
 namespace {
@@ -71,13 +70,12 @@ Task<StatusOr<std::string>> RemoteControl::ListQueries(MemberCalls::Request::Kin
     for (const proto::ListedQuery& query : reply->queries()) all.push_back(&query);
   }
   std::ranges::stable_sort(all, std::greater<>(), &proto::ListedQuery::ms);
-  std::vector<std::string> rows;
-  for (size_t i = 0; i < std::min<size_t>(all.size(), limit); ++i) rows.push_back(all[i]->json());
-  JsonObject out;
-  out.AddRaw("queries", JsonRows(rows));
-  out.Add("omitted", omitted + all.size() - rows.size());
-  out.AddRaw("unknown", UnknownNodesJson(replies));
-  co_return out.Text();
+  Json rows;
+  for (size_t i = 0; i < std::min<size_t>(all.size(), limit); ++i)
+    rows.push_back(RawJson(all[i]->json()));
+  co_return JsonText({{"queries", JsonLines(rows)},
+                      {"omitted", omitted + all.size() - rows.size()},
+                      {"unknown", UnknownNodesJson(replies)}});
 }
 
 MemberCalls::Reply RemoteControl::Drain(const MemberCalls::Request& request) const {

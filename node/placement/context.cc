@@ -31,10 +31,7 @@ Task<Status> PlacementContext::ChangeMembership(GroupId group, raft::Configurati
 }
 
 void PlacementContext::Answer(Task<StatusOr<std::string>> work, RpcEndpoint::Reply reply) {
-  tasks.Spawn([](Task<StatusOr<std::string>> work, RpcEndpoint::Reply reply) -> Task<void> {
-    StatusOr<std::string> answer = co_await std::move(work);
-    reply(std::move(answer));
-  }(std::move(work), std::move(reply)));
+  tasks.Spawn(ReplyWhenDone(std::move(work), std::move(reply)));
 }
 
 Task<Status> PlacementContext::Edit(DirectoryEdit edit,

@@ -1,20 +1,20 @@
-// The part of Node that wires the charts, events, forecasts, the doctor and the health checks.
+// The part of Node that describes its front to the rooms operations and compliance.
 #include <utility>
 
 #include "node/api/responses.h"
+#include "node/compliance/context.h"
+#include "node/http/authorizer.h"
 #include "node/http/handlers.h"
-#include "node/http/operations_handler.h"
 #include "node/monitor/cluster_view.h"
 #include "node/node.h"
-#include "node/operations/operations.h"
+#include "node/operations/context.h"
 
 namespace quadraft::node {
 
-void Node::MakeOperations() {
+void Node::LendFront() {
   OperationsContext context{monitoring_->parts(),
                             *monitoring_,
                             cluster_view_->stop_check(),
-                            *keys_,
                             *live_settings_,
                             *members_,
                             *snapshots_,
@@ -24,7 +24,17 @@ void Node::MakeOperations() {
                             options_.cluster_name,
                             options_.recent_log,
                             options_.remembers_metrics};
-  services_.Add<OperationsHandler>({.operations = *AddService<Operations>(std::move(context))});
+  services_.Add<OperationsContext>(std::move(context));
+
+  AuditedFront& front = services_.Add<AuditedFront>();
+  front.audit_mode = options_.audit.of == AuditTrailOptions::Of::kAll ? "all" : "changes";
+  if (options_.audit.of == AuditTrailOptions::Of::kNothing) front.audit_mode = "off";
+  front.certificate_ends = options_.certificate_ends;
+  front.denials = authorizer_->denials();
+  if (audit_ == nullptr) return;
+  audit_->UseAccess(access_.get());
+  front.under_way = [this] { return audit_->UnderWay(); };
+  front.follow_rights = [this] { audit_->FollowRights(); };
 }
 
 http::Response Node::ReadyResponse() {
