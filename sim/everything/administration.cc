@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "core/rdf/dataset_graph.h"
+#include "core/rdf/dataset_state.h"
 #include "core/rdf/syntax.h"
 #include "net/http/percent.h"
 #include "node/cluster/cluster_metadata.h"
@@ -70,7 +70,7 @@ Task<void> Workload::ChangeUser(Client& client) {
   }
   for (; grants > 0; --grants) {
     const std::string dataset = DrawDataset(random);
-    const bool merges = Has(kMergeable) && dataset == "ds" && random.OneIn(4);
+    const bool merges = Has(kMergeable) && dataset == HomeOf(kMergeable) && random.OneIn(4);
     const std::string graph = merges ? std::string(kMergeableGraph) : DrawGraph(random);
     const std::string_view purpose = random.OneIn(5) ? " for billing" : "";
     const std::string grant = StrCat("allow ", random.OneIn(4) ? "read" : "read,insert,delete",
@@ -82,8 +82,9 @@ Task<void> Workload::ChangeUser(Client& client) {
 
 Task<void> Workload::ChangeDataset(Client& client) {
   Random& random = client.random();
-  const std::string name(
-      kFurtherDatasets[metadata_.now().datasets.size() > 1 && random.OneIn(2) ? 1 : 0]);
+  const bool second =
+      options_.away.any() || (metadata_.now().datasets.size() > 1 && random.OneIn(2));
+  const std::string name(kFurtherDatasets[second ? 1 : 0]);
   if (metadata_.now().datasets.contains(name)) {
     co_await AsAdmin(client, "DELETE", "/$/datasets/" + name, "");
     if (random.OneIn(3)) co_return;
@@ -94,6 +95,21 @@ Task<void> Workload::ChangeDataset(Client& client) {
   if (created.ok() && has_versions && metadata_.now().above < acknowledged)
     Fail(Internal("increments: a restore to ", acknowledged, " would have the later dataset ",
                   name));
+}
+
+// Gives a dataset that comes and goes the same names as the judged features have. They must not
+// disturb those, and a drop must remove them while they work.
+Task<void> Workload::FurnishDataset(Client& client) {
+  const std::string name(kFurtherDatasets[1]), root = "/" + name;
+  if (!metadata_.now().datasets.contains(name)) co_return;
+  const bool early = IsUpgrading();
+  if (Has(kLedger))
+    co_await AsAdmin(client, "PUT", root + "/ledgers/books", R"({"all_graphs": true})", early);
+  if (Has(kMergeable))
+    co_await AsAdmin(client, "POST", root + "/merges/create", MergeableDefinition(), early);
+  if (!Has(kTriggers)) co_return;
+  co_await AsAdmin(client, "PUT", root + "/sagas/count", IdleSaga(), early);
+  co_await AsAdmin(client, "PUT", root + "/triggers/count", CountingTrigger(), early);
 }
 
 Task<void> Workload::ChangeEntailment(Client& client) {
@@ -183,11 +199,12 @@ Task<void> Workload::Finalize(Client& client) {
 
 Task<void> Workload::AskForProof(Client& client) {
   Caller caller = DrawStart(client.random()).caller;
-  caller.dataset = "ds";
+  caller.dataset = HomeOf(kLedger);
   const Outset start = Begin(caller);
   const rdf::Term graph = rdf::Term::Iri(kGraphs[1]);
-  if (!committed().data().Has(graph)) co_return;
-  const oracle::Triple& triple = *committed().data().graph(graph).begin();
+  const rdf::Term stored = rdf::StoredGraph(metadata_.now().datasets.at(caller.dataset).id, graph);
+  if (!committed().data().Has(stored)) co_return;
+  const oracle::Triple& triple = *committed().data().graph(stored).begin();
   std::string quad;
   rdf::AppendNQuad(&quad, {triple.subject, triple.predicate, triple.object, graph});
   const Answer proof =
@@ -206,15 +223,16 @@ Task<void> Workload::AskForReport(Client& client) {
 Task<void> Workload::AuditLedger(Client& client) { (co_await ReadLedger(client)).IgnoreError(); }
 
 Task<Status> Workload::ReadLedger(Client& client) {
-  const Answer answer = co_await AsAdmin(client, "GET", "/ledgers/books/checkpoint", "");
+  const Answer answer =
+      co_await AsAdmin(client, "GET", PathOf(kLedger, "/ledgers/books/checkpoint"), "");
   if (!answer.ok()) co_return Internal("proofs: there is no checkpoint: ", answer.body);
   QR_CO_ASSIGN_OR_RETURN(const ledger::Note note, ledger::Note::Parse(answer.body));
   const std::string& origin = note.checkpoint.origin;
   kept_.ledger_origin = origin;
   while (auditor_.KnownLeaves(origin) < note.checkpoint.tree.size && violation().ok()) {
     const uint64_t from = auditor_.KnownLeaves(origin);
-    const Answer leaves =
-        co_await AsAdmin(client, "GET", StrCat("/ledgers/books/leaves?from=", from), "");
+    const Answer leaves = co_await AsAdmin(
+        client, "GET", StrCat(PathOf(kLedger, "/ledgers/books/leaves?from="), from), "");
     if (!leaves.ok()) co_return Internal("proofs: there are no leaves: ", leaves.body);
     Fail(leaves.body.empty() ? Internal("proofs: a signed leaf is missing")
                              : auditor_.AddLeaves(origin, from, leaves.body));
@@ -226,11 +244,13 @@ Task<Status> Workload::ReadLedger(Client& client) {
 // A forced erasure cancels sagas and removes them, and a trigger says if it has lost its history.
 Task<Status> Workload::CheckSagas(Client& client) {
   if (judge_.saga_steps() == judge_.triggering_inserts()) co_return OkStatus();
-  const Answer triggers = co_await AsAdmin(client, "GET", "/triggers", "");
-  const Answer open = co_await AsAdmin(client, "GET", "/sagas?state=unfinished", "");
+  const Answer triggers = co_await AsAdmin(client, "GET", PathOf(kTriggers, "/triggers"), "");
+  const Answer open =
+      co_await AsAdmin(client, "GET", PathOf(kTriggers, "/sagas?state=unfinished"), "");
   const bool may_miss = has_forced_erasure_ || triggers.body.find("\"lost\"") != std::string::npos;
   if (may_miss && MemberIn(open, "sagas") == "[]") co_return OkStatus();
-  const Answer undone = co_await AsAdmin(client, "GET", "/sagas?state=undone", "");
+  const Answer undone =
+      co_await AsAdmin(client, "GET", PathOf(kTriggers, "/sagas?state=undone"), "");
   co_return Internal("saga: ", judge_.triggering_inserts(), " inserts have led to ",
                      judge_.saga_steps(), " steps: ", triggers.body, open.body, undone.body);
 }
@@ -239,8 +259,9 @@ Task<Status> Workload::CheckSagas(Client& client) {
 Task<Status> Workload::CheckAuditLog(Client& client) {
   const std::string graph = DrawNamedGraph(client.random());
   const uint64_t changes = changes_of_graph_[graph];
-  http::Request request = RequestOf(
-      {}, "GET", "/audit/report?since=1970-01-02&only=changes&timeout=1000&graph=" + graph);
+  http::Request request =
+      RequestOf({.dataset = HomeOf(kAudit)}, "GET",
+                "/audit/report?since=1970-01-02&only=changes&timeout=1000&graph=" + graph);
   // The report waits several seconds for a node that stays down.
   http::SendOptions options;
   options.timeout = seconds(15);
@@ -261,6 +282,10 @@ Task<Status> Workload::CheckAuditLog(Client& client) {
 Task<Status> Workload::CheckDatasets(Client& client) {
   for (const auto& [name, graph] : committed().data().graphs()) {
     if (!metadata_.now().HasDatasetWithId(rdf::DatasetOfGraph(name)))
+      co_return Internal("progress: a dropped dataset keeps ", name.value);
+  }
+  for (const auto& [name, graph] : committed().internal_data().graphs()) {
+    if (!metadata_.now().HasDatasetWithId(rdf::SplitInternalGraph(name).dataset))
       co_return Internal("progress: a dropped dataset keeps ", name.value);
   }
   for (const auto& dataset : metadata_.now().datasets) {

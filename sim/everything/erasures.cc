@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/rdf/dataset_graph.h"
 #include "core/rdf/syntax.h"
 #include "node/keys/sealed_env.h"
 #include "sim/everything/workload.h"
@@ -33,7 +34,7 @@ Task<void> Workload::Erase(Client& client) {
 Task<Workload::Answer> Workload::SendErasure(Client& client, ErasureWish wish, bool of_graph,
                                              bool forced) {
   judge_.AllowErasure(wish, forced);
-  const bool is_upgrading = Has(kUpgrade) && !succeeded_[kUpgrade];
+  const bool is_upgrading = IsUpgrading();
   const bool had_datasets = metadata_.Any(
       {0, metadata_.newest()}, [](const Metadata& one) { return one.datasets.size() > 1; });
   // The list of the last release cannot say that an erasure was limited to the only dataset.
@@ -56,10 +57,13 @@ Task<Workload::Answer> Workload::SendErasure(Client& client, ErasureWish wish, b
 
 Task<void> Workload::Expire(Client& client) {
   const std::string graph = DrawNamedGraph(client.random());
-  judge_.AllowExpiry(graph);
+  const std::string dataset = DrawDataset(client.random());
+  judge_.AllowExpiry({graph, dataset});
   const bool erases = Has(kErasure) && client.random().OneIn(2);
-  if (erases) judge_.AllowErasure({graph, "ds"}, /*forced=*/false);
-  co_await AsAdmin(client, "PUT", StrCat("/expiry?after=1&graph=", graph, "&erase=", erases), "");
+  if (erases) judge_.AllowErasure({graph, dataset}, /*forced=*/false);
+  co_await AsAdmin(client, "PUT",
+                   StrCat("/", dataset, "/expiry?after=1&graph=", graph, "&erase=", erases), "",
+                   dataset != "ds" && IsUpgrading());
 }
 
 Task<Status> Workload::Compact(Client& client, bool forced) {
@@ -100,13 +104,15 @@ Task<Status> Workload::CheckLastErasure(Client& client) {
   const Answer list = co_await AsAdmin(client, "GET", "/erasures", "");
   if (place.ok() && MemberIn(list, "unfinished") != MemberIn(list, "count"))
     Fail(Internal("erase: an erasure is done although a place lacks it: ", list.body));
-  for (const rdf::Quad& quad : before) {
+  for (rdf::Quad quad : before) {
+    quad.graph = rdf::OwnGraphName(quad.graph);
     if (!Has(kLedger) || quad.subject.value != kRareSubject ||
         !quad.graph.value.starts_with(kAuditedPrefix))
       continue;
     std::string line;
     rdf::AppendNQuad(&line, quad);
-    const Answer proof = co_await AsAdmin(client, "POST", "/ledgers/books/proof", line);
+    const Answer proof =
+        co_await AsAdmin(client, "POST", PathOf(kLedger, "/ledgers/books/proof"), line);
     if (proof.ok()) Fail(Internal("erase: a ledger still proves ", line));
   }
   succeeded_.set(kPurge);

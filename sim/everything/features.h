@@ -51,6 +51,15 @@ struct FeatureRow {
 };
 const FeatureRow& RowOf(size_t feature);
 
+// These features work in one dataset throughout a run, and the setting moves them out of `ds`. All
+// others draw a dataset for each operation.
+inline constexpr std::pair<Feature, std::string_view> kHomeSettings[] = {
+    {kTriggers, "away.triggers"},
+    {kLedger, "away.ledger"},
+    {kSagas, "away.sagas"},
+    {kMergeable, "away.mergeable"},
+    {kAudit, "away.audit"}};
+
 // Returns the end of a run's summary, such as "succeeded: logins feed".
 std::string SucceededText(const Features& features);
 

@@ -149,6 +149,7 @@ Write& Judge::Add(Outset start, std::vector<Update> updates) {
 Status Judge::OnVersion(LogIndex version) {
   const History::Entry& entry = history_.at(version);
   for (const rdf::Quad& quad : entry.internal_inserted) {
+    QR_RETURN_IF_ERROR(metadata_.kinds().CheckDeclared(quad.graph));
     if (quad.graph == rdf::InternalGraph("erasures") && quad.predicate.value.ends_with("entry"))
       QR_RETURN_IF_ERROR(NoteErasure(version, quad.object.value));
   }
@@ -157,8 +158,10 @@ Status Judge::OnVersion(LogIndex version) {
   shared_versions_ += entry.marks.size() > 1;
   expired_graphs_ += entry.marks.empty() && IsExpiry(entry);
   for (const rdf::Quad& quad : entry.inserted) {
-    triggering_inserts_ +=
-        quad.predicate.value == kCount && rdf::DatasetOfGraph(quad.graph).empty();
+    const bool is_watched = rdf::DatasetOfGraph(quad.graph) == trigger_dataset_;
+    if (quad.predicate.value == kSagaTotal && !is_watched)
+      return Internal("saga: a step has written to another dataset");
+    triggering_inserts_ += quad.predicate.value == kCount && is_watched;
     saga_steps_ += quad.predicate.value == kSagaTotal;
   }
   if (saga_steps_ > triggering_inserts_)
@@ -302,7 +305,8 @@ Status Judge::CheckUpdates(Step& step, const oracle::Dataset& before) const {
 
 bool Judge::IsExpiry(const History::Entry& entry) const {
   return entry.inserted.empty() && std::ranges::all_of(entry.erased, [this](const rdf::Quad& quad) {
-           return expiring_.contains(quad.graph.value);
+           return expiring_.contains({rdf::OwnGraphName(quad.graph).value,
+                                      metadata_.NameOf(rdf::DatasetOfGraph(quad.graph))});
          });
 }
 

@@ -81,7 +81,8 @@ class Judge {
   Status Refuse(Write& write, bool by_shapes);
   // The admin is about to ask for these.
   void AllowErasure(const ErasureWish& wish, bool forced) { wishes_[wish] |= forced; }
-  void AllowExpiry(const std::string& graph) { expiring_.insert(graph); }
+  void AllowExpiry(const ErasureWish& graph) { expiring_.insert(graph); }
+  void ExpectTriggerIn(const std::string& dataset_id) { trigger_dataset_ = dataset_id; }
 
   // `contradiction` returns what is wrong with a read from that standpoint, or an empty text.
   Status CheckRead(const Outset& start,
@@ -135,7 +136,8 @@ class Judge {
   // What may be erased, and whether by force.
   std::map<ErasureWish, bool> wishes_;
   std::map<LogIndex, CommittedErasure> erasures_;
-  std::set<std::string> expiring_;
+  std::set<ErasureWish> expiring_;
+  std::string trigger_dataset_;
   Timestamp acknowledged_;
   uint64_t triggering_inserts_ = 0, saga_steps_ = 0, shared_versions_ = 0, expired_graphs_ = 0;
 };

@@ -35,11 +35,21 @@ bool Metadata::HasDatasetWithId(std::string_view id) const {
   return std::ranges::any_of(datasets, [id](const auto& one) { return one.second.id == id; });
 }
 
+std::string MetadataLog::NameOf(std::string_view id) const {
+  for (const Metadata& state : states_) {
+    for (const auto& [name, dataset] : state.datasets) {
+      if (dataset.id == id) return name;
+    }
+  }
+  return "";
+}
+
 Status MetadataLog::Take(const raft::Entry& entry) {
   const std::string payload = PayloadOf(entry).value_or("");
   if (!txn::IsRecordChanges(payload)) return OkStatus();
   QR_ASSIGN_OR_RETURN(const auto changes, txn::DecodeRecordChanges(payload));
   if (!records_.Apply(changes).ok()) return OkStatus();
+  QR_RETURN_IF_ERROR(kinds_.CheckDeclared(records_));
   Metadata state{.users = now().users, .tokens = now().tokens};
   for (const txn::RecordChange& change : changes) QR_RETURN_IF_ERROR(ChangeAccount(change, &state));
   const std::string* const setting = records_.Find("setting/entailment");

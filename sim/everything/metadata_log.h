@@ -14,6 +14,7 @@
 
 #include "core/auth/grants.h"
 #include "core/txn/records.h"
+#include "node/cluster/state_kinds.h"
 #include "sim/checkers/group_log.h"
 
 namespace quadraft::sim::everything {
@@ -53,6 +54,9 @@ class MetadataLog : public GroupLog {
   size_t newest() const { return states_.size() - 1; }
   const Metadata& at(size_t position) const { return states_[position]; }
   const Metadata& now() const { return states_.back(); }
+  const node::StateKinds& kinds() const { return kinds_; }
+  // Returns the name that a dataset has or had.
+  std::string NameOf(std::string_view id) const;
 
   template <typename Predicate>
   bool Any(Span span, const Predicate& holds) const {
@@ -65,6 +69,7 @@ class MetadataLog : public GroupLog {
  private:
   Status Take(const raft::Entry& entry) override;
 
+  const node::StateKinds kinds_;
   txn::RecordTable records_;
   std::deque<Metadata> states_ = std::deque<Metadata>(1);
 };

@@ -75,7 +75,8 @@ std::set<std::string> ViolationsIn(const oracle::Dataset& stored, const std::str
   // The objects by the local name of the predicate and by the subject, in the merge of all graphs.
   std::map<std::string, std::map<std::string, std::set<std::string>>> objects;
   for (const auto& [name, graph] : stored.graphs()) {
-    if (rdf::DatasetOfGraph(name) != dataset_id || rdf::IsMergeableGraph(name)) continue;
+    if (rdf::DatasetOfGraph(name) != dataset_id || rdf::IsMergeableGraph(rdf::OwnGraphName(name)))
+      continue;
     for (const auto& [s, p, o] : graph)
       objects[p.value.substr(p.value.find_last_of(":#") + 1)][s.value].insert(o.value);
   }

@@ -43,7 +43,7 @@ Status RestoredCluster::RecoverShards() {
 
 // Its driver may first wait out a request to the lost nodes. Until then the old checkpoint holds.
 Status RestoredCluster::CheckLedgerHasStarted() {
-  const bool waits = node::PrivacyBed::Field(Ask("GET", "/ledgers/books"), "state") == "starting";
+  const bool waits = node::PrivacyBed::Field(Ask("GET", ledger_path_), "state") == "starting";
   return waits ? Internal("the ledger does not begin its new origin") : OkStatus();
 }
 
@@ -60,7 +60,7 @@ Status RestoredCluster::CheckRecovery(Random& random) {
   const NodeId survivor = voters[random.Below(voters.size())];
   std::erase(voters, survivor);
 
-  const http::Response checkpoint = Ask("GET", "/ledgers/books/checkpoint");
+  const http::Response checkpoint = Ask("GET", ledger_path_ + "/checkpoint");
   const Keepsakes kept{
       std::string(http::Find(Ask("GET", "/changes").headers, "quadraft-cursor")),
       checkpoint.status == 200 ? checkpoint.body.substr(0, checkpoint.body.find('\n')) : ""};

@@ -160,6 +160,17 @@ std::string CountingSaga() {
                 IncrementText("urn:e:sagas", ":sagas :total", ""), R"("}}]})");
 }
 
+std::string CountingTrigger() {
+  return StrCat(R"({"saga": "count", "predicate": "<)", kCount, R"(>"})");
+}
+
+std::string IdleSaga() {
+  return StrCat(R"({"steps": [{"name": "count", "timeout": 5, "do": {"update": ")", kPrologue,
+                R"(DELETE DATA { :sagas :unused 0 }"}}]})");
+}
+
+std::string MergeableDefinition() { return StrCat(R"({"graph": ")", kMergeableGraph, "\"}"); }
+
 Text QueryOfAllQuads() {
   return {
       StrCat("ENTAILMENT <http://www.w3.org/ns/entailment/Simple> SELECT * ", Anywhere("?s ?p ?o")),

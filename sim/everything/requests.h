@@ -47,8 +47,11 @@ Update DropAll();
 // The deletion for kNoMark is no mark.
 std::string WithMark(const Update& update, uint64_t id);
 inline constexpr uint64_t kNoMark = UINT64_MAX;
-// Returns the definition of the trigger's saga.
+// These return the JSON of definitions. The idle saga has a step that changes nothing.
+std::string CountingTrigger();
 std::string CountingSaga();
+std::string IdleSaga();
+std::string MergeableDefinition();
 
 Text DrawQuery(Random& random);
 Text QueryOfAllQuads();

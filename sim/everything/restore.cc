@@ -91,10 +91,13 @@ Status RestoredCluster::CheckIsNew(const Keepsakes& kept) {
     const http::Response page = Ask("GET", "/changes?since=" + kept.cursor);
     if (page.status != 410) return Internal("an old cursor gets ", page.status, " ", page.body);
   }
-  const auto sagas = nlohmann::json::parse(Ask("GET", "/sagas").body);
-  if (!sagas["definitions"].empty() && sagas["paused"] != true) return Internal("the sagas go on");
+  for (const auto& [name, data] : expected_) {
+    const auto sagas = nlohmann::json::parse(Ask("GET", StrCat("/", name, "/sagas")).body);
+    if (!sagas["definitions"].empty() && sagas["paused"] != true)
+      return Internal("the sagas of ", name, " go on");
+  }
   if (kept.ledger_origin.empty()) return OkStatus();
-  const http::Response checkpoint = Ask("GET", "/ledgers/books/checkpoint");
+  const http::Response checkpoint = Ask("GET", ledger_path_ + "/checkpoint");
   // The moment may lie before the ledger's creation.
   if (checkpoint.status != 200 && checkpoint.status != 404)
     return Internal("the ledger has no checkpoint: ", checkpoint.body);

@@ -21,9 +21,10 @@ struct Keepsakes {
 class RestoredCluster {
  public:
   // The system group of a `replicated` cluster outlives the majority of a shard.
-  RestoredCluster(uint64_t seed, bool replicated)
+  RestoredCluster(uint64_t seed, bool replicated, std::string ledger_path)
       : cluster_(seed,
-                 {.nodes = replicated ? 5 : 2, .shards = 2, .replicas = replicated ? 3u : 1u}) {}
+                 {.nodes = replicated ? 5 : 2, .shards = 2, .replicas = replicated ? 3u : 1u}),
+        ledger_path_(std::move(ledger_path)) {}
 
   Status CheckRestore(const IncrementChecker::Moment& moment, const Judge& judge,
                       const MetadataLog& metadata, const Keepsakes& kept);
@@ -43,6 +44,7 @@ class RestoredCluster {
                      const std::string& body = {});
 
   node::ElasticCluster cluster_;
+  const std::string ledger_path_;
   node::PrivacyBed bed_{&cluster_};
   // The quads of each dataset, by its name.
   std::map<std::string, oracle::Dataset> expected_;

@@ -18,13 +18,13 @@ Task<void> Workload::DefineOrders(Client& client) {
     after = StrCat("\"", name, "\"");
   }
   co_await Establish(client, "/settings/saga-allow", std::string(SagaService::kUrl));
-  co_await Establish(client, "/sagas/order", StrCat(R"({"steps": [)", steps, "]}"));
+  co_await Establish(client, PathOf(kSagas, "/sagas/order"), StrCat(R"({"steps": [)", steps, "]}"));
 }
 
 Task<void> Workload::PlaceOrder(Client& client) {
   const size_t number = cancelled_orders_.size();
   cancelled_orders_.push_back(false);
-  const std::string path = StrCat("/sagas/order/", number);
+  const std::string path = StrCat(PathOf(kSagas, "/sagas/order/"), number);
   co_await AsAdmin(client, "PUT", path, StrCat(R"({"number": )", number, "}"));
   if (client.random().OneIn(2)) co_return;
   co_await Sleep(client.env().executor(), milliseconds(client.random().Between(0, 100)));
@@ -34,7 +34,8 @@ Task<void> Workload::PlaceOrder(Client& client) {
 
 Task<Status> Workload::CheckOrders(Client& client) {
   for (size_t number = 0; number < cancelled_orders_.size(); ++number) {
-    const Answer shown = co_await AsAdmin(client, "GET", StrCat("/sagas/order/", number), "");
+    const Answer shown =
+        co_await AsAdmin(client, "GET", StrCat(PathOf(kSagas, "/sagas/order/"), number), "");
     const std::string state = shown.status == 404 ? "undone" : MemberIn(shown, "state");
     const bool done = state == "done";
     if (done ? cancelled_orders_[number] : state != "undone")

@@ -24,6 +24,11 @@ class EverythingScenario : public ClusterScenario {
     WorkloadOptions options;
     for (size_t i = 0; i < kEncryption; ++i)
       options.features[i] = settings()[RowOf(i).setting] != 0;
+    // The last release has these features only in `ds`.
+    if (options.features[kDatasets] && !options.features[kUpgrade]) {
+      for (const auto& [feature, setting] : kHomeSettings)
+        options.away[feature] = options.features[feature] && settings()[setting] != 0;
+    }
     cluster().AdjustNodes([this, features = options.features](node::NodeOptions* node) {
       const bool audits = features[kAudit];
       if (features[kUpgrade]) node->formats_before_upgrade = kLastReleasedVersion;
@@ -129,10 +134,16 @@ SettingTable MakeSettings() {
   for (size_t i = 0; i < kEncryption; ++i)
     rows.push_back(
         {RowOf(i).setting, RowOf(i).what, 0, 1, 0, [](Random& r) { return int64_t{!r.OneIn(3)}; }});
-  // Most runs must have nodes that stay broken.
-  std::ranges::find(rows, RowOf(kPurge).setting, &SettingRow::name)->draw = [](Random& r) {
-    return int64_t{r.OneIn(3)};
-  };
+  // Most runs must have nodes that stay broken, and features in further datasets from the start.
+  for (const Feature rare : {kPurge, kUpgrade}) {
+    std::ranges::find(rows, RowOf(rare).setting, &SettingRow::name)->draw = [](Random& r) {
+      return int64_t{r.OneIn(3)};
+    };
+  }
+  for (const auto& [feature, setting] : kHomeSettings) {
+    rows.push_back({setting, "1: with datasets and without an upgrade, it works in the dataset a",
+                    0, 1, 0, [](Random& r) { return int64_t{!r.OneIn(3)}; }});
+  }
   return rows;
 }
 

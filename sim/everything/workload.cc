@@ -47,7 +47,8 @@ Status Workload::CheckHistory() const {
   const auto moment = options_.increments->ReadMoment(random, /*newest=*/false);
   if (absl::IsNotFound(moment.status())) return OkStatus();
   QR_RETURN_IF_ERROR(Annotate(moment.status(), "increments"));
-  RestoredCluster restored(moment->at.value(), /*replicated=*/Has(kRecovery));
+  RestoredCluster restored(moment->at.value(), /*replicated=*/Has(kRecovery),
+                           PathOf(kLedger, "/ledgers/books"));
   QR_RETURN_IF_ERROR(Annotate(restored.CheckRestore(*moment, judge_, metadata_, kept_),
                               StrCat("new cluster: restored as of ", moment->at)));
   if (!Has(kRecovery)) return OkStatus();
@@ -77,17 +78,22 @@ std::string Workload::Summary() const {
 Task<void> Workload::Prepare(Client& client) {
   if (Has(kUpgrade)) co_await FoundAsLastRelease(client);
   if (Has(kLogins)) co_await CreateAdmin(client);
+  const std::string further(kFurtherDatasets[0]);
+  while (options_.away.any() && !metadata_.now().datasets.contains(further)) {
+    const Answer created = co_await AsAdmin(client, "POST", "/$/datasets?dbName=" + further, "");
+    if (!created.ok()) co_await Sleep(client.env().executor(), kRetryPause);
+  }
+  judge_.ExpectTriggerIn(metadata_.now().datasets.at(HomeOf(kTriggers)).id);
+  auditor_.AuditDataset(metadata_.now().datasets.at(HomeOf(kLedger)).id);
   if (Has(kMergeable))
-    co_await Establish(client, "/merges/create", StrCat(R"({"graph": ")", kMergeableGraph, "\"}"),
-                       "POST");
+    co_await Establish(client, PathOf(kMergeable, "/merges/create"), MergeableDefinition(), "POST");
   if (Has(kSagas)) co_await DefineOrders(client);
   if (Has(kTriggers)) {
-    co_await Establish(client, "/sagas/count", CountingSaga());
-    co_await Establish(client, "/triggers/count",
-                       StrCat(R"({"saga": "count", "predicate": "<)", kCount, R"(>"})"));
+    co_await Establish(client, PathOf(kTriggers, "/sagas/count"), CountingSaga());
+    co_await Establish(client, PathOf(kTriggers, "/triggers/count"), CountingTrigger());
   }
   if (Has(kLedger))
-    co_await Establish(client, "/ledgers/books",
+    co_await Establish(client, PathOf(kLedger, "/ledgers/books"),
                        StrCat(R"({"graph_prefixes": [")", kAuditedPrefix, "\"]}"));
 }
 
@@ -126,6 +132,7 @@ Task<void> Workload::Operate(Client& client) {
       {kSagas, 3, &Workload::PlaceOrder},
       {kMergeable, 6, &Workload::WriteMergeable},
       {kUpgrade, 3, &Workload::Finalize},
+      {kDatasets, 2, &Workload::FurnishDataset},
   };
   Random& random = client.random();
   if (random.OneIn(4)) MemoryOf(client).node = random.Below(addresses_.size());

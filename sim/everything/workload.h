@@ -25,6 +25,8 @@ inline constexpr uint32_t kLastReleasedVersion = node::kFormatsWithApplications;
 struct WorkloadOptions {
   ClientOptions clients{.operations_full_speed = 400};
   Features features;
+  // These work in the first further dataset, which is then never dropped.
+  Features away;
   const MetadataLog* metadata = nullptr;
   const Cluster* cluster = nullptr;
   // This is null in a run without increments.
@@ -64,7 +66,14 @@ class Workload : public ClientWorkload {
   Task<void> Prepare(Client& client) override;
   Task<void> Operate(Client& client) override;
   Task<void> FinalReads(Client& client) override;
+  bool IsUpgrading() const { return Has(kUpgrade) && !succeeded_[kUpgrade]; }
   bool Has(Feature feature) const { return options_.features[feature]; }
+  std::string HomeOf(Feature feature) const {
+    return std::string(options_.away[feature] ? kFurtherDatasets[0] : "ds");
+  }
+  std::string PathOf(Feature feature, std::string_view path) const {
+    return StrCat(options_.away[feature] ? "/" + HomeOf(feature) : "", path);
+  }
   Memory& MemoryOf(const Client& client) { return memories_[client.index()]; }
   std::string DrawDataset(Random& random) const;
   static Task<void> RunTogether(Client& client, std::vector<Task<void>> tasks);
@@ -133,6 +142,7 @@ class Workload : public ClientWorkload {
   Task<void> CreateAdmin(Client& client);
   Task<void> ChangeUser(Client& client);
   Task<void> ChangeDataset(Client& client);
+  Task<void> FurnishDataset(Client& client);
   Task<void> ChangeEntailment(Client& client);
   Task<void> QueryInstancesAt(Client& client, Caller caller, size_t node);
   Task<void> ChangeIndex(Client& client);
@@ -183,7 +193,7 @@ class Workload : public ClientWorkload {
   std::vector<Timestamp> timestamps_;
   // The acknowledged commits. Each that has a session was its last request.
   std::vector<std::pair<const Write*, http::Request>> repeatable_commits_;
-  // The acknowledged updates that have changed a graph of `ds`.
+  // The acknowledged updates that have changed a graph of the audited dataset.
   std::map<std::string, uint64_t> changes_of_graph_;
   bool has_forced_erasure_ = false;
 };

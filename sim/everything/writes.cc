@@ -32,7 +32,7 @@ Task<void> Workload::WriteOnce(Client& client) {
 
 Task<void> Workload::WriteMergeable(Client& client) {
   Caller caller = DrawStart(client.random()).caller;
-  caller.dataset = "ds";
+  caller.dataset = HomeOf(kMergeable);
   return SendUpdate(client, Begin(std::move(caller)),
                     DrawMergeableUpdate(judge_.next_id(), client.random()),
                     /*may_use_session=*/true);
@@ -120,7 +120,7 @@ void Workload::TakeAcknowledgement(Write& write, const Answer& answer) {
   const uint64_t inserted = std::stoull(MemberIn(answer, "inserted")),
                  deleted = std::stoull(MemberIn(answer, "deleted"));
   write.counts = {inserted, deleted};
-  if (write.start.caller.dataset == "ds" && inserted + deleted > 0)
+  if (write.start.caller.dataset == HomeOf(kAudit) && inserted + deleted > 0)
     ++changes_of_graph_[write.updates.back().graph];
 }
 

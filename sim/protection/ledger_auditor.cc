@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/ledger/words.h"
+#include "core/rdf/dataset_graph.h"
 #include "sim/checkers/shard_history.h"
 
 namespace quadraft::sim {
@@ -10,7 +11,10 @@ namespace {
 
 using LeafKind = ledger::Leaf::Kind;
 
-bool IsAudited(const rdf::Term& graph) { return graph.value.starts_with(kAuditedPrefix); }
+bool IsAudited(const rdf::Term& stored, std::string_view dataset) {
+  return rdf::DatasetOfGraph(stored) == dataset &&
+         rdf::OwnGraphName(stored).value.starts_with(kAuditedPrefix);
+}
 
 oracle::Dataset TrueDataAt(const History& history, Timestamp at) {
   const auto* const sharded = dynamic_cast<const ShardHistory*>(&history);
@@ -40,7 +44,8 @@ LedgerAuditor::ChangesByTime LedgerAuditor::ChangesAfter(Timestamp since) const 
     const History::Entry& entry = truth_->at(version);
     for (const auto* quads : {&entry.inserted, &entry.erased}) {
       for (const rdf::Quad& quad : *quads) {
-        if (IsAudited(quad.graph) && changes[at].erase(quad) == 0) changes[at].insert(quad);
+        if (IsAudited(quad.graph, dataset_) && changes[at].erase(quad) == 0)
+          changes[at].insert(quad);
       }
     }
   }
@@ -67,7 +72,8 @@ Status LedgerAuditor::CheckNext(const Origin& origin, const ledger::Leaf& leaf) 
     if (follows) return Internal("neither a gap nor a new origin comes before this state");
     const oracle::Dataset data = TrueDataAt(*truth_, leaf.at);
     uint64_t quads = 0;
-    for (const auto& [name, graph] : data.graphs()) quads += IsAudited(name) ? graph.size() : 0;
+    for (const auto& [name, graph] : data.graphs())
+      quads += IsAudited(name, dataset_) ? graph.size() : 0;
     return quads == leaf.tree.size ? OkStatus() : Internal("there were ", quads, " quads");
   }
   if (!follows) return Internal("no state comes before this change");

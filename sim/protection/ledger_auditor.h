@@ -28,6 +28,9 @@ class LedgerAuditor {
  public:
   explicit LedgerAuditor(const History* truth) : truth_(truth) {}
 
+  // The ledger lies in the dataset with this id, and not in `ds`.
+  void AuditDataset(const std::string& id) { dataset_ = id; }
+
   // The origins so far belong to a history that has ended, so only their trees are checked.
   void OnNewCluster(const History* truth);
 
@@ -59,6 +62,7 @@ class LedgerAuditor {
   Status CheckNext(const Origin& origin, const ledger::Leaf& leaf);
 
   const History* truth_;
+  std::string dataset_;
   std::map<std::string, Origin> origins_;
   uint64_t leaves_ = 0, gaps_ = 0;
 };
