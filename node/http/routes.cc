@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_split.h"
 #include "core/rdf/syntax.h"
 #include "net/http/percent.h"
 #include "node/api/call.h"
@@ -31,21 +32,27 @@ bool NeedsMembership(const Path& path, auth::Right right, std::string_view metho
   return IsOnData(right) || MayChangeCluster(path, method) || path.pattern.starts_with("/backup");
 }
 
+// Each field is decoded by itself, so that a broken one, or too many, cannot hide the dry run.
+bool NamesDryRun(std::string_view form) {
+  constexpr std::string_view kName = "dry-run";
+  // An escape has three bytes.
+  const auto is = [](std::string_view encoded, std::string_view word) { return encoded.size() <= 3 * word.size() && http::PercentDecode(encoded).value_or("") == word; };
+  for (const absl::string_view part : absl::StrSplit(Absl(form), '&', absl::SkipEmpty())) {
+    const std::string_view field = Std(part), name = field.substr(0, field.find('='));
+    if (name.size() >= kName.size() && is(name, kName) && (name == field || !is(field.substr(name.size() + 1), "false"))) return true;
+  }
+  return false;
+}
+
 // The paths of updates and graphs know `dry-run`, and so does the query string of an operation whose
 // description lists it. Any other request would make the change for real.
 bool AsksForUnknownDryRun(const Path& path, const http::Request& request) {
   if (path.has_conditions) return false;
   if (request.method == "GET" || request.method == "HEAD") return false;
-  const auto asks = [](std::string_view form) {
-    const http::FormFields fields = http::ParseForm(form).value_or(http::FormFields());
-    return std::any_of(fields.begin(), fields.end(), [](const auto& field) { return field.first == "dry-run" && field.second != "false"; });
-  };
   // curl gives this type to any body, also to JSON, which may hold any text.
   const bool has_form = http::Find(request.headers, "content-type").starts_with("application/x-www-form-urlencoded") && !request.body.starts_with('{');
-  const bool known = std::ranges::any_of(path.operations, [&request](const openapi::Operation& operation) {
-    return operation.method == request.method && operation.parameters.find("dry-run.") != std::string_view::npos;
-  });
-  return (!known && asks(request.query)) || (has_form && asks(request.body));
+  const bool known = OperationOf(path, request.method)->parameters.find("dry-run.") != std::string_view::npos;
+  return (!known && NamesDryRun(request.query)) || (has_form && NamesDryRun(request.body));
 }
 
 // A purpose that cannot be read must not pass for none, because the audit log would lack it.

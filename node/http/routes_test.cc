@@ -7,6 +7,7 @@
 
 #include "core/base/build_info.h"
 #include "gtest/gtest.h"
+#include "net/http/percent.h"
 #include "node/testing/sim_cluster.h"
 
 namespace quadraft::node {
@@ -21,7 +22,8 @@ TEST(RoutesTest, PathWithoutDryRunRefusesItAndChangesNothing) {
     return *cluster.Call(
         kNode, {.method = std::move(method), .path = "/drain", .query = std::move(query)});
   };
-  for (const char* query : {"dry-run", "dry-run=true", "x=1&dry%2Drun=yes"}) {
+  for (const char* query : {"dry-run", "dry-run=true", "x=1&dry%2Drun=yes", "dry-run=true&x=%zz",
+                            "%&dry-run=true", "dry-run=%"}) {
     const http::Response refused = drain("POST", query);
     EXPECT_EQ(refused.status, 400) << query;
     EXPECT_NE(refused.body.find("/drain has no dry run"), std::string::npos) << refused.body;
@@ -33,6 +35,26 @@ TEST(RoutesTest, PathWithoutDryRunRefusesItAndChangesNothing) {
   EXPECT_EQ(cluster.Call(kNode, form)->status, 400);
   EXPECT_NE(drain("GET", "dry-run").body.find("\"draining\": false"), std::string::npos);
   EXPECT_NE(drain("POST", "dry-run=false").body.find("\"draining\": true"), std::string::npos);
+}
+
+TEST(RoutesTest, MalformedQueryStringDoesNotTurnADryRunIntoTheChange) {
+  SimCluster cluster(/*seed=*/1, /*nodes=*/1);
+  ASSERT_TRUE(cluster.WaitForLeader());
+  cluster.world().RunFor(seconds(2));
+  const auto get = [&](std::string path) {
+    return cluster.Call(kNode, {.method = "GET", .path = std::move(path)})->body;
+  };
+  const std::string before = get("/settings") + get("/drain");
+  std::string crowded = "dry-run=true";
+  for (size_t i = 0; i < http::kFormFieldsMax; ++i) crowded += "&x";
+  for (const std::string& query : {std::string("dry-run=true&x=%zz"), crowded}) {
+    const http::Request set{
+        .method = "PUT", .path = "/settings/history", .query = query, .body = "77"};
+    EXPECT_EQ(cluster.Call(kNode, set)->status / 100, 4);
+    EXPECT_EQ(cluster.Call(kNode, {.method = "POST", .path = "/drain", .query = query})->status,
+              400);
+  }
+  EXPECT_EQ(get("/settings") + get("/drain"), before);
 }
 
 TEST(RoutesTest, RequestsEndAtTheirTimeoutWithoutAQuorum) {
