@@ -85,6 +85,11 @@ ApiTable::ApiTable(std::vector<ApiPart> parts) : parts_(std::move(parts)) {
     append(groups, part.groups);
     append(placeholders, part.placeholders);
   }
+  std::set<std::string_view> keys;
+  for (const openapi::Parameter& parameter : parameters) {
+    const bool is_new = keys.insert(parameter.key).second;
+    QR_CHECK(is_new) << "two parameters have the key " << parameter.key;
+  }
 }
 
 void ApiTable::AddRow(const ApiPart& part, Path row) {

@@ -61,7 +61,7 @@ inline constexpr Operation kRdf4jQueryOrUpdate =
         .Takes("Sparql")
         .Returns("QueryOrUpdateResult WritePending @read @written");
 inline constexpr Operation kReadStatements = OnGet("Returns the statements that match a pattern.")
-                                                 .With("@pattern Quadraft-Transaction")
+                                                 .With("@pattern at Quadraft-Transaction")
                                                  .Returns("Graph @rdf4j-read");
 inline constexpr Operation kReplaceStatements =
     OnPut("Replaces the statements of one graph, or of all graphs, with the body.")

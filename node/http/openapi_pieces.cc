@@ -136,7 +136,7 @@ constexpr Parameter kParameters[] = {
     {"empty", "query", "boolean", "Brings the shard back without data if no replica has survived."},
     {"from.node", "query", "integer", "The node that gives up its replica.", true, 1},
     {"to", "query", "integer", "The node that gets a replica.", true, 1},
-    {"at", "query", "integer",
+    {"at.split", "query", "integer",
      "The first bucket of the upper half. The default is the middle of the shard's buckets.", false,
      1},
     {"with", "query", "integer", "The shard whose buckets are next to this shard's.", true, 1},

@@ -103,7 +103,7 @@ StatusOr<std::optional<std::string>> PrefixNamedBy(const Call& call) {
 StatusOr<StatementPattern> StatementsNamedBy(http::Request& request) {
   UseRegisteredTypes(&request.headers);
   QR_RETURN_IF_ERROR(CheckRepository(request.path));
-  return DecodeStatementPattern(request.query);
+  return DecodeStatementPattern(request.query, /*reads=*/request.method != "DELETE");
 }
 
 }  // namespace
@@ -140,10 +140,12 @@ HttpAnswer ShowRdf4jProtocol(const Call&) {
 HttpAnswer ListContexts(const Call& call) {
   QR_CO_RETURN_IF_ERROR(CheckRepository(call.request.path));
   sparql::ProtocolRequest query = Rdf4jRead(call.request);
-  for (const auto& [name, value] :
-       http::ParseForm(call.request.query).value_or(http::FormFields())) {
-    if (name == "at" || name == "after")
-      co_return InvalidArgument("the list of contexts does not take ", name, "; ask /sparql");
+  if (call.Has("after"))
+    co_return InvalidArgument("the list of contexts does not take after; ask /sparql");
+  if (call.Has("at")) {
+    QR_CO_ASSIGN_OR_RETURN(const sparql::Moment at, sparql::DecodeMoment("at", call.Text("at")));
+    query.options.at = at.timestamp;
+    query.options.at_time = at.time;
   }
   query.text = "SELECT ?contextID { GRAPH ?contextID {} }";
   co_return StreamRdf4jList(call, std::move(query));
@@ -224,6 +226,8 @@ HttpAnswer ExportStatements(const Call& call) {
   using sparql::ResultFormat;
   sparql::ProtocolRequest read = Rdf4jRead(request);
   read.options.timeout_ms = pattern.timeout_ms;
+  read.options.at = pattern.at.timestamp;
+  read.options.at_time = pattern.at.time;
   read.text = StrCat("GET ", request.path, "?", request.query);
   const auto agreed = sparql::NegotiateFormat(sparql::QueryForm::kConstruct, read.accept);
   const ResultFormat format = agreed.value_or(sparql::Agreed()).format;
@@ -258,7 +262,8 @@ void ServeRdf4jGraphs(ServiceSet& services, http::Request request, http::Respons
 HttpAnswer CountStatements(const Call& call) {
   const Front& node = call.Get<Front>();
   QR_CO_ASSIGN_OR_RETURN(const StatementPattern pattern, StatementsNamedBy(call.request));
-  const sparql::RequestOptions options{.timeout_ms = pattern.timeout_ms};
+  const sparql::RequestOptions options{
+      .timeout_ms = pattern.timeout_ms, .at = pattern.at.timestamp, .at_time = pattern.at.time};
   const MonotonicTime deadline =
       DeadlineOf(node.env.clock(), options, node.settings.Now().query_timeout);
   Queries::DatasetUse<uint64_t> size = [&](DatasetView content) {

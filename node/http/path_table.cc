@@ -36,6 +36,7 @@ constexpr std::string_view
     kSampleSeconds = "seconds={value}: a number from 1 to {most}, as samples are kept for a day",
     kRestoredNumber = "{name}: \"{value}\" is not a number up to 2^56";
 constexpr ParameterRules
+    kContextsRules = {.unknown = {}},
     kPlacing = {.missing = {}, .strict = true, .loose_numbers = true},
     kStopRules = {
         .unknown = kOnlyNode, .repeated = kOnlyNode, .strict = true, .loose_numbers = true},
@@ -158,7 +159,7 @@ constexpr Path kPaths[] = {
          {OnPost(Place<Command::MOVE>).With("from.node to dry-run.change")
               .Returns("MoveBegun 400 404 @commit").Under(kPlacing)}),
     Path("/shards/ID/split", kOperate, "Begins to split a shard in two.",
-         {OnPost(Place<Command::SPLIT>).With("at dry-run.change")
+         {OnPost(Place<Command::SPLIT>).With("at.split dry-run.change")
               .Returns("CutBegun 400 404 @commit").Under(kPlacing)}),
     Path("/shards/ID/merge", kOperate, "Begins to merge a shard with a neighbour.",
          {OnPost(Place<Command::MERGE>).With("with dry-run.change")
@@ -295,9 +296,10 @@ constexpr Path kPaths[] = {
         .StreamedBy(WriteRdf4jStatements),
     Path("/repositories/ID/size", kReadData,
          "Counts the statements of the repository or of some of its graphs.",
-         {OnGet(CountStatements).With("context").Returns("Text 400 404")}).In(kOne),
+         {OnGet(CountStatements).With("context at").Returns("Text 400 404 410")}).In(kOne),
     Path("/repositories/ID/contexts", kReadData, "Lists the named graphs of the repository.",
-         {OnGet(ListContexts).Returns("Table 404 406")}).In(kOne),
+         {OnGet(ListContexts).With("at").Tolerates("after").Returns("Table 400 404 406 410")
+              .Under(kContextsRules)}).In(kOne),
     Path("/repositories/ID/namespaces", kReadData, kWriteData,
          "Lists or removes all stored prefixes.",
          {OnGet(ReadNamespaces, "Lists the stored prefixes with their namespaces.")

@@ -356,7 +356,7 @@ StatusOr<Rdf4jWrite> WriteFromRdf4j(http::Request request) {
   return write;
 }
 
-StatusOr<StatementPattern> DecodeStatementPattern(std::string_view query) {
+StatusOr<StatementPattern> DecodeStatementPattern(std::string_view query, bool reads) {
   QR_ASSIGN_OR_RETURN(const sparql::FormFields fields, sparql::DecodeForm(query));
   StatementPattern pattern;
   for (const auto& [name, value] : fields) {
@@ -370,6 +370,10 @@ StatusOr<StatementPattern> DecodeStatementPattern(std::string_view query) {
       QR_ASSIGN_OR_RETURN(pattern.contexts.emplace_back(), ParseContext(value));
     } else if (name == "timeout") {
       pattern.timeout_ms = TimeoutMsOf(value);
+    } else if (name == "at" && reads) {
+      if (pattern.at.timestamp || pattern.at.time)
+        return InvalidArgument("the parameter at is given twice, expected it once");
+      QR_ASSIGN_OR_RETURN(pattern.at, sparql::DecodeMoment(name, value));
     } else if (name != "infer") {
       return InvalidArgument(
           "nothing was done: statements are named by subj, pred, obj and context, not by '", name,

@@ -20,6 +20,7 @@
 #include "core/http/message.h"
 #include "core/rdf/term.h"
 #include "sparql/algebra/algebra.h"
+#include "sparql/protocol/moment.h"
 #include "sparql/protocol/protocol.h"
 
 namespace quadraft::node {
@@ -57,10 +58,12 @@ struct StatementPattern {
   std::vector<rdf::Term> contexts;
   // The request's `timeout`, which RDF4J gives in seconds.
   std::optional<int64_t> timeout_ms;
+  // Neither of its members is set unless the request reads the past.
+  sparql::Moment at = {};
 };
 // Decodes a URL's query string. Returns InvalidArgument for a parameter that /statements does not
-// have, or for a malformed term.
-StatusOr<StatementPattern> DecodeStatementPattern(std::string_view query);
+// have, or for a malformed term. Only a request that `reads` may have `at`.
+StatusOr<StatementPattern> DecodeStatementPattern(std::string_view query, bool reads = false);
 // Returns the update that deletes the matching statements. An empty pattern deletes everything.
 // SPARQL cannot name a stored blank node, so the text has a variable for each. The update must run
 // with the values that this function adds to `blank_nodes`, which is required for such a pattern.

@@ -68,6 +68,28 @@ class Rdf4jTest : public testing::Test {
   std::string accept_ = "text/csv, application/n-quads";
 };
 
+TEST_F(Rdf4jTest, StatementsSizeAndContextsReadThePast) {
+  const http::Response first = Update("INSERT DATA { GRAPH <e:old> { <e:s> <e:p> <e:a> } }");
+  const std::string at(http::Find(first.headers, "quadraft-timestamp"));
+  ASSERT_FALSE(at.empty()) << first.body;
+  ASSERT_EQ(Update("DELETE DATA { GRAPH <e:old> { <e:s> <e:p> <e:a> } }").status / 100, 2);
+  ASSERT_EQ(Add("<e:new> { <e:s> <e:p> <e:b> . <e:t> <e:p> <e:c> }"), 204);
+  for (const uint64_t id : {1, 2, 3}) {
+    node_ = NodeId(id);
+    EXPECT_EQ(Statements({{"at", at}}), "<e:s> <e:p> <e:a> <e:old> .");
+    EXPECT_EQ(Call("GET", "/size", {{"at", at}}).body, "1");
+    EXPECT_EQ(Call("GET", "/size", {{"at", at}, {"context", "<e:new>"}}).body, "0");
+    EXPECT_EQ(Call("GET", "/contexts", {{"at", at}}).body, "contextID\r\ne:old\r\n");
+  }
+  for (const char* path : {"/statements", "/size", "/contexts"}) {
+    EXPECT_EQ(Call("GET", path, {{"at", "yesterday"}}).status, 400) << path;
+    EXPECT_EQ(Call("GET", path, {{"at", at}, {"at", at}}).status, 400) << path;
+    EXPECT_EQ(Call("GET", path, {{"after", at}}).status, 400) << path;
+  }
+  EXPECT_EQ(Call("DELETE", "/statements", {{"at", at}}).status, 400);
+  EXPECT_EQ(Call("GET", "/size", {}).body, "2");
+}
+
 TEST_F(Rdf4jTest, BlankNodeParametersNameStoredNodes) {
   ASSERT_EQ(Add("_:a <e:p> _:b . _:b <e:p> <e:c> . _:g { _:b <e:q> <<( _:a <e:p> <e:c> )>> } "
                 "<e:g> { _:a <e:q> <e:d> }"),

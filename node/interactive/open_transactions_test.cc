@@ -175,7 +175,7 @@ TEST_F(OpenTransactionsTest, RefusalsSayWhetherTheTransactionGoesOn) {
       Call(RequestTo("POST", StrCat("/transactions/", transaction.id(), "/commit?dry-run=true")));
   EXPECT_EQ(dry.status, 400);
   EXPECT_THAT(dry.body, testing::Not(HasSubstr(transaction.id())));
-  EXPECT_EQ(Call(RequestTo("GET", "/repositories/ds/contexts?at=0")).status, 400);
+  EXPECT_EQ(transaction.Send(RequestTo("GET", "/repositories/ds/contexts?at=0")).status, 400);
   EXPECT_EQ(transaction.Select(kCount), "0");
   EXPECT_THAT(transaction.Update(kInsert).body, HasSubstr("has ended the transaction"));
 }
