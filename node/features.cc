@@ -10,6 +10,7 @@
 #include "node/keys/keys.h"
 #include "node/node.h"
 #include "node/operations/operations.h"
+#include "node/privacy/privacy.h"
 
 namespace quadraft::node {
 
@@ -68,7 +69,7 @@ void Node::InstallFeatures() {
 
   install(kKeysFeature);
 
-  MakePrivacy();
+  install(kPrivacyFeature);
 
   install(kComplianceFeature);
 

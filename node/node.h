@@ -148,7 +148,6 @@ class Node {
   void MakeFeeds();
   void MakeSagas();
   void MakeLedgers();
-  void MakePrivacy();
   class Indexes& MakeIndexes();
   void MakeDatasets(class Indexes& indexes);
   void MakeMerges();
@@ -235,7 +234,6 @@ class Node {
   class History* history_ = nullptr;
   class Feeds* feeds_ = nullptr;
   class Sagas* sagas_ = nullptr;
-  class Privacy* privacy_ = nullptr;
   merging::Merges* merges_ = nullptr;
   std::unique_ptr<class Routes> routes_;
   std::unique_ptr<http::HttpServer> http_;

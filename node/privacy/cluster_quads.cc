@@ -3,9 +3,6 @@
 #include <algorithm>
 #include <memory>
 
-#include "node/backup/version_holds.h"
-#include "node/txn/changes.h"
-
 namespace quadraft::node {
 namespace {
 
@@ -36,13 +33,8 @@ std::vector<rdf::Quad> ClusterQuads::Nested() const {
 }
 
 Task<Status> ClusterQuads::Visit(ChangesRequest request, std::function<Status(Toggle&)> visit) {
-  const MonotonicTime begun = context_.env.clock().Now();
-  const Timestamp needed = request.from_nothing ? request.until : request.since;
-  const std::unique_ptr<ChangeStream> stream = context_.changes.Read(std::move(request));
+  const std::unique_ptr<ChangeStream> stream = InternalQuads(context_).Stream(std::move(request));
   while (given_up_ == nullptr || !given_up_()) {
-    // Without the hold the read goes on, and fails only if its versions do go.
-    if (context_.env.clock().Now() - begun >= kHoldAfter)
-      (co_await context_.holds.Hold(needed)).IgnoreError();
     QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> toggles, co_await stream->Next());
     if (toggles.empty()) co_return OkStatus();
     for (Toggle& toggle : toggles) QR_CO_RETURN_IF_ERROR(visit(toggle));

@@ -22,15 +22,10 @@
 
 namespace quadraft::node {
 
-struct ChangesRequest;
-struct Toggle;
-
 class ClusterQuads : public privacy::QuadSource {
  public:
   // One selection holds at most this many quads, including those of shared blank nodes.
   static constexpr size_t kQuadsMax = 250'000;
-  // A read that has run for this long holds its versions, as a backup does.
-  static constexpr Duration kHoldAfter = seconds(5);
 
   // The reads return Cancelled once `given_up` returns true. It may be null.
   // The last two arguments limit the selection to one mergeable graph, or to one dataset.

@@ -98,7 +98,7 @@ Task<StatusOr<privacy::Selected>> Eraser::Select(std::string iri, std::function<
     selected = selection.Finish();
     co_return OkStatus();
   };
-  QR_CO_RETURN_IF_ERROR(co_await store_.ReadPresent(std::move(select)));
+  QR_CO_RETURN_IF_ERROR(co_await store_.quads().ReadPresent(std::move(select)));
   co_return selected;
 }
 
@@ -179,7 +179,7 @@ Task<Status> Eraser::RunRound(const EraseRequest& request, ClusterQuads& source,
 
 Task<Status> Eraser::Attempt(const EraseRequest& request, ClusterQuads& source, Round* round) {
   OptimisticCommit commit;
-  QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store_.Now());
+  QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store_.quads().Now());
   round->entry = OutlineOf(request);
   const std::vector<std::string> datasets = DatasetsCoveredBy(round->entry, store_.records());
   if (!request.iri.empty() && std::ranges::count(datasets, "") > 0)
@@ -227,7 +227,7 @@ Task<Status> Eraser::FindViolations(const EraseRequest& request, Round* round) {
   if (const std::optional<rdf::Term> dropped = DroppedGraphOf(request))
     erasure.clear = {.target = txn::GraphClear::Target::kGraph, .graph = *dropped};
   std::map<std::string, std::string> names = DatasetNamesIn(store_.records());
-  const MonotonicTime deadline = store_.context().env.clock().Now() + PrivacyStore::kCommitTimeout;
+  const MonotonicTime deadline = store_.context().Now() + PrivacyStore::kCommitTimeout;
   for (const std::string& id : DatasetsWrittenBy(erasure)) {
     if (!names.contains(id)) continue;
     Status verdict = co_await shapes.DryRun(PartInDataset(id, erasure), AllRightsIn(id), deadline);

@@ -31,9 +31,8 @@ Task<Status> CopyErasure(PrivacyStore& store, privacy::Erasure entry) {
   if (store.records().SummaryOf(kErasureCopyRecords).count >= kErasureCopiesMax)
     co_return ResourceExhausted(kErasureCopiesMax, " erasures wait for a compaction");
   entry.terms.resize(std::min(entry.terms.size(), kCopiedHashesMax));
-  txn::RecordChange change{StrCat(kErasureCopyRecords, entry.id.ToHex()),
-                           privacy::EncodeErasure(entry), std::nullopt};
-  co_return co_await store.ChangeRecord(std::move(change));
+  co_return co_await SetRecord(store.context(), StrCat(kErasureCopyRecords, entry.id.ToHex()),
+                               privacy::EncodeErasure(entry));
 }
 
 StatusOr<privacy::ErasureList> LostErasures(const PrivacyStore& store,
@@ -63,7 +62,7 @@ Task<Status> RemoveErasureCopies(PrivacyStore& store, std::vector<std::string> n
     for (; !names.empty() && changes.size() < kCopiesRemovedAtOnce; names.pop_back())
       changes.push_back({std::move(names.back()), std::nullopt, std::nullopt});
     QR_CO_RETURN_IF_ERROR(
-        co_await store.context().metadata.Change(std::move(changes), store.Deadline()));
+        co_await store.context().metadata.Change(std::move(changes), store.context().Deadline()));
   }
   co_return OkStatus();
 }

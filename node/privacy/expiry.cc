@@ -2,17 +2,14 @@
 
 #include <algorithm>
 #include <map>
-#include <memory>
 #include <utility>
 
 #include "core/base/mutant.h"
 #include "core/proto/privacy.pb.h"
 #include "core/replica/replica_host.h"
-#include "node/base/parallel_steps.h"
-#include "node/base/rpc.h"
 #include "node/cluster/compaction.h"
 #include "node/cluster/live_settings.h"
-#include "node/shard/shards.h"
+#include "node/cluster/node_calls.h"
 #include "node/update/stored_names.h"
 
 namespace quadraft::node {
@@ -21,19 +18,6 @@ namespace {
 constexpr std::string_view kExpiryFeature = "graphs that expire";
 // The leader looks again no sooner than this, even if a rule is all but due.
 constexpr Duration kExpiryPauseMin = milliseconds(100);
-
-// The value is the voter's wall clock in microseconds since 1970.
-using VoterClocks = std::map<NodeId, uint64_t>;
-
-Task<Status> AskVoterClock(RpcEndpoint& rpc, NodeId voter, std::shared_ptr<VoterClocks> clocks) {
-  const auto call = [&](Callback<StatusOr<std::string>>::Done done) {
-    rpc.Call(voter, RpcMethod::kPrivacy, "", Expiry::kClockTimeout, std::move(done));
-  };
-  QR_CO_ASSIGN_OR_RETURN(const std::string bytes, co_await Callback<StatusOr<std::string>>(call));
-  proto::WallClock answer;
-  if (answer.ParseFromString(bytes)) (*clocks)[voter] = answer.unix_us();
-  co_return OkStatus();
-}
 
 uint64_t OwnClock(Env& env) {
   return static_cast<uint64_t>(std::max<int64_t>(env.clock().WallNow().unix_us, 1));
@@ -56,7 +40,14 @@ audit::Record RecordOfExpiry(const ExpiryRule& rule, const EraseOutcome& outcome
 }  // namespace
 
 Expiry::Expiry(PrivacyStore& store, Eraser& eraser)
-    : store_(store), eraser_(eraser), wakeup_(store.context().env) {
+    : store_(store),
+      eraser_(eraser),
+      job_(store.context().jobs.Add({.name = "expiry",
+                                     .what = "drops expired graphs",
+                                     .wanted = [this] { return !announced_.empty(); },
+                                     .step = [this](JobRun& run) { return Look(run); },
+                                     .retry_min = seconds(1),
+                                     .retry_max = kRetryPause})) {
   const FeatureContext& context = store.context();
   context.rpc.Handle(RpcMethod::kPrivacy,
                      [&env = context.env](NodeId, std::string_view, RpcEndpoint::Reply reply) {
@@ -64,25 +55,28 @@ Expiry::Expiry(PrivacyStore& store, Eraser& eraser)
                        answer.set_unix_us(OwnClock(env));
                        reply(answer.SerializeAsString());
                      });
-  // A new leader applies an entry of its own term.
-  context.system.OnChange([this] { BeginIfLeading(); });
 }
 
 // A voter that does not answer counts against both results.
 Task<StatusOr<Expiry::AgreedTime>> Expiry::AskClocks() {
   const FeatureContext& context = store_.context();
   const raft::Configuration voters = context.replicas.raft(kSystemGroup).configuration();
-  const auto clocks = std::make_shared<VoterClocks>();
-  ParallelSteps steps(context.env, context.tasks);
+  std::vector<NodeId> others;
   for (const NodeId voter : voters.voters()) {
-    if (voter != context.self) steps.Add(AskVoterClock(context.rpc, voter, clocks));
+    if (voter != context.self) others.push_back(voter);
   }
-  (co_await steps.AwaitAll(kClockTimeout)).IgnoreError();
-  (*clocks)[context.self] = OwnClock(context.env);
-  const uint64_t reached = voters.QuorumValue([&](NodeId voter) { return (*clocks)[voter]; });
+  const NodeAnswers answers =
+      co_await CallEach(context.rpc, std::move(others), RpcMethod::kPrivacy, "", kClockTimeout);
+  // The value is the voter's wall clock in microseconds since 1970.
+  std::map<NodeId, uint64_t> clocks;
+  for (const auto& [voter, answer] : answers)
+    clocks[voter] =
+        ParseAnswer<proto::WallClock>(voter, answer).value_or(proto::WallClock()).unix_us();
+  clocks[context.self] = OwnClock(context.env);
+  const uint64_t reached = voters.QuorumValue([&](NodeId voter) { return clocks[voter]; });
   if (reached == 0) co_return Unavailable("no majority of the voters has told its time");
-  const uint64_t not_passed = ~voters.QuorumValue(
-      [&](NodeId voter) { return (*clocks)[voter] == 0 ? 0 : ~(*clocks)[voter]; });
+  const uint64_t not_passed =
+      ~voters.QuorumValue([&](NodeId voter) { return clocks[voter] == 0 ? 0 : ~clocks[voter]; });
   co_return AgreedTime{{static_cast<int64_t>(reached)}, {static_cast<int64_t>(not_passed)}};
 }
 
@@ -112,8 +106,7 @@ Task<StatusOr<std::vector<ExpiryRule>>> Expiry::List() {
 
 Task<Status> Expiry::Announce() {
   const uint64_t nonce = store_.context().env.random("privacy/expiry").Next();
-  txn::RecordChange change{std::string(kExpiryRecord), StrCat(nonce), std::nullopt};
-  co_return co_await store_.ChangeRecord(std::move(change));
+  co_return co_await SetRecord(store_.context(), std::string(kExpiryRecord), StrCat(nonce));
 }
 
 Task<Status> Expiry::Replace(std::string graph, std::optional<ExpiryRule> rule) {
@@ -128,7 +121,7 @@ Task<Status> Expiry::Replace(std::string graph, std::optional<ExpiryRule> rule) 
 
 Task<Status> Expiry::TryReplace(const std::string& graph, const std::optional<ExpiryRule>& rule) {
   OptimisticCommit commit;
-  QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store_.Now());
+  QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store_.quads().Now());
   commit.reads.push_back(PatternOfExpiryRule(graph));
   txn::WriteSet& writes = commit.internal_writes;
   QR_CO_ASSIGN_OR_RETURN(writes.deletes, co_await store_.Read(commit.reads[0], commit.snapshot));
@@ -147,40 +140,11 @@ void Expiry::Review() {
   const std::string* const announced = store_.records().Find(kExpiryRecord);
   if (announced == nullptr || *announced == announced_) return;
   announced_ = *announced;
-  watched_term_ = RaftTerm();
-  BeginIfLeading();
+  job_.Wake();
 }
 
-void Expiry::BeginIfLeading() {
-  const FeatureContext& context = store_.context();
-  const Shard& system = context.system;
-  if (announced_.empty() || !system.leads()) return;
-  if (std::exchange(watched_term_, system.term()) == system.term()) return;
-  stale_ = true;
-  reread_at_ = context.env.clock().Now() + kSettleTime;
-  if (std::exchange(looping_, true)) return wakeup_.Wake();
-  context.tasks.Spawn(Loop());
-}
-
-Task<void> Expiry::Loop() {
-  const FeatureContext& context = store_.context();
-  // The loop begins while an entry is applied.
-  co_await Sleep(context.env.executor(), Duration(0));
-  std::string logged;
-  while (context.system.leads() &&
-         (stale_ || reread_at_ || wants_compaction_ || awaits_consent_ || !rules_.empty())) {
-    const StatusOr<Duration> pause = co_await Look();
-    const std::string error = Message(pause.status());
-    if (std::exchange(logged, error) != error && !pause.ok())
-      context.env.Log(LogLevel::kWarning, StrCat("graphs cannot expire now: ", error));
-    co_await wakeup_.Until(context.env.clock().Now() + pause.value_or(kRetryPause));
-  }
-  rules_.clear();
-  looping_ = false;
-}
-
-Task<Status> Expiry::ReadRules() {
-  QR_CO_ASSIGN_OR_RETURN(rules_, co_await List());
+Task<Status> Expiry::ReadRules(Watch& watch) {
+  QR_CO_ASSIGN_OR_RETURN(watch.rules, co_await List());
   QR_CO_ASSIGN_OR_RETURN(const StoredErasures stored, co_await store_.ReadErasuresNow());
   bool of_expiry = false, of_peer = false;
   for (const privacy::Erasure& erasure : stored.list) {
@@ -201,34 +165,40 @@ Task<Status> Expiry::ReadRules() {
   co_return OkStatus();
 }
 
-Task<StatusOr<Duration>> Expiry::Look() {
+Task<StatusOr<Duration>> Expiry::Look(JobRun& run) {
   Clock& clock = store_.context().env.clock();
-  if (reread_at_ && clock.Now() >= *reread_at_) {
-    reread_at_.reset();
-    stale_ = true;
+  Watch& watch = run.State<Watch>();
+  if (std::exchange(watch.announced, announced_) != announced_) {
+    watch.stale = true;
+    watch.reread_at = clock.Now() + kSettleTime;
   }
-  if (std::exchange(stale_, false) || wants_compaction_ || awaits_consent_) {
-    const Status read = co_await ReadRules();
-    stale_ |= !read.ok();
+  if (watch.reread_at && clock.Now() >= *watch.reread_at) {
+    watch.reread_at.reset();
+    watch.stale = true;
+  }
+  if (std::exchange(watch.stale, false) || wants_compaction_ || awaits_consent_) {
+    const Status read = co_await ReadRules(watch);
+    watch.stale |= !read.ok();
     QR_CO_RETURN_IF_ERROR(read);
   }
   co_await CompactIfWanted();
   Duration pause = kLookInterval;
   if (wants_compaction_ && clock.Now() >= compact_from_) pause = kRetryPause;
-  if (reread_at_) pause = std::min(pause, *reread_at_ - clock.Now());
+  if (watch.reread_at) pause = std::min(pause, *watch.reread_at - clock.Now());
   overdue_ = 0;
-  if (rules_.empty()) co_return pause;
+  if (watch.rules.empty())
+    co_return watch.reread_at || wants_compaction_ || awaits_consent_ ? pause : kUntilWoken;
   QR_CO_ASSIGN_OR_RETURN(AgreedTime now, co_await AskClocks());
   if (QR_MUTANT("one-clock-expires-graph")) now.reached = clock.WallNow();
   Status failure;
-  for (const ExpiryRule& rule : rules_) {
+  for (const ExpiryRule& rule : watch.rules) {
     if (rule.due > now.reached) {
       const int64_t left_us = rule.due.unix_us - now.reached.unix_us;
       if (left_us < pause / microseconds(1)) pause = microseconds(left_us);
       break;
     }
     const Status expired = co_await Expire(rule);
-    stale_ = true;
+    watch.stale = true;
     pause = Duration(0);
     // NotFound means that the rule has changed, which the next look sees.
     if (expired.ok() || absl::IsNotFound(expired)) continue;
@@ -241,7 +211,7 @@ Task<StatusOr<Duration>> Expiry::Look() {
 
 Task<StatusOr<Timestamp>> Expiry::Drop(const ExpiryRule& rule, bool ends_rule) {
   OptimisticCommit commit;
-  QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store_.Now());
+  QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store_.quads().Now());
   commit.reads.push_back(PatternOfExpiryRule(rule.graph));
   QR_CO_ASSIGN_OR_RETURN(std::vector<rdf::Quad> stored,
                          co_await store_.Read(commit.reads[0], commit.snapshot));
@@ -276,10 +246,10 @@ Task<Status> Expiry::Expire(ExpiryRule rule) {
 // A compaction that is running must not be replaced, and may have begun too early to count.
 Task<void> Expiry::CompactIfWanted() {
   const FeatureContext& context = store_.context();
-  if (!wants_compaction_ || context.env.clock().Now() < compact_from_) co_return;
+  if (!wants_compaction_ || context.Now() < compact_from_) co_return;
   const StatusOr<proto::CompactionReport> last = co_await context.compaction.Report();
   if (last.ok() && last->state() == proto::COMPACTION_RUNNING) co_return;
-  compact_from_ = context.env.clock().Now() + kCompactionInterval;
+  compact_from_ = context.Now() + kCompactionInterval;
   context.compaction.Start({.erase = true});
 }
 

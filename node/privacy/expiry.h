@@ -17,7 +17,7 @@
 #include <string>
 #include <vector>
 
-#include "node/base/wakeup.h"
+#include "node/cluster/leader_job.h"
 #include "node/privacy/eraser.h"
 #include "node/privacy/privacy_store.h"
 
@@ -29,7 +29,7 @@ class Expiry {
   static constexpr Duration kClockTimeout = seconds(2);
   // While there are rules, the leader compares the clocks at least this often.
   static constexpr Duration kLookInterval = seconds(300);
-  // The leader waits this long after a failure.
+  // The leader waits at most this long after a failure.
   static constexpr Duration kRetryPause = seconds(10);
   // The erasure of a graph waits only briefly for sagas, because other graphs may be due.
   static constexpr Duration kSagaWait = milliseconds(500);
@@ -52,7 +52,7 @@ class Expiry {
 
   // These count the graphs that this node has dropped, and those that it fails to drop now.
   uint64_t expired() const { return expired_; }
-  uint64_t overdue() const { return looping_ ? overdue_ : 0; }
+  uint64_t overdue() const { return job_.Find() != nullptr ? overdue_ : 0; }
 
  private:
   // The clocks of a majority have reached the first, and those of a majority have not passed the
@@ -60,32 +60,31 @@ class Expiry {
   struct AgreedTime {
     WallTime reached, not_passed;
   };
+  // What the leader knows of the rules during one term.
+  struct Watch {
+    std::string announced;
+    // The rules must be read now, or at that time.
+    bool stale = false;
+    std::optional<MonotonicTime> reread_at;
+    std::vector<ExpiryRule> rules;
+  };
 
   Task<StatusOr<AgreedTime>> AskClocks();
   Task<Status> Replace(std::string graph, std::optional<ExpiryRule> rule);
   Task<Status> TryReplace(const std::string& graph, const std::optional<ExpiryRule>& rule);
 
-  void BeginIfLeading();
-  Task<void> Loop();
   // Returns how long the leader may wait.
-  Task<StatusOr<Duration>> Look();
-  Task<Status> ReadRules();
+  Task<StatusOr<Duration>> Look(JobRun& run);
+  Task<Status> ReadRules(Watch& watch);
   Task<StatusOr<Timestamp>> Drop(const ExpiryRule& rule, bool ends_rule);
   Task<Status> Expire(ExpiryRule rule);
   Task<void> CompactIfWanted();
 
   PrivacyStore& store_;
   Eraser& eraser_;
-  Wakeup wakeup_;
+  LeaderJob& job_;
   // The value of kExpiryRecord, which is empty if the cluster has never had a rule.
   std::string announced_;
-  // The last term in which this node, as the leader, has begun to watch the rules.
-  RaftTerm watched_term_;
-  bool looping_ = false;
-  // The rules must be read now, or at that time.
-  bool stale_ = false;
-  std::optional<MonotonicTime> reread_at_;
-  std::vector<ExpiryRule> rules_;
   // The traces of an expired graph, or of another site's erasure, wait for a compaction, which may
   // begin from that time on.
   bool wants_compaction_ = false;

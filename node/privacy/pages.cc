@@ -4,8 +4,7 @@
 #include <cstdint>
 
 #include "absl/strings/strip.h"
-#include "node/base/json.h"
-#include "node/saga/json_value.h"
+#include "node/base/json_text.h"
 #include "sparql/protocol/moment.h"
 #include "sparql/protocol/shape_refusal.h"
 
@@ -18,27 +17,18 @@ std::string ErasureTimeText(uint64_t unix_ms) {
   return sparql::FormatMomentTime({static_cast<int64_t>(std::min(unix_ms, kUnixMsMax)) * 1000});
 }
 
-std::string PlaceNamesJson(const std::vector<const PlaceReport*>& places) {
-  std::vector<std::string> names;
-  names.reserve(places.size());
-  for (const PlaceReport* const place : places) names.push_back(saga::JsonString(place->name));
-  return saga::JsonArray(names);
-}
-
-std::string ErasureJson(const privacy::Erasure& erasure, const ErasureProgress& progress) {
-  JsonObject out;
-  out.Add("number", erasure.number);
-  out.Add("kind", privacy::NameOf(erasure.kind));
-  if (!erasure.only_in.empty()) out.AddRaw("from_peer", "true");
-  if (erasure.dataset) out.Add("dataset", erasure.dataset->name);
-  out.Add("hash", erasure.terms.front().ToHex());
-  out.Add("time", ErasureTimeText(erasure.unix_ms));
-  out.Add("quads", erasure.quads);
-  out.AddRaw("done", StrCat(progress.done()));
-  out.AddRaw("nodes_done", StrCat(progress.nodes_done));
-  out.AddRaw("unconfirmed", PlaceNamesJson(progress.unconfirmed));
-  out.AddRaw("holding", PlaceNamesJson(progress.holding));
-  return out.Text();
+Json ErasureJson(const privacy::Erasure& erasure, const ErasureProgress& progress) {
+  Json out = {{"number", erasure.number}, {"kind", privacy::NameOf(erasure.kind)}};
+  if (!erasure.only_in.empty()) out["from_peer"] = true;
+  if (erasure.dataset) out["dataset"] = erasure.dataset->name;
+  out["hash"] = erasure.terms.front().ToHex();
+  out["time"] = ErasureTimeText(erasure.unix_ms);
+  out["quads"] = erasure.quads;
+  out["done"] = progress.done();
+  out["nodes_done"] = progress.nodes_done;
+  out["unconfirmed"] = JsonList(progress.unconfirmed, &PlaceReport::name);
+  out["holding"] = JsonList(progress.holding, &PlaceReport::name);
+  return out;
 }
 
 // These count the erasures that a place has not confirmed, and those whose text it holds.
@@ -46,28 +36,28 @@ struct PlaceDebts {
   uint64_t unconfirmed = 0, holds = 0;
 };
 
-std::string PlaceJson(const PlaceReport& place, const PlaceDebts& debts, bool foreign) {
-  JsonObject out;
-  out.Add("name", place.name);
-  out.AddRaw("foreign", StrCat(foreign));
-  out.Add("unconfirmed", debts.unconfirmed);
-  out.Add("holds", debts.holds);
-  if (place.oldest_backup != 0) out.Add("oldest_backup", place.oldest_backup);
-  if (place.oldest_unix_ms != 0) out.Add("oldest_time", ErasureTimeText(place.oldest_unix_ms));
-  return out.Text();
+Json PlaceJson(const PlaceReport& place, const PlaceDebts& debts, bool foreign) {
+  Json out = {{"name", place.name},
+              {"foreign", foreign},
+              {"unconfirmed", debts.unconfirmed},
+              {"holds", debts.holds}};
+  if (place.oldest_backup != 0) out["oldest_backup"] = place.oldest_backup;
+  if (place.oldest_unix_ms != 0) out["oldest_time"] = ErasureTimeText(place.oldest_unix_ms);
+  return out;
 }
 
-std::string UnconfirmedSitesJson(const std::vector<UnconfirmedSite>& sites) {
-  std::vector<std::string> rows;
-  for (const UnconfirmedSite& site : sites) {
-    JsonObject out;
-    out.Add("graph", site.graph);
-    if (!site.url.empty()) out.Add("url", site.url);
-    if (!site.site.empty()) out.Add("site", site.site);
-    out.Add("unconfirmed", site.erasures);
-    rows.push_back(out.Text());
-  }
-  return saga::JsonArray(rows);
+Json UnconfirmedSiteJson(const UnconfirmedSite& site) {
+  Json out = {{"graph", site.graph}};
+  if (!site.url.empty()) out["url"] = site.url;
+  if (!site.site.empty()) out["site"] = site.site;
+  out["unconfirmed"] = site.erasures;
+  return out;
+}
+
+Json JsonOfExpiryRule(const ExpiryRule& rule) {
+  return {{"graph", rule.graph},
+          {"expires", sparql::FormatMomentTime(rule.due)},
+          {"erase", rule.erase}};
 }
 
 }  // namespace
@@ -80,7 +70,7 @@ std::string ErasuresJson(const StoredErasures& stored, const std::vector<PlaceRe
     return debts[static_cast<size_t>(place - places.data())];
   };
   uint64_t unfinished = 0, on_nodes = 0;
-  std::vector<std::string> listed;
+  Json listed = Json::array();
   for (size_t i = 0; i < stored.list.size(); ++i) {
     const ErasureProgress progress = judge.ProgressOf(stored.list[i]);
     for (const PlaceReport* const place : progress.unconfirmed) ++debts_of(place).unconfirmed;
@@ -90,59 +80,42 @@ std::string ErasuresJson(const StoredErasures& stored, const std::vector<PlaceRe
     if (among_oldest || i + kListedErasuresMax >= stored.list.size())
       listed.push_back(ErasureJson(stored.list[i], progress));
   }
-  std::vector<std::string> rows;
-  rows.reserve(places.size());
-  for (const PlaceReport& place : places)
-    rows.push_back(PlaceJson(place, debts_of(&place), place.cluster != cluster));
-  JsonObject out;
-  out.Add("count", uint64_t{stored.list.size()});
-  out.Add("lost",
-          stored.last_number() - std::min<uint64_t>(stored.list.size(), stored.last_number()));
-  out.Add("unfinished", unfinished);
-  out.Add("on_nodes", on_nodes);
-  out.AddRaw("erasures", saga::JsonArray(listed));
-  out.AddRaw("places", saga::JsonArray(rows));
-  if (!sites.empty()) out.AddRaw("sites", UnconfirmedSitesJson(sites));
-  return out.Text();
+  const uint64_t count = stored.list.size();
+  Json out = {{"count", count},
+              {"lost", stored.last_number() - std::min(count, stored.last_number())},
+              {"unfinished", unfinished},
+              {"on_nodes", on_nodes},
+              {"erasures", listed}};
+  out["places"] = JsonList(places, [&](const PlaceReport& place) {
+    return PlaceJson(place, debts_of(&place), place.cluster != cluster);
+  });
+  if (!sites.empty()) out["sites"] = JsonList(sites, UnconfirmedSiteJson);
+  return JsonText(out);
 }
 
 std::string EraseOutcomeJson(const EraseOutcome& outcome) {
-  JsonObject out;
+  Json out;
   if (outcome.entry.number != 0) {
-    out.Add("number", outcome.entry.number);
-    out.Add("hash", outcome.entry.terms.front().ToHex());
-    out.Add("log_index", outcome.committed.value());
+    out["number"] = outcome.entry.number;
+    out["hash"] = outcome.entry.terms.front().ToHex();
+    out["log_index"] = outcome.committed.value();
   }
-  out.Add("quads", outcome.quads);
-  out.Add("blank_nodes", outcome.blank_nodes);
-  out.Add("sagas", outcome.sagas);
-  std::string rows;
+  out["quads"] = outcome.quads;
+  out["blank_nodes"] = outcome.blank_nodes;
+  out["sagas"] = outcome.sagas;
   for (const auto& [dataset, refusal] : outcome.violations) {
-    JsonObject row;
-    row.Add("dataset", dataset);
-    row.Add("message", Std(absl::StripPrefix(refusal.message(), "nothing was done: ")));
-    row.Add("report", sparql::ReportOfRefusal(refusal));
-    StrAppend(&rows, rows.empty() ? "" : ", ", row.Text());
+    out["violations"].push_back(
+        {{"dataset", dataset},
+         {"message", Std(absl::StripPrefix(refusal.message(), "nothing was done: "))},
+         {"report", sparql::ReportOfRefusal(refusal)}});
   }
-  if (!rows.empty()) out.AddRaw("violations", StrCat("[", rows, "]"));
-  return out.Text();
+  return JsonText(out);
 }
 
-std::string ExpiryRuleJson(const ExpiryRule& rule) {
-  JsonObject out;
-  out.Add("graph", rule.graph);
-  out.Add("expires", sparql::FormatMomentTime(rule.due));
-  out.AddRaw("erase", StrCat(rule.erase));
-  return out.Text();
-}
+std::string ExpiryRuleJson(const ExpiryRule& rule) { return JsonText(JsonOfExpiryRule(rule)); }
 
 std::string ExpiryRulesJson(const std::vector<ExpiryRule>& rules) {
-  std::vector<std::string> rows;
-  rows.reserve(rules.size());
-  for (const ExpiryRule& rule : rules) rows.push_back(ExpiryRuleJson(rule));
-  JsonObject out;
-  out.AddRaw("rules", saga::JsonArray(rows));
-  return out.Text();
+  return JsonText({{"rules", JsonList(rules, JsonOfExpiryRule)}});
 }
 
 }  // namespace quadraft::node

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/mutant.h"
-#include "node/saga/fields.h"
+#include "node/base/fields.h"
 
 namespace quadraft::node {
 namespace {
@@ -16,7 +16,7 @@ constexpr std::string_view kPlaceRecords = "privacy/place/";
 std::string PlaceRecordName(std::string_view place) { return StrCat(kPlaceRecords, place); }
 
 std::string EncodePlaceReport(const PlaceReport& report) {
-  saga::FieldWriter out;
+  FieldWriter out;
   out.Text(report.cluster);
   for (const uint64_t number : {report.last_entry.high, report.last_entry.low, report.oldest_backup,
                                 report.oldest_unix_ms, report.oldest_index})
@@ -29,7 +29,7 @@ StatusOr<std::vector<PlaceReport>> PlaceReportsIn(const txn::RecordTable& record
   const auto& all = records.records();
   for (auto it = all.lower_bound(kPlaceRecords);
        it != all.end() && it->first.starts_with(kPlaceRecords); ++it) {
-    saga::FieldReader in(it->second);
+    FieldReader in(it->second);
     PlaceReport& report = reports.emplace_back();
     report.name = it->first.substr(kPlaceRecords.size());
     report.cluster = in.Text();

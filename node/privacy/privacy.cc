@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
+#include "node/base/json_text.h"
 #include "node/cluster/compaction.h"
 #include "node/privacy/erasure_copies.h"
 #include "node/shard/shards.h"
@@ -17,11 +18,6 @@ constexpr std::string_view kErasureListFeature = "the erasure list";
 Privacy::Privacy(const FeatureContext& context) : store_(context) {
   context.compaction.ObserveErasures({.begins = [this] { return OnCompactionBegins(); },
                                       .succeeded = [this] { return OnCompactionSucceeded(); }});
-}
-
-void Privacy::OnRecordsChanged() {
-  expiry_.Review();
-  undone_.Review();
 }
 
 Status Privacy::CheckMayRun() const {
@@ -71,24 +67,24 @@ Task<StatusOr<std::optional<privacy::ErasureList>>> Privacy::ListForPlace(
 Task<Status> Privacy::NotePlace(PlaceReport report) {
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen(kErasureListFeature));
   if (report.cluster.empty()) report.cluster = store_.cluster_id();
-  txn::RecordChange change{PlaceRecordName(report.name), EncodePlaceReport(report), std::nullopt};
-  const std::string* const before = store_.records().Find(change.name);
-  if (before != nullptr && *before == change.value) co_return OkStatus();
-  QR_CO_ASSIGN_OR_RETURN(const std::vector<PlaceReport> places, PlaceReportsIn(store_.records()));
-  if (before == nullptr && places.size() >= kPlacesMax) {
-    co_return AlreadyExists("the cluster knows ", kPlacesMax,
-                            " backup places; remove one with `quadraft erase forget`");
-  }
-  co_return co_await store_.ChangeRecord(std::move(change));
+  RecordEdit note = [&](std::optional<std::string>* value) -> Status {
+    QR_ASSIGN_OR_RETURN(const std::vector<PlaceReport> places, PlaceReportsIn(store_.records()));
+    if (!*value && places.size() >= kPlacesMax) {
+      return AlreadyExists("the cluster knows ", kPlacesMax,
+                           " backup places; remove one with `quadraft erase forget`");
+    }
+    *value = EncodePlaceReport(report);
+    return OkStatus();
+  };
+  co_return co_await ChangeRecord(store_.context(), PlaceRecordName(report.name), std::move(note));
 }
 
 Task<Status> Privacy::ForgetPlace(std::string name) {
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen(kErasureListFeature));
-  txn::RecordChange change{PlaceRecordName(name), std::nullopt, std::nullopt};
-  if (store_.records().Find(change.name) == nullptr)
+  if (store_.records().Find(PlaceRecordName(name)) == nullptr)
     co_return NotFound(
         "the cluster knows no such backup place; `quadraft erase status` lists them");
-  co_return co_await store_.ChangeRecord(std::move(change));
+  co_return co_await SetRecord(store_.context(), PlaceRecordName(name), std::nullopt);
 }
 
 // A witness has no records, so a compaction that it coordinates leaves the erasures unfinished.
@@ -109,7 +105,7 @@ Task<Status> Privacy::OnCompactionBegins() {
 Task<Status> Privacy::OnCompactionSucceeded() {
   if (compacting_.empty()) co_return OkStatus();
   OptimisticCommit commit;
-  QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store_.Now());
+  QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store_.quads().Now());
   if (compacting_in_ != store_.Epoch())
     co_return Aborted("a recovery in the meantime may have undone erasures; compact again");
   for (const uint64_t number : compacting_)
@@ -133,9 +129,7 @@ void Privacy::AddGauges(std::vector<Gauge>* out) const {
 
 void Privacy::AddStatus(JsonObject* status) const {
   if (!store_.used()) return;
-  JsonObject privacy;
-  privacy.Add("overdue_graphs", expiry_.overdue());
-  status->AddRaw("privacy", privacy.Text());
+  AddMembers(status, {{"privacy", {{"overdue_graphs", expiry_.overdue()}}}});
 }
 
 }  // namespace quadraft::node

@@ -7,16 +7,21 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "node/base/service.h"
+#include "node/feature/feature.h"
 #include "node/privacy/eraser.h"
 #include "node/privacy/expiry.h"
+#include "node/privacy/pages.h"
 #include "node/privacy/places.h"
 #include "node/privacy/privacy_store.h"
 #include "node/privacy/undone_erasures.h"
 
 namespace quadraft::node {
+
+extern const Feature kPrivacyFeature;
 
 class Privacy : public Service {
  public:
@@ -26,7 +31,7 @@ class Privacy : public Service {
   explicit Privacy(const FeatureContext& context);
 
   void Start() override { OnRecordsChanged(); }
-  void OnRecordsChanged() override;
+  void OnRecordsChanged() override { expiry_.Review(); }
   void AddGauges(std::vector<Gauge>* out) const override;
   void AddStatus(JsonObject* status) const override;
 
@@ -47,6 +52,11 @@ class Privacy : public Service {
   // Returns NotFound if the cluster knows no such place.
   Task<Status> ForgetPlace(std::string name);
 
+  // The service of mergeable graphs knows which other sites still lack erasures.
+  using SiteSurvey = std::function<Task<StatusOr<std::vector<UnconfirmedSite>>>()>;
+  void AskForSitesWith(SiteSurvey survey) { sites_ = std::move(survey); }
+  Task<StatusOr<std::vector<UnconfirmedSite>>> UnconfirmedSites() const { return sites_(); }
+
   PrivacyStore& store() { return store_; }
   Eraser& eraser() { return eraser_; }
   Expiry& expiry() { return expiry_; }
@@ -60,6 +70,7 @@ class Privacy : public Service {
   Eraser eraser_{store_};
   Expiry expiry_{store_, eraser_};
   UndoneErasures undone_{store_, eraser_};
+  SiteSurvey sites_;
   size_t running_ = 0;
   // The numbers of the erasures whose traces the running compaction removes, and the epoch in which
   // it began.

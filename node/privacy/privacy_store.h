@@ -4,19 +4,15 @@
 #define QUADRAFT_NODE_PRIVACY_PRIVACY_STORE_H_
 
 #include <cstddef>
-#include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
-#include "core/audit/record.h"
-#include "core/base/task.h"
 #include "core/crypto/aead.h"
-#include "core/env/env.h"
-#include "core/txn/records.h"
-#include "node/feature/context.h"
+#include "node/feature/catalog.h"
+#include "node/feature/internal_quads.h"
 #include "node/privacy/stored_forms.h"
-#include "node/update/optimistic_commit.h"
 
 namespace quadraft::node {
 
@@ -26,30 +22,27 @@ bool IsOutdated(const Status& status);
 
 class PrivacyStore {
  public:
-  // The first bounds a read or a change of a record, and the second a commit.
-  static constexpr Duration kStepTimeout = seconds(10), kCommitTimeout = seconds(60);
+  static constexpr Duration kCommitTimeout = seconds(60);
   // A graph that is too large for one DROP is deleted in commits of this many quads.
   static constexpr size_t kQuadsPerPart = 50'000;
-  static constexpr int kPresentReadsMax = 8;
+  // An erasure has two quads, and rarely more.
+  static constexpr size_t kQuadsMax = 4 * kErasuresMax;
 
   explicit PrivacyStore(const FeatureContext& context) : context_(context) {}
 
   const FeatureContext& context() const { return context_; }
-  MonotonicTime Deadline() const { return context_.env.clock().Now() + kStepTimeout; }
+  const InternalQuads& quads() const { return quads_; }
 
   // These describe the records as far as this node has applied them.
-  const txn::RecordTable& records() const;
+  const txn::RecordTable& records() const { return context_.records(); }
   bool used() const { return records().Find(kErasureKeyRecord) != nullptr; }
   std::string cluster_id() const;
   // Returns a text that every recovery changes.
   std::string Epoch() const;
 
-  // Brings the records up to date. Returns Unavailable on a witness and during a restore, and
-  // FailedPrecondition, which names `feature`, until the upgrade is finalized.
-  Task<Status> Freshen(std::string_view feature);
+  Task<Status> Freshen(std::string_view feature) { return FreshenWithData(context_, feature); }
   // Returns no limit for an empty name, and NotFound if there is no such dataset.
   Task<StatusOr<privacy::DatasetLimit>> LimitTo(std::string dataset);
-  Task<Status> ChangeRecord(txn::RecordChange change);
   // Returns the key of the list's hashes, and makes one if there is none.
   Task<StatusOr<crypto::Key>> EnsureKey();
 
@@ -57,31 +50,27 @@ class PrivacyStore {
   // has one. The caller sets its method, its path and its text.
   void Audit(audit::Record record, Timestamp committed);
 
-  Task<StatusOr<Timestamp>> Now();
-  Task<StatusOr<std::vector<rdf::Quad>>> Read(txn::ReadPattern pattern, Timestamp at);
+  Task<StatusOr<std::vector<rdf::Quad>>> Read(txn::ReadPattern pattern, Timestamp at) {
+    return quads_.Read(std::move(pattern), at, kQuadsMax);
+  }
+  Task<StatusOr<std::vector<rdf::Quad>>> ReadNow(txn::ReadPattern pattern) {
+    return quads_.ReadNow(std::move(pattern), kQuadsMax);
+  }
   Task<StatusOr<StoredErasures>> ReadErasures(Timestamp at);
-  // Calls `read` with the present timestamp. A compaction may end that timestamp's history during
-  // the read, which is then repeated with a later one, up to kPresentReadsMax times.
-  Task<Status> ReadPresent(std::function<Task<Status>(Timestamp)> read);
-  // These two read in that way.
-  Task<StatusOr<std::vector<rdf::Quad>>> ReadNow(txn::ReadPattern pattern);
   Task<StatusOr<StoredErasures>> ReadErasuresNow();
 
-  // Commits without a user, and returns the timestamp. IsChangedRead recognizes a conflict, whose
-  // message names a quad and must therefore not be passed on.
+  // Commits on behalf of the cluster, unless the commit has another origin than a user.
   Task<StatusOr<Timestamp>> Commit(OptimisticCommit commit);
   // The same commit also drops `graph`. If that is too large for one transaction, this deletes its
   // quads in parts instead, each on condition that its expiry rule is unchanged, and then returns a
   // conflict, so that the caller begins again.
   Task<StatusOr<Timestamp>> CommitWithDrop(OptimisticCommit commit, std::string graph);
-  // Deletes the quads that `graph` has at `at`, in commits of at most `part_quads`.
-  Task<Status> DeleteInParts(std::string graph, Timestamp at, size_t part_quads,
-                             bool overrides_shapes = false);
 
  private:
   Task<StatusOr<StoredErasures>> DecodeErasures(std::vector<rdf::Quad> quads);
 
   const FeatureContext& context_;
+  const InternalQuads quads_{context_, kCommitTimeout};
 };
 
 }  // namespace quadraft::node

@@ -4,30 +4,33 @@
 #include <tuple>
 
 #include "core/rdf/internal_graph.h"
-#include "node/saga/fields.h"
-#include "node/saga/state.h"
+#include "node/base/fields.h"
 
 namespace quadraft::node {
 namespace {
 
-rdf::Term ErasureSubject(uint64_t number) { return saga::InternalIri(StrCat("erasure:", number)); }
+rdf::Term PrivacyIri(std::string_view name) {
+  return rdf::Term::Iri(StrCat(rdf::kInternalPrefix, name));
+}
+
+rdf::Term ErasureSubject(uint64_t number) { return PrivacyIri(StrCat("erasure:", number)); }
 
 rdf::Term ExpirySubject(std::string_view graph) {
-  return saga::InternalIri(StrCat("expiry:", Fingerprint(graph).ToHex()));
+  return PrivacyIri(StrCat("expiry:", Fingerprint(graph).ToHex()));
 }
 
 }  // namespace
 
 rdf::Quad ErasureQuad(const privacy::Erasure& erasure) {
-  return {ErasureSubject(erasure.number), saga::InternalIri("entry"),
+  return {ErasureSubject(erasure.number), PrivacyIri("entry"),
           rdf::Term::Literal(privacy::EncodeErasure(erasure)), rdf::InternalGraph("erasures")};
 }
 
 rdf::Quad CleanQuad(uint64_t number, Timestamp from) {
-  saga::FieldWriter out;
+  FieldWriter out;
   out.Number(number);
   out.Number(from.value());
-  return {ErasureSubject(number), saga::InternalIri("clean"), rdf::Term::Literal(out.encoded()),
+  return {ErasureSubject(number), PrivacyIri("clean"), rdf::Term::Literal(out.encoded()),
           rdf::InternalGraph("erasures")};
 }
 
@@ -38,13 +41,13 @@ txn::ReadPattern PatternOfErasure(uint64_t number) {
 }
 
 StatusOr<StoredErasures> DecodeStoredErasures(const std::vector<rdf::Quad>& quads) {
-  const rdf::Term entry = saga::InternalIri("entry"), clean = saga::InternalIri("clean");
+  const rdf::Term entry = PrivacyIri("entry"), clean = PrivacyIri("clean");
   StoredErasures stored;
   for (const rdf::Quad& quad : quads) {
     if (quad.predicate == entry) {
       QR_ASSIGN_OR_RETURN(stored.list.emplace_back(), privacy::DecodeErasure(quad.object.value));
     } else if (quad.predicate == clean) {
-      saga::FieldReader in(quad.object.value);
+      FieldReader in(quad.object.value);
       const uint64_t number = in.Number();
       const Timestamp from(in.Number());
       QR_RETURN_IF_ERROR(in.Finish("state of an erasure"));
@@ -58,12 +61,12 @@ StatusOr<StoredErasures> DecodeStoredErasures(const std::vector<rdf::Quad>& quad
 }
 
 rdf::Quad ExpiryQuad(const ExpiryRule& rule) {
-  saga::FieldWriter out;
+  FieldWriter out;
   out.Text(rule.graph);
   out.Number(static_cast<uint64_t>(rule.due.unix_us));
   out.Number(rule.erase ? 1 : 0);
-  return {ExpirySubject(rule.graph), saga::InternalIri("expires"),
-          rdf::Term::Literal(out.encoded()), rdf::InternalGraph("expiry")};
+  return {ExpirySubject(rule.graph), PrivacyIri("expires"), rdf::Term::Literal(out.encoded()),
+          rdf::InternalGraph("expiry")};
 }
 
 txn::ReadPattern PatternOfExpiryRules() { return {.graph = rdf::InternalGraph("expiry")}; }
@@ -75,7 +78,7 @@ txn::ReadPattern PatternOfExpiryRule(std::string_view graph) {
 StatusOr<std::vector<ExpiryRule>> DecodeExpiryRules(const std::vector<rdf::Quad>& quads) {
   std::vector<ExpiryRule> rules;
   for (const rdf::Quad& quad : quads) {
-    saga::FieldReader in(quad.object.value);
+    FieldReader in(quad.object.value);
     ExpiryRule& rule = rules.emplace_back();
     rule.graph = in.Text();
     rule.due = {static_cast<int64_t>(in.Number(INT64_MAX))};

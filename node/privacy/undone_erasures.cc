@@ -7,53 +7,29 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "node/cluster/leader_job.h"
 #include "node/privacy/cluster_quads.h"
 #include "node/privacy/erasure_copies.h"
-#include "node/shard/shards.h"
 #include "node/txn/oracle.h"
 
 namespace quadraft::node {
 
 UndoneErasures::UndoneErasures(PrivacyStore& store, Eraser& eraser)
     : store_(store), eraser_(eraser) {
-  // A new leader applies an entry of its own term.
-  store.context().system.OnChange([this] { BeginIfLeading(); });
+  store.context().jobs.Add(
+      {.name = "undone-erasures",
+       .what = "repeats erasures after a recovery",
+       .wanted = [this] { return store_.used() && looked_at_ != store_.Epoch(); },
+       .step = [this](JobRun&) { return Look(); },
+       .retry_min = kRetryPauseMin,
+       .retry_max = kRetryPauseMax});
 }
 
-void UndoneErasures::Review() {
-  if (store_.used()) epoch_ = store_.Epoch();
-  BeginIfLeading();
-}
-
-void UndoneErasures::BeginIfLeading() {
-  const FeatureContext& context = store_.context();
-  if (looping_ || looked_at_ == epoch_ || !context.system.leads()) return;
-  looping_ = true;
-  context.tasks.Spawn(Loop());
-}
-
-Task<void> UndoneErasures::Loop() {
-  const FeatureContext& context = store_.context();
-  // The loop begins while an entry is applied.
-  co_await Sleep(context.env.executor(), Duration(0));
-  Duration pause = kRetryPauseMin;
-  while (context.system.leads() && looked_at_ != epoch_) {
-    std::string epoch = epoch_;
-    const Status repeated = co_await Repeat();
-    if (repeated.ok()) {
-      looked_at_ = std::move(epoch);
-      continue;
-    }
-    // The first failures are usual, because a recovered shard must first elect its leader.
-    if (pause * 2 == kRetryPauseMax) {
-      context.env.Log(
-          LogLevel::kWarning,
-          StrCat("the search for erasures that a recovery has undone waits: ", Message(repeated)));
-    }
-    co_await Sleep(context.env.executor(), pause);
-    pause = std::min(pause * 2, kRetryPauseMax);
-  }
-  looping_ = false;
+Task<StatusOr<Duration>> UndoneErasures::Look() {
+  std::string epoch = store_.Epoch();
+  QR_CO_RETURN_IF_ERROR(co_await Repeat());
+  looked_at_ = std::move(epoch);
+  co_return Duration(0);
 }
 
 Task<Status> UndoneErasures::Repeat() {
@@ -74,8 +50,7 @@ Task<Status> UndoneErasures::Repeat() {
   if (stored.list.empty()) co_return OkStatus();
   QR_CO_RETURN_IF_ERROR(co_await RepeatAll(std::move(stored.list), lost.size()));
   // The quads that are inserted from now on are new data.
-  txn::RecordChange change{std::string(kRepeatedErasuresRecord), epoch, std::nullopt};
-  co_return co_await store_.ChangeRecord(std::move(change));
+  co_return co_await SetRecord(store_.context(), std::string(kRepeatedErasuresRecord), epoch);
 }
 
 Task<Status> UndoneErasures::RepeatAll(privacy::ErasureList erasures, size_t lost) {
@@ -87,7 +62,7 @@ Task<Status> UndoneErasures::RepeatAll(privacy::ErasureList erasures, size_t los
     QR_CO_ASSIGN_OR_RETURN(found, co_await quads.FindErased(erased));
     co_return OkStatus();
   };
-  QR_CO_RETURN_IF_ERROR(co_await store_.ReadPresent(std::move(search)));
+  QR_CO_RETURN_IF_ERROR(co_await store_.quads().ReadPresent(std::move(search)));
 
   std::optional<crypto::Key> key;
   std::map<Hash128, rdf::Term> by_hash;

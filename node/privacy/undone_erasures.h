@@ -31,15 +31,11 @@ class UndoneErasures {
 
   UndoneErasures(PrivacyStore& store, Eraser& eraser);
 
-  // The service calls this at the start, and whenever the records have changed.
-  void Review();
-
   // Returns OK once no erasure is left that a recovery may have undone.
   Task<Status> Repeat();
 
  private:
-  void BeginIfLeading();
-  Task<void> Loop();
+  Task<StatusOr<Duration>> Look();
   // The first `lost` erasures get a new entry even if none of their quads has come back, because a
   // restore needs it.
   Task<Status> RepeatAll(privacy::ErasureList erasures, size_t lost);
@@ -47,10 +43,8 @@ class UndoneErasures {
 
   PrivacyStore& store_;
   Eraser& eraser_;
-  // These are the present epoch, and the one in which this node has last looked for undone
-  // erasures. Both are empty while the cluster has no erasure list.
-  std::string epoch_, looked_at_;
-  bool looping_ = false;
+  // The epoch in which this node has last looked for undone erasures.
+  std::string looked_at_;
 };
 
 }  // namespace quadraft::node
