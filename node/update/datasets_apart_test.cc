@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/bytes.h"
 #include "node/testing/elastic_cluster.h"
 #include "node/testing/feature_pairs.h"
 #include "node/testing/privacy_bed.h"
@@ -96,9 +97,8 @@ TEST_F(ShapedDatasetsTest, ASurveyFindsShapesThatNoUpdateHasListed) {
 }
 
 TEST(WitnessOfDatasets, ForwardsWritesUntilLoginsAreRequired) {
-  SimCluster cluster(
-      1, 2, {}, 1, [](NodeId id, NodeOptions* options) { options->witness = id == NodeId{3}; },
-      /*elastic_variant=*/false);
+  SimCluster cluster(1, 2, {}, 1,
+                     [](NodeId id, NodeOptions* options) { options->witness = id == NodeId{3}; });
   ASSERT_TRUE(cluster.WaitForLeader());
   cluster.world().RunFor(seconds(2));
   PrivacyBed voter(&cluster), witness(&cluster);
@@ -124,10 +124,12 @@ TEST(WitnessOfDatasets, ForwardsWritesUntilLoginsAreRequired) {
     EXPECT_TRUE(Says(witness.Ask("GET", path), 503, "witness")) << path;
 
   // The witness does not hear of this, so the leader must refuse.
+  std::string required;
+  PutLengthPrefixed(&required, "required");
   cluster.node(*cluster.leader())
       ->shards()
       .system()
-      .Propose(txn::EncodeRecordChanges({{"setting/auth", "required"}}), [](const auto&) {});
+      .Propose(txn::EncodeRecordChanges({{"setting/auth", required}}), [](const auto&) {});
   cluster.world().RunFor(seconds(3));
   ASSERT_TRUE(Says(UpdateInDataset(voter, "books", one), 401));
   EXPECT_TRUE(Says(UpdateInDataset(witness, "books", one), 503, "ask another node"));
