@@ -2,6 +2,7 @@
 import { computed, signal } from "@preact/signals";
 import { beginIn, dataset, firstDataset, forgetDataset } from "./dataset_choice";
 import { ApiError, getJson, type Options } from "./http";
+import type * as api from "./types";
 
 export interface Dataset {
   name: string;
@@ -16,7 +17,7 @@ export const hasOtherDatasets = computed(() => datasetChoices.value.some((name) 
 export const missedDataset = signal("");
 
 export async function readDatasets(options: Options): Promise<Dataset[]> {
-  const page = await getJson<{ datasets: { "ds.name": string; "quadraft.entailment"?: string }[] }>("/$/datasets", options);
+  const page = await getJson<api.FusekiServer>("/$/datasets", options);
   const all = page.datasets.map((one) => ({ name: one["ds.name"].slice(1), entailment: one["quadraft.entailment"] }));
   datasetNames.value = all.map(({ name }) => name);
   return all;

@@ -2,19 +2,11 @@
 import { signal } from "@preact/signals";
 import { settleDataset } from "./datasets";
 import { ApiError, csrf, getJson, needsLogin, send } from "./http";
+import type * as api from "./types";
 
 export type Right = "see" | "read" | "write" | "operate" | "admin";
 
-export interface WhoAmI {
-  name?: string; // Empty: nobody has to log in here.
-  rights?: Right[]; // What grants on graphs give as well is not among them.
-  proof?: string; // "password", "token", ...
-  csrf?: string; // Of a browser's session.
-  groups?: string[];
-  roles?: string; // And whence he has them: "reader by user rita".
-  grants?: string[];
-  code?: boolean; // Whether logins need a one-time code; nodes before 0.4 do not say.
-}
+export type WhoAmI = Partial<api.Identity>; // The name is empty if nobody has to log in.
 
 export const who = signal<WhoAmI | null>(null); // Null: not known yet.
 

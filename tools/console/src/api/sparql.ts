@@ -3,13 +3,9 @@
 //   const rows = await select("SELECT ?g (COUNT(*) AS ?n) { GRAPH ?g { ?s ?p ?o } } GROUP BY ?g LIMIT 100");
 //   rows[0]?.g?.value
 import { send, type Options } from "./http";
+import type * as api from "./types";
 
-export interface Term {
-  type: "uri" | "literal" | "bnode" | "triple";
-  value: string;
-  datatype?: string;
-  "xml:lang"?: string;
-}
+export type Term = Omit<api.Term, "value"> & { value: string };
 export type Row = Record<string, Term | undefined>;
 
 export interface QueryOptions extends Options {

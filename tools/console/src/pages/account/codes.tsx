@@ -2,26 +2,23 @@
 import { useRef, useState } from "preact/hooks";
 import { send } from "../../api/http";
 import { refreshWho } from "../../api/session";
+import type * as api from "../../api/types";
 import { messageOf, Notice } from "../../ui/notice";
 import { QrCode } from "../../ui/qr_code";
 import { Field } from "../login/field";
 
-interface Offer {
-  secret: string;
-  uri: string;
-}
 const json = { "content-type": "application/json" };
 
 // `known`: whether there are codes; undefined when the node does not say.
 export function Codes({ known }: { known: boolean | undefined }) {
-  const [offer, setOffer] = useState<Offer>();
+  const [offer, setOffer] = useState<api.CodeSecret>();
   const [said, setSaid] = useState<{ kind: "good" | "error"; text: string }>();
   const [turned, setTurned] = useState<boolean>(); // By this page.
   const on = known ?? turned;
   const begin = async () => {
     setSaid(undefined);
     try {
-      setOffer((await (await send("POST", "/whoami/code", { body: "{}", headers: json })).json()) as Offer);
+      setOffer((await (await send("POST", "/whoami/code", { body: "{}", headers: json })).json()) as api.CodeSecret);
     } catch (failed) {
       setSaid({ kind: "error", text: messageOf(failed) });
     }

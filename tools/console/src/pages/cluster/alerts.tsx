@@ -1,10 +1,11 @@
 // What fires and who was told, with buttons that silence an alert and test a receiver.
 import { useRef, useState } from "preact/hooks";
 import { send } from "../../api/http";
+import type * as api from "../../api/types";
 import { count } from "../../ui/format";
 import { messageOf, Notice } from "../../ui/notice";
 import type { Polled } from "../../ui/poll";
-import { matchOf, type Alert, type AlertList, type Receiver, type Rule, type Silence } from "./alerts_api";
+import { matchOf } from "./alerts_api";
 import { Missing, Waiting } from "./missing";
 import { Cell, Row, Table } from "./table";
 import { age, clock, day } from "./text";
@@ -14,7 +15,7 @@ type Act = (done: string, method: string, path: string, body?: object) => void;
 
 const lengths = { "1h": "an hour", "4h": "four hours", "1d": "a day", "7d": "a week" };
 
-export function Alerts({ polled: { value: list, error }, refresh }: { polled: Polled<AlertList | undefined>; refresh: () => void }) {
+export function Alerts({ polled: { value: list, error }, refresh }: { polled: Polled<api.Alerts | undefined>; refresh: () => void }) {
   const [said, setSaid] = useState<{ text: string; kind: "info" | "good" | "error" }>();
   const [lasts, setLasts] = useState("1h");
   const heading = useRef<HTMLHeadingElement>(null);
@@ -60,7 +61,7 @@ export function Alerts({ polled: { value: list, error }, refresh }: { polled: Po
   );
 }
 
-function Active({ alerts, lasts, act }: { alerts: Alert[]; lasts: string; act: Act }) {
+function Active({ alerts, lasts, act }: { alerts: api.Alert[]; lasts: string; act: Act }) {
   if (alerts.length === 0) return <p class="soft">No alert fires or is pending.</p>;
   const columns = [{ title: "Alert" }, { title: "State" }, { title: "For", number: true }, { title: "Told" }, { title: "Silence", hidden: true }];
   return (
@@ -91,7 +92,7 @@ function Active({ alerts, lasts, act }: { alerts: Alert[]; lasts: string; act: A
   );
 }
 
-function Silences({ silences, act }: { silences: Silence[]; act: Act }) {
+function Silences({ silences, act }: { silences: api.Silence[]; act: Act }) {
   return (
     <Table label="Silences" columns={[{ title: "Matches" }, { title: "Until" }, { title: "End", hidden: true }]}>
       {silences.map(({ id, match, ends, by, comment }) => (
@@ -105,7 +106,7 @@ function Silences({ silences, act }: { silences: Silence[]; act: Act }) {
   );
 }
 
-function Receivers({ receivers, act }: { receivers: Receiver[]; act: Act }) {
+function Receivers({ receivers, act }: { receivers: api.Receiver[]; act: Act }) {
   if (receivers.length === 0) return <p class="soft">No alert notifications are sent. The setting <code>alert-receivers</code> names a file that lists the receivers.</p>;
   const columns = [{ title: "Receiver" }, { title: "Delivered", number: true }, { title: "Failed", number: true }, { title: "Test", hidden: true }];
   return (
@@ -122,7 +123,7 @@ function Receivers({ receivers, act }: { receivers: Receiver[]; act: Act }) {
   );
 }
 
-function Rules({ rules }: { rules: Rule[] }) {
+function Rules({ rules }: { rules: api.Rule[] }) {
   return (
     <Table label="Rules" columns={[{ title: "Rule" }, { title: "Expression" }, { title: "Fires after", number: true }]}>
       {rules.map(({ name, expr, for_s: wait, without_samples: missing }, i) => (

@@ -1,7 +1,7 @@
 // Lists the open transactions, the named feeds with their lag, the stuck sagas and the triggers of
 // the whole cluster. A user who is not an operator sees only their own.
+import type * as api from "../../api/types";
 import { count, duration } from "../../ui/format";
-import type { NamedFeed, OpenTransactions, SagaList, Trigger } from "./applications_api";
 import { PolledSection } from "./polled_section";
 import { Cell, Row, Table } from "./table";
 import { age, moment, nodes } from "./text";
@@ -25,7 +25,7 @@ const transactionColumns = [
   { title: "Open for", number: true }, { title: "Idle for", number: true }, { title: "Requests", number: true },
 ];
 
-function transactions({ open, transactions: listed, unreachable }: OpenTransactions) {
+function transactions({ open, transactions: listed, unreachable }: api.OpenTransactions) {
   const oldest = [...listed].sort((a, b) => b.age_ms - a.age_ms).slice(0, rowsMax);
   return (
     <>
@@ -58,7 +58,7 @@ const feedStates = {
   reset: "Its consumer must start again.",
 };
 
-function feeds({ feeds: listed }: { feeds: NamedFeed[] }) {
+function feeds({ feeds: listed }: api.NamedFeeds) {
   if (listed.length === 0) return <p class="soft">There is no named feed.</p>;
   return (
     <Table label="Named feeds" columns={feedColumns}>
@@ -76,7 +76,7 @@ function feeds({ feeds: listed }: { feeds: NamedFeed[] }) {
 
 const sagaColumns = [{ title: "Saga" }, { title: "Id" }, { title: "User" }, { title: "Last change" }, { title: "Reason" }];
 
-function sagas({ paused, sagas: stuck, next }: SagaList) {
+function sagas({ paused, sagas: stuck, next }: api.SagaList) {
   return (
     <>
       {paused && <p class="attention">Sagas and triggers are paused after a restore or a recovery. <code>quadraft saga resume</code> lets them go on.</p>}
@@ -105,7 +105,7 @@ function sagas({ paused, sagas: stuck, next }: SagaList) {
 
 const triggerColumns = [{ title: "Trigger" }, { title: "Saga" }, { title: "State" }, { title: "Problem" }];
 
-function triggers({ triggers: listed }: { triggers: Trigger[] }) {
+function triggers({ triggers: listed }: api.Triggers) {
   if (listed.length === 0) return <p class="soft">There is no trigger.</p>;
   return (
     <Table label="Triggers" columns={triggerColumns}>

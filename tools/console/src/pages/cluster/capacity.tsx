@@ -1,59 +1,25 @@
 // When disks, memory and processors run out, what more nodes would give, and what is idle
 // (docs/capacity.md).
+import type * as api from "../../api/types";
 import { bytes, count } from "../../ui/format";
-import type { OfAllNodes } from "./api";
 import { daySeconds } from "./findings";
 import { Unanswered } from "./missing";
 import { PolledSection } from "./polled_section";
 import { Cell, Row, Table } from "./table";
 import { age } from "./text";
 
-interface Resource {
-  used: number;
-  limit: number;
-  peak: number;
-  per_day?: number;
-  per_day_error?: number;
-  runs_out_s?: number;
-  earliest_s?: number;
-  latest_s?: number;
-}
-
-interface NodeForecast {
-  node: number;
-  span_s: number;
-  disk?: Resource;
-  memory?: Resource;
-  processor?: Resource;
-}
-
-interface Size {
-  added: number;
-  nodes: number;
-  disk: Resource;
-  processor: Resource;
-  requests_per_second?: number;
-}
-
-interface Forecast extends OfAllNodes {
-  nodes_wanted?: number;
-  nodes: NodeForecast[];
-  sizes: Size[];
-  idle: { resource: string; what: string }[];
-}
-
 const soonSeconds = 14 * daySeconds;
 const resources = [["Disk", "disk"], ["Memory", "memory"], ["Processors", "processor"]] as const;
 const nodeColumns = [{ title: "Node" }, ...resources.map(([title]) => ({ title }))];
 const sizeColumns = [{ title: "Nodes" }, { title: "Disks" }, { title: "Processors" }, { title: "Requests a second, at most", number: true }];
 
-function outlookOf({ per_day: perDay, per_day_error: error = 0, runs_out_s: expected, earliest_s: earliest = 0, latest_s: latest = 0 }: Resource): string {
+function outlookOf({ per_day: perDay, per_day_error: error = 0, runs_out_s: expected, earliest_s: earliest = 0, latest_s: latest = 0 }: api.Resource): string {
   if (perDay === undefined) return "too few samples for a trend";
   if (expected === undefined) return perDay > 0 && perDay <= error ? "the growth is uncertain" : "no end in sight";
   return expected === 0 ? "used up" : `runs out in ${age(expected)} (${age(earliest)} to ${age(latest)})`;
 }
 
-function Use({ title, use }: { title: string; use: Resource | undefined }) {
+function Use({ title, use }: { title: string; use: api.Resource | undefined }) {
   if (!use?.limit) return <Cell title={title} wide>–</Cell>;
   const ofTime = title === "Processors";
   const amount = ofTime ? Math.max(use.used, use.peak) : use.used;
@@ -70,7 +36,7 @@ function Use({ title, use }: { title: string; use: Resource | undefined }) {
   );
 }
 
-function Sizes({ sizes }: { sizes: Size[] }) {
+function Sizes({ sizes }: { sizes: api.ClusterSize[] }) {
   return (
     <Table label="Sizes of the cluster" columns={sizeColumns}>
       {sizes.map(({ added, nodes, disk, processor, requests_per_second: requests }) => (
@@ -86,9 +52,9 @@ function Sizes({ sizes }: { sizes: Size[] }) {
 }
 
 // The node that runs out of anything first is at the top.
-const soonestOf = (one: NodeForecast) => Math.min(...resources.map(([, name]) => one[name]?.runs_out_s ?? Number.MAX_SAFE_INTEGER));
+const soonestOf = (one: api.NodeForecast) => Math.min(...resources.map(([, name]) => one[name]?.runs_out_s ?? Number.MAX_SAFE_INTEGER));
 
-function show(forecast: Forecast) {
+function show(forecast: api.Forecast) {
   const { nodes, sizes, idle, nodes_wanted: wanted } = forecast;
   return (
     <>

@@ -1,10 +1,11 @@
 // What all nodes, or one of them, have measured in the last hour, six hours or day.
 import { useMemo } from "preact/hooks";
+import type * as api from "../../api/types";
 import { go, linkTo } from "../../router";
 import { Chart } from "../../ui/chart";
 import { usePoll } from "../../ui/poll";
 import { ask, type Cluster } from "./api";
-import { chartsOf, namesOf, timesOf, topics, type History } from "./charts_table";
+import { chartsOf, namesOf, timesOf, topics } from "./charts_table";
 import { Missing, Unanswered, Waiting } from "./missing";
 import { NodeChoice } from "./node_choice";
 
@@ -23,7 +24,7 @@ export function Charts({ cluster, params }: { cluster: Cluster | undefined; para
   const node = Number(params["node"]) || 0;
   const seconds = Number(span.hours) * 3600;
   const path = `/cluster/history?seconds=${seconds}&names=${namesOf(chosen.rows).join(",")}${node ? `&node=${node}` : ""}`;
-  const { value, error } = usePoll(async (ended) => ({ path, history: await ask<History>(path, ended, timeoutMs) }), span.everyMs, [path]);
+  const { value, error } = usePoll(async (ended) => ({ path, history: await ask<api.ClusterHistory>(path, ended, timeoutMs) }), span.everyMs, [path]);
   const history = value?.path === path ? value.history : undefined;
   const times = useMemo(() => (history ? timesOf(history) : []), [history]);
   const charts = useMemo(() => (history ? chartsOf(chosen.rows, history) : []), [history]);

@@ -1,15 +1,9 @@
 // The charts and the metrics (docs/metrics.md) that they are made of. A new chart is a row here.
+import type * as api from "../../api/types";
 import type { Line } from "../../ui/chart";
 import { bytes, count, duration } from "../../ui/format";
-import type { OfAllNodes } from "./api";
 
-type Statistic = "sum" | "rate" | "max" | "busy" | "p50" | "p90" | "p99";
-
-export interface History extends OfAllNodes {
-  step_s: number;
-  end: number;
-  series: { name: string; labels: Record<string, string>; statistic: Statistic; values: Line["values"] }[];
-}
+type Statistic = api.ClusterSeries["statistic"];
 
 // A metric with labels has a line for each of their values, which follow its label here.
 type Source = [label: string, metric: string, statistic: Statistic];
@@ -90,15 +84,15 @@ export function namesOf(rows: Row[]): string[] {
   return [...new Set(rows.flatMap(([, , sources]) => sources.map(([, metric]) => metric)))];
 }
 
-export function timesOf({ series, end, step_s: step }: History): number[] {
+export function timesOf({ series, end, step_s: step }: api.ClusterHistory): number[] {
   const length = Math.max(0, ...series.map(({ values }) => values.length));
   return Array.from({ length }, (_, i) => end - (length - 1 - i) * step);
 }
 
-export function chartsOf(rows: Row[], history: History): { title: string; format: Row[1]; lines: Line[] }[] {
+export function chartsOf(rows: Row[], history: api.ClusterHistory): { title: string; format: Row[1]; lines: Line[] }[] {
   const linesOf = ([label, metric, wanted]: Source): Line[] =>
     history.series
       .filter(({ name, statistic }) => name === metric && statistic === wanted)
-      .map(({ labels, values }) => ({ label: [label, ...Object.values(labels)].join(" ").trim(), values }));
+      .map(({ labels, values }) => ({ label: [label, ...Object.values(labels)].join(" ").trim(), values: values as Line["values"] }));
   return rows.map(([title, format, sources]) => ({ title, format, lines: sources.flatMap(linesOf) }));
 }

@@ -1,6 +1,7 @@
 // Shell commands that change the members (docs/operations.md). What stands in them comes from the cluster and is pasted into somebody's
 // shell, so only addresses that are nothing but addresses go in.
-import type { Cluster, ClusterNode, PlacedNode } from "./api";
+import type * as api from "../../api/types";
+import type { Cluster } from "./api";
 
 export interface Command {
   what: string;
@@ -13,7 +14,7 @@ const endpoint = /^https?:\/\/([A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(:\d+)?$/;
 // A command goes on with the next endpoint if one is down, and needs no more than that.
 const endpointsMax = 2;
 
-export function endpointOf(node: ClusterNode | undefined): string {
+export function endpointOf(node: api.ClusterNode | undefined): string {
   return node?.http && endpoint.test(node.http) ? node.http : "ENDPOINT";
 }
 
@@ -22,7 +23,7 @@ function endpoints(cluster: Cluster): string {
   return all.slice(0, endpointsMax).join(",") || "ENDPOINT";
 }
 
-export function forCluster(cluster: Cluster, placed: PlacedNode[]): Command[] {
+export function forCluster(cluster: Cluster, placed: api.PlacedNode[]): Command[] {
   const where = `${placed.some(({ region }) => region) ? " --region REGION" : ""}${placed.some(({ zone }) => zone) ? " --zone ZONE" : ""}`;
   const e = endpoints(cluster);
   const next = Math.max(...cluster.nodes.map(({ node }) => node)) + 1;
@@ -34,7 +35,7 @@ export function forCluster(cluster: Cluster, placed: PlacedNode[]): Command[] {
   ];
 }
 
-export function forNode(one: ClusterNode, cluster: Cluster): Command[] {
+export function forNode(one: api.ClusterNode, cluster: Cluster): Command[] {
   const { node } = one;
   const e = endpoints(cluster);
   const all: (Command | false)[] = [

@@ -1,28 +1,22 @@
 // The anomalies that the cluster finds in itself, each with its likely cause (docs/doctor.md).
+import type * as api from "../../api/types";
 import { linkTo } from "../../router";
 import { Sentences } from "../../ui/notice";
-import type { OfAllNodes } from "./api";
 import { Copy } from "./copy";
 import { Unanswered } from "./missing";
 import { PolledSection } from "./polled_section";
 import { age } from "./text";
 
-export interface Diagnosis extends OfAllNodes {
-  findings: { cause: string; shard?: number; what: string; evidence: string[]; advice: string; command: string }[];
-  nodes: number;
-  learned_s: number;
-}
-
 export const doctorEveryMs = 15_000;
 
 // The first page has only the first finding.
-export function FirstFinding({ diagnosis }: { diagnosis: Diagnosis | undefined }) {
+export function FirstFinding({ diagnosis }: { diagnosis: api.Diagnosis | undefined }) {
   const first = diagnosis?.findings[0];
   if (!first) return null;
   return <p class="notice" role="status">The doctor says: {first.what} <a href={linkTo("cluster", { part: "doctor" })}>See the evidence</a></p>;
 }
 
-function show(diagnosis: Diagnosis) {
+function show(diagnosis: api.Diagnosis) {
   const { findings, nodes, learned_s: learned } = diagnosis;
   return (
     <>

@@ -1,20 +1,15 @@
 // What has happened in the cluster, a page at a time.
+import type * as api from "../../api/types";
 import { linkTo } from "../../router";
-import type { OfAllNodes } from "./api";
 import { Unanswered } from "./missing";
 import { PolledSection } from "./polled_section";
 import { Cell, Row, Table } from "./table";
 import { clock, day } from "./text";
 
-interface EventPage extends OfAllNodes {
-  events: { unix_ms: number; kind: string; text: string }[];
-  next_before?: number;
-}
-
 const columns = [{ title: "Time" }, { title: "Kind" }, { title: "Event" }];
 
 export function Events({ before }: { before: number }) {
-  const show = (page: EventPage) => (
+  const show = (page: api.Events) => (
     <>
       <Unanswered page={page} />
       <Table label="Events" columns={columns}>

@@ -1,8 +1,8 @@
 // What is wrong with the cluster, the worst first. The page's first sentence is the first of these, so each says what it is and what
 // to do next. Texts hold no numbers that change by themselves: screen readers read them out whenever they change.
+import type * as api from "../../api/types";
 import { bytes, count } from "../../ui/format";
-import type { Alert } from "./alerts_api";
-import type { Balance, Cluster, ClusterNode, PlacedNode, Placement } from "./api";
+import type { Cluster, Placement } from "./api";
 import { capital, day, nodes } from "./text";
 
 export interface Finding {
@@ -17,7 +17,7 @@ export const daySeconds = 86_400;
 export const renewDays = 21; // From then on the node's own log warns, too.
 const urgentDays = 3;
 
-export function findings(cluster: Cluster, now: number, shards: number | undefined, alerts: Alert[], placed?: Placement): Finding[] {
+export function findings(cluster: Cluster, now: number, shards: number | undefined, alerts: api.Alert[], placed?: Placement): Finding[] {
   const all = [
     ...quorum(cluster),
     ...problems(cluster),
@@ -44,7 +44,7 @@ export function allIsWell(cluster: Cluster, shards = 1): string {
   return `All is well: ${leader}all ${cluster.nodes.length} nodes answer, ${may}.`;
 }
 
-function firing(alerts: Alert[]): Finding[] {
+function firing(alerts: api.Alert[]): Finding[] {
   const loud = alerts.filter(({ state, silence }) => state === "firing" && !silence);
   const names = [...new Set(loud.map(({ name }) => name))];
   if (names.length === 0) return [];
@@ -67,7 +67,7 @@ function problems(cluster: Cluster): Finding[] {
     .map(({ kind, what, next }): Finding => ({ level: mild.includes(kind) ? "warn" : "bad", what, next }));
 }
 
-function placement(balance: Balance): Finding[] {
+function placement(balance: api.Balance): Finding[] {
   const found: Finding[] = [];
   for (const { bucket, shard } of balance.hot_buckets)
     found.push({ level: "warn", what: `Bucket ${bucket} of shard ${shard} has too many requests for one node.`, next: "A bucket cannot be split. Spread its requests over more subjects." });
@@ -101,7 +101,7 @@ function quorum(cluster: Cluster): Finding[] {
   }];
 }
 
-function silent(cluster: Cluster, placed: PlacedNode[]): Finding[] {
+function silent(cluster: Cluster, placed: api.PlacedNode[]): Finding[] {
   const gone = cluster.nodes.filter((node) => !node.answers).map((node) => node.node);
   if (gone.length === 0 || !cluster.quorum) return []; // Without a quorum the sentence about that names them.
   const { spare } = votes(cluster);
@@ -119,9 +119,9 @@ function silent(cluster: Cluster, placed: PlacedNode[]): Finding[] {
 }
 
 // Of one shard, the data is the same wherever the same entry was the last one applied.
-function different(all: ClusterNode[], shards: number | undefined): Finding[] {
+function different(all: api.ClusterNode[], shards: number | undefined): Finding[] {
   if (shards !== 1) return [];
-  const seen = new Map<number, ClusterNode>();
+  const seen = new Map<number, api.ClusterNode>();
   for (const node of all) {
     if (!node.answers || node.witness || !node.digest || node.applied_index === undefined) continue;
     const other = seen.get(node.applied_index);
@@ -136,7 +136,7 @@ function different(all: ClusterNode[], shards: number | undefined): Finding[] {
   return [];
 }
 
-function disk({ node, disk: its }: ClusterNode): Finding[] {
+function disk({ node, disk: its }: api.ClusterNode): Finding[] {
   if (its?.read_only)
     return [{ level: "bad", what: `The disk of node ${node} is full: updates that add data are refused.`, next: "Make room on it; nothing needs a restart then." }];
   if (its?.free_bytes === undefined || !its.total_bytes || its.free_bytes >= its.total_bytes * diskShareMin) return [];
@@ -144,7 +144,7 @@ function disk({ node, disk: its }: ClusterNode): Finding[] {
 }
 
 // A cluster's certificates are mostly made together, so those that end on one day are one finding.
-function certificates(members: ClusterNode[], now: number): Finding[] {
+function certificates(members: api.ClusterNode[], now: number): Finding[] {
   const alike = new Map<string, { ends: number; holders: number[] }>();
   for (const { node, certificates: its = [] } of members) {
     for (const { name, ends } of its.filter((one) => one.ends < now + renewDays * daySeconds)) {
@@ -160,7 +160,7 @@ function certificates(members: ClusterNode[], now: number): Finding[] {
   }));
 }
 
-function state({ node, lag, draining, answers }: ClusterNode): Finding[] {
+function state({ node, lag, draining, answers }: api.ClusterNode): Finding[] {
   const found: Finding[] = [];
   if (answers && lag !== undefined && lag > lagMax)
     found.push({
@@ -172,7 +172,7 @@ function state({ node, lag, draining, answers }: ClusterNode): Finding[] {
   return found;
 }
 
-function versions(all: ClusterNode[]): Finding[] {
+function versions(all: api.ClusterNode[]): Finding[] {
   const by = new Map<string, number[]>();
   for (const { node, version } of all) if (version) by.set(version, [...(by.get(version) ?? []), node]);
   if (by.size < 2) return [];

@@ -1,26 +1,17 @@
 // Shows how far each ledger is, and its public key.
+import type * as api from "../../api/types";
 import { count } from "../../ui/format";
 import { Cell, Row, Table } from "./table";
 import { moment } from "./text";
 
-export interface Ledger {
-  name: string;
-  state: "starting" | "following" | "dropping";
-  key: string;
-  tree?: { origin: string; size: number };
-  time?: string;
-  gaps: number;
-  cosigned: { origin: string; size: number }[];
-}
-
 const columns = [{ title: "Ledger" }, { title: "Leaves", number: true }, { title: "Cosigned", number: true }, { title: "Gaps", number: true }, { title: "Newest leaf" }, { title: "Public key" }];
 
-function cosignedLeaves({ tree, cosigned }: Ledger): string {
+function cosignedLeaves({ tree, cosigned }: api.Ledger): string {
   const sizes = cosigned.filter(({ origin }) => origin === tree?.origin).map(({ size }) => size);
   return sizes.length === 0 ? "–" : count(Math.max(...sizes));
 }
 
-export function ledgers({ ledgers: listed }: { ledgers: Ledger[] }) {
+export function ledgers({ ledgers: listed }: api.Ledgers) {
   if (listed.length === 0) return <p class="soft">There is no ledger. <code>quadraft ledger create</code> begins a signed log of changes.</p>;
   return (
     <Table label="Ledgers" columns={columns}>

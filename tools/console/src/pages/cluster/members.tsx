@@ -1,16 +1,17 @@
 // Adds, drains and removes nodes. It also has the commands for all changes of the members.
 import { useState } from "preact/hooks";
 import { who } from "../../api/session";
+import type * as api from "../../api/types";
 import { linkTo } from "../../router";
 import { ActionButton } from "../../ui/action";
-import type { Cluster, ClusterNode, PlacedNode } from "./api";
+import type { Cluster } from "./api";
 import { forCluster, forNode, type Command } from "./commands";
 import { Copy } from "./copy";
 import { addNode, drain, promote, remove, undrain } from "./member_actions";
 import { decommission, recommission } from "./placement_actions";
 import { consoleAt } from "./text";
 
-export function Members({ cluster, placed }: { cluster: Cluster; placed: PlacedNode[] | undefined }) {
+export function Members({ cluster, placed }: { cluster: Cluster; placed: api.PlacedNode[] | undefined }) {
   const silent = cluster.nodes.find((one) => !one.answers);
   const [chosen, setChosen] = useState(silent?.node ?? cluster.node);
   const one = cluster.nodes.find(({ node }) => node === chosen) ?? cluster.nodes[0];
@@ -45,7 +46,7 @@ function LeaderLink({ cluster }: { cluster: Cluster }) {
   return there ? <a href={there}>Add and remove nodes in the leader's console</a> : null;
 }
 
-function NodeButtons({ one, cluster, placed }: { one: ClusterNode; cluster: Cluster; placed: PlacedNode | undefined }) {
+function NodeButtons({ one, cluster, placed }: { one: api.ClusterNode; cluster: Cluster; placed: api.PlacedNode | undefined }) {
   const { node } = one;
   return (
     <>

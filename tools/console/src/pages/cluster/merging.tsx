@@ -1,12 +1,12 @@
 // Lists the mergeable graphs with the lag of their peers and visitors, and runs rounds on request.
 import { send } from "../../api/http";
+import type * as api from "../../api/types";
 import { linkTo } from "../../router";
 import { ActionButton, changes, type Action } from "../../ui/action";
 import { count, duration } from "../../ui/format";
 import { Sentences } from "../../ui/notice";
 import { shorten } from "../../ui/prefixes";
 import { Conflicts } from "./merging_conflicts";
-import type { MergeableGraph, Peer, Round, Visitor } from "./merging_api";
 import { PolledSection } from "./polled_section";
 import { Cell, Row, Table } from "./table";
 import { age, capital } from "./text";
@@ -24,7 +24,7 @@ export function Merging({ conflictsOf }: { conflictsOf: string | undefined }) {
   );
 }
 
-function graphs(listed: MergeableGraph[]) {
+function graphs(listed: api.MergeableGraph[]) {
   if (listed.length === 0) return <p class="soft">There is no mergeable graph. <code>quadraft merge create</code> makes one.</p>;
   return (
     <>
@@ -34,7 +34,7 @@ function graphs(listed: MergeableGraph[]) {
   );
 }
 
-function Graph({ graph }: { graph: MergeableGraph }) {
+function Graph({ graph }: { graph: api.MergeableGraph }) {
   const { graph: iri, state, reason, peers, visitors } = graph;
   const policies = (["last", "sum"] as const).filter((policy) => graph[policy].length > 0);
   return (
@@ -66,7 +66,7 @@ const lag = (seconds: number | undefined): string => (seconds === undefined ? "â
 const timeColumns = [{ title: "Pulled", number: true }, { title: "Pushed", number: true }, { title: "Lag", number: true }];
 const peerColumns = [{ title: "Peer" }, { title: "Rounds" }, ...timeColumns, { title: "Last error" }];
 
-function Peers({ graph, peers }: { graph: string; peers: Peer[] }) {
+function Peers({ graph, peers }: { graph: string; peers: api.MergePeer[] }) {
   return (
     <Table label={`Peers of ${graph}`} columns={peerColumns}>
       {peers.map((one) => (
@@ -85,7 +85,7 @@ function Peers({ graph, peers }: { graph: string; peers: Peer[] }) {
 
 const visitorColumns = [{ title: "Visitor" }, { title: "User" }, ...timeColumns];
 
-function Visitors({ graph, visitors }: { graph: string; visitors: Visitor[] }) {
+function Visitors({ graph, visitors }: { graph: string; visitors: api.MergeVisitor[] }) {
   const shown = [...visitors].sort((a, b) => (b.lag_seconds ?? 0) - (a.lag_seconds ?? 0)).slice(0, visitorsMax);
   return (
     <>
@@ -105,7 +105,7 @@ function Visitors({ graph, visitors }: { graph: string; visitors: Visitor[] }) {
   );
 }
 
-function sync({ graph, state, peers }: MergeableGraph): Action {
+function sync({ graph, state, peers }: api.MergeableGraph): Action {
   return {
     verb: "Sync",
     title: `Sync ${graph}`,
@@ -115,7 +115,7 @@ function sync({ graph, state, peers }: MergeableGraph): Action {
     }),
     async run() {
       const answer = await send("POST", "/merges/sync", { headers: { "content-type": "application/json" }, body: JSON.stringify({ graph }) });
-      const { ok, rounds } = (await answer.json()) as { ok: boolean; rounds: Round[] };
+      const { ok, rounds } = (await answer.json()) as api.MergeRounds;
       const told = rounds.map(roundText).join("\n");
       if (!ok) throw new Error(told);
       return told;
@@ -123,7 +123,7 @@ function sync({ graph, state, peers }: MergeableGraph): Action {
   };
 }
 
-function roundText({ direction, peer, inserted, deleted, error }: Round): string {
+function roundText({ direction, peer, inserted, deleted, error }: api.MergeRound): string {
   const round = direction === "pull" ? `The pull from ${peer}` : `The push to ${peer}`;
   return error ? `${round} has failed: ${error}` : `${round} has inserted ${count(inserted)} and deleted ${count(deleted)}.`;
 }

@@ -1,10 +1,10 @@
 // Shows the values of one graph that different sites have written for one subject and predicate.
 import { useEffect, useRef, useState } from "preact/hooks";
 import { getJson } from "../../api/http";
+import type * as api from "../../api/types";
 import { changes } from "../../ui/action";
 import { count } from "../../ui/format";
 import type { Polled } from "../../ui/poll";
-import type { ConflictList } from "./merging_api";
 import { Missing, Waiting } from "./missing";
 import { Cell, Row, Table } from "./table";
 
@@ -13,13 +13,13 @@ const columns = [{ title: "Subject" }, { title: "Predicate" }, { title: "Values"
 
 // The node scans the graph for this list, so it is asked for only once, and again after a sync.
 export function Conflicts({ graph }: { graph: string }) {
-  const [{ value, error }, setAnswer] = useState<Polled<ConflictList>>({ value: undefined, error: undefined });
+  const [{ value, error }, setAnswer] = useState<Polled<api.MergeConflicts>>({ value: undefined, error: undefined });
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => heading.current?.focus(), []);
   useEffect(() => {
     const ended = new AbortController();
     const query = new URLSearchParams({ graph, limit: String(conflictsMax) });
-    getJson<ConflictList>(`/merges/conflicts?${query}`, { signal: ended.signal }).then(
+    getJson<api.MergeConflicts>(`/merges/conflicts?${query}`, { signal: ended.signal }).then(
       (list) => setAnswer({ value: list, error: undefined }),
       (failure: unknown) => ended.signal.aborted || setAnswer({ value: undefined, error: failure }),
     );
@@ -33,7 +33,7 @@ export function Conflicts({ graph }: { graph: string }) {
   );
 }
 
-function List({ total, conflicts }: ConflictList) {
+function List({ total, conflicts }: api.MergeConflicts) {
   if (total === 0) return <p class="soft">There is no conflict.</p>;
   return (
     <>

@@ -1,8 +1,9 @@
 // Every member: what it does, and what it has left.
 import { useState } from "preact/hooks";
+import type * as api from "../../api/types";
 import { linkTo } from "../../router";
 import { bytes, count } from "../../ui/format";
-import type { Cluster, ClusterNode, PlacedNode, Shard } from "./api";
+import type { Cluster } from "./api";
 import { daySeconds, lagMax, renewDays } from "./findings";
 import { Cell, Row, Table } from "./table";
 import { age, capital, consoleAt, day, placeOf } from "./text";
@@ -15,10 +16,10 @@ const certified = [...columns, { title: "Certificates end" }]; // Without TLS th
 
 const foldedRows = 12; // A larger cluster shows only so many nodes at first, with those in trouble at the top.
 
-const isLow = ({ disk }: ClusterNode) => !!disk && (!!disk.read_only || (disk.free_bytes ?? Infinity) < (disk.total_bytes ?? 0) / 10);
-const troubleOf = (one: ClusterNode) => (!one.answers ? 2 : Number(isLow(one) || (one.lag ?? 0) > lagMax || !!one.draining));
+const isLow = ({ disk }: api.ClusterNode) => !!disk && (!!disk.read_only || (disk.free_bytes ?? Infinity) < (disk.total_bytes ?? 0) / 10);
+const troubleOf = (one: api.ClusterNode) => (!one.answers ? 2 : Number(isLow(one) || (one.lag ?? 0) > lagMax || !!one.draining));
 
-export function Nodes({ cluster, shards, placed }: { cluster: Cluster; shards: Shard[]; placed: PlacedNode[] }) {
+export function Nodes({ cluster, shards, placed }: { cluster: Cluster; shards: api.Shard[]; placed: api.PlacedNode[] }) {
   const [opened, setOpened] = useState<number>();
   const [unfolded, setUnfolded] = useState(false);
   const many = cluster.nodes.length > foldedRows;
@@ -40,10 +41,10 @@ export function Nodes({ cluster, shards, placed }: { cluster: Cluster; shards: S
 }
 
 interface RowProps {
-  one: ClusterNode;
+  one: api.ClusterNode;
   place: string | undefined;
   cluster: Cluster;
-  shards: Shard[];
+  shards: api.Shard[];
   columns: number;
   opened: boolean;
   toggle: () => void;
@@ -92,7 +93,7 @@ function Marked({ when, children }: { when: boolean; children: string }) {
   return <span class={when ? "attention" : undefined}>{children}</span>;
 }
 
-function stateOf(one: ClusterNode, cluster: Cluster, shards: Shard[]) {
+function stateOf(one: api.ClusterNode, cluster: Cluster, shards: api.Shard[]) {
   if (!one.answers) return <strong class="attention">does not answer</strong>;
   const led = shards.filter(({ leader }) => leader === one.node).length;
   const said =
@@ -107,7 +108,7 @@ function stateOf(one: ClusterNode, cluster: Cluster, shards: Shard[]) {
   return <>{said}{one.draining && ", out of service"}</>;
 }
 
-function Details({ one }: { one: ClusterNode }) {
+function Details({ one }: { one: api.ClusterNode }) {
   const { disk } = one;
   const place = consoleAt(one.http, "#/cluster");
   const facts: [string, unknown][] = [

@@ -1,17 +1,17 @@
 // How the cluster is. It asks nothing that needs a quorum, and each part goes on when another has no answer.
 import { useEffect, useState } from "preact/hooks";
 import { may } from "../../api/session";
+import type * as api from "../../api/types";
 import { linkTo, place } from "../../router";
 import { ActionHost } from "../../ui/action";
 import { usePoll } from "../../ui/poll";
 import { Alerts } from "./alerts";
-import type { AlertList } from "./alerts_api";
-import { ask, type Balance, type Cluster, type PlacedNode, type Placement, type Shard } from "./api";
+import { ask, type Cluster, type Placement } from "./api";
 import { Applications } from "./applications";
 import { Capacity } from "./capacity";
 import { Charts } from "./charts";
 import "./cluster.css";
-import { Doctor, doctorEveryMs, FirstFinding, type Diagnosis } from "./doctor";
+import { Doctor, doctorEveryMs, FirstFinding } from "./doctor";
 import { Events } from "./events";
 import { Log } from "./log";
 import { Members } from "./members";
@@ -64,8 +64,8 @@ async function look(ended: AbortSignal): Promise<Seen> {
 
 async function lookAtPlacement(ended: AbortSignal): Promise<Placement> {
   const [{ nodes }, balance] = await Promise.all([
-    ask<{ nodes: PlacedNode[] }>("/nodes", ended, placementTimeoutMs),
-    ask<Balance>("/balance", ended, placementTimeoutMs),
+    ask<api.Nodes>("/nodes", ended, placementTimeoutMs),
+    ask<api.Balance>("/balance", ended, placementTimeoutMs),
   ]);
   return { nodes, balance };
 }
@@ -77,20 +77,20 @@ export default function ClusterPage() {
   const size = polled.value?.cluster.nodes.length ?? 1;
   useEffect(() => setSlowdown(Math.ceil(size / nodesAtFullPace)), [size]);
   const elastic = !!polled.value?.cluster.elastic;
-  const { value: shards, error: noShards } = usePoll((ended) => ask<Shard[]>("/shards", ended, elastic ? placementTimeoutMs : undefined), slowdown * shardsEveryMs, [elastic, slowdown]);
+  const { value: shards, error: noShards } = usePoll((ended) => ask<api.Shard[]>("/shards", ended, elastic ? placementTimeoutMs : undefined), slowdown * shardsEveryMs, [elastic, slowdown]);
   const placed = usePoll(async (ended) => (elastic ? lookAtPlacement(ended) : undefined), slowdown * everyMs, [elastic, slowdown]);
   const placement = placed.error ? undefined : placed.value;
   const [changes, setChanges] = useState(0);
   // Each refusal is a record of the audit log, so users without the right ask only on the page of the alerts.
   const asks = may("operate") || params["part"] === "alerts";
-  const alerts = usePoll(async (ended) => (asks ? ask<AlertList>("/alerts", ended, alertsTimeoutMs) : undefined), alertsEveryMs, [asks, changes]);
+  const alerts = usePoll(async (ended) => (asks ? ask<api.Alerts>("/alerts", ended, alertsTimeoutMs) : undefined), alertsEveryMs, [asks, changes]);
   const first = noShards ? undefined : shards?.find(({ group }) => group === firstGroup);
   const seen = polled.value && first ? { ...polled, value: { ...polled.value, cluster: { ...polled.value.cluster, leader: first.leader } } } : polled;
   const cluster = seen.value?.cluster;
   const now = parts.find(({ part }) => part === params["part"]) ?? parts[0]!;
   const part = params["part"] === "shard" && elastic ? "shard" : now.part;
   const examines = may("operate") && part === "nodes";
-  const doctor = usePoll(async (ended) => (examines ? ask<Diagnosis>("/doctor", ended, doctorTimeoutMs) : undefined), slowdown * doctorEveryMs, [examines, slowdown]);
+  const doctor = usePoll(async (ended) => (examines ? ask<api.Diagnosis>("/doctor", ended, doctorTimeoutMs) : undefined), slowdown * doctorEveryMs, [examines, slowdown]);
   const fitsMap = (cluster?.nodes.length ?? 0) <= mapNodesMax && (shards?.length ?? 0) <= mapShardsMax;
   return (
     <div class="cluster">

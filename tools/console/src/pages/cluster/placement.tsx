@@ -1,7 +1,8 @@
 // Where the shards of an elastic cluster lie, and what moves, is split or merged, or waits.
+import type * as api from "../../api/types";
 import { ActionButton } from "../../ui/action";
 import { bytes, count } from "../../ui/format";
-import type { Balance, Cluster, Cut, Move, PlacedNode, Shard } from "./api";
+import type { Cluster } from "./api";
 import { cancelWork, pauseBalancing, resumeBalancing } from "./placement_actions";
 import { ShardLink } from "./shard_link";
 import { Cell, Row, Table } from "./table";
@@ -10,16 +11,16 @@ import { placeOf } from "./text";
 interface Column {
   node: number;
   zone: string;
-  placed?: PlacedNode;
+  placed?: api.PlacedNode;
 }
 
 // Without a leader the zones are unknown, and the members still make the columns.
-function columnsOf(cluster: Cluster, placed: PlacedNode[] | undefined): Column[] {
+function columnsOf(cluster: Cluster, placed: api.PlacedNode[] | undefined): Column[] {
   const all: Column[] = placed?.map((one) => ({ node: one.node, zone: placeOf(one), placed: one })) ?? cluster.nodes.map(({ node }) => ({ node, zone: "" }));
   return all.sort((a, b) => (a.zone === b.zone ? a.node - b.node : a.zone < b.zone ? -1 : 1));
 }
 
-export function roleOf({ leader, members, voters = members, move }: Shard, node: number): string | undefined {
+export function roleOf({ leader, members, voters = members, move }: api.Shard, node: number): string | undefined {
   if (move?.from === node) return leader === node ? "leader leaving" : "leaving";
   if (leader === node) return "leader";
   if (move?.to === node) return "arriving";
@@ -32,7 +33,7 @@ export function troubleOf({ health }: Cluster, shard: number): string | undefine
   return health?.under_replicated_shards.includes(shard) ? "too few replicas" : undefined;
 }
 
-export function ShardMap({ cluster, shards, placed }: { cluster: Cluster; shards: Shard[]; placed: PlacedNode[] | undefined }) {
+export function ShardMap({ cluster, shards, placed }: { cluster: Cluster; shards: api.Shard[]; placed: api.PlacedNode[] | undefined }) {
   const columns = columnsOf(cluster, placed);
   const zones = [...new Set(columns.map(({ zone }) => zone))];
   const silent = new Set(cluster.nodes.filter(({ answers }) => !answers).map(({ node }) => node));
@@ -102,7 +103,7 @@ const waitColumns = [{ title: "Shards" }, { title: "Kind" }, { title: "Waits bec
 const shardsNamedMax = 12;
 
 // Many shards wait for the same reason, which is said once.
-function waitsOf(balance: Balance) {
+function waitsOf(balance: api.Balance) {
   const alike = new Map<string, { kind: string; why: string; shards: number[] }>();
   for (const { shard, kind, why } of balance.waiting) {
     const key = `${kind} ${why}`;
@@ -113,7 +114,7 @@ function waitsOf(balance: Balance) {
   return [...alike];
 }
 
-function Progress({ move }: { move: Move }) {
+function Progress({ move }: { move: api.Move }) {
   return (
     <span class="text">
       {move.stage}
@@ -123,7 +124,7 @@ function Progress({ move }: { move: Move }) {
   );
 }
 
-function Cuts({ cuts }: { cuts: Cut[] }) {
+function Cuts({ cuts }: { cuts: api.Cut[] }) {
   return (
     <Table label="Splits and merges under way" columns={cutColumns}>
       {cuts.map((cut) => (
@@ -146,7 +147,7 @@ function Cuts({ cuts }: { cuts: Cut[] }) {
   );
 }
 
-export function Moves({ balance }: { balance: Balance }) {
+export function Moves({ balance }: { balance: api.Balance }) {
   const node = (number: number | undefined) => (number === undefined ? "–" : `node ${number}`);
   const waits = waitsOf(balance);
   return (

@@ -1,11 +1,11 @@
 // Shows how the nodes' folders are encrypted, how far erasures are, which graphs expire, the
 // ledgers, and who is logged in with a browser.
 import { who } from "../../api/session";
+import type * as api from "../../api/types";
 import { count } from "../../ui/format";
 import { ledgers } from "./ledgers";
 import { Logins } from "./logins";
 import { PolledSection } from "./polled_section";
-import type { Erasure, Erasures, ExpiryRule, Keys } from "./protection_api";
 import { Cell, Row, Table } from "./table";
 import { moment } from "./text";
 
@@ -26,7 +26,7 @@ export function Protection() {
 
 const keyColumns = [{ title: "Node" }, { title: "Folder" }, { title: "Files left", number: true }, { title: "Next rotation" }, { title: "Master key" }];
 
-function encryption({ encryption: setting, nodes, destroyable }: Keys) {
+function encryption({ encryption: setting, nodes, destroyable }: api.Keys) {
   if (setting !== "on" && nodes.every(({ state }) => state === "plain"))
     return <p class="soft">No folder is encrypted. Start the nodes with <code>--master-key</code>, and run <code>quadraft config set encryption on</code>.</p>;
   return (
@@ -51,14 +51,14 @@ function encryption({ encryption: setting, nodes, destroyable }: Keys) {
 
 const erasureColumns = [{ title: "Erasure" }, { title: "Kind" }, { title: "Time" }, { title: "Quads", number: true }, { title: "State" }];
 
-function erasureState({ nodes_done: nodesDone, unconfirmed, holding }: Erasure) {
+function erasureState({ nodes_done: nodesDone, unconfirmed, holding }: api.Erasure) {
   if (!nodesDone) return <>The nodes still have traces. Run <code>quadraft compact --erase</code>.</>;
   if (unconfirmed.length > 0) return <>A restore from {unconfirmed.join(" or ")} would bring the data back. Run <code>quadraft backup confirm</code> there.</>;
   if (holding.length > 0) return <>Older backups in {holding.join(" and ")} hold the text. <code>quadraft backup expire --erased</code> deletes them.</>;
   return "Done";
 }
 
-function erasures({ count: all, unfinished, erasures: listed }: Erasures) {
+function erasures({ count: all, unfinished, erasures: listed }: api.Erasures) {
   if (all === 0) return <p class="soft">Nothing has been erased with <code>quadraft erase</code>.</p>;
   const sorted = [...listed].sort((a, b) => Number(a.done) - Number(b.done) || b.number - a.number);
   return (
@@ -82,7 +82,7 @@ function erasures({ count: all, unfinished, erasures: listed }: Erasures) {
 
 const ruleColumns = [{ title: "Graph" }, { title: "Expires" }, { title: "Action" }];
 
-function rules({ rules: listed }: { rules: ExpiryRule[] }) {
+function rules({ rules: listed }: api.ExpiryRules) {
   if (listed.length === 0) return <p class="soft">No graph expires.</p>;
   return (
     <>

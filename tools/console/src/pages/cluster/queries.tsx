@@ -1,9 +1,10 @@
 // What runs on all nodes, the longest first, and a button that ends it.
 import { useRef, useState } from "preact/hooks";
 import { ApiError, send } from "../../api/http";
+import type * as api from "../../api/types";
 import { bytes, count, duration } from "../../ui/format";
 import { messageOf } from "../../ui/notice";
-import type { Queries as Listed, RunningQuery } from "./api";
+import type { Queries as Listed } from "./api";
 import { Unanswered } from "./missing";
 import { PolledSection } from "./polled_section";
 import { Cell, Row, Table } from "./table";
@@ -16,7 +17,7 @@ const columns = [
 export function Queries({ everyMs }: { everyMs: number }) {
   const [said, setSaid] = useState("");
   const status = useRef<HTMLParagraphElement>(null);
-  const cancel = async ({ node, id }: RunningQuery) => {
+  const cancel = async ({ node, id }: api.RunningQuery) => {
     try {
       await send("DELETE", `/nodes/${node}/queries/${id}`, { signal: AbortSignal.timeout(10_000) });
       setSaid(`Query ${id} was cancelled.`);
@@ -25,7 +26,7 @@ export function Queries({ everyMs }: { everyMs: number }) {
     }
     requestAnimationFrame(() => status.current?.focus()); // The button goes with its row.
   };
-  const show = (page: Listed<RunningQuery>) => (
+  const show = (page: Listed<api.RunningQuery>) => (
     <>
       <p role="status" class="said" ref={status} tabIndex={-1}>{said}</p>
       <Unanswered page={page} />
@@ -36,7 +37,7 @@ export function Queries({ everyMs }: { everyMs: number }) {
   return <PolledSection id="running" title="Running queries of all nodes" path="/cluster/queries" needs="operate" everyMs={everyMs} show={show} />;
 }
 
-function Running({ queries, cancel }: { queries: RunningQuery[]; cancel: (query: RunningQuery) => Promise<void> }) {
+function Running({ queries, cancel }: { queries: api.RunningQuery[]; cancel: (query: api.RunningQuery) => Promise<void> }) {
   if (queries.length === 0) return <p class="soft">No query runs now.</p>;
   return (
     <Table label="Running queries" columns={columns}>

@@ -1,15 +1,16 @@
 // One shard of an elastic cluster: its load, its replicas and its recent moves, with the buttons that
 // split, merge and move it.
+import type * as api from "../../api/types";
 import { ActionButton } from "../../ui/action";
 import { bytes, count } from "../../ui/format";
-import type { Balance, Cluster, Cut, Move, PlacedNode, Placement, Shard } from "./api";
+import type { Cluster, Placement } from "./api";
 import { roleOf, troubleOf } from "./placement";
 import { mergeShards, moveReplica, splitShard, targetsOf, votersOf } from "./placement_actions";
 import { ShardLink } from "./shard_link";
 import { Cell, Row, Table } from "./table";
 import { clock, day, placeOf } from "./text";
 
-export function ShardPage({ id, cluster, shards, placement }: { id: number; cluster: Cluster; shards: Shard[]; placement: Placement | undefined }) {
+export function ShardPage({ id, cluster, shards, placement }: { id: number; cluster: Cluster; shards: api.Shard[]; placement: Placement | undefined }) {
   const shard = shards.find((one) => one.shard === id);
   const successor = placement?.balance.ended_cuts.findLast((cut) => cut.type === "merge" && cut.shards.includes(id) && cut.into?.length)?.into?.[0];
   return (
@@ -26,8 +27,8 @@ export function ShardPage({ id, cluster, shards, placement }: { id: number; clus
   );
 }
 
-function CutButtons({ shard, shards }: { shard: Shard; shards: Shard[] }) {
-  const [first, last] = shard.buckets;
+function CutButtons({ shard, shards }: { shard: api.Shard; shards: api.Shard[] }) {
+  const [first, last] = shard.buckets as [number, number];
   const neighbours = shards.filter(({ buckets }) => buckets[1] === first - 1 || buckets[0] === last + 1);
   return (
     <>
@@ -37,7 +38,7 @@ function CutButtons({ shard, shards }: { shard: Shard; shards: Shard[] }) {
   );
 }
 
-function Facts({ shard, cluster }: { shard: Shard; cluster: Cluster }) {
+function Facts({ shard, cluster }: { shard: api.Shard; cluster: Cluster }) {
   const { move, cut } = shard;
   const work = move ? `move ${move.id}, ${move.stage ?? "starting"}` : cut && `${cut.type} ${cut.id}, ${cut.stage ?? "starting"}`;
   const known = (text: string) => (shard.reported === false ? "unknown" : text);
@@ -56,7 +57,7 @@ function Facts({ shard, cluster }: { shard: Shard; cluster: Cluster }) {
 
 const replicaColumns = [{ title: "Node" }, { title: "Role" }, { title: "Place" }, { title: "State of the node" }, { title: "Actions", hidden: true }];
 
-function Replicas({ shard, cluster, placed = [] }: { shard: Shard; cluster: Cluster; placed: PlacedNode[] | undefined }) {
+function Replicas({ shard, cluster, placed = [] }: { shard: api.Shard; cluster: Cluster; placed: api.PlacedNode[] | undefined }) {
   const holders = cluster.nodes.filter(({ node }) => roleOf(shard, node));
   const movable = targetsOf(shard, placed).length > 0;
   return (
@@ -82,12 +83,12 @@ function Replicas({ shard, cluster, placed = [] }: { shard: Shard; cluster: Clus
 
 const historyColumns = [{ title: "Ended" }, { title: "What" }, { title: "Kind" }, { title: "Outcome" }];
 
-function describe(work: Move | Cut): string {
+function describe(work: api.Move | api.Cut): string {
   if ("type" in work) return `${work.type} of shard ${work.shards.join(" and ")}${work.into?.length ? ` into ${work.into.join(" and ")}` : ""}`;
   return ["move", work.from !== undefined && `from node ${work.from}`, work.to !== undefined && `to node ${work.to}`].filter(Boolean).join(" ");
 }
 
-function History({ id, balance }: { id: number; balance: Balance }) {
+function History({ id, balance }: { id: number; balance: api.Balance }) {
   const cuts = balance.ended_cuts.filter(({ shards, into = [] }) => shards.includes(id) || into.includes(id));
   const ended = [...balance.ended.filter(({ shard }) => shard === id), ...cuts].sort((a, b) => (b.ended ?? 0) - (a.ended ?? 0) || b.id - a.id);
   return (

@@ -1,19 +1,20 @@
 // The shards of an elastic cluster that is too large for a column for each node. The shards in
 // trouble come first, and the others in the order that the user chooses.
 import { useState } from "preact/hooks";
+import type * as api from "../../api/types";
 import { bytes, count } from "../../ui/format";
-import type { Cluster, Shard } from "./api";
+import type { Cluster } from "./api";
 import { troubleOf } from "./placement";
 import { votersOf } from "./placement_actions";
 import { ShardLink } from "./shard_link";
 import { Cell, Row, Table } from "./table";
 
 const pageRows = 50;
-const loadOf = (shard: Shard) => (shard.reads_per_second ?? 0) + (shard.writes_per_second ?? 0);
-const orders: Record<string, (shard: Shard) => number> = {
+const loadOf = (shard: api.Shard) => (shard.reads_per_second ?? 0) + (shard.writes_per_second ?? 0);
+const orders: Record<string, (shard: api.Shard) => number> = {
   load: (shard) => -loadOf(shard),
   size: (shard) => -shard.bytes,
-  buckets: (shard) => shard.buckets[0],
+  buckets: (shard) => shard.buckets[0]!,
   number: (shard) => shard.shard,
 };
 const columns = [
@@ -21,7 +22,7 @@ const columns = [
   { title: "Quads", number: true }, { title: "Size", number: true }, { title: "Requests/s", number: true },
 ];
 
-export function ShardList({ cluster, shards }: { cluster: Cluster; shards: Shard[] }) {
+export function ShardList({ cluster, shards }: { cluster: Cluster; shards: api.Shard[] }) {
   const [order, setOrder] = useState("load");
   const [node, setNode] = useState(0);
   const [wanted, setWanted] = useState(0);

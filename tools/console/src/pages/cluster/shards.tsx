@@ -1,6 +1,6 @@
 // The shards of the dataset and who leads each. A cluster with one shard has nothing to say here.
+import type * as api from "../../api/types";
 import { bytes, count } from "../../ui/format";
-import type { Shard } from "./api";
 import { Cell, Row, Table } from "./table";
 
 const columns = [
@@ -8,7 +8,7 @@ const columns = [
   { title: "On disk", number: true }, { title: "Behind", number: true },
 ];
 
-export function Shards({ shards }: { shards: Shard[] }) {
+export function Shards({ shards }: { shards: api.Shard[] }) {
   return (
     <section aria-labelledby="shards">
       <h2 id="shards">Shards</h2>

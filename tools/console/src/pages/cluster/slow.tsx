@@ -1,11 +1,12 @@
 // The slowest queries of the last hour, with the plans by which they ran.
+import type * as api from "../../api/types";
 import { bytes, count, duration } from "../../ui/format";
-import type { Queries, SlowQuery } from "./api";
+import type { Queries } from "./api";
 import { Unanswered } from "./missing";
 import { PolledSection } from "./polled_section";
 import { clock } from "./text";
 
-function show(page: Queries<SlowQuery>) {
+function show(page: Queries<api.SlowQuery>) {
   return (
     <>
       <Unanswered page={page} />
@@ -21,7 +22,7 @@ export function Slow() {
 }
 
 // Answers have no ids, and what somebody has opened has to stay open when others come before it.
-function keyed(queries: SlowQuery[]): [string, SlowQuery][] {
+function keyed(queries: api.SlowQuery[]): [string, api.SlowQuery][] {
   const seen = new Map<string, number>();
   return queries.map((one) => {
     const key = `${one.node} ${one.ended} ${one.ms} ${one.query}`;
@@ -31,7 +32,7 @@ function keyed(queries: SlowQuery[]): [string, SlowQuery][] {
   });
 }
 
-function One({ one }: { one: SlowQuery }) {
+function One({ one }: { one: api.SlowQuery }) {
   const facts = [
     `ended on node ${one.node} at ${clock(one.ended)}`,
     one.rows !== undefined && `${count(one.rows)} ${one.rows === 1 ? "row" : "rows"}`,

@@ -1,8 +1,9 @@
 // The figures of the whole cluster: its nodes, its shards, its disks and the age of its last backup.
 import { send } from "../../api/http";
+import type * as api from "../../api/types";
 import { bytes, count } from "../../ui/format";
 import { usePoll } from "../../ui/poll";
-import type { Cluster, Shard } from "./api";
+import type { Cluster } from "./api";
 import { age } from "./text";
 
 const backupEveryMs = 60_000;
@@ -14,7 +15,7 @@ async function lastBackup(ended: AbortSignal): Promise<number | null> {
   return found ? Number(found[1]) : null;
 }
 
-export function Summary({ cluster: { nodes, health }, shards }: { cluster: Cluster; shards: Shard[] | undefined }) {
+export function Summary({ cluster: { nodes, health }, shards }: { cluster: Cluster; shards: api.Shard[] | undefined }) {
   const { value: backup } = usePoll(lastBackup, backupEveryMs);
   const sumOf = (numbers: (number | undefined)[]) => numbers.reduce<number>((sum, number) => sum + (number ?? 0), 0);
   const answering = nodes.filter(({ answers }) => answers).length;

@@ -1,14 +1,15 @@
 // Long work under way: backups, a restore, snapshots, merges.
+import type * as api from "../../api/types";
 import { ActionButton, changes } from "../../ui/action";
 import { bytes, count } from "../../ui/format";
 import { usePoll } from "../../ui/poll";
-import { ask, type LongTask } from "./api";
+import { ask } from "./api";
 import { cancelChange } from "./member_actions";
 import { Missing, Waiting } from "./missing";
 import { age, capital } from "./text";
 
 export function Tasks() {
-  const { value, error } = usePoll((ended) => ask<{ tasks: LongTask[] }>("/tasks", ended), 5000, [changes.value]);
+  const { value, error } = usePoll((ended) => ask<api.Tasks>("/tasks", ended), 5000, [changes.value]);
   return (
     <section aria-labelledby="tasks">
       <h2 id="tasks">Long tasks</h2>
@@ -20,7 +21,7 @@ export function Tasks() {
   );
 }
 
-function Task({ one }: { one: LongTask }) {
+function Task({ one }: { one: api.Task }) {
   const { total, done } = one;
   const title = `${one.node === undefined ? "" : `Node ${one.node} `}${one.what}`;
   return (
@@ -33,7 +34,7 @@ function Task({ one }: { one: LongTask }) {
   );
 }
 
-function howFar({ done, total, unit, started }: LongTask): string {
+function howFar({ done, total, unit, started }: api.Task): string {
   const amount = (n: number) => (unit === "bytes" ? bytes(n) : `${count(n)} ${unit}`);
   if (done === undefined) return total === undefined ? "" : `${amount(total)} to go`;
   const parts = [total ? `${amount(done)} of about ${amount(total)}` : amount(done)];

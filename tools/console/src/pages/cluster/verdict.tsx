@@ -2,7 +2,7 @@
 import type { Polled } from "../../ui/poll";
 import { messageOf } from "../../ui/notice";
 import { ApiError } from "../../api/http";
-import type { Alert } from "./alerts_api";
+import type * as api from "../../api/types";
 import type { Cluster, Placement } from "./api";
 import { allIsWell, findings, type Finding } from "./findings";
 import { clock, consoleAt } from "./text";
@@ -12,7 +12,7 @@ export interface Seen {
   at: number; // Seconds since 1970, by this machine's clock.
 }
 
-export function Verdict({ seen, shards, alerts, placement }: { seen: Polled<Seen>; shards: number | undefined; alerts: Alert[]; placement: Placement | undefined }) {
+export function Verdict({ seen, shards, alerts, placement }: { seen: Polled<Seen>; shards: number | undefined; alerts: api.Alert[]; placement: Placement | undefined }) {
   const { value, error } = seen;
   if (!value && !error) return <p class="waiting" role="status">Asking the node…</p>;
   if (!value) return <Said first={{ level: "bad", what: "The state of the cluster is unknown.", next: messageOf(error) }} />;

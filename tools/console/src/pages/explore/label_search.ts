@@ -1,13 +1,14 @@
 // The queries that find labels by words. Each text index answers for the predicates that it covers,
 // and the other predicates are scanned.
 import { ApiError } from "../../api/http";
-import { readIndexes, type Index } from "../../api/indexes";
+import { readIndexes } from "../../api/indexes";
 import { iriRef, select, stringLiteral, type QueryOptions, type Term } from "../../api/sparql";
+import type * as api from "../../api/types";
 import { labelPredicates } from "./labels";
 
 export interface Source {
   predicates: string[];
-  index?: Index; // Without it, the predicates are scanned.
+  index?: api.Index; // Without it, the predicates are scanned.
   query: string; // It has no LIMIT yet.
 }
 
@@ -25,7 +26,7 @@ function escaped(text: string): string {
 }
 
 // Returns a search in Lucene's syntax that needs all words, or "" if the index has none of them.
-function luceneOf(words: string[], index: Index): string {
+function luceneOf(words: string[], index: api.Index): string {
   // The keys of this index are whole labels. The last clause favours those that begin with the words.
   if (index.analyzer === "keyword") return [...words.map((word) => `+*${escaped(word)}*`), `${escaped(words.join(" "))}*`].join(" ");
   // The phrase finds other forms of a word, and a word that the analyzer splits, such as "e-mail".

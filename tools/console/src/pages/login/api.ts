@@ -1,17 +1,12 @@
 // POST /login. It does not go through api/http.ts, because an answer that says no is looked into: it may ask for a one-time code.
 import { getJson } from "../../api/http";
-
-export interface Attempt {
-  user: string;
-  password: string;
-  code?: string;
-}
+import type * as api from "../../api/types";
 
 export type Outcome = { done: true } | { done: false; error: string; wantsCode: boolean; refused: boolean };
 
 const timeoutMs = 90_000; // After some wrong passwords the node lets the next one wait for up to a minute.
 
-export async function logIn(attempt: Attempt): Promise<Outcome> {
+export async function logIn(attempt: api.Credentials): Promise<Outcome> {
   let response: Response;
   try {
     response = await fetch("/login", {
@@ -42,6 +37,6 @@ export async function logIn(attempt: Attempt): Promise<Outcome> {
 
 // The identity provider that logs people in as well, if there is one.
 export async function provider(): Promise<string | undefined> {
-  const answer = await getJson<{ issuer?: string }>("/login/provider", { takes401: true }).catch(() => undefined);
+  const answer = await getJson<api.Provider>("/login/provider", { takes401: true }).catch(() => undefined);
   return answer && (answer.issuer ?? "");
 }

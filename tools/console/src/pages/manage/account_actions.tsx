@@ -1,10 +1,11 @@
 // The changes of users, groups and access tokens.
 import { getJson, send } from "../../api/http";
 import { who } from "../../api/session";
+import type * as api from "../../api/types";
 import type { Action } from "../../ui/action";
 import { CheckFields, ChoiceField, NumberField, textOf, textsOf, TextField } from "../../ui/fields";
 import { Copy } from "../cluster/copy";
-import { pathOf, putAccount, type Account, type Directory, type Kind } from "./accounts_api";
+import { pathOf, putAccount, type Directory, type Kind } from "./accounts_api";
 
 const listed = (names: string[]) => names.join(", ") || "none";
 const isSelf = (kind: Kind, name: string) => kind === "user" && name === who.value?.name;
@@ -27,7 +28,7 @@ function passwordIn(values: FormData): { password?: string } {
 
 // PUT would also change an account that exists.
 async function checkIsNew(kind: Kind, name: string): Promise<void> {
-  const accounts = await getJson<Account[]>(`/${kind}s`);
+  const accounts = await getJson<api.Account[]>(`/${kind}s`);
   if (accounts.some((one) => one.name === name)) throw new Error(`The ${kind} ${name} exists already. Change it in the list, or choose another name.`);
 }
 
@@ -87,7 +88,7 @@ export function addToken(directory: Directory): Action {
 }
 
 // Only what the admin has changed is sent, so that another admin's change of the rest stays.
-function changeIn(account: Account, kind: Kind, values: FormData) {
+function changeIn(account: api.Account, kind: Kind, values: FormData) {
   const change: { role?: string; groups?: string[]; password?: string; code?: boolean } = passwordIn(values);
   const groups = textsOf(values, "groups");
   if (textOf(values, "role") !== account.role) change.role = textOf(values, "role");
@@ -96,7 +97,7 @@ function changeIn(account: Account, kind: Kind, values: FormData) {
   return change;
 }
 
-export function changeAccount(directory: Directory, kind: "user" | "group", account: Account): Action {
+export function changeAccount(directory: Directory, kind: "user" | "group", account: api.Account): Action {
   const { name } = account;
   return {
     verb: "Change",
@@ -132,7 +133,7 @@ export function membersOf({ users }: Directory, group: string): string[] {
   return users.filter(({ groups }) => groups?.includes(group)).map(({ name }) => name);
 }
 
-export function removeAccount(directory: Directory, kind: Kind, { name, grants = [] }: Account): Action {
+export function removeAccount(directory: Directory, kind: Kind, { name, grants = [] }: api.Account): Action {
   const tokens = directory.tokens.filter(({ user }) => user === name).map((token) => token.name);
   const consequences = {
     user: `The user can no longer log in with a password of this cluster.${tokens.length > 0 ? ` These tokens act for the user: ${listed(tokens)}.` : ""}`,

@@ -2,6 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { may, who } from "../../api/session";
+import type * as api from "../../api/types";
 import { ActionButton, changes, type Action } from "../../ui/action";
 import { count } from "../../ui/format";
 import { Notice } from "../../ui/notice";
@@ -10,7 +11,7 @@ import { Missing, NeedsRight, Waiting } from "../cluster/missing";
 import { Cell, Row, Table } from "../cluster/table";
 import { capital, day } from "../cluster/text";
 import { addGroup, addToken, addUser, changeAccount, membersOf, removeAccount } from "./account_actions";
-import { readDirectory, type Account, type Directory, type Kind } from "./accounts_api";
+import { readDirectory, type Directory, type Kind } from "./accounts_api";
 import { giveGrant, revokeGrant } from "./grant_actions";
 
 const everyMs = 10_000;
@@ -42,7 +43,7 @@ function someOf(names: string[]): string {
   return names.slice(0, namedMembersMax).join(", ") + (more > 0 ? ` and ${count(more)} more` : "");
 }
 
-function tokenUse({ user, ends }: Account): string {
+function tokenUse({ user, ends }: api.Account): string {
   return [user && `for ${user}`, ends && `${ends < Date.now() / 1000 ? "expired on" : "until"} ${day(ends)}`].filter(Boolean).join(", ");
 }
 
@@ -52,7 +53,7 @@ interface ListProps {
   kind: Kind;
   add: Action;
   detail: string;
-  detailOf: (account: Account) => ComponentChildren;
+  detailOf: (account: api.Account) => ComponentChildren;
 }
 
 function List({ directory, filter, kind, add, detail, detailOf }: ListProps) {
@@ -86,7 +87,7 @@ function List({ directory, filter, kind, add, detail, detailOf }: ListProps) {
   );
 }
 
-function Grants({ kind, account: { name, grants = [] } }: { kind: Kind; account: Account }) {
+function Grants({ kind, account: { name, grants = [] } }: { kind: Kind; account: api.Account }) {
   if (grants.length === 0) return <>–</>;
   return (
     <ul class="grants">

@@ -1,37 +1,20 @@
 // The users, groups and access tokens of the cluster, and the requests that change them.
 import { send } from "../../api/http";
+import type * as api from "../../api/types";
 import { ask } from "../cluster/api";
 
 export type Kind = "user" | "group" | "token";
 
-export interface Account {
-  name: string;
-  role?: string;
-  grants?: string[];
-  groups?: string[];
-  password?: boolean;
-  code?: boolean;
-  user?: string; // A token may act for this user.
-  ends?: number; // A token may expire then, in seconds since 1970.
-  token?: string; // Only the answer that creates a token has its secret.
-  error?: string; // The account cannot be read, and has no other member but its name.
-}
-
-export interface Role {
-  name: string;
-  says: string;
-}
-
 export interface Directory {
-  users: Account[];
-  groups: Account[];
-  tokens: Account[];
-  roles: Role[];
+  users: api.Account[];
+  groups: api.Account[];
+  tokens: api.Account[];
+  roles: api.Role[];
 }
 
 export async function readDirectory(ended: AbortSignal, timeoutMs: number): Promise<Directory> {
   const list = <T>(path: string) => ask<T[]>(path, ended, timeoutMs);
-  const [users, groups, tokens, roles] = await Promise.all([list<Account>("/users"), list<Account>("/groups"), list<Account>("/tokens"), list<Role>("/roles")]);
+  const [users, groups, tokens, roles] = await Promise.all([list<api.Account>("/users"), list<api.Account>("/groups"), list<api.Account>("/tokens"), list<api.Role>("/roles")]);
   return { users, groups, tokens, roles };
 }
 
@@ -41,7 +24,7 @@ export function pathOf(kind: Kind, name: string): string {
   return `/${kind}s/${encodeURIComponent(name)}`;
 }
 
-export async function putAccount(kind: Kind, name: string, change: object): Promise<Account> {
+export async function putAccount(kind: Kind, name: string, change: object): Promise<api.Account> {
   const response = await send("PUT", pathOf(kind, name), { body: JSON.stringify(change), headers: { "content-type": "application/json" } });
-  return response.json() as Promise<Account>;
+  return response.json() as Promise<api.Account>;
 }

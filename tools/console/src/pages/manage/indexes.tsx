@@ -2,7 +2,8 @@
 import { useState } from "preact/hooks";
 import { dryRun } from "../../api/dry_run";
 import { send } from "../../api/http";
-import { readIndexes, type Index, type IndexDefinition, type IndexKind } from "../../api/indexes";
+import { readIndexes, type IndexDefinition, type IndexKind } from "../../api/indexes";
+import type * as api from "../../api/types";
 import { ActionButton, changes, type Action } from "../../ui/action";
 import { CheckFields, ChoiceField, choicesOf, LinesField, NumberField, textOf, TextField } from "../../ui/fields";
 import { bytes, count } from "../../ui/format";
@@ -79,13 +80,13 @@ function drop(name: string): Action {
   };
 }
 
-function optionsOf(index: Index): string {
+function optionsOf(index: api.Index): string {
   if (index.kind === "text") return `${index.analyzer}${index.fold_accents ? ", ignores accents" : ""}`;
   if (index.kind === "vector") return `${count(index.dimensions ?? 0)} dimensions, ${index.metric}`;
   return index.relations ? "computes relations" : "";
 }
 
-function Progress({ index: { name, progress, nodes = [], unknown = [] } }: { index: Index }) {
+function Progress({ index: { name, progress, nodes = [], unknown = [] } }: { index: api.Index }) {
   if (progress === undefined) return <>—</>;
   return (
     <div class="about">

@@ -2,6 +2,7 @@
 import { useState } from "preact/hooks";
 import { dryRun } from "../../api/dry_run";
 import { send } from "../../api/http";
+import type * as api from "../../api/types";
 import { ActionButton, changes, type Action } from "../../ui/action";
 import { ChoiceField, choicesOf, LinesField, textOf, TextField } from "../../ui/fields";
 import { PolledSection } from "../cluster/polled_section";
@@ -9,15 +10,7 @@ import { Cell, Row, Table } from "../cluster/table";
 
 type Value = string | number | boolean | string[];
 
-interface Setting {
-  name: string;
-  value: Value;
-  origin: string;
-  default: Value;
-  type: string;
-  changes: "for the cluster" | "at the start" | "by a reload";
-  says: string;
-}
+type Setting = api.Setting & { value: Value; default: Value };
 
 const everyMs = 10_000;
 const columns = [{ title: "Setting" }, { title: "Value" }, { title: "From" }, { title: "Changes" }];

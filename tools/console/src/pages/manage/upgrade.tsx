@@ -1,24 +1,10 @@
 // Shows which formats the members know, and finalizes an upgrade.
 import { dryRun } from "../../api/dry_run";
 import { send } from "../../api/http";
+import type * as api from "../../api/types";
 import { ActionButton, changes, type Action } from "../../ui/action";
 import { PolledSection } from "../cluster/polled_section";
 import { Cell, Row, Table } from "../cluster/table";
-
-interface Member {
-  node: number;
-  speaks: number; // This is the newest format that its program is known to support.
-  layout?: string;
-  needs_restart?: boolean;
-  obstacle?: string;
-}
-
-interface State {
-  formats: number;
-  newest: number;
-  finalized: boolean;
-  members: Member[];
-}
 
 const everyMs = 5000;
 const columns = [{ title: "Node" }, { title: "Knows formats", number: true }, { title: "Store" }];
@@ -33,11 +19,11 @@ const finalize: Action = {
   },
 };
 
-function storeOf({ layout = "unknown", needs_restart: restart, obstacle }: Member): string {
+function storeOf({ layout = "unknown", needs_restart: restart, obstacle }: api.UpgradeMember): string {
   return `${layout}${restart ? ", which its next start converts" : ""}${obstacle ? `: ${obstacle}` : ""}`;
 }
 
-function show({ formats, newest, finalized, members }: State) {
+function show({ formats, newest, finalized, members }: api.Upgrade) {
   return (
     <>
       <p class="row">

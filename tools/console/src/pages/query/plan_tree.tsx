@@ -1,22 +1,11 @@
 // A plan as a tree whose branches fold. A fragment begins folded, since it has a row for each shard.
+import type * as api from "../../api/types";
 import { bytes, count } from "../../ui/format";
 import { shorten } from "../../ui/prefixes";
 import type { Prefixes } from "./result/cell";
 
 // The schema Plan of docs/http.md. An estimate has no measurements.
-export interface Operator {
-  operator: string;
-  details: string;
-  expected_rows?: number;
-  rows?: number;
-  ms?: number;
-  own_ms?: number;
-  memory_bytes?: number;
-  spilled_bytes?: number;
-  shard?: number;
-  bytes?: number;
-  children: Operator[];
-}
+export type Operator = Partial<Omit<api.Plan, "children">> & Pick<api.Plan, "operator" | "details"> & { children: Operator[] };
 
 const time = (ms: number) => `${ms >= 100 ? count(Math.round(ms)) : Number(ms.toPrecision(2))} ms`;
 const shardsOf = ({ children }: Operator) => children.filter(({ shard }) => shard !== undefined);

@@ -1,6 +1,7 @@
 // Runs texts, one at a time in each tab. An answer is read as it comes; to cancel is to hang up, at which the node ends the query.
 import { signal } from "@preact/signals";
 import { ApiError, send } from "../../api/http";
+import type * as api from "../../api/types";
 import { messageOf } from "../../ui/notice";
 import { formOf, placeOf, type Form } from "./editor/syntax";
 import { remember } from "./history";
@@ -8,11 +9,7 @@ import { options, parameters, type Options } from "./options";
 import { answerBytesMax, Rows } from "./result/rows";
 import { tabs } from "./tabs";
 
-export interface Changes {
-  inserted: number;
-  deleted: number;
-  warning?: string; // From a dry run: the WHERE sees other data than the same pattern in a query.
-}
+export type Changes = api.UpdateResult & Required<Pick<api.UpdateResult, "inserted" | "deleted">>;
 export interface Run {
   text: string;
   form: Form;
