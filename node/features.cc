@@ -2,12 +2,14 @@
 #include <memory>
 
 #include "node/compliance/compliance.h"
+#include "node/datasets/datasets.h"
 #include "node/feature/context.h"
 #include "node/feature/feature.h"
 #include "node/feature/placement_terms.h"
 #include "node/feature/write_hints.h"
 #include "node/interactive/feature.h"
 #include "node/keys/keys.h"
+#include "node/merge/merge_api.h"
 #include "node/node.h"
 #include "node/operations/operations.h"
 #include "node/privacy/privacy.h"
@@ -77,9 +79,9 @@ void Node::InstallFeatures() {
 
   MakeIndexes();
 
-  MakeDatasets(services_.Get<Indexes>());
+  install(kDatasetsFeature);
 
-  MakeMerges();
+  install(kMergeFeature);
 
   for (const Feature* feature : options_.further_features) install(*feature);
 }

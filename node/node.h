@@ -56,10 +56,6 @@
 
 namespace quadraft::node {
 
-namespace merging {
-class Merges;
-}  // namespace merging
-
 class Node {
  public:
   Node(Env& env, NodeOptions options);
@@ -149,9 +145,6 @@ class Node {
   void MakeSagas();
   void MakeLedgers();
   class Indexes& MakeIndexes();
-  void MakeDatasets(class Indexes& indexes);
-  void MakeMerges();
-  Task<StatusOr<std::vector<rdf::Quad>>> ConflictTriples(PrincipalPtr by, MonotonicTime deadline);
   template <typename T, typename... Arguments>
   T* AddService(Arguments&&... arguments) {
     return &services_.Add<T>(std::forward<Arguments>(arguments)...);
@@ -234,7 +227,6 @@ class Node {
   class History* history_ = nullptr;
   class Feeds* feeds_ = nullptr;
   class Sagas* sagas_ = nullptr;
-  merging::Merges* merges_ = nullptr;
   std::unique_ptr<class Routes> routes_;
   std::unique_ptr<http::HttpServer> http_;
   std::unique_ptr<class ClusterIdentity> identity_;

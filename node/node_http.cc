@@ -12,6 +12,7 @@
 #include "node/http/routes.h"
 #include "node/http/sparql_handler.h"
 #include "node/http/transaction_handler.h"
+#include "node/merge/merges.h"
 #include "node/monitor/cluster_view.h"
 #include "node/monitor/monitoring.h"
 #include "node/node.h"
@@ -116,7 +117,10 @@ void Node::AddDataHandlers() {
        .shards_page = [this] { return AllShardsJson(services_.Get<Front>()); },
        .nodes_page = [this] { return placement_->NodesJson(); },
        .has_mergeable_graphs = [this] { return mutations_->evaluation().dots().HasGraphs(); },
-       .conflict_triples = std::bind_front(&Node::ConflictTriples, this)});
+       .conflict_triples =
+           [this](PrincipalPtr by, MonotonicTime deadline) {
+             return services_.Get<merging::Merges>().ConflictTriples(std::move(by), deadline);
+           }});
   auto& queries = services_.Add<QueryHandler>({.env = env_,
                                                .tasks = tasks_,
                                                .settings = *live_settings_,

@@ -103,6 +103,7 @@ constexpr StateKind kRows[] = {
     Record("merge/lineage/", kUnaffected, kThisCluster, kDataset, kOpen, kNoTerms),
     Graph("merge/creations", kDataset, kOpen, kNoTerms),
     Graph("merge/{merge/graph/}", kDataset, kOpen, kNoTerms),
+    Graph("merge/{merge/graph/}/head@", kDataset, kOpen, kNoTerms),
     Graph("merge/{merge/graph/}/erasures", kDataset, kSecret, kNoTerms),
     Graph("dots/{merge/graph/}@", kDataset, kOpen, kMergeableGraphs),
 };

@@ -6,18 +6,18 @@
 #define QUADRAFT_NODE_DATASETS_DATASETS_H_
 
 #include <cstddef>
-#include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "node/auth/access.h"
-#include "node/cluster/dataset_records.h"
-#include "node/datasets/parts.h"
 #include "node/datasets/sweeper.h"
+#include "node/feature/catalog.h"
+#include "node/feature/feature.h"
 #include "node/feature/term_holder.h"
 
 namespace quadraft::node {
+
+extern const Feature kDatasetsFeature;
 
 class Datasets : public TermHolder {
  public:
@@ -26,9 +26,9 @@ class Datasets : public TermHolder {
   // A list waits this long for the newest records, and then shows what the node has.
   static constexpr Duration kListTimeout = seconds(1);
 
-  explicit Datasets(const DatasetParts& parts) : parts_(parts), sweeper_(parts_) {}
+  explicit Datasets(const FeatureContext& context);
 
-  void Start() override;
+  void OnRecordsChanged() override { sweeper_.Review(); }
   Task<StatusOr<bool>> BeforeCompaction(ErasureRequest request) override;
   Holder holder() const override { return Holder::kDatasets; }
   void AddGauges(std::vector<Gauge>* out) const override;
@@ -55,12 +55,11 @@ class Datasets : public TermHolder {
   // Makes sure that every node hides the graphs of further datasets before there are any.
   Task<Status> PrepareCluster();
   Task<StatusOr<DatasetRecord>> Find(std::string name);
-  // Sets or removes the record of a dataset, on condition that it is as this node knows it.
-  txn::RecordChange ChangeOf(std::string_view name, std::optional<DatasetRecord> record) const;
-  size_t Count(std::string_view folder) const;
+  uint64_t Count() const { return 1 + catalog_.all().size(); }
 
-  const DatasetParts parts_;
-  DatasetSweeper sweeper_;
+  const FeatureContext& context_;
+  const Catalog<DatasetRecord> catalog_;
+  DatasetSweeper sweeper_{context_};
 };
 
 }  // namespace quadraft::node

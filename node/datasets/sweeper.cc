@@ -5,99 +5,103 @@
 #include <utility>
 
 #include "core/base/mutant.h"
-#include "node/backup/version_holds.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/cluster/dataset_records.h"
+#include "node/cluster/state_kinds.h"
 #include "node/query/stored_graphs.h"
-#include "node/txn/changes.h"
-#include "node/update/mutations.h"
-#include "node/update/optimistic_commit.h"
 
 namespace quadraft::node {
+namespace {
 
-void DatasetSweeper::Review() {
-  if (!parts_.shards.system().leads()) return;
-  const txn::RecordTable::Records& all = parts_.records().records();
-  const auto first = all.lower_bound(kDroppedDatasetRecords);
-  if (first == all.end() || !first->first.starts_with(kDroppedDatasetRecords)) return;
-  if (!std::exchange(looping_, true)) return parts_.tasks.Spawn(Loop());
-  const txn::RecordSummary dropped = parts_.records().SummaryOf(kDroppedDatasetRecords);
-  if (std::exchange(seen_, dropped) == dropped) return;
-  pause_ = kPauseMin;
-  wakeup_.Wake();
+// Only such a record leads to the internal quads of a late write, so it stays until the last pass.
+bool NamesInternalGraphs(const StateKinds& kinds, std::string_view record) {
+  const std::string mark = StrCat("{", kinds.OfRecord(record).name, "}");
+  return std::ranges::any_of(kinds.rows(), [&](const StateKind& row) {
+    return row.name.find(mark) != std::string_view::npos;
+  });
 }
 
-Task<void> DatasetSweeper::Loop() {
-  // The loop begins while an entry is applied.
-  co_await Sleep(parts_.env.executor(), Duration(0));
-  std::map<std::string, MonotonicTime> known_since;
-  std::string logged;
-  for (pause_ = kPauseMin; parts_.shards.system().leads();) {
-    const MonotonicTime begun = parts_.env.clock().Now();
-    std::set<std::string> ids;
-    std::vector<std::string> settled;
-    VisitRecords(parts_.records(), kDroppedDatasetRecords, [&](std::string_view id, const auto&) {
-      const MonotonicTime since = known_since.emplace(id, begun).first->second;
-      if (begun - since >= kLateWriteTime || QR_MUTANT("late-write-survives-drop"))
-        settled.push_back(StrCat(kDroppedDatasetRecords, id));
-      ids.emplace(id);
-    });
-    std::erase_if(known_since, [&ids](const auto& one) { return !ids.contains(one.first); });
-    if (ids.empty()) break;
-    const StatusOr<bool> found = co_await Pass(std::move(ids));
-    Status done = found.status();
-    if (found.ok() && !*found) done = co_await RemoveRecords(std::move(settled));
-    if (const std::string error = Message(done);
-        std::exchange(logged, error) != error && !done.ok())
-      parts_.env.Log(LogLevel::kWarning, StrCat("dropped datasets cannot be removed now: ", error));
-    if (found.value_or(false)) {
-      pause_ = kPauseMin;
-      continue;
-    }
-    const Duration pause = std::exchange(pause_, std::min<Duration>(2 * pause_, kPauseMax));
-    co_await wakeup_.Until(parts_.env.clock().Now() + pause);
+}  // namespace
+
+DatasetSweeper::DatasetSweeper(const FeatureContext& context)
+    : context_(context),
+      job_(context.jobs.Add({.name = "dropped-datasets",
+                             .what = "removes dropped datasets",
+                             .wanted = [this] { return !DroppedIds().empty(); },
+                             .step = [this](JobRun& run) { return Step(run); },
+                             .retry_min = kPauseMin})) {}
+
+std::set<std::string> DatasetSweeper::DroppedIds() const {
+  std::set<std::string> ids;
+  VisitRecords(context_.records(), kDroppedDatasetRecords,
+               [&ids](std::string_view id, const auto&) { ids.emplace(id); });
+  return ids;
+}
+
+void DatasetSweeper::Review() {
+  const txn::RecordSummary dropped = context_.records().SummaryOf(kDroppedDatasetRecords);
+  if (std::exchange(seen_, dropped) == dropped) return;
+  pause_ = kPauseMin;
+  job_.Wake();
+}
+
+Task<StatusOr<Duration>> DatasetSweeper::Step(JobRun& run) {
+  if (!context_.shards.CheckServesData().ok()) co_return kPauseMin;
+  auto& known_since = run.State<std::map<std::string, MonotonicTime>>();
+  if (known_since.empty()) pause_ = kPauseMin;
+  const MonotonicTime begun = context_.Now();
+  const std::set<std::string> ids = DroppedIds();
+  std::erase_if(known_since, [&ids](const auto& one) { return !ids.contains(one.first); });
+  for (const std::string& id : ids) known_since.emplace(id, begun);
+  QR_CO_ASSIGN_OR_RETURN(const bool found, co_await Pass(ids, &run));
+  if (found) {
+    pause_ = kPauseMin;
+    co_return Duration(0);
   }
-  looping_ = false;
+  // RemoveRecords begins at the end, so the record of the drop goes last.
+  std::vector<std::string> settled;
+  for (const auto& [id, since] : known_since) {
+    if (begun - since < kLateWriteTime && !QR_MUTANT("late-write-survives-drop")) continue;
+    settled.push_back(StrCat(kDroppedDatasetRecords, id));
+    for (std::string& name : context_.metadata.kinds().RecordsOf(id, context_.records()))
+      settled.push_back(std::move(name));
+  }
+  QR_CO_RETURN_IF_ERROR(co_await RemoveRecords(std::move(settled)));
+  co_return std::exchange(pause_, std::min<Duration>(2 * pause_, kPauseMax));
 }
 
 Task<StatusOr<bool>> DatasetSweeper::SweepNow() {
-  std::set<std::string> ids;
-  VisitRecords(parts_.records(), kDroppedDatasetRecords,
-               [&ids](std::string_view id, const auto&) { ids.emplace(id); });
+  const std::set<std::string> ids = DroppedIds();
   if (ids.empty()) co_return false;
-  ++demanded_;
-  StatusOr<bool> more = co_await Pass(ids);
+  StatusOr<bool> more = co_await Pass(ids, nullptr);
   const bool found = more.value_or(false);
-  while (more.value_or(false)) more = co_await Pass(ids);
-  --demanded_;
+  while (more.value_or(false)) more = co_await Pass(ids, nullptr);
   QR_CO_RETURN_IF_ERROR(Annotate(more.status(), "a dropped dataset cannot be removed"));
   co_return found;
 }
 
-Task<StatusOr<bool>> DatasetSweeper::Pass(std::set<std::string> ids) {
-  QR_CO_RETURN_IF_ERROR(parts_.shards.CheckServesData());
+Task<StatusOr<bool>> DatasetSweeper::Pass(std::set<std::string> ids, const JobRun* run) {
+  QR_CO_RETURN_IF_ERROR(context_.shards.CheckServesData());
+  const StateKinds& kinds = context_.metadata.kinds();
   std::vector<std::string> records;
+  std::vector<rdf::Term> graphs;
   for (const std::string& id : ids) {
-    for (const auto kind : {kDatasetPrefixRecords, kDatasetIndexRecords, kDatasetFeedRecords,
-                            kDatasetShapesRecords}) {
-      const std::string folder = StrCat(kind, id, "/");
-      VisitRecords(parts_.records(), folder, [&](std::string_view name, const auto&) {
-        records.push_back(StrCat(folder, name));
-      });
+    for (rdf::Term& graph : kinds.GraphsOf(id, context_.records()))
+      graphs.push_back(std::move(graph));
+    for (std::string& name : kinds.RecordsOf(id, context_.records())) {
+      if (!NamesInternalGraphs(kinds, name)) records.push_back(std::move(name));
     }
   }
   QR_CO_RETURN_IF_ERROR(co_await RemoveRecords(std::move(records)));
-  std::function<bool(const rdf::Term&)> is_dropped = [ids =
-                                                          std::move(ids)](const rdf::Term& graph) {
+  QR_CO_ASSIGN_OR_RETURN(const bool had_state, co_await RemoveGraphs(std::move(graphs), run));
+  std::function<bool(const rdf::Term&)> is_dropped = [ids](const rdf::Term& graph) {
     return ids.contains(std::string(rdf::DatasetOfGraph(graph)));
   };
   QR_CO_ASSIGN_OR_RETURN(
-      std::vector<rdf::Term> graphs,
-      co_await FindStoredGraphs(parts_.snapshots, parts_.queries, std::move(is_dropped),
-                                kGraphsPerListing, parts_.env.clock().Now() + kStepTimeout));
-  if (graphs.empty()) co_return false;
-  QR_CO_RETURN_IF_ERROR(co_await RemoveGraphs(std::move(graphs)));
-  co_return true;
+      graphs, co_await FindStoredGraphs(context_.snapshots, context_.queries, std::move(is_dropped),
+                                        kGraphsPerListing, context_.Now() + kStepTimeout));
+  QR_CO_RETURN_IF_ERROR((co_await RemoveGraphs(graphs, run)).status());
+  co_return had_state || !graphs.empty();
 }
 
 Task<Status> DatasetSweeper::RemoveRecords(std::vector<std::string> names) {
@@ -105,48 +109,29 @@ Task<Status> DatasetSweeper::RemoveRecords(std::vector<std::string> names) {
     std::vector<txn::RecordChange> changes;
     for (; !names.empty() && changes.size() < kRecordsPerChange; names.pop_back())
       changes.emplace_back().name = std::move(names.back());
-    QR_CO_RETURN_IF_ERROR(co_await parts_.metadata.Change(std::move(changes), parts_.Deadline()));
+    QR_CO_RETURN_IF_ERROR(
+        co_await context_.metadata.Change(std::move(changes), context_.LeaderDeadline()));
   }
   co_return OkStatus();
 }
 
-Task<Status> DatasetSweeper::RemoveGraphs(std::vector<rdf::Term> graphs) {
-  QR_CO_ASSIGN_OR_RETURN(const Timestamp at, co_await parts_.changes.Now(parts_.Deadline()));
-  std::vector<rdf::Quad> quads;
-  for (rdf::Term& graph : graphs) {
-    ChangesRequest request{.until = at, .from_nothing = true};
-    request.patterns.front().graph = std::move(graph);
-    const std::unique_ptr<ChangeStream> stream = parts_.changes.Read(std::move(request));
-    for (bool more = true; more;) {
-      QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> toggles, co_await stream->Next());
-      more = !toggles.empty();
-      for (Toggle& toggle : toggles) {
-        quads.push_back(std::move(toggle.quad));
-        if (quads.size() < kQuadsPerCommit) continue;
-        // Without the hold the read goes on, and fails only if its versions do go.
-        (co_await parts_.holds.Hold(at)).IgnoreError();
-        QR_CO_RETURN_IF_ERROR(co_await Delete(std::move(quads)));
-        quads.clear();
-      }
-    }
+Task<StatusOr<bool>> DatasetSweeper::RemoveGraphs(std::vector<rdf::Term> graphs,
+                                                  const JobRun* run) {
+  bool found = false;
+  InternalQuads::Deletion deletion{.part_quads = kQuadsPerCommit, .deleted = &removed_quads_};
+  deletion.commit.origin = Origin::kDroppedDataset;
+  deletion.before_part = [&found, run] {
+    found = true;
+    return run == nullptr || run->goes_on() ? OkStatus() : Unavailable("another node leads by now");
+  };
+  while (!graphs.empty()) {
+    std::vector<txn::ReadPattern> some;
+    for (; !graphs.empty() && some.size() < kGraphsPerRead; graphs.pop_back())
+      some.push_back({.graph = std::move(graphs.back())});
+    QR_CO_ASSIGN_OR_RETURN(const Timestamp at, co_await quads_.Now());
+    QR_CO_RETURN_IF_ERROR(co_await quads_.DeleteInParts(QuadsAt(std::move(some), at), deletion));
   }
-  if (quads.empty()) co_return OkStatus();
-  co_return co_await Delete(std::move(quads));
-}
-
-Task<Status> DatasetSweeper::Delete(std::vector<rdf::Quad> quads) {
-  if (demanded_ == 0 && !parts_.shards.system().leads())
-    co_return Unavailable("another node leads by now");
-  OptimisticCommit commit;
-  commit.writes.deletes = std::move(quads);
-  commit.origin = Origin::kDroppedDataset;
-  proto::MutationRequest request = MutationOf(commit);
-  const MonotonicTime deadline = parts_.env.clock().Now() + kStepTimeout;
-  QR_CO_ASSIGN_OR_RETURN(
-      const proto::MutationResponse response,
-      co_await parts_.mutations.Run(std::move(request), deadline, parts_.leader_timeout));
-  removed_quads_ += response.deleted();
-  co_return OkStatus();
+  co_return found;
 }
 
 }  // namespace quadraft::node

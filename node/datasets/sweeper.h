@@ -12,11 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "core/base/status.h"
-#include "core/rdf/term.h"
-#include "core/txn/write_set.h"
-#include "node/base/wakeup.h"
-#include "node/datasets/parts.h"
+#include "node/cluster/leader_job.h"
+#include "node/feature/internal_quads.h"
 
 namespace quadraft::node {
 
@@ -27,30 +24,28 @@ class DatasetSweeper {
   static constexpr Duration kPauseMin = seconds(1), kPauseMax = seconds(900);
   // One transaction deletes at most so many quads, and one entry so many records.
   static constexpr size_t kQuadsPerCommit = 10'000, kRecordsPerChange = 256;
-  static constexpr size_t kGraphsPerListing = 4096;
+  static constexpr size_t kGraphsPerListing = 4096, kGraphsPerRead = 256;
   static constexpr Duration kStepTimeout = seconds(120);
 
-  explicit DatasetSweeper(const DatasetParts& parts) : parts_(parts), wakeup_(parts.env) {}
+  explicit DatasetSweeper(const FeatureContext& context);
 
-  // Begins to sweep if this node leads and a dataset has been dropped. It returns at once.
+  // Ends the pause if another dataset has been dropped. It returns at once.
   void Review();
   // Deletes the quads of all dropped datasets now, on any node. Returns true if there were any.
   Task<StatusOr<bool>> SweepNow();
   uint64_t removed_quads() const { return removed_quads_; }
 
  private:
-  Task<void> Loop();
-  // Returns true if it has found quads.
-  Task<StatusOr<bool>> Pass(std::set<std::string> ids);
+  std::set<std::string> DroppedIds() const;
+  Task<StatusOr<Duration>> Step(JobRun& run);
+  // Returns true if it has found quads. It ends early with `run`, unless that is null.
+  Task<StatusOr<bool>> Pass(std::set<std::string> ids, const JobRun* run);
+  Task<StatusOr<bool>> RemoveGraphs(std::vector<rdf::Term> graphs, const JobRun* run);
   Task<Status> RemoveRecords(std::vector<std::string> names);
-  Task<Status> RemoveGraphs(std::vector<rdf::Term> graphs);
-  Task<Status> Delete(std::vector<rdf::Quad> quads);
 
-  const DatasetParts& parts_;
-  Wakeup wakeup_;
-  bool looping_ = false;
-  // The calls of SweepNow that are under way.
-  int demanded_ = 0;
+  const FeatureContext& context_;
+  const InternalQuads quads_{context_, kStepTimeout};
+  LeaderJob& job_;
   txn::RecordSummary seen_;
   Duration pause_ = kPauseMin;
   uint64_t removed_quads_ = 0;

@@ -8,6 +8,9 @@
 namespace quadraft::node {
 namespace {
 
+// A part of a deletion ends once its subjects and objects have this size, to fit into one entry.
+constexpr size_t kDeletedPartBytes = 16u << 20;
+
 class HeldStream : public ChangeStream {
  public:
   HeldStream(const FeatureContext& context, ChangesRequest request)
@@ -106,27 +109,30 @@ Task<StatusOr<proto::MutationResponse>> InternalQuads::Run(proto::MutationReques
 Task<Status> InternalQuads::DeleteInParts(ChangesRequest request, Deletion deletion) const {
   QR_CHECK(deletion.part_quads > 0);
   HeldStream stream(context_, std::move(request));
-  std::vector<rdf::Quad> doomed;
-  for (bool more = true; more;) {
+  OptimisticCommit part = deletion.commit;
+  size_t quads = 0, bytes = 0;
+  const auto commit = [&]() -> Task<Status> {
+    if (quads == 0) co_return OkStatus();
+    if (deletion.before_part) QR_CO_RETURN_IF_ERROR(deletion.before_part());
+    QR_CO_ASSIGN_OR_RETURN(const proto::MutationResponse response, co_await Run(MutationOf(part)));
+    if (deletion.deleted != nullptr) *deletion.deleted += response.deleted();
+    part = deletion.commit;
+    quads = bytes = 0;
+    co_return OkStatus();
+  };
+  while (true) {
     QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> batch, co_await stream.Next());
-    more = !batch.empty();
+    if (batch.empty()) co_return co_await commit();
     for (Toggle& toggle : batch) {
-      if (!deletion.only || deletion.only(toggle.quad)) doomed.push_back(std::move(toggle.quad));
-    }
-    while (doomed.size() >= (more ? deletion.part_quads : 1)) {
-      if (deletion.before_part) QR_CO_RETURN_IF_ERROR(deletion.before_part());
-      OptimisticCommit part = deletion.commit;
-      for (size_t i = 0; i < deletion.part_quads && !doomed.empty(); ++i, doomed.pop_back()) {
-        const bool is_internal = rdf::IsInternalGraph(doomed.back().graph);
-        (is_internal ? part.internal_writes : part.writes)
-            .deletes.push_back(std::move(doomed.back()));
-      }
-      QR_CO_ASSIGN_OR_RETURN(const proto::MutationResponse response,
-                             co_await Run(MutationOf(part)));
-      if (deletion.deleted != nullptr) *deletion.deleted += response.deleted();
+      if (deletion.only && !deletion.only(toggle.quad)) continue;
+      bytes += toggle.quad.subject.value.size() + toggle.quad.object.value.size();
+      txn::WriteSet& writes =
+          rdf::IsInternalGraph(toggle.quad.graph) ? part.internal_writes : part.writes;
+      writes.deletes.push_back(std::move(toggle.quad));
+      if (++quads == deletion.part_quads || bytes >= kDeletedPartBytes)
+        QR_CO_RETURN_IF_ERROR(co_await commit());
     }
   }
-  co_return OkStatus();
 }
 
 }  // namespace quadraft::node

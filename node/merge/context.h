@@ -1,5 +1,4 @@
-// The parts of the node that mergeable graphs use, and a few steps that all classes of this room
-// share. Use all of this room on the event loop only.
+// A few steps that all classes of this room share. Use all of this room on the event loop only.
 #ifndef QUADRAFT_NODE_MERGE_CONTEXT_H_
 #define QUADRAFT_NODE_MERGE_CONTEXT_H_
 
@@ -9,54 +8,27 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
-#include "core/base/task.h"
-#include "core/env/env.h"
+#include "node/feature/catalog.h"
 #include "node/update/mergeable_graphs.h"
-#include "sparql/federation/remote_logins.h"
-
-namespace quadraft::node {
-class AuditLog;
-class Changes;
-class ClusterMetadata;
-class Mutations;
-class Privacy;
-class Shards;
-class VersionHolds;
-}  // namespace quadraft::node
 
 namespace quadraft::node::merging {
 
 using GraphPtr = MergeableGraphs::Ptr;
 using GraphRecord = proto::MergeableGraphRecord;
 
-// This bounds the wait for a timestamp, for fresh records and for a leader.
-inline constexpr Duration kStepTimeout = seconds(10);
-
-struct Context {
-  Env& env;
-  NodeId self;
-  TaskScope& tasks;
-  Shards& shards;
-  Changes& changes;
-  Mutations& mutations;
-  ClusterMetadata& metadata;
-  VersionHolds& holds;
-  MergeableGraphs& graphs;
-  Privacy& privacy;
-  const sparql::RemoteLogins& logins;
-  // This is null if the node keeps no audit log.
-  AuditLog* audit = nullptr;
-
-  MonotonicTime Deadline() const { return env.clock().Now() + kStepTimeout; }
-  // Brings the records up to date. Returns Unavailable on a witness and during a restore, and
-  // FailedPrecondition until the upgrade is finalized.
-  Task<Status> Freshen() const;
-  // The same, and then returns the graph or NotFound.
-  Task<StatusOr<GraphPtr>> FindFresh(std::string iri) const;
-  // Returns a number that is not zero, and that a copy of this node's folder would not draw.
-  uint64_t DrawName() const;
-};
+MergeableGraphs& GraphsOf(const FeatureContext& context);
+inline Task<Status> FreshenGraphs(const FeatureContext& context) {
+  return FreshenWithData(context, "mergeable graphs");
+}
+// Both return the graph or NotFound. The second brings the records up to date first.
+StatusOr<GraphPtr> FindGraph(const FeatureContext& context, const std::string& iri);
+Task<StatusOr<GraphPtr>> FindFresh(const FeatureContext& context, std::string iri);
+// Returns that graph, or all graphs for an empty IRI.
+StatusOr<std::vector<GraphPtr>> ChosenGraphs(const FeatureContext& context, const std::string& iri);
+// Returns a number that is not zero, and that a copy of this node's folder would not draw.
+uint64_t DrawName(const FeatureContext& context);
 
 // Returns an error with the HTTP status 409.
 Status Conflict(std::string_view why);

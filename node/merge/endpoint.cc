@@ -67,8 +67,8 @@ proto::MergeRequest StepOf(proto::MergeRequest::Step step) {
   return request;
 }
 
-Endpoint::Endpoint(const Context& context, Site& own) : context_(context), own_(&own) {}
-Endpoint::Endpoint(const Context& context, std::string url)
+Endpoint::Endpoint(const FeatureContext& context, Site& own) : context_(context), own_(&own) {}
+Endpoint::Endpoint(const FeatureContext& context, std::string url)
     : context_(context), url_(std::move(url)) {}
 Endpoint::~Endpoint() = default;
 
@@ -123,8 +123,8 @@ Task<StatusOr<proto::MergeAnswer>> Endpoint::Post(const proto::MergeRequest& req
 Task<StatusOr<proto::MergeAnswer>> Endpoint::Ask(proto::MergeRequest request,
                                                  uint64_t answer_bytes) {
   request.MergeFrom(common_);
-  const MonotonicTime deadline = context_.env.clock().Now() + kScanTimeout;
-  while (context_.env.clock().Now() < deadline) {
+  const MonotonicTime deadline = context_.Now() + kScanTimeout;
+  while (context_.Now() < deadline) {
     Task<StatusOr<proto::MergeAnswer>> call =
         is_own() ? own_->Serve(request, Caller()) : Post(request, answer_bytes);
     QR_CO_ASSIGN_OR_RETURN(proto::MergeAnswer answer, co_await std::move(call));

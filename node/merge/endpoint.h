@@ -43,9 +43,9 @@ class Endpoint {
   // A round waits this long for a site to scan its dots.
   static constexpr Duration kScanTimeout = seconds(4 * 3600);
 
-  Endpoint(const Context& context, Site& own);
+  Endpoint(const FeatureContext& context, Site& own);
   // `url` has passed CheckedPeerUrl.
-  Endpoint(const Context& context, std::string url);
+  Endpoint(const FeatureContext& context, std::string url);
   ~Endpoint();
 
   // Asks for the site's name and policies. This comes before any other request.
@@ -74,7 +74,7 @@ class Endpoint {
   Task<StatusOr<proto::MergeAnswer>> Post(const proto::MergeRequest& request,
                                           uint64_t answer_bytes);
 
-  const Context& context_;
+  const FeatureContext& context_;
   Site* const own_ = nullptr;
   const std::string url_;
   std::unique_ptr<http::HttpClient> client_;

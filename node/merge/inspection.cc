@@ -116,7 +116,7 @@ Hash128 DigestOfTriple(rdf::Quad quad) {
 Task<StatusOr<uint64_t>> AddUp(const SiteStore& store, rdf::Term graph, Timestamp at,
                                Hash128 (*hash)(rdf::Quad), Hash128* sum) {
   uint64_t count = 0;
-  SiteStore::Visitor visit = [&](std::vector<Toggle> toggles) -> Task<StatusOr<bool>> {
+  SiteStore::BatchVisitor visit = [&](std::vector<Toggle> toggles) -> Task<StatusOr<bool>> {
     count += toggles.size();
     std::function<Hash128()> add = [hash, toggles = std::move(toggles)]() mutable {
       Hash128 part;
@@ -127,7 +127,7 @@ Task<StatusOr<uint64_t>> AddUp(const SiteStore& store, rdf::Term graph, Timestam
     co_return true;
   };
   QR_CO_RETURN_IF_ERROR(
-      (co_await store.Visit(SiteStore::AllOf(graph, at), std::move(visit))).status());
+      (co_await store.VisitBatches(SiteStore::AllOf(graph, at), std::move(visit))).status());
   co_return count;
 }
 
@@ -204,9 +204,8 @@ Task<Status> AppendDifferences(const SiteStore& store, Endpoint& own, Endpoint& 
                            co_await site->Ask(StepOf(proto::MergeRequest::LOOK)));
     site->ReadAt(looked);
   }
-  const bool recovered =
-      store.graph()->record.state() == GraphRecord::STOPPED &&
-      LastRecoveryIn(store.context().shards.system().state().records()) != Timestamp();
+  const bool recovered = store.graph()->record.state() == GraphRecord::STOPPED &&
+                         LastRecoveryIn(store.context().records()) != Timestamp();
   QR_CO_ASSIGN_OR_RETURN(const privacy::ErasureList erasures,
                          co_await ErasuresOfOnlyOne(own, peer, recovered));
   const auto erased = std::make_shared<const privacy::ErasedTerms>(erasures);
@@ -237,7 +236,7 @@ Task<Status> AppendDifferences(const SiteStore& store, Endpoint& own, Endpoint& 
 Task<StatusOr<Conflicts>> FindConflicts(const SiteStore& store, Surveys& surveys, size_t listed_max,
                                         MonotonicTime deadline) {
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store.Now());
-  const Surveys::Wish wish{store.graph(), now, store.context().DrawName()};
+  const Surveys::Wish wish{store.graph(), now, DrawName(store.context())};
   ConflictFinder finder(store, now, listed_max);
   const Status listed =
       co_await ListAllSubjects(surveys, wish, store.context().env.clock(), deadline, finder);

@@ -6,10 +6,8 @@
 
 #include "core/base/mutant.h"
 #include "core/merge/limits.h"
-#include "core/rdf/internal_graph.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/merge/site_erasures.h"
-#include "node/shard/shards.h"
 #include "node/update/clear_update.h"
 
 namespace quadraft::node::merging {
@@ -26,12 +24,9 @@ txn::ReadPattern PatternOfCreation(const MergeableGraph& graph) {
 
 // A site takes any change of the cluster's id for a recovery, so the cluster must have one before
 // the site draws a name. An idle cluster, or one that was founded for a restore, may still lack it.
-Task<Status> EnsureClusterId(const Context& context) {
-  if (context.shards.system().state().records().Find(kClusterRecord) != nullptr)
-    co_return OkStatus();
-  std::vector<txn::RecordChange> id(1, {std::string(kClusterRecord), NewClusterId(context.env)});
-  QR_CO_RETURN_IF_ERROR(co_await context.metadata.Change(std::move(id), context.Deadline()));
-  co_return co_await context.Freshen();
+Task<Status> PrepareLineage(const FeatureContext& context) {
+  QR_CO_RETURN_IF_ERROR(co_await EnsureClusterId(context));
+  co_return co_await FreshenGraphs(context);
 }
 
 OptimisticCommit WithDrop(OptimisticCommit commit, const rdf::Term& graph) {
@@ -58,37 +53,36 @@ Status SameName(merge::SiteName site) {
 }
 
 Task<Status> Lifecycle::Replace(GraphPtr old, GraphRecord record) {
-  co_return co_await context_.metadata.Change(context_.graphs.Replacement(old.get(), record),
+  co_return co_await context_.metadata.Change(GraphsOf(context_).Replacement(old.get(), record),
                                               context_.Deadline());
 }
 
 Task<StatusOr<GraphPtr>> Lifecycle::Modify(std::string iri, Change change) {
-  for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
-    QR_CO_ASSIGN_OR_RETURN(const GraphPtr old, co_await context_.FindFresh(iri));
+  RecordPlan plan = [&]() -> StatusOr<RecordChanges> {
+    QR_ASSIGN_OR_RETURN(const GraphPtr old, FindGraph(context_, iri));
     GraphRecord record = old->record;
-    QR_CO_RETURN_IF_ERROR(change(record));
-    if (record.SerializeAsString() == old->record.SerializeAsString()) co_return old;
-    const Status replaced = co_await Replace(old, std::move(record));
-    if (absl::IsAborted(replaced)) continue;
-    QR_CO_RETURN_IF_ERROR(replaced);
-    co_return co_await context_.FindFresh(iri);
-  }
-  co_return KeepsChanging(iri);
+    QR_RETURN_IF_ERROR(change(record));
+    if (record.SerializeAsString() == old->record.SerializeAsString()) return RecordChanges();
+    return GraphsOf(context_).Replacement(old.get(), record);
+  };
+  QR_CO_RETURN_IF_ERROR(co_await FreshenGraphs(context_));
+  QR_CO_RETURN_IF_ERROR(co_await ChangeRecords(context_, std::move(plan)));
+  co_return co_await FindFresh(context_, iri);
 }
 
-Task<StatusOr<bool>> Lifecycle::Create(merge::Definition definition) {
-  const std::string iri = definition.graph.value;
-  QR_CO_RETURN_IF_ERROR(co_await context_.Freshen());
-  QR_CO_RETURN_IF_ERROR(co_await EnsureClusterId(context_));
+Task<StatusOr<bool>> Lifecycle::Create(std::string iri, merge::Policies policies) {
+  QR_CO_ASSIGN_OR_RETURN(const auto definition, merge::Definition::Make(iri, std::move(policies)));
+  QR_CO_RETURN_IF_ERROR(co_await FreshenGraphs(context_));
+  QR_CO_RETURN_IF_ERROR(co_await PrepareLineage(context_));
   bool created = false;
-  if (context_.graphs.Find(iri) == nullptr) {
-    if (context_.graphs.All().size() >= merge::kGraphsMax)
+  if (GraphsOf(context_).Find(iri) == nullptr) {
+    if (GraphsOf(context_).All().size() >= merge::kGraphsMax)
       co_return Conflict(
           StrCat("nothing was done: a site has at most ", merge::kGraphsMax, " mergeable graphs"));
     QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await context_.changes.Now(context_.Deadline()));
     const auto stream = context_.changes.Read(SiteStore::AllOf(definition.graph, now));
     QR_CO_ASSIGN_OR_RETURN(const std::vector<Toggle> quads, co_await stream->Next());
-    if (!quads.empty() && context_.graphs.Find(iri) == nullptr) {
+    if (!quads.empty() && GraphsOf(context_).Find(iri) == nullptr) {
       co_return Conflict(
           StrCat("nothing was done: an ordinary graph <", iri,
                  "> has quads; move them to another graph, and insert them after the creation"));
@@ -96,13 +90,13 @@ Task<StatusOr<bool>> Lifecycle::Create(merge::Definition definition) {
     GraphRecord record;
     record.set_iri(iri);
     *record.mutable_policies() = ProtoOf(definition.policies);
-    record.set_site(context_.DrawName());
+    record.set_site(DrawName(context_));
     // Aborted means that another request was first.
     const Status made = co_await Replace(nullptr, std::move(record));
     if (!made.ok() && !absl::IsAborted(made)) co_return made;
     created = made.ok();
   }
-  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await context_.FindFresh(iri));
+  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await FindFresh(context_, iri));
   QR_CO_RETURN_IF_ERROR(CheckSamePolicies(graph->definition, definition.policies, "the request"));
   if (graph->record.state() == GraphRecord::LEAVING) co_return graph->CheckUsable();
   QR_CO_RETURN_IF_ERROR(co_await Settle(iri));
@@ -130,7 +124,7 @@ bool Lifecycle::IsUnsettled(const MergeableGraph& graph) {
 
 Task<Status> Lifecycle::Settle(std::string iri) {
   for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
-    QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await context_.FindFresh(iri));
+    QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await FindFresh(context_, iri));
     if (!IsUnsettled(*graph)) co_return OkStatus();
     Task<Status> step = graph->restored  ? Rename(graph)
                         : graph->settled ? Activate(graph)
@@ -159,11 +153,11 @@ Task<Status> Lifecycle::Activate(GraphPtr graph) {
 // The old name stays in the vector, up to the newest timestamp that the backup shows of it. That
 // covers every dot which the old site had sent or kept by then, and none that it wrote later.
 Task<Status> Lifecycle::Rename(GraphPtr graph) {
-  QR_CO_RETURN_IF_ERROR(co_await EnsureClusterId(context_));
+  QR_CO_RETURN_IF_ERROR(co_await PrepareLineage(context_));
   const SiteStore store(context_, graph);
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store.Now());
   QR_CO_ASSIGN_OR_RETURN(SiteState state, co_await store.ReadState(now));
-  SiteStore::Visitor find_newest = [&](std::vector<Toggle> dots) -> Task<StatusOr<bool>> {
+  SiteStore::BatchVisitor find_newest = [&](std::vector<Toggle> dots) -> Task<StatusOr<bool>> {
     for (Toggle& toggle : dots) {
       if (merge::SiteOfDot(toggle.quad.graph, store.dot_family()) != graph->site()) continue;
       QR_CO_ASSIGN_OR_RETURN(const merge::Dot dot,
@@ -172,13 +166,13 @@ Task<Status> Lifecycle::Rename(GraphPtr graph) {
     }
     co_return true;
   };
-  QR_CO_RETURN_IF_ERROR(
-      (co_await store.Visit(SiteStore::AllOf(store.dot_family(), now), std::move(find_newest)))
-          .status());
+  QR_CO_RETURN_IF_ERROR((co_await store.VisitBatches(SiteStore::AllOf(store.dot_family(), now),
+                                                     std::move(find_newest)))
+                            .status());
   if (state.head.at != Timestamp())
     QR_CO_RETURN_IF_ERROR(state.vector.Raise(graph->site(), state.head));
   GraphRecord record = graph->record;
-  record.set_site(context_.DrawName());
+  record.set_site(DrawName(context_));
   if (record.state() == GraphRecord::ACTIVE && !record.peers().empty()) {
     record.set_state(GraphRecord::PAUSED);
     record.set_reason("it was restored from a backup; `quadraft merge sync` resumes its rounds");
@@ -190,11 +184,11 @@ Task<Status> Lifecycle::Rename(GraphPtr graph) {
   QR_CO_RETURN_IF_ERROR(co_await Replace(graph, std::move(record)));
   // What the old name leaves behind is only a waste of space, so a failure does not matter.
   const std::string old = SiteStore::NameAt(graph->site(), "").value;
-  const std::function<bool(const rdf::Quad&)> is_newer = [old](const rdf::Quad& quad) {
-    return !quad.subject.value.starts_with(old);
+  const std::function<bool(const rdf::Quad&)> is_old = [old](const rdf::Quad& quad) {
+    return quad.subject.value.starts_with(old);
   };
-  (co_await DeleteAll(graph, store.StateGraph(), is_newer)).IgnoreError();
-  (co_await DeleteAll(graph, store.HeadFamily(), is_newer)).IgnoreError();
+  (co_await DeleteAll(graph, store.StateGraph(), is_old)).IgnoreError();
+  (co_await DeleteAll(graph, store.HeadFamily(), is_old)).IgnoreError();
   co_return OkStatus();
 }
 
@@ -207,38 +201,21 @@ Task<StatusOr<OptimisticCommit>> Lifecycle::RemovalOf(GraphPtr graph) {
   commit.reads.push_back(PatternOfCreation(*graph));
   QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await context_.changes.Now(context_.Deadline()));
   if (graph->restored && graph->record.state() != GraphRecord::LEAVING) co_return commit;
-  QR_CO_ASSIGN_OR_RETURN(const GraphPtr now, co_await context_.FindFresh(graph->iri()));
+  QR_CO_ASSIGN_OR_RETURN(const GraphPtr now, co_await FindFresh(context_, graph->iri()));
   if (now->site() != graph->site() || now->record.state() != graph->record.state())
     co_return KeepsChanging(graph->iri());
   co_return commit;
 }
 
 Task<StatusOr<uint64_t>> Lifecycle::DeleteAll(GraphPtr graph, rdf::Term from,
-                                              std::function<bool(const rdf::Quad&)> spares) {
+                                              std::function<bool(const rdf::Quad&)> only) {
   const SiteStore store(context_, graph);
-  QR_CO_ASSIGN_OR_RETURN(OptimisticCommit commit, co_await RemovalOf(graph));
-  std::vector<rdf::Quad>& deletes =
-      (rdf::IsInternalGraph(from) ? commit.internal_writes : commit.writes).deletes;
-  uint64_t deleted = 0, bytes = 0;
-  const auto flush = [&]() -> Task<Status> {
-    if (!deletes.empty()) QR_CO_RETURN_IF_ERROR((co_await store.Commit(commit)).status());
-    deleted += std::exchange(deletes, {}).size();
-    bytes = 0;
-    co_return OkStatus();
-  };
-  SiteStore::Visitor collect = [&](std::vector<Toggle> toggles) -> Task<StatusOr<bool>> {
-    for (Toggle& toggle : toggles) {
-      if (spares != nullptr && spares(toggle.quad)) continue;
-      bytes += toggle.quad.subject.value.size() + toggle.quad.object.value.size();
-      deletes.push_back(std::move(toggle.quad));
-      if (deletes.size() == kQuadsPerRemoval || bytes >= kBytesPerRemoval)
-        QR_CO_RETURN_IF_ERROR(co_await flush());
-    }
-    co_return true;
-  };
-  QR_CO_RETURN_IF_ERROR(
-      (co_await store.Visit(SiteStore::AllOf(from, commit.snapshot), std::move(collect))).status());
-  QR_CO_RETURN_IF_ERROR(co_await flush());
+  uint64_t deleted = 0;
+  SiteStore::Deletion deletion{
+      .part_quads = kQuadsPerRemoval, .only = std::move(only), .deleted = &deleted};
+  QR_CO_ASSIGN_OR_RETURN(deletion.commit, co_await RemovalOf(graph));
+  ChangesRequest all = SiteStore::AllOf(from, deletion.commit.snapshot);
+  QR_CO_RETURN_IF_ERROR(co_await store.DeleteInParts(std::move(all), std::move(deletion)));
   co_return deleted;
 }
 
@@ -278,7 +255,7 @@ Task<StatusOr<GraphPtr>> Lifecycle::Close(std::string iri,
     GraphRecord record = graph->record;
     record.set_removing(true);
     QR_CO_RETURN_IF_ERROR(co_await Replace(graph, std::move(record)));
-    co_return co_await context_.FindFresh(iri);
+    co_return co_await FindFresh(context_, iri);
   }
   QR_CO_RETURN_IF_ERROR(co_await Reopen(iri));
   co_return Aborted("nothing was done: <", iri,
@@ -291,7 +268,7 @@ Task<StatusOr<uint64_t>> Lifecycle::Purge(GraphPtr graph) {
   const SiteStore store(context_, graph);
   QR_CO_ASSIGN_OR_RETURN(OptimisticCommit removal, co_await RemovalOf(graph));
   const OptimisticCommit drop = WithDrop(std::move(removal), graph->definition.graph);
-  const StatusOr<proto::MutationResponse> dropped = co_await store.Commit(drop);
+  const StatusOr<proto::MutationResponse> dropped = co_await store.Run(MutationOf(drop));
   uint64_t quads = 0;
   if (IsClearTooLarge(dropped.status())) {
     QR_CO_ASSIGN_OR_RETURN(quads, co_await DeleteAll(graph, graph->definition.graph, nullptr));
@@ -329,7 +306,7 @@ Task<Status> Lifecycle::StartAnew(std::string iri, std::optional<Timestamp> unch
   const SiteStore store(context_, graph);
   QR_CO_RETURN_IF_ERROR(co_await SiteErasures::Recount(store));
   GraphRecord record = graph->record;
-  record.set_site(context_.DrawName());
+  record.set_site(DrawName(context_));
   record.set_state(GraphRecord::STARTING);
   record.clear_reason();
   record.clear_removing();

@@ -23,13 +23,13 @@ class Lifecycle {
  public:
   // This bounds the attempts after conflicting changes of a record.
   static constexpr int kAttemptsMax = 8;
-  // A site removes its copy in commits of at most this many quads or bytes.
-  static constexpr size_t kQuadsPerRemoval = 50'000, kBytesPerRemoval = 16u << 20;
+  // A site removes its copy in commits of at most this many quads.
+  static constexpr size_t kQuadsPerRemoval = 50'000;
 
-  explicit Lifecycle(const Context& context) : context_(context) {}
+  explicit Lifecycle(const FeatureContext& context) : context_(context) {}
 
   // Returns false if the graph exists with equal policies.
-  Task<StatusOr<bool>> Create(merge::Definition definition);
+  Task<StatusOr<bool>> Create(std::string iri, merge::Policies policies);
   // Stores what `change` makes of the graph's present record.
   using Change = std::function<Status(GraphRecord&)>;
   Task<StatusOr<GraphPtr>> Modify(std::string iri, Change change);
@@ -59,11 +59,12 @@ class Lifecycle {
   Task<StatusOr<uint64_t>> Purge(GraphPtr graph);
   // Returns a commit that fails if the site begins to use the graph under another name.
   Task<StatusOr<OptimisticCommit>> RemovalOf(GraphPtr graph);
-  // Deletes the quads of `from`, which may be a family, that `spares` does not accept.
+  // Deletes the quads of `from`, which may be a family, or those that `only` accepts. Returns the
+  // number of users' quads among them.
   Task<StatusOr<uint64_t>> DeleteAll(GraphPtr graph, rdf::Term from,
-                                     std::function<bool(const rdf::Quad&)> spares);
+                                     std::function<bool(const rdf::Quad&)> only);
 
-  const Context& context_;
+  const FeatureContext& context_;
 };
 
 // Returns an error with the HTTP status 409 unless the two sites have equal policies.

@@ -114,9 +114,8 @@ Task<Status> Meetings::ForgetVisitor(GraphPtr graph, merge::SiteName visitor) {
 
 Task<StatusOr<std::vector<proto::MergeMeeting>>> Meetings::List(GraphPtr graph) {
   const SiteStore store(context_, graph);
-  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store.Now());
   QR_CO_ASSIGN_OR_RETURN(const auto quads,
-                         co_await store.Read(PatternOfMeetings(store), now, kMeetingsReadMax));
+                         co_await store.ReadNow(PatternOfMeetings(store), kMeetingsReadMax));
   std::map<std::string, proto::MergeMeeting> all;
   for (const rdf::Quad& quad : quads) all[quad.subject.value] = MeetingIn(quad);
   const std::string prefix = SiteStore::NameAt(graph->site(), "").value;

@@ -18,7 +18,7 @@ class Meetings {
  public:
   static constexpr Duration kStoreEvery = seconds(10);
 
-  explicit Meetings(const Context& context) : context_(context) {}
+  explicit Meetings(const FeatureContext& context) : context_(context) {}
 
   // `news` names a peer by its URL or a visitor by its site, and has the times that have changed. A
   // new error, the end of one, and `at_once` are stored without delay. A failure to store is
@@ -38,7 +38,7 @@ class Meetings {
 
   Task<Status> Store(GraphPtr graph, proto::MergeMeeting meeting);
 
-  const Context& context_;
+  const FeatureContext& context_;
   // The key is the subject of the meeting's quad.
   std::map<std::string, Known> known_;
 };

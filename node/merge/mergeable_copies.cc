@@ -8,8 +8,10 @@
 #include "core/merge/or_set.h"
 #include "core/rdf/dataset_graph.h"
 #include "core/rdf/internal_graph.h"
+#include "node/feature/catalog.h"
+#include "node/feature/internal_quads.h"
 #include "node/merge/shared_erasures.h"
-#include "node/privacy/privacy.h"
+#include "node/privacy/stored_forms.h"
 #include "node/update/dot_reads.h"
 
 namespace quadraft::node {
@@ -71,9 +73,9 @@ StatusOr<txn::WriteSet> MergeableCopies::Deletion(std::vector<rdf::Quad> selecte
 // graph gets an entry. Only an expired graph, of which there may be many, must be named there.
 Task<Status> ShareErasure(MergeableGraphs& all, ErasureAttempt& attempt) {
   if (attempt.dry_run || !privacy::CoversFirstDataset(attempt.entry.dataset)) co_return OkStatus();
-  PrivacyStore& store = attempt.context.services.Get<Privacy>().store();
+  const InternalQuads store(attempt.context);
   OptimisticCommit* const commit = &attempt.commit;
-  QR_CO_RETURN_IF_ERROR(co_await store.Freshen("erasures of an IRI"));
+  QR_CO_RETURN_IF_ERROR(co_await FreshenWithData(attempt.context, "erasures of an IRI"));
   const MergeableGraphs::Map graphs = all.All();
   for (const auto& named : graphs) {
     if (!attempt.entry.only_in.empty() && merge::GraphIdOf(named.first) != attempt.entry.only_in)
@@ -87,8 +89,9 @@ Task<Status> ShareErasure(MergeableGraphs& all, ErasureAttempt& attempt) {
     }
     if (!attempt.performs.empty()) {
       commit->reads.push_back(shared.PatternOfEntry(attempt.performs.front().id));
-      QR_CO_ASSIGN_OR_RETURN(const auto stored,
-                             co_await store.Read(commit->reads.back(), commit->snapshot));
+      QR_CO_ASSIGN_OR_RETURN(
+          const auto stored,
+          co_await store.Read(commit->reads.back(), commit->snapshot, kErasuresMax));
       if (std::ranges::count(stored, shared.QuadOf(attempt.performs.front(), /*pending=*/true)) ==
           0)
         co_return NotFound("another node has performed the erasure");
@@ -99,8 +102,8 @@ Task<Status> ShareErasure(MergeableGraphs& all, ErasureAttempt& attempt) {
     if (attempt.repeats || (attempt.entry.kind == privacy::ErasureKind::kExpiry &&
                             std::ranges::none_of(attempt.selected.quads, is_there)))
       continue;
-    QR_CO_ASSIGN_OR_RETURN(auto quads,
-                           co_await store.Read(shared.PatternOfSummary(), commit->snapshot));
+    QR_CO_ASSIGN_OR_RETURN(
+        auto quads, co_await store.Read(shared.PatternOfSummary(), commit->snapshot, kErasuresMax));
     QR_CO_ASSIGN_OR_RETURN(const SharedErasures::Summary summary,
                            SharedErasures::DecodeSummary(std::move(quads)));
     QR_CO_RETURN_IF_ERROR(shared.Add(summary, {shared.Share(attempt.entry, attempt.selected.terms)},

@@ -6,7 +6,8 @@
 #include "core/base/mutant.h"
 #include "core/merge/limits.h"
 #include "core/rdf/patch.h"
-#include "node/shard/shards.h"
+#include "node/auth/request_scope.h"
+#include "node/base/json_text.h"
 #include "sparql/own_limit.h"
 
 namespace quadraft::node::merging {
@@ -86,19 +87,17 @@ Task<StatusOr<GraphFacts>> Merges::Describe(GraphPtr graph, bool with_digest) {
 
 Task<Status> Merges::Join(std::string iri, proto::MergePeer peer) {
   QR_CO_RETURN_IF_ERROR(merge::Definition::Make(iri, merge::Policies()).status());
-  QR_CO_RETURN_IF_ERROR(co_await context_.Freshen());
+  QR_CO_RETURN_IF_ERROR(co_await FreshenGraphs(context_));
   Endpoint other(context_, peer.url());
   QR_CO_ASSIGN_OR_RETURN(merge::Policies policies, co_await other.Greet(iri, /*only_looks=*/false));
-  if (const GraphPtr graph = context_.graphs.Find(iri)) {
+  if (const GraphPtr graph = GraphsOf(context_).Find(iri)) {
     QR_CO_RETURN_IF_ERROR(CheckSamePolicies(graph->definition, policies, "the peer"));
     if (graph->site() == other.site()) co_return SameName(graph->site());
     if (graph->record.state() == GraphRecord::STOPPED)
       co_return Conflict(StrCat("nothing was done: this site has stopped merging <", iri,
                                 ">; run `quadraft merge rejoin` instead"));
   }
-  QR_CO_ASSIGN_OR_RETURN(merge::Definition definition,
-                         merge::Definition::Make(iri, std::move(policies)));
-  QR_CO_RETURN_IF_ERROR((co_await lifecycle_.Create(std::move(definition))).status());
+  QR_CO_RETURN_IF_ERROR((co_await lifecycle_.Create(iri, std::move(policies))).status());
   Lifecycle::Change add = [&peer](GraphRecord& record) {
     for (proto::MergePeer& known : *record.mutable_peers()) {
       if (known.url() != peer.url()) continue;
@@ -116,18 +115,16 @@ Task<Status> Merges::Join(std::string iri, proto::MergePeer peer) {
 }
 
 Task<StatusOr<std::vector<RoundReport>>> Merges::Sync(std::string iri, std::string url) {
-  QR_CO_RETURN_IF_ERROR(co_await context_.Freshen());
-  if (!iri.empty()) QR_CO_RETURN_IF_ERROR((co_await context_.FindFresh(iri)).status());
+  QR_CO_RETURN_IF_ERROR(co_await FreshenGraphs(context_));
+  QR_CO_ASSIGN_OR_RETURN(const auto graphs, ChosenGraphs(context_, iri));
   std::vector<RoundReport> all;
-  const MergeableGraphs::Map graphs = context_.graphs.All();
-  for (const auto& named : graphs) {
-    if (!iri.empty() && named.first != iri) continue;
-    for (const proto::MergePeer& peer : named.second->record.peers()) {
+  for (const GraphPtr& chosen : graphs) {
+    for (const proto::MergePeer& peer : chosen->record.peers()) {
       if (!url.empty() && peer.url() != url) continue;
-      QR_CO_RETURN_IF_ERROR(co_await lifecycle_.Settle(named.first));
+      QR_CO_RETURN_IF_ERROR(co_await lifecycle_.Settle(chosen->iri()));
       Lifecycle::Change resume = Resume;
       QR_CO_ASSIGN_OR_RETURN(GraphPtr graph,
-                             co_await lifecycle_.Modify(named.first, std::move(resume)));
+                             co_await lifecycle_.Modify(chosen->iri(), std::move(resume)));
       const std::vector<RoundReport> rounds = co_await peers_.Sync(std::move(graph), peer);
       all.insert(all.end(), rounds.begin(), rounds.end());
     }
@@ -150,13 +147,13 @@ Task<Status> Merges::ForgetPeer(std::string iri, std::string url) {
 }
 
 Task<Status> Merges::ForgetVisitor(std::string iri, merge::SiteName visitor) {
-  QR_CO_ASSIGN_OR_RETURN(GraphPtr graph, co_await context_.FindFresh(std::move(iri)));
+  QR_CO_ASSIGN_OR_RETURN(GraphPtr graph, co_await FindFresh(context_, std::move(iri)));
   co_return co_await meetings_.ForgetVisitor(std::move(graph), visitor);
 }
 
 Task<StatusOr<std::vector<UnconfirmedSite>>> Merges::UnconfirmedSites() {
   std::vector<UnconfirmedSite> sites;
-  const MergeableGraphs::Map graphs = context_.graphs.All();
+  const MergeableGraphs::Map graphs = GraphsOf(context_).All();
   for (const auto& named : graphs) {
     const SiteStore store(context_, named.second);
     QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store.Now());
@@ -194,7 +191,7 @@ Task<StatusOr<Timestamp>> Merges::HandOver(GraphPtr graph) {
 Task<StatusOr<uint64_t>> Merges::Leave(std::string iri, bool force) {
   StatusOr<uint64_t> removed;
   for (int attempt = 0; attempt < kLeaveAttemptsMax; ++attempt) {
-    QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await context_.FindFresh(iri));
+    QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await FindFresh(context_, iri));
     if (QR_MUTANT("leave-spreads")) {
       OptimisticCommit drop;
       drop.origin = Origin::kCluster;
@@ -205,7 +202,7 @@ Task<StatusOr<uint64_t>> Merges::Leave(std::string iri, bool force) {
     std::optional<Timestamp> handed_over;
     if (!force && !graph->record.removing()) {
       QR_CO_RETURN_IF_ERROR(co_await lifecycle_.Reopen(iri));
-      QR_CO_ASSIGN_OR_RETURN(GraphPtr open, co_await context_.FindFresh(iri));
+      QR_CO_ASSIGN_OR_RETURN(GraphPtr open, co_await FindFresh(context_, iri));
       QR_CO_ASSIGN_OR_RETURN(handed_over, co_await HandOver(std::move(open)));
     }
     removed = co_await lifecycle_.Leave(iri, handed_over);
@@ -216,7 +213,7 @@ Task<StatusOr<uint64_t>> Merges::Leave(std::string iri, bool force) {
 
 Task<StatusOr<std::string>> Merges::Differences(std::string iri, std::string url, Timestamp* at) {
   QR_CO_RETURN_IF_ERROR(co_await lifecycle_.Settle(iri));
-  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await context_.FindFresh(iri));
+  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await FindFresh(context_, iri));
   QR_CO_ASSIGN_OR_RETURN(const proto::MergePeer peer, ChosenPeer(*graph, url));
   const SiteStore store(context_, graph);
   // The differences were saved before the removal began, and what is left of the copy is worthless.
@@ -227,8 +224,8 @@ Task<StatusOr<std::string>> Merges::Differences(std::string iri, std::string url
   Endpoint own(context_, site_), other(context_, peer.url());
   QR_CO_RETURN_IF_ERROR(co_await Introduce(*graph, own, other, /*only_looks=*/true));
   // A timed round with the same peer must not replace this comparison's surveys.
-  own.SetCaller(context_.DrawName(), graph->definition.policies);
-  other.SetCaller(context_.DrawName(), graph->definition.policies);
+  own.SetCaller(DrawName(context_), graph->definition.policies);
+  other.SetCaller(DrawName(context_), graph->definition.policies);
   QR_CO_ASSIGN_OR_RETURN(std::string patch, co_await PatchOfDifferences(store, own, other));
   *at = own.at();
   co_return patch;
@@ -236,7 +233,7 @@ Task<StatusOr<std::string>> Merges::Differences(std::string iri, std::string url
 
 Task<StatusOr<std::vector<RoundReport>>> Merges::Rejoin(std::string iri, std::string url,
                                                         std::optional<Timestamp> unchanged_since) {
-  QR_CO_ASSIGN_OR_RETURN(GraphPtr graph, co_await context_.FindFresh(iri));
+  QR_CO_ASSIGN_OR_RETURN(GraphPtr graph, co_await FindFresh(context_, iri));
   QR_CO_ASSIGN_OR_RETURN(proto::MergePeer peer, ChosenPeer(*graph, url));
   Endpoint other(context_, peer.url());
   QR_CO_ASSIGN_OR_RETURN(const merge::Policies policies,
@@ -249,7 +246,7 @@ Task<StatusOr<std::vector<RoundReport>>> Merges::Rejoin(std::string iri, std::st
     QR_CO_RETURN_IF_ERROR(co_await CheckIsAnotherSite(graph, other));
   }
   QR_CO_RETURN_IF_ERROR(co_await lifecycle_.StartAnew(iri, unchanged_since));
-  QR_CO_ASSIGN_OR_RETURN(graph, co_await context_.FindFresh(iri));
+  QR_CO_ASSIGN_OR_RETURN(graph, co_await FindFresh(context_, iri));
   // The peer may lack an erasure of this site, and would then send the erased quads back.
   const SiteStore store(context_, graph);
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store.Now());
@@ -274,15 +271,16 @@ Task<StatusOr<Conflicts>> Merges::ConflictsOf(GraphPtr graph, size_t listed_max,
   co_return co_await FindConflicts(store, surveys_, listed_max, deadline);
 }
 
-Task<StatusOr<std::vector<rdf::Quad>>> Merges::ConflictTriples(
-    std::function<bool(const rdf::Term&)> may_read, MonotonicTime deadline) {
-  QR_CO_RETURN_IF_ERROR(co_await context_.Freshen());
+Task<StatusOr<std::vector<rdf::Quad>>> Merges::ConflictTriples(PrincipalPtr by,
+                                                               MonotonicTime deadline) {
+  QR_CO_RETURN_IF_ERROR(co_await FreshenGraphs(context_));
   std::vector<rdf::Quad> triples;
   size_t values = 0;
-  const MergeableGraphs::Map graphs = context_.graphs.All();
+  QR_CO_ASSIGN_OR_RETURN(const RequestScope scope, RequestScope::Of(context_.access, by));
+  const MergeableGraphs::Map graphs = GraphsOf(context_).All();
   for (const auto& named : graphs) {
     const rdf::Term& name = named.second->definition.graph;
-    if (!may_read(name) || named.second->record.removing()) continue;
+    if (!MayReadGraph(scope.rights().get(), name) || named.second->record.removing()) continue;
     QR_CO_ASSIGN_OR_RETURN(const Conflicts conflicts,
                            co_await ConflictsOf(named.second, SIZE_MAX, deadline));
     for (const ValuesInConflict& conflict : conflicts.listed) values += conflict.dots.size();
@@ -302,12 +300,12 @@ void Merges::ForgetErased() {
 }
 
 void Merges::AddGauges(std::vector<Gauge>* out) const {
-  const WallTime now = context_.env.clock().WallNow();
+  const WallTime now = context_.WallNow();
   double lag = 0;
-  for (const auto& [iri, graph] : context_.graphs.All()) {
+  for (const auto& [iri, graph] : GraphsOf(context_).All()) {
     for (const proto::MergePeer& peer : graph->record.peers()) {
       const proto::MergeMeeting* const met = meetings_.Recent(*graph, peer.url());
-      if (met != nullptr && context_.shards.system().leads())
+      if (met != nullptr && context_.system.leads())
         lag = std::max(lag, LagOf(*met, peer.pull_only(), now).value_or(0));
     }
   }
@@ -322,15 +320,14 @@ void Merges::AddGauges(std::vector<Gauge>* out) const {
                          lag));
   out->push_back(GaugeOf("quadraft_merge_graphs_stopped",
                          "Mergeable graphs that wait for `quadraft merge rejoin`.",
-                         static_cast<double>(CountStopped(context_.graphs))));
+                         static_cast<double>(CountStopped(GraphsOf(context_)))));
 }
 
 void Merges::AddStatus(JsonObject* status) const {
-  if (context_.graphs.All().empty()) return;
-  JsonObject merges;
-  merges.Add("graphs", uint64_t{context_.graphs.All().size()});
-  merges.Add("stopped", CountStopped(context_.graphs));
-  status->AddRaw("merges", merges.Text());
+  MergeableGraphs& graphs = GraphsOf(context_);
+  if (graphs.All().empty()) return;
+  AddMembers(status,
+             {{"merges", {{"graphs", graphs.All().size()}, {"stopped", CountStopped(graphs)}}}});
 }
 
 }  // namespace quadraft::node::merging

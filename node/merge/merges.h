@@ -4,11 +4,11 @@
 #define QUADRAFT_NODE_MERGE_MERGES_H_
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "node/auth/access.h"
 #include "node/merge/mergeable_copies.h"
 #include "node/merge/pages.h"
 #include "node/privacy/pages.h"
@@ -20,15 +20,15 @@ class Merges : public TermHolder {
   // A leave repeats its last push this often if the graph keeps changing.
   static constexpr int kLeaveAttemptsMax = 3;
 
-  explicit Merges(const Context& context) : context_(context) {}
+  explicit Merges(const FeatureContext& context) : context_(context) {}
 
-  const Context& context() const { return context_; }
+  const FeatureContext& context() const { return context_; }
   Site& site() { return site_; }
 
   Task<StatusOr<GraphFacts>> Describe(GraphPtr graph, bool with_digest);
   // Returns false if the graph exists with equal policies.
-  Task<StatusOr<bool>> Create(merge::Definition definition) {
-    return lifecycle_.Create(std::move(definition));
+  Task<StatusOr<bool>> Create(std::string iri, merge::Policies policies) {
+    return lifecycle_.Create(iri, std::move(policies));
   }
   // Creates the graph with the peer's policies if it is missing, and adds or changes the peer.
   Task<Status> Join(std::string iri, proto::MergePeer peer);
@@ -45,19 +45,17 @@ class Merges : public TermHolder {
   Task<StatusOr<std::vector<RoundReport>>> Rejoin(std::string iri, std::string url,
                                                   std::optional<Timestamp> unchanged_since);
   Task<StatusOr<Conflicts>> ConflictsOf(GraphPtr graph, size_t listed_max, MonotonicTime deadline);
-  // Returns the content of urn:quadraft:conflicts for the graphs that `may_read` accepts.
-  Task<StatusOr<std::vector<rdf::Quad>>> ConflictTriples(
-      std::function<bool(const rdf::Term&)> may_read, MonotonicTime deadline);
+  // Returns the content of urn:quadraft:conflicts for the graphs that `by` may read.
+  Task<StatusOr<std::vector<rdf::Quad>>> ConflictTriples(PrincipalPtr by, MonotonicTime deadline);
 
-  void Start() override { peers_.Review(); }
-  void OnRecordsChanged() override { peers_.Review(); }
+  void OnRecordsChanged() override { peers_.ForgetFormerPeers(); }
   Holder holder() const override { return Holder::kMergeableGraphs; }
   std::unique_ptr<HiddenQuads> Hidden(std::string_view only_in,
                                       const privacy::DatasetLimit& limit) override {
-    return std::make_unique<MergeableCopies>(context_.graphs.All(), only_in, limit);
+    return std::make_unique<MergeableCopies>(GraphsOf(context_).All(), only_in, limit);
   }
   Task<Status> AddToErasure(ErasureAttempt& attempt) override {
-    return ShareErasure(context_.graphs, attempt);
+    return ShareErasure(GraphsOf(context_), attempt);
   }
   void ForgetErased() override;
   void AddGauges(std::vector<Gauge>* out) const override;
@@ -69,7 +67,7 @@ class Merges : public TermHolder {
   Task<StatusOr<Timestamp>> HandOver(GraphPtr graph);
   Task<Status> CheckIsAnotherSite(GraphPtr graph, Endpoint& other);
 
-  const Context context_;
+  const FeatureContext& context_;
   Lifecycle lifecycle_{context_};
   Surveys surveys_{context_};
   Meetings meetings_{context_};

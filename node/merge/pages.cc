@@ -7,63 +7,57 @@
 #include "core/auth/grants.h"
 #include "core/rdf/portable_labels.h"
 #include "core/rdf/syntax.h"
-#include "node/base/json.h"
+#include "node/base/json_text.h"
 
 namespace quadraft::node::merging {
 namespace {
 
 constexpr int64_t kMicrosPerSecond = 1'000'000;
 
-void AddFlag(std::string_view key, bool value, JsonObject* to) {
-  to->AddRaw(key, value ? "true" : "false");
-}
-
-void AddSeconds(std::string_view key, double seconds, JsonObject* to) {
+Json SecondsJson(double seconds) {
   const auto ms = static_cast<uint64_t>(std::llround(seconds * 1000));
-  to->AddRaw(key, StrCat(ms / 1000, ".", ms / 100 % 10, ms / 10 % 10, ms % 10));
+  return RawJson(StrCat(ms / 1000, ".", ms / 100 % 10, ms / 10 % 10, ms % 10));
 }
 
 double SecondsSince(int64_t unix_us, WallTime now) {
   return static_cast<double>(std::max<int64_t>(now.unix_us - unix_us, 0)) / kMicrosPerSecond;
 }
 
-void AddMeeting(const proto::MergeMeeting& meeting, bool pull_only, WallTime now, JsonObject* to) {
-  if (meeting.site() != 0) to->Add("site", merge::HexOf(meeting.site()));
-  if (!meeting.user().empty()) to->Add("user", meeting.user());
+void AddMeeting(const proto::MergeMeeting& meeting, bool pull_only, WallTime now, Json& to) {
+  if (meeting.site() != 0) to["site"] = merge::HexOf(meeting.site());
+  if (!meeting.user().empty()) to["user"] = meeting.user();
   if (meeting.pulled_us() != 0)
-    AddSeconds("pulled_seconds_ago", SecondsSince(meeting.pulled_us(), now), to);
+    to["pulled_seconds_ago"] = SecondsJson(SecondsSince(meeting.pulled_us(), now));
   if (meeting.pushed_us() != 0)
-    AddSeconds("pushed_seconds_ago", SecondsSince(meeting.pushed_us(), now), to);
+    to["pushed_seconds_ago"] = SecondsJson(SecondsSince(meeting.pushed_us(), now));
   if (const std::optional<double> lag = LagOf(meeting, pull_only, now))
-    AddSeconds("lag_seconds", *lag, to);
-  if (!meeting.error().empty()) to->Add("error", meeting.error());
+    to["lag_seconds"] = SecondsJson(*lag);
+  if (!meeting.error().empty()) to["error"] = meeting.error();
 }
 
-std::string PeersJson(const GraphFacts& facts, WallTime now) {
-  std::vector<std::string> rows;
+Json PeersJson(const GraphFacts& facts, WallTime now) {
+  Json rows = Json::array();
   for (const proto::MergePeer& peer : facts.graph->record.peers()) {
-    JsonObject row;
-    row.Add("url", peer.url());
-    AddSeconds("every_seconds", static_cast<double>(peer.every_ms()) / 1000, &row);
-    AddFlag("pull_only", peer.pull_only(), &row);
+    Json& row = rows.emplace_back();
+    row["url"] = peer.url();
+    row["every_seconds"] = SecondsJson(static_cast<double>(peer.every_ms()) / 1000);
+    row["pull_only"] = peer.pull_only();
     const auto met = std::ranges::find_if(facts.meetings,
                                           [&](const auto& one) { return one.url() == peer.url(); });
-    if (met != facts.meetings.end()) AddMeeting(*met, peer.pull_only(), now, &row);
-    rows.push_back(row.Text());
+    if (met != facts.meetings.end()) AddMeeting(*met, peer.pull_only(), now, row);
   }
-  return JsonRows(rows, ", ");
+  return rows;
 }
 
-std::string VisitorsJson(const GraphFacts& facts, WallTime now) {
-  std::vector<std::string> rows;
+Json VisitorsJson(const GraphFacts& facts, WallTime now) {
+  Json rows = Json::array();
   for (proto::MergeMeeting meeting : facts.meetings) {
     if (!meeting.url().empty() || meeting.site() == 0) continue;
-    JsonObject row;
+    Json& row = rows.emplace_back();
     if (meeting.pulled_us() == 0) meeting.set_pulled_us(meeting.pushed_us());
-    AddMeeting(meeting, /*pull_only=*/meeting.pushed_us() == 0, now, &row);
-    rows.push_back(row.Text());
+    AddMeeting(meeting, /*pull_only=*/meeting.pushed_us() == 0, now, row);
   }
-  return JsonRows(rows, ", ");
+  return rows;
 }
 
 std::string TextOfTerm(rdf::Term term) {
@@ -71,6 +65,36 @@ std::string TextOfTerm(rdf::Term term) {
   std::string text;
   rdf::AppendNTerm(&text, term);
   return text;
+}
+
+Json RoundJson(const RoundReport& round) {
+  Json row = {{"graph", round.graph},
+              {"peer", round.peer},
+              {"direction", round.pushes ? "push" : "pull"},
+              {"method", round.counts.by_history ? "history" : "tree"},
+              {"subjects", round.counts.subjects},
+              {"dots", round.counts.dots},
+              {"inserted", round.counts.inserted},
+              {"deleted", round.counts.deleted},
+              {"transactions", round.counts.transactions},
+              {"bytes", round.bytes},
+              {"seconds", SecondsJson(std::chrono::duration<double>(round.took).count())}};
+  if (!round.status.ok()) row["error"] = Message(round.status);
+  return row;
+}
+
+Json ConflictJson(const ValuesInConflict& conflict) {
+  const auto describe = [&conflict](const merge::Dot& dot) {
+    Json value = {{"object", TextOfTerm(dot.object)},
+                  {"site", merge::HexOf(dot.site)},
+                  {"shown", conflict.Shows(dot)}};
+    if (dot.wall_us != 0) value["time"] = auth::UtcText(dot.wall_us / kMicrosPerSecond);
+    return value;
+  };
+  return {{"subject", TextOfTerm(conflict.dots.front().subject)},
+          {"predicate", TextOfTerm(conflict.dots.front().predicate)},
+          {"policy", conflict.policy == merge::Policy::kLast ? "last" : "all"},
+          {"values", JsonList(conflict.dots, describe)}};
 }
 
 }  // namespace
@@ -91,74 +115,33 @@ std::optional<double> LagOf(const proto::MergeMeeting& meeting, bool pull_only, 
 
 std::string GraphJson(const GraphFacts& facts, WallTime now) {
   const MergeableGraph& graph = *facts.graph;
-  JsonObject page;
-  page.Add("graph", graph.iri());
-  page.Add("site", merge::HexOf(graph.site()));
-  page.AddRaw("last", JsonStrings(graph.definition.policies.last()));
-  page.AddRaw("sum", JsonStrings(graph.definition.policies.sum()));
-  page.Add("state", StateNameOf(graph));
-  if (!graph.record.reason().empty()) page.Add("reason", graph.record.reason());
-  page.Add("sites", facts.sites);
-  page.AddRaw("peers", facts.shows_peers ? PeersJson(facts, now) : "[]");
-  page.AddRaw("visitors", facts.shows_peers ? VisitorsJson(facts, now) : "[]");
+  Json page;
+  page["graph"] = graph.iri();
+  page["site"] = merge::HexOf(graph.site());
+  page["last"] = graph.definition.policies.last();
+  page["sum"] = graph.definition.policies.sum();
+  page["state"] = StateNameOf(graph);
+  if (!graph.record.reason().empty()) page["reason"] = graph.record.reason();
+  page["sites"] = facts.sites;
+  page["peers"] = facts.shows_peers ? PeersJson(facts, now) : Json::array();
+  page["visitors"] = facts.shows_peers ? VisitorsJson(facts, now) : Json::array();
   if (facts.content) {
-    page.Add("quads", facts.content->quads);
-    page.Add("digest", facts.content->digest.ToHex());
-    page.Add("dots", facts.content->dots);
-    page.Add("root", facts.content->root.ToHex());
+    page["quads"] = facts.content->quads;
+    page["digest"] = facts.content->digest.ToHex();
+    page["dots"] = facts.content->dots;
+    page["root"] = facts.content->root.ToHex();
   }
-  return page.Text();
+  return JsonText(page);
 }
 
 std::string RoundsJson(const std::vector<RoundReport>& rounds) {
-  std::vector<std::string> rows;
-  for (const RoundReport& round : rounds) {
-    JsonObject row;
-    row.Add("graph", round.graph);
-    row.Add("peer", round.peer);
-    row.Add("direction", round.pushes ? "push" : "pull");
-    row.Add("method", round.counts.by_history ? "history" : "tree");
-    row.Add("subjects", round.counts.subjects);
-    row.Add("dots", round.counts.dots);
-    row.Add("inserted", round.counts.inserted);
-    row.Add("deleted", round.counts.deleted);
-    row.Add("transactions", round.counts.transactions);
-    row.Add("bytes", round.bytes);
-    AddSeconds("seconds", std::chrono::duration<double>(round.took).count(), &row);
-    if (!round.status.ok()) row.Add("error", Message(round.status));
-    rows.push_back(row.Text());
-  }
-  JsonObject page;
-  AddFlag("ok",
-          std::ranges::all_of(rounds, [](const RoundReport& round) { return round.status.ok(); }),
-          &page);
-  page.AddRaw("rounds", JsonRows(rows));
-  return page.Text();
+  const bool ok = std::ranges::all_of(rounds, &Status::ok, &RoundReport::status);
+  return JsonText({{"ok", ok}, {"rounds", JsonLines(rounds, RoundJson)}});
 }
 
 std::string ConflictsJson(const Conflicts& conflicts) {
-  std::vector<std::string> rows;
-  for (const ValuesInConflict& conflict : conflicts.listed) {
-    std::vector<std::string> values;
-    for (const merge::Dot& dot : conflict.dots) {
-      JsonObject value;
-      value.Add("object", TextOfTerm(dot.object));
-      value.Add("site", merge::HexOf(dot.site));
-      AddFlag("shown", conflict.Shows(dot), &value);
-      if (dot.wall_us != 0) value.Add("time", auth::UtcText(dot.wall_us / kMicrosPerSecond));
-      values.push_back(value.Text());
-    }
-    JsonObject row;
-    row.Add("subject", TextOfTerm(conflict.dots.front().subject));
-    row.Add("predicate", TextOfTerm(conflict.dots.front().predicate));
-    row.Add("policy", conflict.policy == merge::Policy::kLast ? "last" : "all");
-    row.AddRaw("values", JsonRows(values, ", "));
-    rows.push_back(row.Text());
-  }
-  JsonObject page;
-  page.Add("total", conflicts.total);
-  page.AddRaw("conflicts", JsonRows(rows));
-  return page.Text();
+  return JsonText(
+      {{"total", conflicts.total}, {"conflicts", JsonLines(conflicts.listed, ConflictJson)}});
 }
 
 }  // namespace quadraft::node::merging

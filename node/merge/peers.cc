@@ -3,16 +3,33 @@
 #include <algorithm>
 
 #include "core/audit/graph_set.h"
-#include "node/audit/audit_log.h"
-#include "node/shard/shards.h"
 
 namespace quadraft::node::merging {
 namespace {
 
-bool HasTimedPeer(const MergeableGraph& graph) {
-  return graph.record.state() == GraphRecord::ACTIVE &&
-         std::ranges::any_of(graph.record.peers(),
-                             [](const auto& peer) { return peer.every_ms() != 0; });
+// The key begins with that of the graph. It has the interval, so a new one takes effect at once.
+std::string KeyOfRounds(const MergeableGraph& graph, const proto::MergePeer& peer) {
+  return StrCat(graph.definition.graph.value, " with ", peer.url(), " every ", peer.every_ms(),
+                " ms");
+}
+
+std::vector<JobWork> TimedRounds(MergeableGraphs& graphs) {
+  std::vector<JobWork> work;
+  for (const auto& [key, graph] : graphs.All()) {
+    if (graph->record.state() != GraphRecord::ACTIVE || Lifecycle::IsUnsettled(*graph)) continue;
+    for (const proto::MergePeer& peer : graph->record.peers()) {
+      if (peer.every_ms() != 0) work.push_back({KeyOfRounds(*graph, peer)});
+    }
+  }
+  return work;
+}
+
+std::vector<JobWork> UnsettledGraphs(MergeableGraphs& graphs) {
+  std::vector<JobWork> work;
+  for (const auto& [key, graph] : graphs.All()) {
+    if (Lifecycle::IsUnsettled(*graph)) work.push_back({key});
+  }
+  return work;
 }
 
 void TurnAround(std::optional<Hint>* hint) {
@@ -20,6 +37,24 @@ void TurnAround(std::optional<Hint>* hint) {
 }
 
 }  // namespace
+
+Peers::Peers(const FeatureContext& context, Site& site, Lifecycle& lifecycle, Meetings& meetings)
+    : context_(context), site_(site), lifecycle_(lifecycle), meetings_(meetings) {
+  context.jobs.Add({.name = "merge-starts",
+                    .what = "starts mergeable graphs",
+                    .work = [this] { return UnsettledGraphs(GraphsOf(context_)); },
+                    .step = [this](JobRun& run) { return Settle(run); },
+                    .retry_max = kRetryPause,
+                    .woken_by_records = true});
+  // A peer may be offline for any time, so its rounds never count as stalled.
+  context.jobs.Add({.name = "merge-rounds",
+                    .what = "merges graphs with their peers",
+                    .work = [this] { return TimedRounds(GraphsOf(context_)); },
+                    .step = [this](JobRun& run) { return SyncByTimer(run); },
+                    .retry_min = kRetryPause,
+                    .retry_max = kRetryPause,
+                    .stalls_after = Duration::max()});
+}
 
 Peers::LinkPtr Peers::LinkOf(const std::string& graph, const std::string& url) {
   LinkPtr& link = links_[{graph, url}];
@@ -33,7 +68,7 @@ void Peers::ForgetHints() {
 
 Task<void> Peers::RunRound(const GraphPtr& graph, Link& link, Endpoint& own, Endpoint& peer,
                            RoundReport* report) {
-  const MonotonicTime begun = context_.env.clock().Now();
+  const MonotonicTime begun = context_.Now();
   const uint64_t bytes = peer.bytes();
   if (!report->pushes) report->status = co_await Introduce(*graph, own, peer, /*only_looks=*/false);
   if (report->status.ok()) {
@@ -51,7 +86,7 @@ Task<void> Peers::RunRound(const GraphPtr& graph, Link& link, Endpoint& own, End
   }
   report->own_at = own.at();
   report->bytes = peer.bytes() - bytes;
-  report->took = context_.env.clock().Now() - begun;
+  report->took = context_.Now() - begun;
   ++rounds_;
   if (!report->status.ok()) ++failed_rounds_;
   Audit(*report);
@@ -59,13 +94,10 @@ Task<void> Peers::RunRound(const GraphPtr& graph, Link& link, Endpoint& own, End
 
 // The peer's audit log has the requests. This site's log has the rounds that moved any subject.
 void Peers::Audit(const RoundReport& report) {
-  if (context_.audit == nullptr || report.counts.subjects == 0) return;
+  if (report.counts.subjects == 0) return;
   audit::GraphSet graphs;
   graphs.Add(report.graph);
   audit::Record record;
-  record.time = context_.env.clock().WallNow();
-  record.node = context_.self;
-  record.from = "node";
   record.method = "POST";
   record.path = kRoundPath;
   record.right = report.pushes ? "read" : "insert,delete";
@@ -77,7 +109,7 @@ void Peers::Audit(const RoundReport& report) {
   if (!report.pushes) record.index = LogIndex(report.counts.committed.value());
   record.read = report.pushes ? graphs.Text() : "";
   record.written = report.pushes ? "" : graphs.Text();
-  context_.audit->Write(record);
+  context_.Audit(std::move(record));
 }
 
 Task<void> Peers::Note(GraphPtr graph, merge::SiteName peer,
@@ -85,7 +117,7 @@ Task<void> Peers::Note(GraphPtr graph, merge::SiteName peer,
   proto::MergeMeeting meeting;
   meeting.set_url(reports.front().peer);
   meeting.set_site(peer);
-  const int64_t now = context_.env.clock().WallNow().unix_us;
+  const int64_t now = context_.WallNow().unix_us;
   bool moved = false;
   for (const RoundReport& report : reports) {
     moved |= report.counts.subjects > 0;
@@ -119,65 +151,37 @@ Task<std::vector<RoundReport>> Peers::Sync(GraphPtr graph, proto::MergePeer peer
   co_return reports;
 }
 
-bool Peers::NeedsTimer() {
-  return std::ranges::any_of(context_.graphs.All(), [](const auto& one) {
-    return HasTimedPeer(*one.second) || Lifecycle::IsUnsettled(*one.second);
-  });
-}
-
-void Peers::Review() {
+void Peers::ForgetFormerPeers() {
   std::erase_if(links_, [this](const auto& one) {
-    const GraphPtr graph = context_.graphs.Find(one.first.first);
+    const GraphPtr graph = GraphsOf(context_).Find(one.first.first);
     const auto is_it = [&](const proto::MergePeer& peer) { return peer.url() == one.first.second; };
     return graph == nullptr || std::ranges::none_of(graph->record.peers(), is_it);
   });
-  if (NeedsTimer() && !std::exchange(looping_, true)) context_.tasks.Spawn(Loop());
 }
 
-Task<void> Peers::Loop() {
-  do {
-    co_await Sleep(context_.env.executor(), kTick);
-    if (context_.shards.system().leads() && context_.shards.CheckServesData().ok()) StartDueWork();
-  } while (NeedsTimer());
-  looping_ = false;
-}
-
-void Peers::StartDueWork() {
-  // A task that starts here may change the records before it first waits.
-  const MergeableGraphs::Map graphs = context_.graphs.All();
-  for (const auto& [iri, graph] : graphs) {
-    if (Lifecycle::IsUnsettled(*graph)) {
-      if (settling_.insert(iri).second) context_.tasks.Spawn(Settle(iri));
-      continue;
-    }
-    if (!HasTimedPeer(*graph)) continue;
-    for (const proto::MergePeer& peer : graph->record.peers()) {
-      const LinkPtr link = LinkOf(iri, peer.url());
-      const Duration pause = std::max<Duration>(milliseconds(peer.every_ms()),
-                                                link->failed ? kRetryPause : Duration(0));
-      if (peer.every_ms() == 0 ||
-          (link->ended && context_.env.clock().Now() < *link->ended + pause))
-        continue;
-      if (std::exchange(link->runs_by_timer, true)) continue;
-      context_.tasks.Spawn(SyncByTimer(graph, peer, link));
-    }
+Task<StatusOr<Duration>> Peers::SyncByTimer(JobRun& run) {
+  // The peer's interval also holds after a failure, when the runner comes back sooner.
+  MonotonicTime& due = run.State<MonotonicTime>();
+  while (run.goes_on() && context_.Now() < due)
+    co_await Sleep(context_.env.executor(), std::min<Duration>(kRetryPause, due - context_.Now()));
+  const GraphPtr graph = GraphsOf(context_).Find(run.key().substr(0, run.key().find(' ')));
+  if (!run.goes_on() || graph == nullptr || !context_.shards.CheckServesData().ok())
+    co_return kTick;
+  for (const proto::MergePeer& peer : graph->record.peers()) {
+    if (KeyOfRounds(*graph, peer) != run.key()) continue;
+    const std::vector<RoundReport> reports = co_await Sync(graph, peer);
+    const Duration pause = milliseconds(peer.every_ms());
+    due = context_.Now() + pause;
+    QR_CO_RETURN_IF_ERROR(reports.back().status);
+    co_return pause;
   }
+  co_return kTick;
 }
 
-Task<void> Peers::SyncByTimer(GraphPtr graph, proto::MergePeer peer, LinkPtr link) {
-  const std::vector<RoundReport> reports = co_await Sync(std::move(graph), std::move(peer));
-  link->failed = !reports.back().status.ok();
-  link->ended = context_.env.clock().Now();
-  link->runs_by_timer = false;
-}
-
-Task<void> Peers::Settle(std::string iri) {
-  const Status settled = co_await lifecycle_.Settle(iri);
-  if (std::exchange(settle_error_, Message(settled)) != Message(settled) && !settled.ok())
-    context_.env.Log(LogLevel::kWarning, StrCat("the mergeable graph <", iri,
-                                                "> cannot start now: ", settled.message()));
-  if (!settled.ok()) co_await Sleep(context_.env.executor(), kRetryPause);
-  settling_.erase(iri);
+Task<StatusOr<Duration>> Peers::Settle(JobRun& run) {
+  if (!context_.shards.CheckServesData().ok()) co_return kTick;
+  QR_CO_RETURN_IF_ERROR(co_await lifecycle_.Settle(run.key()));
+  co_return kUntilWoken;
 }
 
 }  // namespace quadraft::node::merging

@@ -10,12 +10,12 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "node/base/fifo_lock.h"
+#include "node/cluster/leader_job.h"
 #include "node/merge/round.h"
 
 namespace quadraft::node::merging {
@@ -33,18 +33,17 @@ struct RoundReport {
 
 class Peers {
  public:
-  // The leader looks this often for a round that is due, and for a graph that is not settled.
+  // The jobs look this often whether a restore has ended.
   static constexpr Duration kTick = milliseconds(100);
   // After a failure, the next timed round or step of settling waits at least this long.
   static constexpr Duration kRetryPause = seconds(1);
 
-  Peers(const Context& context, Site& site, Lifecycle& lifecycle, Meetings& meetings)
-      : context_(context), site_(site), lifecycle_(lifecycle), meetings_(meetings) {}
+  Peers(const FeatureContext& context, Site& site, Lifecycle& lifecycle, Meetings& meetings);
 
   // Pulls from the peer, and then pushes unless `peer` is only for pulling or the pull has failed.
   Task<std::vector<RoundReport>> Sync(GraphPtr graph, proto::MergePeer peer);
-  // Starts the timers if a graph needs them. It may be called while an entry is applied.
-  void Review();
+  // Drops what this node keeps for peers that the site no longer has.
+  void ForgetFormerPeers();
   // Drops the subjects that this node remembers of earlier rounds.
   void ForgetHints();
 
@@ -59,9 +58,6 @@ class Peers {
     // The hint is that of a pull between the sites with these names.
     std::optional<Hint> hint;
     std::pair<merge::SiteName, merge::SiteName> sites;
-    // When the last timed round ended, and whether it failed.
-    std::optional<MonotonicTime> ended;
-    bool failed = false, runs_by_timer = false;
   };
   using LinkPtr = std::shared_ptr<Link>;
 
@@ -70,21 +66,14 @@ class Peers {
                       RoundReport* report);
   Task<void> Note(GraphPtr graph, merge::SiteName peer, const std::vector<RoundReport>& reports);
   void Audit(const RoundReport& report);
-  bool NeedsTimer();
-  Task<void> Loop();
-  void StartDueWork();
-  Task<void> SyncByTimer(GraphPtr graph, proto::MergePeer peer, LinkPtr link);
-  Task<void> Settle(std::string iri);
+  Task<StatusOr<Duration>> SyncByTimer(JobRun& run);
+  Task<StatusOr<Duration>> Settle(JobRun& run);
 
-  const Context& context_;
+  const FeatureContext& context_;
   Site& site_;
   Lifecycle& lifecycle_;
   Meetings& meetings_;
   std::map<std::pair<std::string, std::string>, LinkPtr> links_;
-  // The graphs that are being settled, and the last error of that.
-  std::set<std::string> settling_;
-  std::string settle_error_;
-  bool looping_ = false;
   uint64_t rounds_ = 0, failed_rounds_ = 0;
 };
 

@@ -84,7 +84,7 @@ Task<StatusOr<GraphPtr>> Site::Admit(const Request& request) {
                               ", and this site speaks ", kRoundVersion,
                               "; upgrade the older of the two sites");
   }
-  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await context_.FindFresh(request.graph()));
+  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await FindFresh(context_, request.graph()));
   const bool is_intact = graph->record.state() == GraphRecord::LEAVING &&
                          !graph->record.removing() && !graph->restored;
   const bool only_looks =
@@ -251,7 +251,7 @@ Task<Status> Site::CheckTags(const Call& call) {
 void Site::KeepTurn(const Call& call, Duration lease) {
   const auto turn = turns_.find(call.store.graph()->site());
   if (turn == turns_.end() || turn->second.sender != call.request.caller()) return;
-  turn->second.until = context_.env.clock().Now() + lease;
+  turn->second.until = context_.Now() + lease;
   if (lease > Duration(0)) return;
   turns_.erase(turn);
   turn_ended_.Notify();
@@ -314,7 +314,7 @@ Task<Site::Answer> Site::Merge(Call& call) {
     OptimisticCommit commit = store.Replacing(state, at, raised);
     commit.reads.push_back(SharedErasures(graph.iri()).PatternOfSummary());
     commit.merge = batch.SerializeAsString();
-    const StatusOr<proto::MutationResponse> done = co_await store.Commit(commit);
+    const StatusOr<proto::MutationResponse> done = co_await store.Run(MutationOf(commit));
     answer.set_superseded(IsChangedRead(done.status()));
     if (answer.superseded()) co_return answer;
     QR_CO_RETURN_IF_ERROR(done.status());
@@ -344,7 +344,7 @@ Task<void> Site::NoteVisit(const Call& call, bool pushed, uint64_t erasures) {
   visit.set_site(call.request.caller());
   visit.set_user(call.caller.user);
   visit.set_erasures(erasures);
-  const int64_t now = context_.env.clock().WallNow().unix_us;
+  const int64_t now = context_.WallNow().unix_us;
   pushed ? visit.set_pushed_us(now) : visit.set_pulled_us(now);
   co_await meetings_.Note(call.store.graph(), std::move(visit), /*at_once=*/false);
 }

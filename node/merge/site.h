@@ -40,7 +40,7 @@ class Site {
   // A sender logs a new tag, instead of looking for its own dots among more changes than this.
   static constexpr size_t kChangesBeforeTagMax = 4096;
 
-  Site(const Context& context, Lifecycle& lifecycle, Surveys& surveys, Meetings& meetings)
+  Site(const FeatureContext& context, Lifecycle& lifecycle, Surveys& surveys, Meetings& meetings)
       : context_(context),
         lifecycle_(lifecycle),
         surveys_(surveys),
@@ -77,7 +77,7 @@ class Site {
   // Adds the erasures at the answer's timestamp, and marks the answer as pending if any of them is.
   Task<Answer> WithErasures(const Call& call, proto::MergeAnswer answer);
 
-  const Context& context_;
+  const FeatureContext& context_;
   Lifecycle& lifecycle_;
   Surveys& surveys_;
   Meetings& meetings_;

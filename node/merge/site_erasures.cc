@@ -226,8 +226,7 @@ Task<StatusOr<bool>> SiteErasures::PerformSome(const SiteStore& store) {
     }
     performed = (co_await store.Commit(commit)).status();
   } else {
-    ClusterQuads quads(context_.privacy.store().context(), nullptr,
-                       merge::GraphIdOf(store.graph()->iri()));
+    ClusterQuads quads(context_, nullptr, merge::GraphIdOf(store.graph()->iri()));
     const privacy::ErasedTerms erased(entries);
     QR_CO_RETURN_IF_ERROR(co_await quads.MoveTo(commit.snapshot));
     // Only the terms that are found now are protected by the commit. To protect the others, it
@@ -254,10 +253,11 @@ Task<Status> SiteErasures::Perform(const SiteStore& store, privacy::ErasureList 
   request.found = std::move(found);
   request.performs = std::move(entries);
   // The leader removes the traces by a compaction, for which it must know to look.
-  Expiry& expiry = context_.privacy.expiry();
+  Expiry& expiry = context_.services.Get<Privacy>().expiry();
   QR_CO_RETURN_IF_ERROR(co_await expiry.Announce());
-  QR_CO_ASSIGN_OR_RETURN(const EraseOutcome outcome,
-                         co_await context_.privacy.eraser().Erase(std::move(request)));
+  QR_CO_ASSIGN_OR_RETURN(
+      const EraseOutcome outcome,
+      co_await context_.services.Get<Privacy>().eraser().Erase(std::move(request)));
   audit::Record record;
   record.method = "ERASE";
   record.path = "/erasures";
@@ -265,7 +265,7 @@ Task<Status> SiteErasures::Perform(const SiteStore& store, privacy::ErasureList 
   record.graphs.push_back(store.graph()->iri());
   record.text = StrCat("erasure ", outcome.entry.number, " has performed ", count,
                        " erasures of other sites");
-  context_.privacy.store().Audit(std::move(record), outcome.committed);
+  context_.services.Get<Privacy>().store().Audit(std::move(record), outcome.committed);
   // If this fails, the leader finds the erasure by its second read.
   (co_await expiry.Announce()).IgnoreError();
   co_return OkStatus();

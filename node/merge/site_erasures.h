@@ -26,7 +26,8 @@ class SiteErasures {
   // A call waits this long for the site to perform its pending erasures.
   static constexpr Duration kWait = seconds(5);
 
-  explicit SiteErasures(const Context& context) : context_(context), finished_(context.env) {}
+  explicit SiteErasures(const FeatureContext& context)
+      : context_(context), finished_(context.env) {}
 
   static Task<StatusOr<proto::MergeErasures>> SummaryAt(const SiteStore& store, Timestamp at);
   // Returns true if no erasure is pending at `at`. Otherwise it performs them in the background,
@@ -56,7 +57,7 @@ class SiteErasures {
   Task<Status> Perform(const SiteStore& store, privacy::ErasureList entries,
                        privacy::TermSet found);
 
-  const Context& context_;
+  const FeatureContext& context_;
   Signal finished_;
   // The key is the site's name.
   std::map<merge::SiteName, std::shared_ptr<Work>> running_;

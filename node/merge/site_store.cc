@@ -1,7 +1,5 @@
 #include "node/merge/site_store.h"
 
-#include <iterator>
-#include <memory>
 #include <utility>
 
 #include "absl/strings/escaping.h"
@@ -10,8 +8,6 @@
 #include "core/merge/limits.h"
 #include "core/rdf/internal_graph.h"
 #include "core/txn/commit_placeholder.h"
-#include "node/backup/version_holds.h"
-#include "node/update/mutations.h"
 
 namespace quadraft::node::merging {
 namespace {
@@ -71,35 +67,14 @@ txn::ReadPattern SiteStore::PatternOf(std::string_view name, rdf::Term graph) co
   return {NameAt(graph_->site(), name), StatePredicate(), std::nullopt, std::move(graph)};
 }
 
-Task<StatusOr<Timestamp>> SiteStore::Now() const {
-  return context_.changes.Now(context_.Deadline());
-}
-
 ChangesRequest SiteStore::AllOf(const rdf::Term& graph, Timestamp at) {
-  ChangesRequest request{.until = at, .from_nothing = true};
-  request.patterns.front().graph = graph;
-  return request;
+  return QuadsAt(txn::ReadPattern{.graph = graph}, at);
 }
 
 ChangesRequest SiteStore::ChangedDots(Timestamp since, Timestamp until) const {
   ChangesRequest request{.since = since, .until = until, .order = ChangeOrder::kNet};
   request.patterns.front().graph = dot_family();
   return request;
-}
-
-Task<StatusOr<bool>> SiteStore::Visit(ChangesRequest request, Visitor visit) const {
-  const MonotonicTime begun = context_.env.clock().Now();
-  const Timestamp needed = request.from_nothing ? request.until : request.since;
-  const std::unique_ptr<ChangeStream> stream = context_.changes.Read(std::move(request));
-  while (true) {
-    // Without the hold the read goes on, and fails only if its versions do go.
-    if (context_.env.clock().Now() - begun >= kHoldAfter)
-      (co_await context_.holds.Hold(needed)).IgnoreError();
-    QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> toggles, co_await stream->Next());
-    if (toggles.empty()) co_return true;
-    QR_CO_ASSIGN_OR_RETURN(const bool goes_on, co_await visit(std::move(toggles)));
-    if (!goes_on) co_return false;
-  }
 }
 
 Task<StatusOr<std::optional<std::vector<Toggle>>>> SiteStore::ReadFew(ChangesRequest request,
@@ -110,23 +85,6 @@ Task<StatusOr<std::optional<std::vector<Toggle>>>> SiteStore::ReadFew(ChangesReq
   if (OldestLeft(toggles.status()) || absl::IsResourceExhausted(toggles.status())) co_return Few();
   QR_CO_RETURN_IF_ERROR(toggles.status());
   co_return Few(*std::move(toggles));
-}
-
-Task<StatusOr<std::vector<rdf::Quad>>> SiteStore::Read(txn::ReadPattern pattern, Timestamp at,
-                                                       size_t quads_max) const {
-  ChangesRequest request{.until = at, .from_nothing = true};
-  request.patterns.front() = std::move(pattern);
-  QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> toggles,
-                         co_await context_.changes.ReadAll(std::move(request), quads_max));
-  std::vector<rdf::Quad> quads;
-  quads.reserve(toggles.size());
-  for (Toggle& toggle : toggles) quads.push_back(std::move(toggle.quad));
-  co_return quads;
-}
-
-Task<StatusOr<proto::MutationResponse>> SiteStore::Commit(const OptimisticCommit& commit) const {
-  return context_.mutations.Run(MutationOf(commit), context_.env.clock().Now() + kCommitTimeout,
-                                kStepTimeout);
 }
 
 Task<StatusOr<SiteState>> SiteStore::ReadState(Timestamp at) const {
@@ -167,7 +125,7 @@ OptimisticCommit SiteStore::Replacing(const SiteState& state, Timestamp at,
 }
 
 Task<StatusOr<Timestamp>> SiteStore::LogTag(const SiteState& state, Timestamp at) const {
-  const merge::Tag tag{state.head.tag.serial + 1, context_.DrawName()};
+  const merge::Tag tag{state.head.tag.serial + 1, DrawName(context_)};
   OptimisticCommit commit;
   commit.snapshot = at;
   // A site with a full disk can still send its writes.
@@ -182,8 +140,7 @@ Task<StatusOr<Timestamp>> SiteStore::LogTag(const SiteState& state, Timestamp at
       {NameAt(graph_->site(), "head"), StatePredicate(), TagLiteral(tag), stamped});
   writes.inserts.push_back(
       {NameAt(graph_->site(), SlotOf(tag)), StatePredicate(), TagLiteral(tag), StateGraph()});
-  QR_CO_ASSIGN_OR_RETURN(const proto::MutationResponse response, co_await Commit(commit));
-  co_return Timestamp(response.log_index());
+  co_return co_await Commit(commit);
 }
 
 Task<StatusOr<bool>> SiteStore::KnowsTag(merge::Tag tag, Timestamp at) const {

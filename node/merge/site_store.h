@@ -8,16 +8,14 @@
 #define QUADRAFT_NODE_MERGE_SITE_STORE_H_
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "core/merge/version_vector.h"
+#include "node/feature/internal_quads.h"
 #include "node/merge/context.h"
-#include "node/txn/changes.h"
-#include "node/update/optimistic_commit.h"
 
 namespace quadraft::node::merging {
 
@@ -31,15 +29,14 @@ struct SiteState {
   std::vector<rdf::Quad> vector_quads, head_quads;
 };
 
-class SiteStore {
+class SiteStore : public InternalQuads {
  public:
   static constexpr Duration kCommitTimeout = seconds(120);
-  // A read that has run for this long holds its versions, as a backup does.
-  static constexpr Duration kHoldAfter = seconds(5);
 
-  SiteStore(const Context& context, GraphPtr graph) : context_(context), graph_(std::move(graph)) {}
+  SiteStore(const FeatureContext& context, GraphPtr graph)
+      : InternalQuads(context, kCommitTimeout), context_(context), graph_(std::move(graph)) {}
 
-  const Context& context() const { return context_; }
+  const FeatureContext& context() const { return context_; }
   const GraphPtr& graph() const { return graph_; }
   const rdf::Term& dot_family() const { return graph_->definition.dot_family; }
   rdf::Term StateGraph() const;
@@ -47,11 +44,6 @@ class SiteStore {
   // Returns a subject or a predicate that belongs to `site`.
   static rdf::Term NameAt(merge::SiteName site, std::string_view name);
 
-  Task<StatusOr<Timestamp>> Now() const;
-  // The visitor gets the toggles in batches, and returns false to end the read.
-  using Visitor = std::function<Task<StatusOr<bool>>(std::vector<Toggle>)>;
-  // Returns true if the visitor has seen all toggles.
-  Task<StatusOr<bool>> Visit(ChangesRequest request, Visitor visit) const;
   // Returns the request for all quads of `graph`, which may be a family, at `at`.
   static ChangesRequest AllOf(const rdf::Term& graph, Timestamp at);
   // Returns the request for the dots that differ between two timestamps.
@@ -59,10 +51,6 @@ class SiteStore {
   // Returns at most `toggles_max` toggles, or nullopt if there are more or their history is gone.
   Task<StatusOr<std::optional<std::vector<Toggle>>>> ReadFew(ChangesRequest request,
                                                              size_t toggles_max) const;
-  Task<StatusOr<std::vector<rdf::Quad>>> Read(txn::ReadPattern pattern, Timestamp at,
-                                              size_t quads_max) const;
-  // Commits without a user. IsChangedRead recognizes a conflict.
-  Task<StatusOr<proto::MutationResponse>> Commit(const OptimisticCommit& commit) const;
 
   Task<StatusOr<SiteState>> ReadState(Timestamp at) const;
   // Returns a commit that replaces `state`, as read at `at`, by the next revision with `vector`.
@@ -78,7 +66,7 @@ class SiteStore {
  private:
   txn::ReadPattern PatternOf(std::string_view name, rdf::Term graph) const;
 
-  const Context& context_;
+  const FeatureContext& context_;
   const GraphPtr graph_;
 };
 

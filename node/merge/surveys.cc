@@ -26,14 +26,14 @@ Hash128 NetSumOf(const std::vector<Toggle>& toggles) {
 bool Surveys::IsWanted(const Key& key, const EntryPtr& entry) const {
   const auto found = entries_.find(key);
   return found != entries_.end() && found->second == entry &&
-         context_.env.clock().Now() < entry->used + kIdleMax;
+         context_.Now() < entry->used + kIdleMax;
 }
 
 bool Surveys::MakeRoom() {
   if (entries_.size() < kSurveysMax) return true;
   const auto oldest =
       std::ranges::min_element(entries_, {}, [](const auto& one) { return one.second->used; });
-  if (context_.env.clock().Now() < oldest->second->used + kIdleBeforeEviction) return false;
+  if (context_.Now() < oldest->second->used + kIdleBeforeEviction) return false;
   entries_.erase(oldest);
   changed_.Notify();
   return true;
@@ -59,14 +59,14 @@ Task<Status> Surveys::Scan(Wish wish, EntryPtr entry) {
   const SiteStore store(context_, wish.graph);
   const Key key(wish.graph->site(), wish.caller);
   const std::shared_ptr<Survey> survey = entry->survey;
-  SiteStore::Visitor add = [&](std::vector<Toggle> dots) -> Task<StatusOr<bool>> {
+  SiteStore::BatchVisitor add = [&](std::vector<Toggle> dots) -> Task<StatusOr<bool>> {
     Closure work = [survey, dots = std::move(dots)] { survey->Add(dots); };
     co_await RunOffloaded(context_.env.executor(), std::move(work));
     co_return IsWanted(key, entry);
   };
   QR_CO_ASSIGN_OR_RETURN(
       const bool whole,
-      co_await store.Visit(SiteStore::AllOf(store.dot_family(), wish.at), std::move(add)));
+      co_await store.VisitBatches(SiteStore::AllOf(store.dot_family(), wish.at), std::move(add)));
   if (!whole) co_return Unavailable("the scan of the mergeable graph was given up");
   Closure finish = [survey] { survey->Finish(); };
   co_await RunOffloaded(context_.env.executor(), std::move(finish));

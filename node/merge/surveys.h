@@ -42,7 +42,7 @@ class Surveys {
     uint64_t caller = 0;
   };
 
-  explicit Surveys(const Context& context) : context_(context), changed_(context.env) {}
+  explicit Surveys(const FeatureContext& context) : context_(context), changed_(context.env) {}
 
   // These return nullopt if the survey is not ready yet, and the caller should ask again.
   Task<StatusOr<std::optional<std::vector<Hash128>>>> Children(Wish wish, uint32_t depth,
@@ -85,7 +85,7 @@ class Surveys {
   Task<Status> Scan(Wish wish, EntryPtr entry);
   void NoteRoot(merge::SiteName site, const Root& root);
 
-  const Context& context_;
+  const FeatureContext& context_;
   Signal changed_;
   std::map<Key, EntryPtr> entries_;
   std::map<merge::SiteName, Root> roots_;
