@@ -32,11 +32,11 @@ std::string GraphsReadBy(const std::vector<txn::ReadPattern>& reads, const auth:
   const rdf::Term* last = nullptr;  // Neighbouring patterns mostly have one graph.
   for (const txn::ReadPattern& pattern : reads) {
     if (!pattern.graph) return ReadableText(rights, {});
-    if (rdf::IsInternalGraph(*pattern.graph) || IsFence(*pattern.graph) ||
-        (last != nullptr && *last == *pattern.graph))
+    if (rdf::IsInternalGraph(*pattern.graph) || (last != nullptr && *last == *pattern.graph))
       continue;
     last = &*pattern.graph;
-    named.push_back(GrantedNameOf(rdf::OwnGraphName(*last)));
+    const rdf::Term own = rdf::OwnGraphName(*last);
+    if (!IsFence(own)) named.push_back(GrantedNameOf(own));
   }
   return named.empty() ? std::string() : ReadableText(rights, named);
 }

@@ -13,26 +13,31 @@ MergeableGraphs& GraphsOf(const FeatureContext& context) {
   return context.mutations.evaluation().dots().graphs();
 }
 
-StatusOr<GraphPtr> FindGraph(const FeatureContext& context, const std::string& iri) {
-  if (GraphPtr graph = GraphsOf(context).Find(iri)) return graph;
-  QR_RETURN_IF_ERROR(merge::Definition::Make(iri, merge::Policies()).status());
-  return sparql::WithAdvice(NotFound("this site has no mergeable graph <", iri, ">"),
+StatusOr<GraphPtr> FindGraph(const FeatureContext& context, const MergeableName& name) {
+  // This check comes first, because a stored name would lead from `ds` into another dataset.
+  QR_RETURN_IF_ERROR(merge::Definition::Make(name.iri, merge::Policies()).status());
+  if (GraphPtr graph = GraphsOf(context).Find(name.Stored().value)) return graph;
+  QR_RETURN_IF_ERROR(GraphsOf(context).CheckIntact(name));
+  return sparql::WithAdvice(NotFound("this site has no mergeable graph <", name.iri, ">"),
                             "`quadraft merge status` lists its graphs.");
 }
 
-Task<StatusOr<GraphPtr>> FindFresh(const FeatureContext& context, std::string iri) {
+Task<StatusOr<GraphPtr>> FindFresh(const FeatureContext& context, MergeableName name) {
   QR_CO_RETURN_IF_ERROR(co_await FreshenGraphs(context));
-  co_return FindGraph(context, iri);
+  co_return FindGraph(context, name);
 }
 
 StatusOr<std::vector<GraphPtr>> ChosenGraphs(const FeatureContext& context,
-                                             const std::string& iri) {
+                                             const MergeableName& name) {
   std::vector<GraphPtr> graphs;
-  if (!iri.empty()) {
-    QR_ASSIGN_OR_RETURN(graphs.emplace_back(), FindGraph(context, iri));
+  if (!name.iri.empty()) {
+    QR_ASSIGN_OR_RETURN(graphs.emplace_back(), FindGraph(context, name));
     return graphs;
   }
-  for (const auto& [key, graph] : GraphsOf(context).All()) graphs.push_back(graph);
+  QR_RETURN_IF_ERROR(GraphsOf(context).CheckAllIntact(name.dataset));
+  for (const auto& [key, graph] : GraphsOf(context).All()) {
+    if (graph->name.dataset == name.dataset) graphs.push_back(graph);
+  }
   return graphs;
 }
 

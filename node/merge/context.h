@@ -22,11 +22,12 @@ MergeableGraphs& GraphsOf(const FeatureContext& context);
 inline Task<Status> FreshenGraphs(const FeatureContext& context) {
   return FreshenWithData(context, "mergeable graphs");
 }
-// Both return the graph or NotFound. The second brings the records up to date first.
-StatusOr<GraphPtr> FindGraph(const FeatureContext& context, const std::string& iri);
-Task<StatusOr<GraphPtr>> FindFresh(const FeatureContext& context, std::string iri);
-// Returns that graph, or all graphs for an empty IRI.
-StatusOr<std::vector<GraphPtr>> ChosenGraphs(const FeatureContext& context, const std::string& iri);
+// Both return the graph, NotFound or DataLoss. The second brings the records up to date first.
+StatusOr<GraphPtr> FindGraph(const FeatureContext& context, const MergeableName& name);
+Task<StatusOr<GraphPtr>> FindFresh(const FeatureContext& context, MergeableName name);
+// Returns that graph, or all graphs of the dataset for an empty IRI.
+StatusOr<std::vector<GraphPtr>> ChosenGraphs(const FeatureContext& context,
+                                             const MergeableName& name);
 // Returns a number that is not zero, and that a copy of this node's folder would not draw.
 uint64_t DrawName(const FeatureContext& context);
 

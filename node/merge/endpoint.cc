@@ -30,7 +30,8 @@ std::string MessageOfPeer(const http::Response& response) {
 
 Status RefusalOfPeer(std::string_view url, const http::Response& response) {
   // A node would list all of its paths.
-  if (response.status == 404 && response.body.find("mergeable graph") == std::string::npos) {
+  if (response.status == 404 && response.body.find("mergeable graph") == std::string::npos &&
+      !MessageOfPeer(response).starts_with("there is no dataset")) {
     return sparql::WithAdvice(
         sparql::BadGateway(StrCat("the peer ", url, " has no path ", kRoundPath)),
         "Give the URL of a site without a path such as /sparql, and check that its program has "
@@ -67,7 +68,8 @@ proto::MergeRequest StepOf(proto::MergeRequest::Step step) {
   return request;
 }
 
-Endpoint::Endpoint(const FeatureContext& context, Site& own) : context_(context), own_(&own) {}
+Endpoint::Endpoint(const FeatureContext& context, Site& own, std::string dataset)
+    : context_(context), own_(&own), own_caller_{.dataset = std::move(dataset)} {}
 Endpoint::Endpoint(const FeatureContext& context, std::string url)
     : context_(context), url_(std::move(url)) {}
 Endpoint::~Endpoint() = default;
@@ -126,7 +128,7 @@ Task<StatusOr<proto::MergeAnswer>> Endpoint::Ask(proto::MergeRequest request,
   const MonotonicTime deadline = context_.Now() + kScanTimeout;
   while (context_.Now() < deadline) {
     Task<StatusOr<proto::MergeAnswer>> call =
-        is_own() ? own_->Serve(request, Caller()) : Post(request, answer_bytes);
+        is_own() ? own_->Serve(request, own_caller_) : Post(request, answer_bytes);
     QR_CO_ASSIGN_OR_RETURN(proto::MergeAnswer answer, co_await std::move(call));
     if (!answer.pending()) co_return answer;
     co_await Sleep(context_.env.executor(), kPendingPause);
@@ -159,7 +161,7 @@ Task<Status> Introduce(const MergeableGraph& graph, Endpoint& own, Endpoint& pee
   QR_CO_RETURN_IF_ERROR((co_await own.Greet(graph.iri(), only_looks)).status());
   // Nothing may be compared with a site that has stopped.
   QR_CO_ASSIGN_OR_RETURN(const merge::Policies policies, co_await peer.Greet(graph.iri(), false));
-  QR_CO_RETURN_IF_ERROR(CheckSamePolicies(graph.definition, policies, "the peer"));
+  QR_CO_RETURN_IF_ERROR(CheckSamePolicies(graph.shared, policies, "the peer"));
   own.SetCaller(peer.site(), graph.definition.policies);
   peer.SetCaller(own.site(), graph.definition.policies);
   co_return OkStatus();

@@ -1,7 +1,7 @@
 // One of the two sites of a round, as the node that drives the round sees it: its own, or a peer
 // that it asks over HTTP.
 //
-//   Endpoint peer(context, url), own(context, site);
+//   Endpoint peer(context, url), own(context, site, graph->name.dataset);
 //   QR_CO_RETURN_IF_ERROR(co_await Introduce(*graph, own, peer, /*only_looks=*/false));
 //   auto sent = co_await peer.Ask(StepOf(proto::MergeRequest::SEND));
 //
@@ -43,8 +43,8 @@ class Endpoint {
   // A round waits this long for a site to scan its dots.
   static constexpr Duration kScanTimeout = seconds(4 * 3600);
 
-  Endpoint(const FeatureContext& context, Site& own);
-  // `url` has passed CheckedPeerUrl.
+  Endpoint(const FeatureContext& context, Site& own, std::string dataset);
+  // `url` has passed CheckedPeerUrl. Its path may name one of the peer's datasets.
   Endpoint(const FeatureContext& context, std::string url);
   ~Endpoint();
 
@@ -76,6 +76,7 @@ class Endpoint {
 
   const FeatureContext& context_;
   Site* const own_ = nullptr;
+  const Caller own_caller_ = {};
   const std::string url_;
   std::unique_ptr<http::HttpClient> client_;
   proto::MergeRequest common_;

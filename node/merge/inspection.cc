@@ -57,10 +57,9 @@ class ConflictFinder {
 
  private:
   Task<Status> Inspect(std::vector<rdf::Term> subjects) {
-    const merge::Definition& definition = store_.graph()->definition;
-    const std::vector<txn::ReadPattern> patterns = PatternsOfDots(subjects, definition.dot_family);
-    QR_CO_ASSIGN_OR_RETURN(auto quads, co_await ReadDotsAt(store_.context().changes, patterns, at_,
-                                                           kInspectedDotsMax));
+    const merge::Definition& definition = store_.graph()->shared;
+    const std::vector<txn::ReadPattern> patterns = PatternsOfDots(subjects, store_.dot_family());
+    QR_CO_ASSIGN_OR_RETURN(auto quads, co_await store_.ReadDots(patterns, at_, kInspectedDotsMax));
     QR_CO_ASSIGN_OR_RETURN(std::vector<merge::Dot> dots,
                            DotsOf(std::move(quads), definition.dot_family));
     std::ranges::sort(dots);
@@ -127,7 +126,7 @@ Task<StatusOr<uint64_t>> AddUp(const SiteStore& store, rdf::Term graph, Timestam
     co_return true;
   };
   QR_CO_RETURN_IF_ERROR(
-      (co_await store.VisitBatches(SiteStore::AllOf(graph, at), std::move(visit))).status());
+      (co_await store.VisitShared(SiteStore::AllOf(graph, at), std::move(visit))).status());
   co_return count;
 }
 
@@ -141,7 +140,7 @@ void AppendShares(const MergeableGraph& graph, const std::vector<merge::Dot>& th
   for (const bool is_here : {false, true}) {
     for (const merge::Dot& dot : is_here ? here : there) {
       if (dot.site == graph.site() &&
-          graph.definition.policies.Of(dot.predicate) == merge::Policy::kSum)
+          graph.shared.policies.Of(dot.predicate) == merge::Policy::kSum)
         shares[{dot.subject, dot.predicate}][is_here ? 1 : 0].push_back(dot);
     }
   }
@@ -154,7 +153,7 @@ void AppendShares(const MergeableGraph& graph, const std::vector<merge::Dot>& th
               merge::IntegerTerm(merge::SumOf(dots[0])).value, " by another write at the peer\n");
   }
   if (shares.empty()) return;
-  for (rdf::Quad& quad : merge::ShownBy(here, graph.definition)) {
+  for (rdf::Quad& quad : merge::ShownBy(here, graph.shared)) {
     if (shares.contains({quad.subject, quad.predicate})) added->insert(std::move(quad));
   }
 }
@@ -164,7 +163,7 @@ void AppendShares(const MergeableGraph& graph, const std::vector<merge::Dot>& th
 StatusOr<std::string> PatchBetween(const MergeableGraph& graph,
                                    const std::array<std::string, 2>& encoded,
                                    const privacy::ErasedTerms& erased) {
-  const merge::Definition& definition = graph.definition;
+  const merge::Definition& definition = graph.shared;
   std::array<std::vector<merge::Dot>, 2> dots;
   for (size_t i = 0; i < dots.size(); ++i) {
     QR_ASSIGN_OR_RETURN(const std::string kept, WithoutErased(encoded[i], definition, erased));

@@ -8,17 +8,21 @@
 #include "core/merge/limits.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/merge/site_erasures.h"
+#include "node/shard/shard.h"
 #include "node/update/clear_update.h"
 
 namespace quadraft::node::merging {
 namespace {
+
+// An earlier program would take the record of such a graph for one of `ds`.
+constexpr uint32_t kFormatsWithMergesInDatasets = 17;
 
 Status KeepsChanging(std::string_view iri) {
   return Aborted("other requests keep changing the mergeable graph <", iri, ">; retry");
 }
 
 txn::ReadPattern PatternOfCreation(const MergeableGraph& graph) {
-  const rdf::Quad quad = QuadOfCreation(graph.iri(), graph.site());
+  const rdf::Quad quad = QuadOfCreation(graph.iri(), graph.site(), graph.name.dataset);
   return {quad.subject, quad.predicate, std::nullopt, quad.graph};
 }
 
@@ -57,9 +61,9 @@ Task<Status> Lifecycle::Replace(GraphPtr old, GraphRecord record) {
                                               context_.Deadline());
 }
 
-Task<StatusOr<GraphPtr>> Lifecycle::Modify(std::string iri, Change change) {
+Task<StatusOr<GraphPtr>> Lifecycle::Modify(MergeableName name, Change change) {
   RecordPlan plan = [&]() -> StatusOr<RecordChanges> {
-    QR_ASSIGN_OR_RETURN(const GraphPtr old, FindGraph(context_, iri));
+    QR_ASSIGN_OR_RETURN(const GraphPtr old, FindGraph(context_, name));
     GraphRecord record = old->record;
     QR_RETURN_IF_ERROR(change(record));
     if (record.SerializeAsString() == old->record.SerializeAsString()) return RecordChanges();
@@ -67,39 +71,47 @@ Task<StatusOr<GraphPtr>> Lifecycle::Modify(std::string iri, Change change) {
   };
   QR_CO_RETURN_IF_ERROR(co_await FreshenGraphs(context_));
   QR_CO_RETURN_IF_ERROR(co_await ChangeRecords(context_, std::move(plan)));
-  co_return co_await FindFresh(context_, iri);
+  co_return co_await FindFresh(context_, name);
 }
 
-Task<StatusOr<bool>> Lifecycle::Create(std::string iri, merge::Policies policies) {
-  QR_CO_ASSIGN_OR_RETURN(const auto definition, merge::Definition::Make(iri, std::move(policies)));
+Task<StatusOr<bool>> Lifecycle::Create(MergeableName name, merge::Policies policies) {
+  QR_CO_ASSIGN_OR_RETURN(const auto definition,
+                         merge::Definition::Make(name.iri, std::move(policies)));
   QR_CO_RETURN_IF_ERROR(co_await FreshenGraphs(context_));
+  if (!name.dataset.empty()) {
+    QR_CO_RETURN_IF_ERROR(CheckApplicationFormats(context_.system.formats(),
+                                                  "mergeable graphs in further datasets",
+                                                  kFormatsWithMergesInDatasets));
+  }
   QR_CO_RETURN_IF_ERROR(co_await PrepareLineage(context_));
+  QR_CO_RETURN_IF_ERROR(GraphsOf(context_).CheckIntact(name));
   bool created = false;
-  if (GraphsOf(context_).Find(iri) == nullptr) {
+  if (GraphsOf(context_).Find(name.Stored().value) == nullptr) {
     if (GraphsOf(context_).All().size() >= merge::kGraphsMax)
       co_return Conflict(
           StrCat("nothing was done: a site has at most ", merge::kGraphsMax, " mergeable graphs"));
     QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await context_.changes.Now(context_.Deadline()));
-    const auto stream = context_.changes.Read(SiteStore::AllOf(definition.graph, now));
+    const auto stream = context_.changes.Read(SiteStore::AllOf(name.Stored(), now));
     QR_CO_ASSIGN_OR_RETURN(const std::vector<Toggle> quads, co_await stream->Next());
-    if (!quads.empty() && GraphsOf(context_).Find(iri) == nullptr) {
+    if (!quads.empty() && GraphsOf(context_).Find(name.Stored().value) == nullptr) {
       co_return Conflict(
-          StrCat("nothing was done: an ordinary graph <", iri,
+          StrCat("nothing was done: an ordinary graph <", name.iri,
                  "> has quads; move them to another graph, and insert them after the creation"));
     }
     GraphRecord record;
-    record.set_iri(iri);
+    record.set_iri(name.iri);
     *record.mutable_policies() = ProtoOf(definition.policies);
     record.set_site(DrawName(context_));
     // Aborted means that another request was first.
-    const Status made = co_await Replace(nullptr, std::move(record));
+    const Status made = co_await context_.metadata.Change(
+        GraphsOf(context_).Replacement(nullptr, record, name.dataset), context_.Deadline());
     if (!made.ok() && !absl::IsAborted(made)) co_return made;
     created = made.ok();
   }
-  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await FindFresh(context_, iri));
-  QR_CO_RETURN_IF_ERROR(CheckSamePolicies(graph->definition, definition.policies, "the request"));
+  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await FindFresh(context_, name));
+  QR_CO_RETURN_IF_ERROR(CheckSamePolicies(graph->shared, definition.policies, "the request"));
   if (graph->record.state() == GraphRecord::LEAVING) co_return graph->CheckUsable();
-  QR_CO_RETURN_IF_ERROR(co_await Settle(iri));
+  QR_CO_RETURN_IF_ERROR(co_await Settle(name));
   co_return created;
 }
 
@@ -114,7 +126,7 @@ Task<Status> Lifecycle::Stop(GraphPtr graph, std::string reason) {
   };
   context_.env.Log(LogLevel::kWarning,
                    StrCat("this site stops merging <", graph->iri(), ">, because ", reason));
-  co_return (co_await Modify(graph->iri(), std::move(stop))).status();
+  co_return (co_await Modify(graph->name, std::move(stop))).status();
 }
 
 bool Lifecycle::IsUnsettled(const MergeableGraph& graph) {
@@ -122,9 +134,9 @@ bool Lifecycle::IsUnsettled(const MergeableGraph& graph) {
   return state == GraphRecord::STARTING || (!graph.settled && state != GraphRecord::LEAVING);
 }
 
-Task<Status> Lifecycle::Settle(std::string iri) {
+Task<Status> Lifecycle::Settle(MergeableName name) {
   for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
-    QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await FindFresh(context_, iri));
+    QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await FindFresh(context_, name));
     if (!IsUnsettled(*graph)) co_return OkStatus();
     Task<Status> step = graph->restored  ? Rename(graph)
                         : graph->settled ? Activate(graph)
@@ -133,7 +145,7 @@ Task<Status> Lifecycle::Settle(std::string iri) {
     const Status done = co_await std::move(step);
     if (!done.ok() && !absl::IsAborted(done)) co_return done;
   }
-  co_return KeepsChanging(iri);
+  co_return KeepsChanging(name.iri);
 }
 
 Task<Status> Lifecycle::Activate(GraphPtr graph) {
@@ -141,9 +153,9 @@ Task<Status> Lifecycle::Activate(GraphPtr graph) {
   // The records of a backup can be older than its quads, so a restore may leave dots without a
   // graph.
   QR_CO_RETURN_IF_ERROR((co_await DeleteAll(graph, store.dot_family(), nullptr)).status());
-  OptimisticCommit commit;
-  commit.origin = Origin::kCluster;
-  commit.internal_writes.inserts.push_back(QuadOfCreation(graph->iri(), graph->site()));
+  OptimisticCommit commit = store.NewCommit();
+  commit.internal_writes.inserts.push_back(
+      QuadOfCreation(graph->iri(), graph->site(), graph->name.dataset));
   QR_CO_RETURN_IF_ERROR((co_await store.Commit(commit)).status());
   GraphRecord record = graph->record;
   record.set_state(GraphRecord::ACTIVE);
@@ -159,15 +171,15 @@ Task<Status> Lifecycle::Rename(GraphPtr graph) {
   QR_CO_ASSIGN_OR_RETURN(SiteState state, co_await store.ReadState(now));
   SiteStore::BatchVisitor find_newest = [&](std::vector<Toggle> dots) -> Task<StatusOr<bool>> {
     for (Toggle& toggle : dots) {
-      if (merge::SiteOfDot(toggle.quad.graph, store.dot_family()) != graph->site()) continue;
+      if (merge::SiteOfDot(toggle.quad.graph, store.shared_family()) != graph->site()) continue;
       QR_CO_ASSIGN_OR_RETURN(const merge::Dot dot,
-                             merge::DotOf(std::move(toggle.quad), store.dot_family()));
+                             merge::DotOf(std::move(toggle.quad), store.shared_family()));
       state.head.at = std::max(state.head.at, dot.at);
     }
     co_return true;
   };
-  QR_CO_RETURN_IF_ERROR((co_await store.VisitBatches(SiteStore::AllOf(store.dot_family(), now),
-                                                     std::move(find_newest)))
+  QR_CO_RETURN_IF_ERROR((co_await store.VisitShared(SiteStore::AllOf(store.dot_family(), now),
+                                                    std::move(find_newest)))
                             .status());
   if (state.head.at != Timestamp())
     QR_CO_RETURN_IF_ERROR(state.vector.Raise(graph->site(), state.head));
@@ -177,8 +189,7 @@ Task<Status> Lifecycle::Rename(GraphPtr graph) {
     record.set_state(GraphRecord::PAUSED);
     record.set_reason("it was restored from a backup; `quadraft merge sync` resumes its rounds");
   }
-  OptimisticCommit commit;
-  commit.origin = Origin::kCluster;
+  OptimisticCommit commit = store.NewCommit();
   commit.internal_writes.inserts.push_back(store.VectorQuad(record.site(), 1, state.vector));
   QR_CO_RETURN_IF_ERROR((co_await store.Commit(commit)).status());
   QR_CO_RETURN_IF_ERROR(co_await Replace(graph, std::move(record)));
@@ -196,12 +207,11 @@ Task<Status> Lifecycle::Rename(GraphPtr graph) {
 // snapshot comes before the look at the record. A site inserts its quad of creation after it
 // has changed the record, and before it uses the graph. So either step notices a later use.
 Task<StatusOr<OptimisticCommit>> Lifecycle::RemovalOf(GraphPtr graph) {
-  OptimisticCommit commit;
-  commit.origin = Origin::kLeavingSite;
+  OptimisticCommit commit = SiteStore(context_, graph).NewCommit(Origin::kLeavingSite);
   commit.reads.push_back(PatternOfCreation(*graph));
   QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await context_.changes.Now(context_.Deadline()));
   if (graph->restored && graph->record.state() != GraphRecord::LEAVING) co_return commit;
-  QR_CO_ASSIGN_OR_RETURN(const GraphPtr now, co_await FindFresh(context_, graph->iri()));
+  QR_CO_ASSIGN_OR_RETURN(const GraphPtr now, co_await FindFresh(context_, graph->name));
   if (now->site() != graph->site() || now->record.state() != graph->record.state())
     co_return KeepsChanging(graph->iri());
   co_return commit;
@@ -225,20 +235,20 @@ Status Lifecycle::BeginLeaving(GraphRecord& record) {
   return OkStatus();
 }
 
-Task<Status> Lifecycle::Reopen(std::string iri) {
+Task<Status> Lifecycle::Reopen(MergeableName name) {
   Change reopen = [](GraphRecord& record) {
     if (record.state() == GraphRecord::LEAVING && !record.removing())
       record.set_state(record.state_before_leaving());
     return OkStatus();
   };
-  co_return (co_await Modify(std::move(iri), std::move(reopen))).status();
+  co_return (co_await Modify(std::move(name), std::move(reopen))).status();
 }
 
-Task<StatusOr<GraphPtr>> Lifecycle::Close(std::string iri,
+Task<StatusOr<GraphPtr>> Lifecycle::Close(MergeableName name,
                                           std::optional<Timestamp> unchanged_since) {
   Change begin = BeginLeaving;
-  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await Modify(iri, std::move(begin)));
-  if (graph->record.state() != GraphRecord::LEAVING) co_return KeepsChanging(iri);
+  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await Modify(name, std::move(begin)));
+  if (graph->record.state() != GraphRecord::LEAVING) co_return KeepsChanging(name.iri);
   const SiteStore store(context_, graph);
   QR_CO_ASSIGN_OR_RETURN(OptimisticCommit removal, co_await RemovalOf(graph));
   const OptimisticCommit fence = WithDrop(std::move(removal), graph->fence);
@@ -255,10 +265,10 @@ Task<StatusOr<GraphPtr>> Lifecycle::Close(std::string iri,
     GraphRecord record = graph->record;
     record.set_removing(true);
     QR_CO_RETURN_IF_ERROR(co_await Replace(graph, std::move(record)));
-    co_return co_await FindFresh(context_, iri);
+    co_return co_await FindFresh(context_, name);
   }
-  QR_CO_RETURN_IF_ERROR(co_await Reopen(iri));
-  co_return Aborted("nothing was done: <", iri,
+  QR_CO_RETURN_IF_ERROR(co_await Reopen(name));
+  co_return Aborted("nothing was done: <", name.iri,
                     "> has changed in the meantime, and those changes would be lost; "
                     "stop the applications that write to it, and repeat the command");
 }
@@ -288,20 +298,29 @@ Task<StatusOr<uint64_t>> Lifecycle::Purge(GraphPtr graph) {
   co_return quads;
 }
 
-Task<StatusOr<uint64_t>> Lifecycle::Leave(std::string iri,
+Task<StatusOr<uint64_t>> Lifecycle::Leave(MergeableName name,
                                           std::optional<Timestamp> unchanged_since) {
-  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await Close(iri, unchanged_since));
+  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await Close(name, unchanged_since));
   QR_CO_ASSIGN_OR_RETURN(const uint64_t quads, co_await Purge(graph));
   // A site that rejoins keeps the erasures instead, so that it need not perform them again.
-  const SharedErasures erasures(iri);
+  const SharedErasures erasures(name);
   QR_CO_RETURN_IF_ERROR((co_await DeleteAll(graph, erasures.graph(), nullptr)).status());
   QR_CO_RETURN_IF_ERROR(
       co_await context_.metadata.Change(MergeableGraphs::Removal(*graph), context_.Deadline()));
   co_return quads;
 }
 
-Task<Status> Lifecycle::StartAnew(std::string iri, std::optional<Timestamp> unchanged_since) {
-  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await Close(iri, unchanged_since));
+Task<Status> Lifecycle::AbandonIfDamaged(MergeableName name) {
+  RecordPlan plan = [&]() -> StatusOr<RecordChanges> {
+    if (!absl::IsDataLoss(FindGraph(context_, name).status())) return RecordChanges();
+    return GraphsOf(context_).Abandonment(name, DrawName(context_));
+  };
+  QR_CO_RETURN_IF_ERROR(co_await FreshenGraphs(context_));
+  co_return co_await ChangeRecords(context_, std::move(plan));
+}
+
+Task<Status> Lifecycle::StartAnew(MergeableName name, std::optional<Timestamp> unchanged_since) {
+  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await Close(name, unchanged_since));
   QR_CO_RETURN_IF_ERROR((co_await Purge(graph)).status());
   const SiteStore store(context_, graph);
   QR_CO_RETURN_IF_ERROR(co_await SiteErasures::Recount(store));
@@ -312,7 +331,7 @@ Task<Status> Lifecycle::StartAnew(std::string iri, std::optional<Timestamp> unch
   record.clear_removing();
   record.set_rejoined(true);
   QR_CO_RETURN_IF_ERROR(co_await Replace(graph, std::move(record)));
-  co_return co_await Settle(iri);
+  co_return co_await Settle(name);
 }
 
 }  // namespace quadraft::node::merging

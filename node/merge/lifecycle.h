@@ -29,33 +29,35 @@ class Lifecycle {
   explicit Lifecycle(const FeatureContext& context) : context_(context) {}
 
   // Returns false if the graph exists with equal policies.
-  Task<StatusOr<bool>> Create(std::string iri, merge::Policies policies);
+  Task<StatusOr<bool>> Create(MergeableName name, merge::Policies policies);
   // Stores what `change` makes of the graph's present record.
   using Change = std::function<Status(GraphRecord&)>;
-  Task<StatusOr<GraphPtr>> Modify(std::string iri, Change change);
+  Task<StatusOr<GraphPtr>> Modify(MergeableName name, Change change);
   // Does nothing unless the site still has the name that it has in `graph`.
   Task<Status> Stop(GraphPtr graph, std::string reason);
 
   // Returns true if the graph waits for Settle, which finishes a creation, renames a restored site,
   // and records a recovery.
   static bool IsUnsettled(const MergeableGraph& graph);
-  Task<Status> Settle(std::string iri);
+  Task<Status> Settle(MergeableName name);
 
   // The first closes a graph to writes and rounds. The second undoes that, unless the removal has
   // begun.
   static Status BeginLeaving(GraphRecord& record);
-  Task<Status> Reopen(std::string iri);
+  Task<Status> Reopen(MergeableName name);
   // Both remove the site's copy and delete nothing elsewhere. They return Aborted, and remove
   // nothing, if the graph has changed after `unchanged_since`. Leave returns the number of quads.
-  Task<StatusOr<uint64_t>> Leave(std::string iri, std::optional<Timestamp> unchanged_since);
-  Task<Status> StartAnew(std::string iri, std::optional<Timestamp> unchanged_since);
+  Task<StatusOr<uint64_t>> Leave(MergeableName name, std::optional<Timestamp> unchanged_since);
+  Task<Status> StartAnew(MergeableName name, std::optional<Timestamp> unchanged_since);
+  // Lets Leave remove a graph whose record cannot be read.
+  Task<Status> AbandonIfDamaged(MergeableName name);
 
  private:
   Task<Status> Replace(GraphPtr old, GraphRecord record);
   Task<Status> Activate(GraphPtr graph);
   Task<Status> Rename(GraphPtr graph);
   // Returns the graph in the state LEAVING, once no write to it can commit any more.
-  Task<StatusOr<GraphPtr>> Close(std::string iri, std::optional<Timestamp> unchanged_since);
+  Task<StatusOr<GraphPtr>> Close(MergeableName name, std::optional<Timestamp> unchanged_since);
   Task<StatusOr<uint64_t>> Purge(GraphPtr graph);
   // Returns a commit that fails if the site begins to use the graph under another name.
   Task<StatusOr<OptimisticCommit>> RemovalOf(GraphPtr graph);

@@ -73,8 +73,7 @@ Task<void> Meetings::Note(GraphPtr graph, proto::MergeMeeting news, bool at_once
 
 Task<Status> Meetings::Store(GraphPtr graph, proto::MergeMeeting meeting) {
   const SiteStore store(context_, graph);
-  OptimisticCommit commit;
-  commit.origin = Origin::kCluster;
+  OptimisticCommit commit = store.NewCommit();
   QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store.Now());
   txn::ReadPattern& own = commit.reads.emplace_back(PatternOfMeetings(store));
   rdf::Quad quad{SubjectOfMeeting(graph->site(), meeting), own.predicate.value_or(rdf::Term()),
@@ -101,8 +100,7 @@ Task<Status> Meetings::ForgetVisitor(GraphPtr graph, merge::SiteName visitor) {
   txn::ReadPattern pattern = PatternOfMeetings(store);
   pattern.subject = SubjectOfMeeting(graph->site(), meeting);
   known_.erase(SubjectOfMeeting(graph->site(), meeting).value);
-  OptimisticCommit commit;
-  commit.origin = Origin::kCluster;
+  OptimisticCommit commit = store.NewCommit();
   QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store.Now());
   QR_CO_ASSIGN_OR_RETURN(commit.internal_writes.deletes,
                          co_await store.Read(pattern, commit.snapshot, kMeetingsReadMax));

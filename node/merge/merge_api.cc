@@ -34,9 +34,25 @@ Status CheckRight(const Call& call, auth::Action action, std::string_view graph)
   return GraphRefusal(rights->graphs, action, graph);
 }
 
+StatusOr<MergeableName> NameIn(const Call& call, std::string iri) {
+  QR_ASSIGN_OR_RETURN(std::string dataset, call.DatasetId());
+  return MergeableName{std::move(dataset), std::move(iri)};
+}
+
+struct DatasetCommand : Command {
+  MergeableName name;
+};
+
+StatusOr<DatasetCommand> ReadCommand(const Call& call, std::string_view verb) {
+  QR_ASSIGN_OR_RETURN(Command command, ParseCommand(verb, call.request.body));
+  QR_ASSIGN_OR_RETURN(MergeableName name, NameIn(call, command.graph));
+  return DatasetCommand{std::move(command), std::move(name)};
+}
+
 // A denial also binds an admin, who could otherwise send the graph to a site of their own.
-StatusOr<Command> AdmitCommand(const Call& call, std::string_view name, auth::Action action) {
-  QR_ASSIGN_OR_RETURN(Command command, ParseCommand(name, call.request.body));
+StatusOr<DatasetCommand> AdmitCommand(const Call& call, std::string_view verb,
+                                      auth::Action action) {
+  QR_ASSIGN_OR_RETURN(DatasetCommand command, ReadCommand(call, verb));
   QR_RETURN_IF_ERROR(CheckRight(call, auth::kRead, command.graph));
   QR_RETURN_IF_ERROR(CheckRight(call, action, command.graph));
   return command;
@@ -55,7 +71,8 @@ HttpAnswer ListGraphs(const Call& call) {
     QR_CO_RETURN_IF_ERROR(fresh);
   }
   Json rows;
-  QR_CO_ASSIGN_OR_RETURN(const auto graphs, ChosenGraphs(context, only));
+  QR_CO_ASSIGN_OR_RETURN(const MergeableName name, NameIn(call, only));
+  QR_CO_ASSIGN_OR_RETURN(const auto graphs, ChosenGraphs(context, name));
   for (const GraphPtr& graph : graphs) {
     const bool reads = CheckRight(call, auth::kRead, graph->iri()).ok();
     if (!operates && !reads) continue;
@@ -71,7 +88,9 @@ HttpAnswer ListConflicts(const Call& call) {
   const std::string iri = call.Text("graph");
   if (iri.empty()) co_return InvalidArgument("name the mergeable graph with graph=IRI");
   QR_CO_RETURN_IF_ERROR(CheckRight(call, auth::kRead, iri));
-  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await FindFresh(call.Get<FeatureContext>(), iri));
+  QR_CO_ASSIGN_OR_RETURN(const MergeableName name, NameIn(call, iri));
+  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph,
+                         co_await FindFresh(call.Get<FeatureContext>(), name));
   call.notes().read = AuditedGraph(iri);
   const uint64_t limit = call.Number("limit", kConflictsListedByDefault);
   QR_CO_ASSIGN_OR_RETURN(
@@ -101,6 +120,7 @@ HttpAnswer TakeStep(const Call& call) {
   QR_CO_RETURN_IF_ERROR(CheckRight(call, auth::kRead, iri));
   notes.read = AuditedGraph(iri);
   Caller caller{true, call.by() ? call.by()->name : "", CheckRight(call, auth::kManage, iri)};
+  QR_CO_ASSIGN_OR_RETURN(caller.dataset, call.DatasetId());
   QR_CO_ASSIGN_OR_RETURN(const proto::MergeAnswer answer,
                          co_await call.Get<Merges>().site().Serve(std::move(step), caller));
   if (merges) {
@@ -110,34 +130,35 @@ HttpAnswer TakeStep(const Call& call) {
   co_return TextResponse(200, answer.SerializeAsString(), kRoundMediaType);
 }
 
-HttpAnswer DescribeGraph(const Call& call, std::string iri, bool created) {
+HttpAnswer DescribeGraph(const Call& call, MergeableName name, bool created) {
   const FeatureContext& context = call.Get<FeatureContext>();
-  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await FindFresh(context, iri));
+  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await FindFresh(context, name));
   QR_CO_ASSIGN_OR_RETURN(const GraphFacts facts,
                          co_await call.Get<Merges>().Describe(graph, /*with_digest=*/false));
   co_return JsonTextResponse(GraphJson(facts, context.WallNow()), created ? 201 : 200);
 }
 
 HttpAnswer SyncPeers(const Call& call) {
-  QR_CO_ASSIGN_OR_RETURN(const Command command, ParseCommand("sync", call.request.body));
+  QR_CO_ASSIGN_OR_RETURN(const DatasetCommand command, ReadCommand(call, "sync"));
   QR_CO_ASSIGN_OR_RETURN(const auto rounds,
-                         co_await call.Get<Merges>().Sync(command.graph, command.peer));
+                         co_await call.Get<Merges>().Sync(command.name, command.peer));
   co_return JsonTextResponse(RoundsJson(rounds));
 }
 
 HttpAnswer CreateGraph(const Call& call) {
-  QR_CO_ASSIGN_OR_RETURN(const Command command, AdmitCommand(call, "create", auth::kRead));
+  QR_CO_ASSIGN_OR_RETURN(const DatasetCommand command, AdmitCommand(call, "create", auth::kRead));
   QR_CO_ASSIGN_OR_RETURN(const auto policies, merge::Policies::Make(command.last, command.sum));
   QR_CO_ASSIGN_OR_RETURN(const bool created,
-                         co_await call.Get<Merges>().Create(command.graph, policies));
-  co_return co_await DescribeGraph(call, command.graph, created);
+                         co_await call.Get<Merges>().Create(command.name, policies));
+  co_return co_await DescribeGraph(call, command.name, created);
 }
 
 HttpAnswer ShowDifferences(const Call& call) {
-  QR_CO_ASSIGN_OR_RETURN(const Command command, AdmitCommand(call, "differences", auth::kRead));
+  QR_CO_ASSIGN_OR_RETURN(const DatasetCommand command,
+                         AdmitCommand(call, "differences", auth::kRead));
   Timestamp at;
   QR_CO_ASSIGN_OR_RETURN(std::string patch,
-                         co_await call.Get<Merges>().Differences(command.graph, command.peer, &at));
+                         co_await call.Get<Merges>().Differences(command.name, command.peer, &at));
   call.notes().read = AuditedGraph(command.graph);
   http::Response response = TextResponse(200, std::move(patch), rdf::kPatchMediaType);
   AddMomentHeaders(at, nullptr, &response.headers);
@@ -145,38 +166,38 @@ HttpAnswer ShowDifferences(const Call& call) {
 }
 
 HttpAnswer JoinPeer(const Call& call) {
-  QR_CO_ASSIGN_OR_RETURN(const Command command, AdmitCommand(call, "join", auth::kDelete));
+  QR_CO_ASSIGN_OR_RETURN(const DatasetCommand command, AdmitCommand(call, "join", auth::kDelete));
   proto::MergePeer peer;
   peer.set_url(command.peer);
   peer.set_every_ms(command.every_ms);
   peer.set_pull_only(command.pull_only);
-  QR_CO_RETURN_IF_ERROR(co_await call.Get<Merges>().Join(command.graph, std::move(peer)));
-  co_return co_await DescribeGraph(call, command.graph, /*created=*/false);
+  QR_CO_RETURN_IF_ERROR(co_await call.Get<Merges>().Join(command.name, std::move(peer)));
+  co_return co_await DescribeGraph(call, command.name, /*created=*/false);
 }
 
 HttpAnswer RejoinPeer(const Call& call) {
-  QR_CO_ASSIGN_OR_RETURN(const Command command, AdmitCommand(call, "rejoin", auth::kDelete));
+  QR_CO_ASSIGN_OR_RETURN(const DatasetCommand command, AdmitCommand(call, "rejoin", auth::kDelete));
   call.notes().changes = true;
   call.notes().written = AuditedGraph(command.graph);
   QR_CO_ASSIGN_OR_RETURN(
       const auto rounds,
-      co_await call.Get<Merges>().Rejoin(command.graph, command.peer, command.unchanged_since));
+      co_await call.Get<Merges>().Rejoin(command.name, command.peer, command.unchanged_since));
   call.notes().rows = rounds.front().counts.inserted;
   co_return JsonTextResponse(RoundsJson(rounds));
 }
 
 HttpAnswer LeaveGraph(const Call& call) {
-  QR_CO_ASSIGN_OR_RETURN(const Command command, AdmitCommand(call, "leave", auth::kDelete));
+  QR_CO_ASSIGN_OR_RETURN(const DatasetCommand command, AdmitCommand(call, "leave", auth::kDelete));
   Merges& merges = call.Get<Merges>();
   uint64_t removed = 0;
   if (command.visitor != 0) {
-    QR_CO_RETURN_IF_ERROR(co_await merges.ForgetVisitor(command.graph, command.visitor));
+    QR_CO_RETURN_IF_ERROR(co_await merges.ForgetVisitor(command.name, command.visitor));
   } else if (!command.peer.empty()) {
-    QR_CO_RETURN_IF_ERROR(co_await merges.ForgetPeer(command.graph, command.peer));
+    QR_CO_RETURN_IF_ERROR(co_await merges.ForgetPeer(command.name, command.peer));
   } else {
     call.notes().changes = true;
     call.notes().written = AuditedGraph(command.graph);
-    QR_CO_ASSIGN_OR_RETURN(removed, co_await merges.Leave(command.graph, command.force));
+    QR_CO_ASSIGN_OR_RETURN(removed, co_await merges.Leave(command.name, command.force));
     call.notes().rows = removed;
   }
   const Json page = {{"graph", command.graph}, {"removed", removed}};
@@ -326,7 +347,7 @@ ApiPart MergeApi() {
           .bodies = merging::kMergeBodies,
           .responses = merging::kMergeResponses,
           .schemas = merging::kMergeSchemas,
-          .scope = DatasetScope::kFirst,
+          .scope = DatasetScope::kOne,
           .manual = "merging.md",
           .rules = &merging::kMergeRules};
 }

@@ -20,8 +20,10 @@ MergeableCopies::MergeableCopies(const MergeableGraphs::Map& graphs, std::string
                                  privacy::DatasetLimit limit)
     : graphs_(graphs), only_dots_(!only_in.empty()), limit_(std::move(limit)) {
   for (const auto& [iri, graph] : graphs) {
+    if (limit_ ? graph->name.dataset != limit_->id : only_dots_ && !graph->name.dataset.empty())
+      continue;
     const bool hides = graph->definition.policies != merge::Policies();
-    if (only_dots_ ? merge::GraphIdOf(iri) == only_in : hides) read_.push_back(graph);
+    if (only_dots_ ? merge::GraphIdOf(graph->iri()) == only_in : hides) read_.push_back(graph);
   }
 }
 
@@ -37,9 +39,11 @@ std::vector<txn::ReadPattern> MergeableCopies::Widen(std::vector<txn::ReadPatter
 }
 
 std::optional<rdf::Quad> MergeableCopies::Translate(rdf::Quad quad) const {
-  if (limit_ && rdf::DatasetOfGraph(quad.graph) != limit_->id) return std::nullopt;
-  if (!rdf::IsInternalGraph(quad.graph))
-    return only_dots_ ? std::nullopt : std::optional(std::move(quad));
+  if (!rdf::IsInternalGraph(quad.graph)) {
+    if (only_dots_ || (limit_ && rdf::DatasetOfGraph(quad.graph) != limit_->id))
+      return std::nullopt;
+    return quad;
+  }
   for (const MergeableGraphs::Ptr& graph : read_) {
     if (!rdf::IsInFamily(quad.graph, graph->definition.dot_family)) continue;
     quad.graph = graph->definition.graph;
@@ -72,17 +76,21 @@ StatusOr<txn::WriteSet> MergeableCopies::Deletion(std::vector<rdf::Quad> selecte
 // A site that is offline may have quads of the IRI although this one has none, so every mergeable
 // graph gets an entry. Only an expired graph, of which there may be many, must be named there.
 Task<Status> ShareErasure(MergeableGraphs& all, ErasureAttempt& attempt) {
-  if (attempt.dry_run || !privacy::CoversFirstDataset(attempt.entry.dataset)) co_return OkStatus();
+  if (attempt.dry_run) co_return OkStatus();
   const InternalQuads store(attempt.context);
   OptimisticCommit* const commit = &attempt.commit;
   QR_CO_RETURN_IF_ERROR(co_await FreshenWithData(attempt.context, "erasures of an IRI"));
+  const privacy::DatasetLimit limit = privacy::LimitOf(attempt.entry);
+  QR_CO_RETURN_IF_ERROR(limit ? all.CheckAllIntact(limit->id) : all.CheckAllIntact());
   const MergeableGraphs::Map graphs = all.All();
   for (const auto& named : graphs) {
-    if (!attempt.entry.only_in.empty() && merge::GraphIdOf(named.first) != attempt.entry.only_in)
+    const MergeableName& name = named.second->name;
+    if (limit && limit->id != name.dataset) continue;
+    if (!attempt.entry.only_in.empty() && merge::GraphIdOf(name.iri) != attempt.entry.only_in)
       continue;
     // The dots of a graph that is half removed could otherwise outlive the erasure.
     QR_CO_RETURN_IF_ERROR(named.second->CheckUsable());
-    const SharedErasures shared(named.first);
+    const SharedErasures shared(name);
     for (const privacy::Erasure& entry : attempt.performs) {
       commit->internal_writes.deletes.push_back(shared.QuadOf(entry, /*pending=*/true));
       commit->internal_writes.inserts.push_back(shared.QuadOf(entry, /*pending=*/false));

@@ -21,7 +21,7 @@ class MergeableCopies : public HiddenQuads {
   // This object sees no mergeable graph.
   MergeableCopies() = default;
   // If `only_in` is the id of a graph, the selection sees that graph and nothing else. With a
-  // `limit`, it sees only the graphs of that dataset.
+  // `limit`, it sees only the graphs of that dataset. Without one, `only_in` lies in `ds`.
   explicit MergeableCopies(const MergeableGraphs::Map& graphs, std::string_view only_in = {},
                            privacy::DatasetLimit limit = std::nullopt);
 

@@ -85,19 +85,20 @@ Task<StatusOr<GraphFacts>> Merges::Describe(GraphPtr graph, bool with_digest) {
   co_return facts;
 }
 
-Task<Status> Merges::Join(std::string iri, proto::MergePeer peer) {
-  QR_CO_RETURN_IF_ERROR(merge::Definition::Make(iri, merge::Policies()).status());
+Task<Status> Merges::Join(MergeableName name, proto::MergePeer peer) {
+  QR_CO_RETURN_IF_ERROR(merge::Definition::Make(name.iri, merge::Policies()).status());
   QR_CO_RETURN_IF_ERROR(co_await FreshenGraphs(context_));
   Endpoint other(context_, peer.url());
-  QR_CO_ASSIGN_OR_RETURN(merge::Policies policies, co_await other.Greet(iri, /*only_looks=*/false));
-  if (const GraphPtr graph = GraphsOf(context_).Find(iri)) {
-    QR_CO_RETURN_IF_ERROR(CheckSamePolicies(graph->definition, policies, "the peer"));
+  QR_CO_ASSIGN_OR_RETURN(merge::Policies policies,
+                         co_await other.Greet(name.iri, /*only_looks=*/false));
+  if (const GraphPtr graph = GraphsOf(context_).Find(name.Stored().value)) {
+    QR_CO_RETURN_IF_ERROR(CheckSamePolicies(graph->shared, policies, "the peer"));
     if (graph->site() == other.site()) co_return SameName(graph->site());
     if (graph->record.state() == GraphRecord::STOPPED)
-      co_return Conflict(StrCat("nothing was done: this site has stopped merging <", iri,
+      co_return Conflict(StrCat("nothing was done: this site has stopped merging <", name.iri,
                                 ">; run `quadraft merge rejoin` instead"));
   }
-  QR_CO_RETURN_IF_ERROR((co_await lifecycle_.Create(iri, std::move(policies))).status());
+  QR_CO_RETURN_IF_ERROR((co_await lifecycle_.Create(name, std::move(policies))).status());
   Lifecycle::Change add = [&peer](GraphRecord& record) {
     for (proto::MergePeer& known : *record.mutable_peers()) {
       if (known.url() != peer.url()) continue;
@@ -111,30 +112,30 @@ Task<Status> Merges::Join(std::string iri, proto::MergePeer peer) {
     *record.add_peers() = peer;
     return OkStatus();
   };
-  co_return (co_await lifecycle_.Modify(iri, std::move(add))).status();
+  co_return (co_await lifecycle_.Modify(name, std::move(add))).status();
 }
 
-Task<StatusOr<std::vector<RoundReport>>> Merges::Sync(std::string iri, std::string url) {
+Task<StatusOr<std::vector<RoundReport>>> Merges::Sync(MergeableName name, std::string url) {
   QR_CO_RETURN_IF_ERROR(co_await FreshenGraphs(context_));
-  QR_CO_ASSIGN_OR_RETURN(const auto graphs, ChosenGraphs(context_, iri));
+  QR_CO_ASSIGN_OR_RETURN(const auto graphs, ChosenGraphs(context_, name));
   std::vector<RoundReport> all;
   for (const GraphPtr& chosen : graphs) {
     for (const proto::MergePeer& peer : chosen->record.peers()) {
       if (!url.empty() && peer.url() != url) continue;
-      QR_CO_RETURN_IF_ERROR(co_await lifecycle_.Settle(chosen->iri()));
+      QR_CO_RETURN_IF_ERROR(co_await lifecycle_.Settle(chosen->name));
       Lifecycle::Change resume = Resume;
       QR_CO_ASSIGN_OR_RETURN(GraphPtr graph,
-                             co_await lifecycle_.Modify(chosen->iri(), std::move(resume)));
+                             co_await lifecycle_.Modify(chosen->name, std::move(resume)));
       const std::vector<RoundReport> rounds = co_await peers_.Sync(std::move(graph), peer);
       all.insert(all.end(), rounds.begin(), rounds.end());
     }
   }
   if (!all.empty()) co_return all;
-  co_return url.empty() ? NoPeer(iri.empty() ? "any graph" : StrCat("<", iri, ">"))
+  co_return url.empty() ? NoPeer(name.iri.empty() ? "any graph" : StrCat("<", name.iri, ">"))
                         : NoSuchPeer(url);
 }
 
-Task<Status> Merges::ForgetPeer(std::string iri, std::string url) {
+Task<Status> Merges::ForgetPeer(MergeableName name, std::string url) {
   Lifecycle::Change remove = [&url](GraphRecord& record) {
     auto& peers = *record.mutable_peers();
     const auto found = std::find_if(peers.begin(), peers.end(),
@@ -143,11 +144,11 @@ Task<Status> Merges::ForgetPeer(std::string iri, std::string url) {
     peers.erase(found);
     return peers.empty() ? Resume(record) : OkStatus();
   };
-  co_return (co_await lifecycle_.Modify(std::move(iri), std::move(remove))).status();
+  co_return (co_await lifecycle_.Modify(std::move(name), std::move(remove))).status();
 }
 
-Task<Status> Merges::ForgetVisitor(std::string iri, merge::SiteName visitor) {
-  QR_CO_ASSIGN_OR_RETURN(GraphPtr graph, co_await FindFresh(context_, std::move(iri)));
+Task<Status> Merges::ForgetVisitor(MergeableName name, merge::SiteName visitor) {
+  QR_CO_ASSIGN_OR_RETURN(GraphPtr graph, co_await FindFresh(context_, std::move(name)));
   co_return co_await meetings_.ForgetVisitor(std::move(graph), visitor);
 }
 
@@ -188,32 +189,34 @@ Task<StatusOr<Timestamp>> Merges::HandOver(GraphPtr graph) {
                             "; with --force this site's copy is removed all the same"));
 }
 
-Task<StatusOr<uint64_t>> Merges::Leave(std::string iri, bool force) {
+Task<StatusOr<uint64_t>> Merges::Leave(MergeableName name, bool force) {
+  if (force) QR_CO_RETURN_IF_ERROR(co_await lifecycle_.AbandonIfDamaged(name));
   StatusOr<uint64_t> removed;
   for (int attempt = 0; attempt < kLeaveAttemptsMax; ++attempt) {
-    QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await FindFresh(context_, iri));
+    QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await FindFresh(context_, name));
     if (QR_MUTANT("leave-spreads")) {
       OptimisticCommit drop;
       drop.origin = Origin::kCluster;
-      drop.tail.emplace_back().set_update(StrCat("DROP SILENT GRAPH <", iri, ">"));
+      drop.tail.emplace_back().set_update(StrCat("DROP SILENT GRAPH <", name.Stored().value, ">"));
       const SiteStore store(context_, graph);
       (co_await store.Commit(drop)).IgnoreError();
     }
     std::optional<Timestamp> handed_over;
     if (!force && !graph->record.removing()) {
-      QR_CO_RETURN_IF_ERROR(co_await lifecycle_.Reopen(iri));
-      QR_CO_ASSIGN_OR_RETURN(GraphPtr open, co_await FindFresh(context_, iri));
+      QR_CO_RETURN_IF_ERROR(co_await lifecycle_.Reopen(name));
+      QR_CO_ASSIGN_OR_RETURN(GraphPtr open, co_await FindFresh(context_, name));
       QR_CO_ASSIGN_OR_RETURN(handed_over, co_await HandOver(std::move(open)));
     }
-    removed = co_await lifecycle_.Leave(iri, handed_over);
+    removed = co_await lifecycle_.Leave(name, handed_over);
     if (!absl::IsAborted(removed.status())) break;
   }
   co_return removed;
 }
 
-Task<StatusOr<std::string>> Merges::Differences(std::string iri, std::string url, Timestamp* at) {
-  QR_CO_RETURN_IF_ERROR(co_await lifecycle_.Settle(iri));
-  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await FindFresh(context_, iri));
+Task<StatusOr<std::string>> Merges::Differences(MergeableName name, std::string url,
+                                                Timestamp* at) {
+  QR_CO_RETURN_IF_ERROR(co_await lifecycle_.Settle(name));
+  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await FindFresh(context_, name));
   QR_CO_ASSIGN_OR_RETURN(const proto::MergePeer peer, ChosenPeer(*graph, url));
   const SiteStore store(context_, graph);
   // The differences were saved before the removal began, and what is left of the copy is worthless.
@@ -221,7 +224,7 @@ Task<StatusOr<std::string>> Merges::Differences(std::string iri, std::string url
     QR_CO_ASSIGN_OR_RETURN(*at, co_await store.Now());
     co_return StrCat(rdf::kPatchBegin, rdf::kPatchCommit);
   }
-  Endpoint own(context_, site_), other(context_, peer.url());
+  Endpoint own(context_, site_, name.dataset), other(context_, peer.url());
   QR_CO_RETURN_IF_ERROR(co_await Introduce(*graph, own, other, /*only_looks=*/true));
   // A timed round with the same peer must not replace this comparison's surveys.
   own.SetCaller(DrawName(context_), graph->definition.policies);
@@ -231,22 +234,22 @@ Task<StatusOr<std::string>> Merges::Differences(std::string iri, std::string url
   co_return patch;
 }
 
-Task<StatusOr<std::vector<RoundReport>>> Merges::Rejoin(std::string iri, std::string url,
+Task<StatusOr<std::vector<RoundReport>>> Merges::Rejoin(MergeableName name, std::string url,
                                                         std::optional<Timestamp> unchanged_since) {
-  QR_CO_ASSIGN_OR_RETURN(GraphPtr graph, co_await FindFresh(context_, iri));
+  QR_CO_ASSIGN_OR_RETURN(GraphPtr graph, co_await FindFresh(context_, name));
   QR_CO_ASSIGN_OR_RETURN(proto::MergePeer peer, ChosenPeer(*graph, url));
   Endpoint other(context_, peer.url());
   QR_CO_ASSIGN_OR_RETURN(const merge::Policies policies,
-                         co_await other.Greet(iri, /*only_looks=*/false));
-  QR_CO_RETURN_IF_ERROR(CheckSamePolicies(graph->definition, policies, "the peer"));
+                         co_await other.Greet(name.iri, /*only_looks=*/false));
+  QR_CO_RETURN_IF_ERROR(CheckSamePolicies(graph->shared, policies, "the peer"));
   // A site that is its own peer would remove the only copy. The original of a clone has the same
   // name too, but the clone has stopped, and a site that has stopped answers no greeting.
   if (other.site() == graph->site() && graph->record.state() != GraphRecord::STOPPED &&
       graph->record.state() != GraphRecord::LEAVING) {
     QR_CO_RETURN_IF_ERROR(co_await CheckIsAnotherSite(graph, other));
   }
-  QR_CO_RETURN_IF_ERROR(co_await lifecycle_.StartAnew(iri, unchanged_since));
-  QR_CO_ASSIGN_OR_RETURN(graph, co_await FindFresh(context_, iri));
+  QR_CO_RETURN_IF_ERROR(co_await lifecycle_.StartAnew(name, unchanged_since));
+  QR_CO_ASSIGN_OR_RETURN(graph, co_await FindFresh(context_, name));
   // The peer may lack an erasure of this site, and would then send the erased quads back.
   const SiteStore store(context_, graph);
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store.Now());
@@ -259,9 +262,9 @@ Task<StatusOr<std::vector<RoundReport>>> Merges::Rejoin(std::string iri, std::st
 // This site refuses greetings while it is closed, so a peer that still answers is another one.
 Task<Status> Merges::CheckIsAnotherSite(GraphPtr graph, Endpoint& other) {
   Lifecycle::Change close = Lifecycle::BeginLeaving;
-  QR_CO_RETURN_IF_ERROR((co_await lifecycle_.Modify(graph->iri(), std::move(close))).status());
+  QR_CO_RETURN_IF_ERROR((co_await lifecycle_.Modify(graph->name, std::move(close))).status());
   if ((co_await other.Greet(graph->iri(), /*only_looks=*/false)).ok()) co_return OkStatus();
-  QR_CO_RETURN_IF_ERROR(co_await lifecycle_.Reopen(graph->iri()));
+  QR_CO_RETURN_IF_ERROR(co_await lifecycle_.Reopen(graph->name));
   co_return Conflict("nothing was done: the peer is this site itself; name another site");
 }
 
@@ -277,12 +280,13 @@ Task<StatusOr<std::vector<rdf::Quad>>> Merges::ConflictTriples(PrincipalPtr by,
   std::vector<rdf::Quad> triples;
   size_t values = 0;
   QR_CO_ASSIGN_OR_RETURN(const RequestScope scope, RequestScope::Of(context_.access, by));
-  const MergeableGraphs::Map graphs = GraphsOf(context_).All();
-  for (const auto& named : graphs) {
-    const rdf::Term& name = named.second->definition.graph;
-    if (!MayReadGraph(scope.rights().get(), name) || named.second->record.removing()) continue;
+  const MergeableName all{std::string(scope.dataset_id()), ""};
+  QR_CO_ASSIGN_OR_RETURN(const auto graphs, ChosenGraphs(context_, all));
+  for (const GraphPtr& graph : graphs) {
+    const rdf::Term& name = graph->shared.graph;
+    if (!MayReadGraph(scope.rights().get(), name) || graph->record.removing()) continue;
     QR_CO_ASSIGN_OR_RETURN(const Conflicts conflicts,
-                           co_await ConflictsOf(named.second, SIZE_MAX, deadline));
+                           co_await ConflictsOf(graph, SIZE_MAX, deadline));
     for (const ValuesInConflict& conflict : conflicts.listed) values += conflict.dots.size();
     if (conflicts.listed.size() < conflicts.total || values > kConflictValuesMax) {
       co_return sparql::OverOwnLimit(
@@ -302,7 +306,7 @@ void Merges::ForgetErased() {
 void Merges::AddGauges(std::vector<Gauge>* out) const {
   const WallTime now = context_.WallNow();
   double lag = 0;
-  for (const auto& [iri, graph] : GraphsOf(context_).All()) {
+  for (const auto& [key, graph] : GraphsOf(context_).All()) {
     for (const proto::MergePeer& peer : graph->record.peers()) {
       const proto::MergeMeeting* const met = meetings_.Recent(*graph, peer.url());
       if (met != nullptr && context_.system.leads())

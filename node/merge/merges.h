@@ -27,22 +27,22 @@ class Merges : public TermHolder {
 
   Task<StatusOr<GraphFacts>> Describe(GraphPtr graph, bool with_digest);
   // Returns false if the graph exists with equal policies.
-  Task<StatusOr<bool>> Create(std::string iri, merge::Policies policies) {
-    return lifecycle_.Create(iri, std::move(policies));
+  Task<StatusOr<bool>> Create(MergeableName name, merge::Policies policies) {
+    return lifecycle_.Create(name, std::move(policies));
   }
   // Creates the graph with the peer's policies if it is missing, and adds or changes the peer.
-  Task<Status> Join(std::string iri, proto::MergePeer peer);
+  Task<Status> Join(MergeableName name, proto::MergePeer peer);
   // An empty IRI or URL stands for all. A graph that a restore has paused resumes.
-  Task<StatusOr<std::vector<RoundReport>>> Sync(std::string iri, std::string url);
-  Task<Status> ForgetPeer(std::string iri, std::string url);
-  Task<Status> ForgetVisitor(std::string iri, merge::SiteName visitor);
+  Task<StatusOr<std::vector<RoundReport>>> Sync(MergeableName name, std::string url);
+  Task<Status> ForgetPeer(MergeableName name, std::string url);
+  Task<Status> ForgetVisitor(MergeableName name, merge::SiteName visitor);
   // Returns the visitors, and the peers that this site pushes to, which lack some of its erasures.
   Task<StatusOr<std::vector<UnconfirmedSite>>> UnconfirmedSites();
   // Returns the number of removed quads. Without `force`, a peer must first have all of them.
-  Task<StatusOr<uint64_t>> Leave(std::string iri, bool force);
+  Task<StatusOr<uint64_t>> Leave(MergeableName name, bool force);
   // For these two, an empty URL stands for the first peer. `at` gets this site's timestamp.
-  Task<StatusOr<std::string>> Differences(std::string iri, std::string url, Timestamp* at);
-  Task<StatusOr<std::vector<RoundReport>>> Rejoin(std::string iri, std::string url,
+  Task<StatusOr<std::string>> Differences(MergeableName name, std::string url, Timestamp* at);
+  Task<StatusOr<std::vector<RoundReport>>> Rejoin(MergeableName name, std::string url,
                                                   std::optional<Timestamp> unchanged_since);
   Task<StatusOr<Conflicts>> ConflictsOf(GraphPtr graph, size_t listed_max, MonotonicTime deadline);
   // Returns the content of urn:quadraft:conflicts for the graphs that `by` may read.

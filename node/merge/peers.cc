@@ -29,6 +29,8 @@ std::vector<JobWork> UnsettledGraphs(MergeableGraphs& graphs) {
   for (const auto& [key, graph] : graphs.All()) {
     if (Lifecycle::IsUnsettled(*graph)) work.push_back({key});
   }
+  // These fail in every step, which raises the alert for stalled jobs.
+  for (const auto& [key, error] : graphs.Damaged()) work.push_back({key});
   return work;
 }
 
@@ -134,13 +136,13 @@ Task<void> Peers::Note(GraphPtr graph, merge::SiteName peer,
 
 Task<std::vector<RoundReport>> Peers::Sync(GraphPtr graph, proto::MergePeer peer) {
   std::vector<RoundReport> reports(1, {graph->iri(), peer.url(), false, peer.pull_only()});
-  const LinkPtr link = LinkOf(graph->iri(), peer.url());
+  const LinkPtr link = LinkOf(graph->definition.graph.value, peer.url());
   if (!co_await link->lock.Acquire()) {
     reports.back().status =
         ResourceExhausted(FifoLock::kWaitingMax, " rounds with that peer are waiting");
     co_return reports;
   }
-  Endpoint own(context_, site_), other(context_, peer.url());
+  Endpoint own(context_, site_, graph->name.dataset), other(context_, peer.url());
   co_await RunRound(graph, *link, own, other, &reports.back());
   if (reports.back().status.ok() && !peer.pull_only()) {
     reports.push_back({graph->iri(), peer.url(), true});
@@ -180,7 +182,10 @@ Task<StatusOr<Duration>> Peers::SyncByTimer(JobRun& run) {
 
 Task<StatusOr<Duration>> Peers::Settle(JobRun& run) {
   if (!context_.shards.CheckServesData().ok()) co_return kTick;
-  QR_CO_RETURN_IF_ERROR(co_await lifecycle_.Settle(run.key()));
+  MergeableGraphs& graphs = GraphsOf(context_);
+  if (graphs.Damaged().contains(run.key())) co_return graphs.Damaged().at(run.key());
+  const GraphPtr graph = graphs.Find(run.key());
+  if (graph != nullptr) QR_CO_RETURN_IF_ERROR(co_await lifecycle_.Settle(graph->name));
   co_return kUntilWoken;
 }
 

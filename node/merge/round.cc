@@ -67,7 +67,7 @@ Task<StatusOr<bool>> Round::MergeBatch(const Batch& batch) {
   if (!unknown_to_sender_.empty()) {
     std::function<StatusOr<std::string>()> filter = [graph = store_.graph(), dots = request.dots(),
                                                      erasures = unknown_to_sender_] {
-      return WithoutErased(dots, graph->definition, privacy::ErasedTerms(erasures));
+      return WithoutErased(dots, graph->shared, privacy::ErasedTerms(erasures));
     };
     StatusOr<std::string> kept = co_await OnWorker(store_.context().env, std::move(filter));
     if (!kept.ok()) co_return sender_.Malformed(Message(kept.status()));

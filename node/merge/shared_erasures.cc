@@ -11,11 +11,13 @@
 
 namespace quadraft::node {
 
-SharedErasures::SharedErasures(std::string_view iri)
-    : graph_(rdf::InternalGraph(StrCat("merge/", merge::GraphIdOf(iri), "/erasures"))) {}
+SharedErasures::SharedErasures(const MergeableName& name)
+    : graph_(rdf::InternalGraphIn(name.dataset,
+                                  StrCat("merge/", merge::GraphIdOf(name.iri), "/erasures"))) {}
 
 rdf::Term SharedErasures::NameOf(std::string_view name) const {
-  return rdf::Term::Iri(StrCat(graph_.value, "/", name));
+  return rdf::Term::Iri(
+      StrCat(rdf::kInternalPrefix, rdf::SplitInternalGraph(graph_).name, "/", name));
 }
 
 txn::ReadPattern SharedErasures::PatternOfSummary() const {

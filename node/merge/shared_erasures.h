@@ -14,6 +14,7 @@
 
 #include "core/privacy/erasure_list.h"
 #include "core/privacy/selection.h"
+#include "node/update/mergeable_graphs.h"
 #include "node/update/optimistic_commit.h"
 
 namespace quadraft::node {
@@ -28,7 +29,9 @@ class SharedErasures {
     std::vector<rdf::Quad> quads = {};
   };
 
-  explicit SharedErasures(std::string_view iri);
+  explicit SharedErasures(const MergeableName& name);
+  explicit SharedErasures(std::string_view iri)
+      : SharedErasures(MergeableName{"", std::string(iri)}) {}
 
   const rdf::Term& graph() const { return graph_; }
   txn::ReadPattern PatternOfSummary() const;

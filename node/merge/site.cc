@@ -78,13 +78,14 @@ void AddTags(const std::vector<merge::Tag>& tags,
   }
 }
 
-Task<StatusOr<GraphPtr>> Site::Admit(const Request& request) {
+Task<StatusOr<GraphPtr>> Site::Admit(const Request& request, const Caller& caller) {
   if (request.version() != kRoundVersion) {
     co_return InvalidArgument("the round has the version ", request.version(),
                               ", and this site speaks ", kRoundVersion,
                               "; upgrade the older of the two sites");
   }
-  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await FindFresh(context_, request.graph()));
+  const MergeableName name{caller.dataset, request.graph()};
+  QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await FindFresh(context_, name));
   const bool is_intact = graph->record.state() == GraphRecord::LEAVING &&
                          !graph->record.removing() && !graph->restored;
   const bool only_looks =
@@ -108,7 +109,7 @@ Task<Site::Answer> Site::Serve(Request request, Caller caller) {
                                 " requests of other sites; retry later");
   ++requests_;
   const absl::Cleanup leave = [this] { --requests_; };
-  QR_CO_ASSIGN_OR_RETURN(GraphPtr graph, co_await Admit(request));
+  QR_CO_ASSIGN_OR_RETURN(GraphPtr graph, co_await Admit(request, caller));
   Call call{std::move(request), std::move(caller), SiteStore(context_, std::move(graph))};
   KeepTurn(call, SiteStore::kCommitTimeout);
   Answer answer = co_await Step(call);
@@ -186,7 +187,7 @@ Task<Site::Answer> Site::Read(Call& call) {
   QR_CO_ASSIGN_OR_RETURN(proto::MergeAnswer answer,
                          co_await AnswerRead(call.store, surveys_, call.request));
   // A shard that was recovered during the read may lack dots that the sent vector covers.
-  QR_CO_RETURN_IF_ERROR((co_await Admit(call.request)).status());
+  QR_CO_RETURN_IF_ERROR((co_await Admit(call.request, call.caller)).status());
   co_return answer;
 }
 
@@ -203,7 +204,7 @@ Task<Site::Answer> Site::Send(const Call& call) {
                                                            kChangesBeforeTagMax));
   }
   const auto is_own_insert = [&](const Toggle& toggle) {
-    return toggle.added && merge::SiteOfDot(toggle.quad.graph, store.dot_family()) == own;
+    return toggle.added && merge::SiteOfDot(toggle.quad.graph, store.shared_family()) == own;
   };
   if (!changed || std::ranges::any_of(*changed, is_own_insert)) {
     StatusOr<Timestamp> logged = co_await store.LogTag(state, at);
@@ -304,7 +305,7 @@ Task<Site::Answer> Site::Merge(Call& call) {
   QR_CO_RETURN_IF_ERROR(raised.Raise(sent, RaisedRange(request), graph.site()));
   if (raised != state.vector || !request.subjects().empty() || !request.dots().empty()) {
     proto::MergeBatch batch;
-    batch.set_graph(graph.iri());
+    batch.set_graph(graph.definition.graph.value);
     batch.set_site(graph.site());
     batch.mutable_subjects()->Swap(request.mutable_subjects());
     batch.set_dots(request.dots().empty() ? merge::EncodeDots({})
@@ -312,7 +313,7 @@ Task<Site::Answer> Site::Merge(Call& call) {
     batch.set_sender_vector(request.vector());
     batch.set_receiver_vector(state.vector.Encode());
     OptimisticCommit commit = store.Replacing(state, at, raised);
-    commit.reads.push_back(SharedErasures(graph.iri()).PatternOfSummary());
+    commit.reads.push_back(SharedErasures(graph.name).PatternOfSummary());
     commit.merge = batch.SerializeAsString();
     const StatusOr<proto::MutationResponse> done = co_await store.Run(MutationOf(commit));
     answer.set_superseded(IsChangedRead(done.status()));

@@ -28,6 +28,8 @@ struct Caller {
   std::string user;
   // This is the refusal for a caller that may only pull.
   Status may_push;
+  // The id of the dataset that the caller has addressed.
+  std::string dataset = {};
 };
 
 class Site {
@@ -61,7 +63,7 @@ class Site {
     MonotonicTime until;
   };
 
-  Task<StatusOr<GraphPtr>> Admit(const proto::MergeRequest& request);
+  Task<StatusOr<GraphPtr>> Admit(const proto::MergeRequest& request, const Caller& caller);
   Task<Answer> Step(Call& call);
   Task<Answer> Dispatch(Call& call);
   Task<Answer> Look(const Call& call);

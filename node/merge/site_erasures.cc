@@ -16,7 +16,7 @@ namespace {
 constexpr size_t kHashesPerSearch = 4096;
 
 Task<StatusOr<SharedErasures::Summary>> ReadErasureSummary(const SiteStore& store, Timestamp at) {
-  const SharedErasures shared(store.graph()->iri());
+  const SharedErasures shared(store.graph()->name);
   QR_CO_ASSIGN_OR_RETURN(std::vector<rdf::Quad> quads,
                          co_await store.Read(shared.PatternOfSummary(), at, 1));
   co_return SharedErasures::DecodeSummary(std::move(quads));
@@ -61,6 +61,15 @@ StatusOr<privacy::Erasure> DecodeSentErasure(const std::string& line) {
   return InvalidArgument("an erasure is malformed");
 }
 
+// An erasure from a peer of `ds` has no limit, so that earlier programs can read its entry.
+StatusOr<privacy::DatasetLimit> DatasetLimitOf(const SiteStore& store) {
+  const std::string& id = store.graph()->name.dataset;
+  if (id.empty()) return privacy::DatasetLimit();
+  const auto names = DatasetNamesIn(store.context().records());
+  if (!names.contains(id)) return NotFound("the dataset of the mergeable graph has been dropped");
+  return privacy::DatasetLimit(privacy::ErasedDataset{names.at(id), id});
+}
+
 }  // namespace
 
 bool AreEqual(const proto::MergeErasures& a, const proto::MergeErasures& b) {
@@ -77,9 +86,8 @@ Task<StatusOr<proto::MergeErasures>> SiteErasures::SummaryAt(const SiteStore& st
 }
 
 Task<Status> SiteErasures::Recount(const SiteStore& store) {
-  const SharedErasures shared(store.graph()->iri());
-  OptimisticCommit commit;
-  commit.origin = Origin::kCluster;
+  const SharedErasures shared(store.graph()->name);
+  OptimisticCommit commit = store.NewCommit();
   QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store.Now());
   QR_CO_ASSIGN_OR_RETURN(const SharedErasures::Summary stored,
                          co_await ReadErasureSummary(store, commit.snapshot));
@@ -95,7 +103,7 @@ Task<Status> SiteErasures::Recount(const SiteStore& store) {
 }
 
 Task<SiteErasures::Answer> SiteErasures::ListIds(const SiteStore& store) {
-  const SharedErasures shared(store.graph()->iri());
+  const SharedErasures shared(store.graph()->name);
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store.Now());
   std::vector<txn::ReadPattern> patterns = {shared.PatternOfEntries(true),
                                             shared.PatternOfEntries(false)};
@@ -113,7 +121,7 @@ Task<SiteErasures::Answer> SiteErasures::Get(const SiteStore& store,
   const size_t count =
       std::clamp<size_t>(request.ids().size() / sizeof(Hash128), 1, kErasuresPerRequestMax);
   QR_CO_ASSIGN_OR_RETURN(const std::vector<Hash128> ids, merge::DecodeHashes(request.ids(), count));
-  const SharedErasures shared(store.graph()->iri());
+  const SharedErasures shared(store.graph()->name);
   std::vector<txn::ReadPattern> patterns;
   patterns.reserve(ids.size());
   for (const Hash128& id : ids) patterns.push_back(shared.PatternOfEntry(id));
@@ -135,7 +143,7 @@ Task<SiteErasures::Answer> SiteErasures::Add(const SiteStore& store,
   if (request.entries().empty() ||
       static_cast<size_t>(request.entries_size()) > kErasuresPerRequestMax)
     co_return InvalidArgument("a request has 1 to ", kErasuresPerRequestMax, " erasures");
-  const SharedErasures shared(store.graph()->iri());
+  const SharedErasures shared(store.graph()->name);
   std::map<Hash128, privacy::Erasure> sent;
   std::vector<txn::ReadPattern> patterns;
   for (const std::string& line : request.entries()) {
@@ -143,8 +151,7 @@ Task<SiteErasures::Answer> SiteErasures::Add(const SiteStore& store,
     patterns.push_back(shared.PatternOfEntry(entry.id));
     sent[entry.id] = entry;
   }
-  OptimisticCommit commit;
-  commit.origin = Origin::kCluster;
+  OptimisticCommit commit = store.NewCommit();
   QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store.Now());
   QR_CO_ASSIGN_OR_RETURN(const SharedErasures::Summary summary,
                          co_await ReadErasureSummary(store, commit.snapshot));
@@ -170,8 +177,7 @@ Task<StatusOr<bool>> SiteErasures::ArePerformed(const SiteStore& store,
                                                 const proto::MergeErasures& summary, Timestamp at) {
   if (summary.count() == 0) co_return true;
   ChangesRequest request{.until = at, .from_nothing = true};
-  request.patterns.front() =
-      SharedErasures(store.graph()->iri()).PatternOfEntries(/*pending=*/true);
+  request.patterns.front() = SharedErasures(store.graph()->name).PatternOfEntries(/*pending=*/true);
   QR_CO_ASSIGN_OR_RETURN(const auto none, co_await store.ReadFew(std::move(request), 0));
   if (none) co_return true;
   const std::shared_ptr<Work> work = Begin(store.graph());
@@ -203,8 +209,9 @@ Task<void> SiteErasures::Run(GraphPtr graph, std::shared_ptr<Work> work) {
 }
 
 Task<StatusOr<bool>> SiteErasures::PerformSome(const SiteStore& store) {
-  const SharedErasures shared(store.graph()->iri());
-  OptimisticCommit commit;
+  const SharedErasures shared(store.graph()->name);
+  QR_CO_ASSIGN_OR_RETURN(const privacy::DatasetLimit limit, DatasetLimitOf(store));
+  OptimisticCommit commit = store.NewCommit();
   QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store.Now());
   commit.reads.push_back(shared.PatternOfEntries(/*pending=*/true));
   QR_CO_ASSIGN_OR_RETURN(const auto pending,
@@ -219,14 +226,13 @@ Task<StatusOr<bool>> SiteErasures::PerformSome(const SiteStore& store) {
   // A site that has only just joined has no traces, and so needs no compaction.
   if (no_dots && state.revision == 0 && state.head.tag.serial == 0 &&
       !store.graph()->record.rejoined()) {
-    commit.origin = Origin::kCluster;
     for (const privacy::Erasure& entry : entries) {
       commit.internal_writes.deletes.push_back(shared.QuadOf(entry, /*pending=*/true));
       commit.internal_writes.inserts.push_back(shared.QuadOf(entry, /*pending=*/false));
     }
     performed = (co_await store.Commit(commit)).status();
   } else {
-    ClusterQuads quads(context_, nullptr, merge::GraphIdOf(store.graph()->iri()));
+    ClusterQuads quads(context_, nullptr, merge::GraphIdOf(store.graph()->iri()), limit);
     const privacy::ErasedTerms erased(entries);
     QR_CO_RETURN_IF_ERROR(co_await quads.MoveTo(commit.snapshot));
     // Only the terms that are found now are protected by the commit. To protect the others, it
@@ -244,6 +250,7 @@ Task<Status> SiteErasures::Perform(const SiteStore& store, privacy::ErasureList 
                                    privacy::TermSet found) {
   privacy::Erasure all;
   all.key = entries.front().key;
+  QR_CO_ASSIGN_OR_RETURN(all.dataset, DatasetLimitOf(store));
   all.only_in = merge::GraphIdOf(store.graph()->iri());
   for (const privacy::Erasure& entry : entries)
     all.terms.insert(all.terms.end(), entry.terms.begin(), entry.terms.end());

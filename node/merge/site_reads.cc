@@ -59,8 +59,7 @@ Task<StatusOr<std::vector<rdf::Quad>>> DotsOfSubjects(const SiteStore& store,
   };
   QR_CO_ASSIGN_OR_RETURN(const auto patterns,
                          co_await OnWorker(store.context().env, std::move(decode)));
-  co_return co_await ReadDotsAt(store.context().changes, patterns, Timestamp(request.at()),
-                                merge::kLeafDotsMax);
+  co_return co_await store.ReadDots(patterns, Timestamp(request.at()), merge::kLeafDotsMax);
 }
 
 Task<ReadAnswer> AnswerChanged(const SiteStore& store, Surveys& surveys,

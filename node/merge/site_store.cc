@@ -8,6 +8,7 @@
 #include "core/merge/limits.h"
 #include "core/rdf/internal_graph.h"
 #include "core/txn/commit_placeholder.h"
+#include "node/update/dot_reads.h"
 
 namespace quadraft::node::merging {
 namespace {
@@ -52,7 +53,8 @@ std::string SlotOf(const merge::Tag& tag) { return StrCat("tag/", tag.serial % m
 }  // namespace
 
 rdf::Term SiteStore::StateGraph() const {
-  return rdf::InternalGraph(StrCat("merge/", merge::GraphIdOf(graph_->iri())));
+  return rdf::InternalGraphIn(graph_->name.dataset,
+                              StrCat("merge/", merge::GraphIdOf(graph_->iri())));
 }
 
 rdf::Term SiteStore::HeadFamily() const {
@@ -65,6 +67,34 @@ rdf::Term SiteStore::NameAt(merge::SiteName site, std::string_view name) {
 
 txn::ReadPattern SiteStore::PatternOf(std::string_view name, rdf::Term graph) const {
   return {NameAt(graph_->site(), name), StatePredicate(), std::nullopt, std::move(graph)};
+}
+
+OptimisticCommit SiteStore::NewCommit(Origin origin) const {
+  OptimisticCommit commit;
+  commit.origin = origin;
+  commit.dataset_id = graph_->name.dataset;
+  return commit;
+}
+
+void SiteStore::RemoveDatasetFrom(rdf::Term* graph) const {
+  if (!graph_->name.dataset.empty() && rdf::IsInFamily(*graph, dot_family()))
+    graph->value.replace(0, dot_family().value.size(), shared_family().value);
+}
+
+Task<StatusOr<bool>> SiteStore::VisitShared(ChangesRequest request, BatchVisitor visit) const {
+  BatchVisitor rename = [this, visit = std::move(visit)](std::vector<Toggle> batch) {
+    for (Toggle& toggle : batch) RemoveDatasetFrom(&toggle.quad.graph);
+    return visit(std::move(batch));
+  };
+  return VisitBatches(std::move(request), std::move(rename));
+}
+
+Task<StatusOr<std::vector<rdf::Quad>>> SiteStore::ReadDots(
+    std::span<const txn::ReadPattern> patterns, Timestamp at, size_t dots_max) const {
+  QR_CO_ASSIGN_OR_RETURN(std::vector<rdf::Quad> dots,
+                         co_await ReadDotsAt(context_.changes, patterns, at, dots_max));
+  for (rdf::Quad& dot : dots) RemoveDatasetFrom(&dot.graph);
+  co_return dots;
 }
 
 ChangesRequest SiteStore::AllOf(const rdf::Term& graph, Timestamp at) {
@@ -84,6 +114,7 @@ Task<StatusOr<std::optional<std::vector<Toggle>>>> SiteStore::ReadFew(ChangesReq
       co_await context_.changes.ReadAll(std::move(request), toggles_max);
   if (OldestLeft(toggles.status()) || absl::IsResourceExhausted(toggles.status())) co_return Few();
   QR_CO_RETURN_IF_ERROR(toggles.status());
+  for (Toggle& toggle : *toggles) RemoveDatasetFrom(&toggle.quad.graph);
   co_return Few(*std::move(toggles));
 }
 
@@ -116,7 +147,7 @@ rdf::Quad SiteStore::VectorQuad(merge::SiteName site, uint64_t revision,
 
 OptimisticCommit SiteStore::Replacing(const SiteState& state, Timestamp at,
                                       const merge::VersionVector& vector) const {
-  OptimisticCommit commit;
+  OptimisticCommit commit = NewCommit(Origin::kUser);
   commit.snapshot = at;
   commit.reads.push_back(PatternOf("vector", StateGraph()));
   commit.internal_writes = {state.vector_quads,
@@ -126,10 +157,9 @@ OptimisticCommit SiteStore::Replacing(const SiteState& state, Timestamp at,
 
 Task<StatusOr<Timestamp>> SiteStore::LogTag(const SiteState& state, Timestamp at) const {
   const merge::Tag tag{state.head.tag.serial + 1, DrawName(context_)};
-  OptimisticCommit commit;
-  commit.snapshot = at;
   // A site with a full disk can still send its writes.
-  commit.origin = Origin::kCluster;
+  OptimisticCommit commit = NewCommit(Origin::kCluster);
+  commit.snapshot = at;
   commit.reads.push_back(PatternOf("head", HeadFamily()));
   txn::WriteSet& writes = commit.internal_writes;
   QR_CO_ASSIGN_OR_RETURN(writes.deletes,

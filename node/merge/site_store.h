@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -39,11 +40,21 @@ class SiteStore : public InternalQuads {
   const FeatureContext& context() const { return context_; }
   const GraphPtr& graph() const { return graph_; }
   const rdf::Term& dot_family() const { return graph_->definition.dot_family; }
+  // VisitShared, ReadFew and ReadDots return dots in this family, so that their hashes and messages
+  // do not depend on the dataset.
+  const rdf::Term& shared_family() const { return graph_->shared.dot_family; }
   rdf::Term StateGraph() const;
   rdf::Term HeadFamily() const;
   // Returns a subject or a predicate that belongs to `site`.
   static rdf::Term NameAt(merge::SiteName site, std::string_view name);
 
+  // Returns an empty commit that gets NotFound once the dataset has been dropped.
+  OptimisticCommit NewCommit(Origin origin = Origin::kCluster) const;
+
+  // These two do what VisitBatches and ReadDotsAt do.
+  Task<StatusOr<bool>> VisitShared(ChangesRequest request, BatchVisitor visit) const;
+  Task<StatusOr<std::vector<rdf::Quad>>> ReadDots(std::span<const txn::ReadPattern> patterns,
+                                                  Timestamp at, size_t dots_max) const;
   // Returns the request for all quads of `graph`, which may be a family, at `at`.
   static ChangesRequest AllOf(const rdf::Term& graph, Timestamp at);
   // Returns the request for the dots that differ between two timestamps.
@@ -64,6 +75,7 @@ class SiteStore : public InternalQuads {
   Task<StatusOr<bool>> KnowsTag(merge::Tag tag, Timestamp at) const;
 
  private:
+  void RemoveDatasetFrom(rdf::Term* graph) const;
   txn::ReadPattern PatternOf(std::string_view name, rdf::Term graph) const;
 
   const FeatureContext& context_;

@@ -66,7 +66,7 @@ Task<Status> Surveys::Scan(Wish wish, EntryPtr entry) {
   };
   QR_CO_ASSIGN_OR_RETURN(
       const bool whole,
-      co_await store.VisitBatches(SiteStore::AllOf(store.dot_family(), wish.at), std::move(add)));
+      co_await store.VisitShared(SiteStore::AllOf(store.dot_family(), wish.at), std::move(add)));
   if (!whole) co_return Unavailable("the scan of the mergeable graph was given up");
   Closure finish = [survey] { survey->Finish(); };
   co_await RunOffloaded(context_.env.executor(), std::move(finish));
@@ -107,8 +107,7 @@ Task<StatusOr<Surveys::EntryPtr>> Surveys::Await(Wish wish, std::optional<uint32
       began = true;
       const store::SnapshotSortOptions sort{.disk = &env.disk(),
                                             .file_number = env.random("merge/sort").Next()};
-      auto survey =
-          std::make_shared<Survey>(wish.graph->definition.dot_family, sort, leaf.value_or(0));
+      auto survey = std::make_shared<Survey>(wish.graph->shared.dot_family, sort, leaf.value_or(0));
       entries_[key] = entry =
           std::make_shared<Entry>(Entry{wish.at, std::move(survey), env.clock().Now()});
       context_.tasks.Spawn(Keep(wish, entry));

@@ -138,8 +138,9 @@ class RestoreEraser {
   Task<Status> DeleteQuads(const Scope& scope, InScope* some) {
     if (some->later.empty()) co_return OkStatus();
     const privacy::ErasedTerms erased(some->later);
-    const MergeableCopies copies(MergeableGraphs(restore_.state().records()).All(), scope.only_in,
-                                 scope.limit);
+    const MergeableCopies copies(
+        MergeableGraphs(restore_.state().records(), /*with_dropped=*/true).All(), scope.only_in,
+        scope.limit);
     if (!scope.only_in.empty() && !copies.ReadsDots()) co_return OkStatus();
     RestoredQuads quads(restore_.state(), copies);
     QR_CO_ASSIGN_OR_RETURN(privacy::TermSet left, quads.FindErased(erased));

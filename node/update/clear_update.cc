@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "node/update/update_text.h"
 #include "sparql/algebra/graph_sets.h"
+#include "node/update/stored_names.h"
 
 namespace quadraft::node {
 namespace {
@@ -73,7 +74,7 @@ std::optional<txn::GraphClear> LeadingClear(const sparql::Update& update) {
 
 bool EmptiesMergeableGraph(const sparql::Update& update) {
   const auto clear = LeadingClear(update);
-  return clear && rdf::IsMergeableGraph(clear->graph);
+  return clear && IsStoredMergeableGraph(clear->graph);
 }
 
 Status CheckClear(const txn::GraphClear& clear, const store::GraphState& state) {

@@ -17,6 +17,7 @@
 #include "node/update/dot_reads.h"
 #include "node/update/mergeable_graphs.h"
 #include "node/update/prepared_commit.h"
+#include "node/update/stored_names.h"
 #include "sparql/own_limit.h"
 
 namespace quadraft::node {
@@ -27,7 +28,7 @@ constexpr size_t kDotsOnLoopBytesMax = 4u << 10;
 // One update reads at most this many dots from other nodes.
 constexpr size_t kDotsReadMax = 4'000'000;
 
-bool IsInMergeableGraph(const rdf::Quad& quad) { return rdf::IsMergeableGraph(quad.graph); }
+bool IsInMergeableGraph(const rdf::Quad& quad) { return IsStoredMergeableGraph(quad.graph); }
 
 bool EmptiesNamedGraphs(const Evaluated& done) {
   return done.clear && done.clear->target != txn::GraphClear::Target::kGraph;
@@ -77,6 +78,7 @@ struct DotWrites::Job {
   Evaluated done;
   Source source;
   MergeableGraphs::Map graphs;
+  MergeableGraphs::Errors damaged;
   merge::Writer writer;
   std::vector<Part> parts = {};
   Status status = {};
@@ -103,7 +105,8 @@ struct DotWrites::Job {
     std::ranges::sort(subjects);
     if (std::ranges::adjacent_find(subjects) != subjects.end())
       return InvalidArgument("the round lists a subject twice");
-    QR_ASSIGN_OR_RETURN(part.sender.dots, merge::DecodeDots(batch.dots(), definition.dot_family));
+    QR_ASSIGN_OR_RETURN(part.sender.dots,
+                        merge::DecodeDots(batch.dots(), part.graph->shared.dot_family));
     QR_ASSIGN_OR_RETURN(part.sender.vector, merge::VersionVector::Decode(batch.sender_vector()));
     QR_ASSIGN_OR_RETURN(part.receiver.vector,
                         merge::VersionVector::Decode(batch.receiver_vector()));
@@ -111,6 +114,18 @@ struct DotWrites::Job {
         merge::CheckSent(definition, subjects, part.sender.dots, part.sender.vector));
     part.reads = PatternsOfDots(subjects, definition.dot_family);
     return OkStatus();
+  }
+
+  // A client may delete from a graph that was not created, which a backup of an earlier release may
+  // have brought.
+  Status CheckUncreated(const rdf::Term& graph, bool inserts) const {
+    const MergeableName name = MergeableName::OfStored(graph);
+    if (const auto found = damaged.find(name.Key()); found != damaged.end())
+      return Annotate(found->second, "nothing was done");
+    if (!inserts) return OkStatus();
+    return InvalidArgument("nothing was done: the mergeable graph <", name.iri,
+                           "> does not exist at this site; run `quadraft merge create` or "
+                           "`quadraft merge join` first");
   }
 
   // Leaves only the quads of other graphs in `done`.
@@ -124,13 +139,8 @@ struct DotWrites::Job {
       for (rdf::Quad& quad : std::exchange(done.effect.writes.*quads, {})) {
         const bool named = IsInMergeableGraph(quad);
         const bool created = named && graphs.contains(quad.graph.value);
-        // A client may delete from such a graph, which a backup of an earlier release may have
-        // brought.
-        if (named && !created && quads == &txn::WriteSet::inserts) {
-          return InvalidArgument("nothing was done: the mergeable graph <", quad.graph.value,
-                                 "> does not exist at this site; run `quadraft merge create` or "
-                                 "`quadraft merge join` first");
-        }
+        if (named && !created)
+          QR_RETURN_IF_ERROR(CheckUncreated(quad.graph, quads == &txn::WriteSet::inserts));
         txn::WriteSet& to = created ? taken[quad.graph.value] : done.effect.writes;
         (to.*quads).push_back(std::move(quad));
       }
@@ -144,7 +154,8 @@ struct DotWrites::Job {
     const bool mixed = done.clear || std::ranges::any_of(done.effect.writes.deletes, of_user) ||
                        std::ranges::any_of(done.effect.writes.inserts, of_user);
     for (auto& [iri, writes] : taken) {
-      if (mixed && !writer.erases && !QR_MUTANT("mixed-update-accepted")) return MixedUpdate(iri);
+      if (mixed && !writer.erases && !QR_MUTANT("mixed-update-accepted"))
+        return MixedUpdate(graphs.at(iri)->iri());
       Part& part = parts.emplace_back(Part{graphs.find(iri)->second});
       QR_RETURN_IF_ERROR(part.graph->CheckUsable());
       QR_ASSIGN_OR_RETURN(part.write,
@@ -173,9 +184,10 @@ struct DotWrites::Job {
     QR_ASSIGN_OR_RETURN(txn::WriteSet writes, part.write->Apply(std::move(present), writer));
     // Under a policy, an insert deletes the value that it replaces.
     const bool replaces = !writes.deletes.empty() && IsInMergeableGraph(writes.deletes.front());
-    if (replaces && source.rights != nullptr)
-      QR_RETURN_IF_ERROR(
-          CheckWrites({{writes.deletes.front()}, {}}, std::nullopt, source.rights->graphs));
+    if (!replaces || source.rights == nullptr) return writes;
+    txn::WriteSet own;
+    own.deletes.emplace_back(writes.deletes.front()).graph = part.graph->shared.graph;
+    QR_RETURN_IF_ERROR(CheckWrites(own, std::nullopt, source.rights->graphs));
     return writes;
   }
 
@@ -292,6 +304,7 @@ Task<StatusOr<Evaluated>> DotWrites::Complete(ChangePtr change, Evaluated done, 
     const Status fresh = co_await shards_.system().Freshen(deadline);
     if (!fresh.ok()) co_return Unavailable(fresh.message());
   }
+  if (EmptiesNamedGraphs(done)) QR_CO_RETURN_IF_ERROR(graphs_->CheckAllIntact());
   if (EmptiesNamedGraphs(done) && !WritesMergeableGraph(done.effect.writes))
     co_return Spare(std::move(done));
   merge::Writer writer;
@@ -300,8 +313,8 @@ Task<StatusOr<Evaluated>> DotWrites::Complete(ChangePtr change, Evaluated done, 
   if (QR_MUTANT("dot-is-the-grant"))
     writer.at = source.shard == nullptr ? source.at : source.shard->state().newest();
   Shard* const shard = source.shard;
-  const auto job = std::make_shared<Job>(
-      Job{std::move(change), std::move(done), std::move(source), graphs_->All(), writer});
+  const auto job = std::make_shared<Job>(Job{std::move(change), std::move(done), std::move(source),
+                                             graphs_->All(), graphs_->Damaged(), writer});
   QR_CO_RETURN_IF_ERROR(co_await Run(job, shard));
   if (EmptiesNamedGraphs(job->done)) co_return Spare(std::move(job->done));
   co_return std::move(job->done);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/rdf/internal_graph.h"
 #include "node/cluster/cluster_metadata.h"
@@ -11,11 +12,22 @@ namespace quadraft::node {
 namespace {
 
 constexpr std::string_view kMergeableGraphRecords = "merge/graph/";
-// node/backup/portable_records.h leaves these out of a restored cluster.
+// node/cluster/state_kinds.cc leaves these out of a restored cluster.
 constexpr std::string_view kMergeLineageRecords = "merge/lineage/";
 
-std::string MergeRecordName(std::string_view folder, std::string_view iri) {
-  return StrCat(folder, merge::GraphIdOf(iri));
+StatusOr<MergeableGraph> DecodeMergeableGraph(std::string_view key, std::string_view bytes) {
+  MergeableGraph graph;
+  if (!graph.record.ParseFromString(std::string(bytes))) return DataLoss("it is malformed");
+  graph.name = {std::string(rdf::SplitDatasetKey(key).dataset), graph.record.iri()};
+  if (graph.name.Key() != key) return DataLoss("it names another graph");
+  QR_ASSIGN_OR_RETURN(const merge::Policies policies, PoliciesOf(graph.record.policies()));
+  QR_ASSIGN_OR_RETURN(graph.shared, merge::Definition::Make(graph.iri(), policies));
+  const std::string_view dots = rdf::SplitInternalGraph(graph.shared.dot_family).name;
+  graph.definition = {graph.name.Stored(), rdf::InternalGraphIn(graph.name.dataset, dots),
+                      policies};
+  graph.fence = rdf::StoredGraph(graph.name.dataset, FenceOf(graph.iri()));
+  graph.fingerprint = Fingerprint(bytes);
+  return graph;
 }
 
 }  // namespace
@@ -47,14 +59,19 @@ proto::MergePolicies ProtoOf(const merge::Policies& policies) {
 
 txn::ReadPattern PatternOfCreations() { return {.graph = rdf::InternalGraph("merge/creations")}; }
 
-rdf::Quad QuadOfCreation(std::string_view iri, merge::SiteName site) {
+rdf::Quad QuadOfCreation(std::string_view iri, merge::SiteName site, std::string_view dataset) {
   return {FenceOf(iri), rdf::Term::Iri(StrCat(rdf::kInternalPrefix, "merge/site")),
-          rdf::Term::Literal(merge::HexOf(site)), rdf::InternalGraph("merge/creations")};
+          rdf::Term::Literal(merge::HexOf(site)), rdf::InternalGraphIn(dataset, "merge/creations")};
 }
 
 rdf::Term FenceOf(std::string_view iri) {
   return rdf::Term::Iri(StrCat(rdf::kInternalPrefix, "merge/", merge::GraphIdOf(iri)));
 }
+
+MergeableGraphs::MergeableGraphs(const txn::RecordTable& records, bool with_dropped)
+    : records_(records),
+      with_dropped_(with_dropped),
+      stored_(records, kMergeableGraphRecords, DecodeMergeableGraph) {}
 
 std::string MergeableGraphs::Lineage() const {
   const std::string* const cluster = records_.Find(kClusterRecord);
@@ -62,21 +79,11 @@ std::string MergeableGraphs::Lineage() const {
   return StrCat(cluster == nullptr ? "" : *cluster, "/", recovery == nullptr ? "" : *recovery);
 }
 
-MergeableGraphs::Ptr MergeableGraphs::Decode(const std::string& bytes) const {
+MergeableGraphs::Ptr MergeableGraphs::WithLineage(const MergeableGraph& stored) const {
   using Record = proto::MergeableGraphRecord;
-  auto graph = std::make_shared<MergeableGraph>();
+  auto graph = std::make_shared<MergeableGraph>(stored);
   Record& record = graph->record;
-  if (!record.ParseFromString(bytes)) return nullptr;
-  StatusOr<merge::Policies> policies = PoliciesOf(record.policies());
-  if (!policies.ok()) return nullptr;
-  StatusOr<merge::Definition> definition =
-      merge::Definition::Make(record.iri(), *std::move(policies));
-  if (!definition.ok()) return nullptr;
-  graph->definition = *std::move(definition);
-  graph->fence = FenceOf(record.iri());
-  graph->fingerprint = Fingerprint(bytes);
-  const std::string* const lineage =
-      records_.Find(MergeRecordName(kMergeLineageRecords, record.iri()));
+  const std::string* const lineage = records_.Find(StrCat(kMergeLineageRecords, stored.name.Key()));
   graph->restored = lineage == nullptr && !QR_MUTANT("restored-site-keeps-name");
   const bool recovered =
       lineage != nullptr && *lineage != Lineage() && !QR_MUTANT("sync-after-recovery");
@@ -94,12 +101,36 @@ MergeableGraphs::Ptr MergeableGraphs::Decode(const std::string& bytes) const {
 const MergeableGraphs::Map& MergeableGraphs::All() {
   if (std::exchange(seen_, records_.summary()) == records_.summary()) return graphs_;
   graphs_.clear();
-  const txn::RecordTable::Records& all = records_.records();
-  for (auto record = all.lower_bound(kMergeableGraphRecords);
-       record != all.end() && record->first.starts_with(kMergeableGraphRecords); ++record) {
-    if (Ptr graph = Decode(record->second)) graphs_[graph->iri()] = graph;
+  damaged_.clear();
+  for (const auto& [key, stored] : stored_.all()) {
+    const std::string dropped = StrCat(kDroppedDatasetRecords, rdf::SplitDatasetKey(key).dataset);
+    if (!with_dropped_ && records_.Find(dropped) != nullptr) continue;
+    if (stored.ok()) {
+      graphs_[stored->definition.graph.value] = WithLineage(*stored);
+      continue;
+    }
+    damaged_[key] =
+        DataLoss("a mergeable graph is damaged: ", stored.status().message(),
+                 "; export the graph, run `quadraft merge leave --force`, and join it again");
   }
   return graphs_;
+}
+
+const MergeableGraphs::Errors& MergeableGraphs::Damaged() {
+  All();
+  return damaged_;
+}
+
+Status MergeableGraphs::CheckIntact(const MergeableName& name) {
+  const auto found = Damaged().find(name.Key());
+  return found == damaged_.end() ? OkStatus() : found->second;
+}
+
+Status MergeableGraphs::CheckAllIntact(std::optional<std::string_view> dataset) {
+  for (const auto& [key, error] : Damaged()) {
+    if (!dataset || rdf::SplitDatasetKey(key).dataset == *dataset) return error;
+  }
+  return OkStatus();
 }
 
 MergeableGraphs::Ptr MergeableGraphs::Find(std::string_view iri) {
@@ -109,22 +140,40 @@ MergeableGraphs::Ptr MergeableGraphs::Find(std::string_view iri) {
 }
 
 std::vector<txn::RecordChange> MergeableGraphs::Replacement(
-    const MergeableGraph* old, const proto::MergeableGraphRecord& record) const {
+    const MergeableGraph* old, const proto::MergeableGraphRecord& record,
+    std::string_view dataset) const {
+  const MergeableName name =
+      old != nullptr ? old->name : MergeableName{std::string(dataset), record.iri()};
+  QR_CHECK(name.iri == record.iri()) << "a mergeable graph changes its IRI";
   std::vector<txn::RecordChange> changes;
-  changes.push_back({MergeRecordName(kMergeableGraphRecords, record.iri()),
-                     record.SerializeAsString(),
+  changes.push_back({StrCat(kMergeableGraphRecords, name.Key()), record.SerializeAsString(),
                      old == nullptr ? Fingerprint("") : old->fingerprint});
   // A recovery since `old` was read must stay visible, so the lineage is written only by a caller
   // that has seen it change, or that gives the site a new name.
   const bool renames = old == nullptr || old->site() != record.site();
+  QR_CHECK(renames || record.removing() || !old->record.removing())
+      << "a site keeps its name for a copy that it has begun to remove";
   if (renames || (!old->settled && !old->restored))
-    changes.push_back({MergeRecordName(kMergeLineageRecords, record.iri()), Lineage()});
+    changes.push_back({StrCat(kMergeLineageRecords, name.Key()), Lineage()});
+  return changes;
+}
+
+std::vector<txn::RecordChange> MergeableGraphs::Abandonment(const MergeableName& name,
+                                                            merge::SiteName site) const {
+  proto::MergeableGraphRecord record;
+  record.set_iri(name.iri);
+  record.set_site(site);
+  record.set_state(proto::MergeableGraphRecord::LEAVING);
+  record.set_removing(true);
+  std::vector<txn::RecordChange> changes = Replacement(nullptr, record, name.dataset);
+  const std::string stored = stored_.NameOf(name.Key());
+  changes.front() = {stored, record.SerializeAsString(), records_.FingerprintOf(stored)};
   return changes;
 }
 
 std::vector<txn::RecordChange> MergeableGraphs::Removal(const MergeableGraph& old) {
-  return {{MergeRecordName(kMergeableGraphRecords, old.iri()), std::nullopt, old.fingerprint},
-          {MergeRecordName(kMergeLineageRecords, old.iri()), std::nullopt}};
+  return {{StrCat(kMergeableGraphRecords, old.name.Key()), std::nullopt, old.fingerprint},
+          {StrCat(kMergeLineageRecords, old.name.Key()), std::nullopt}};
 }
 
 }  // namespace quadraft::node

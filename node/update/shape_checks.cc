@@ -38,7 +38,7 @@ Status MembersMustGoAlone() {
 
 bool IsExemptFromShapes(const proto::MutationRequest& request, const Evaluated& done) {
   const auto is_exempt = [](const rdf::Quad& quad) {
-    return rdf::IsInternalGraph(quad.graph) || rdf::IsMergeableGraph(quad.graph);
+    return rdf::IsInternalGraph(quad.graph) || IsStoredMergeableGraph(quad.graph);
   };
   const txn::WriteSet& writes = done.effect.writes;
   return request.restores() || (!done.clear && std::ranges::all_of(writes.inserts, is_exempt) &&

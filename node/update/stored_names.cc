@@ -9,7 +9,7 @@
 
 namespace quadraft::node {
 
-Status CheckOwnNames(std::string_view dataset_id, const txn::WriteSet& writes,
+Status CheckOwnNames(std::string_view, const txn::WriteSet& writes,
                      const std::optional<txn::GraphClear>& clear) {
   if (QR_MUTANT("stored-name-accepted")) return OkStatus();
   const auto refusal = [](const rdf::Term& graph) {
@@ -19,10 +19,6 @@ Status CheckOwnNames(std::string_view dataset_id, const txn::WriteSet& writes,
   };
   for (const rdf::Quad& quad : writes.inserts) {
     if (rdf::HasDatasetPrefix(quad.graph)) return refusal(quad.graph);
-    if (!dataset_id.empty() && rdf::IsMergeableGraph(quad.graph)) {
-      return InvalidArgument("nothing was done: <", quad.graph.value,
-                             "> is the name of a mergeable graph, which only the dataset `ds` has");
-    }
   }
   // An earlier release may have made a graph with the prefix, which a client may still delete.
   for (const rdf::Quad& quad : writes.deletes) {

@@ -10,9 +10,17 @@
 #include <string_view>
 
 #include "core/base/status.h"
+#include "core/rdf/dataset_state.h"
 #include "node/update/update_evaluation.h"
 
 namespace quadraft::node {
+
+// Returns true for the stored name of a mergeable graph in any dataset.
+inline bool IsStoredMergeableGraph(const rdf::Term& graph) {
+  if (rdf::DatasetOfGraph(graph).empty()) return rdf::IsMergeableGraph(graph);
+  constexpr size_t kOwnNameAt = rdf::kDatasetGraphPrefix.size() + rdf::kDatasetIdBytes + 1;
+  return std::string_view(graph.value).substr(kOwnNameAt).starts_with(rdf::kMergeablePrefix);
+}
 
 // Returns InvalidArgument if a client names a graph that belongs to the cluster in this dataset.
 Status CheckOwnNames(std::string_view dataset_id, const txn::WriteSet& writes,
