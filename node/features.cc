@@ -7,8 +7,11 @@
 #include "node/feature/feature.h"
 #include "node/feature/placement_terms.h"
 #include "node/feature/write_hints.h"
+#include "node/history/history.h"
+#include "node/indexes/indexes.h"
 #include "node/interactive/feature.h"
 #include "node/keys/keys.h"
+#include "node/ledger/ledgers.h"
 #include "node/merge/merge_api.h"
 #include "node/node.h"
 #include "node/operations/operations.h"
@@ -59,7 +62,7 @@ void Node::InstallFeatures() {
   if (sealed_env_ != nullptr) services_.Lend(*sealed_env_);
 
   const auto install = [this](const Feature& feature) { feature.install(*context_); };
-  MakeHistory();
+  install(kHistoryFeature);
 
   install(kInteractiveFeature);
 
@@ -67,7 +70,7 @@ void Node::InstallFeatures() {
 
   MakeSagas();
 
-  MakeLedgers();
+  install(kLedgerFeature);
 
   install(kKeysFeature);
 
@@ -77,7 +80,7 @@ void Node::InstallFeatures() {
 
   install(kOperationsFeature);
 
-  MakeIndexes();
+  install(kIndexFeature);
 
   install(kDatasetsFeature);
 

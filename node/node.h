@@ -140,11 +140,8 @@ class Node {
   void MakeChanges();
   void InstallFeatures();
   // Each of these makes a service and its handler, in a file of its own such as node_feeds.cc.
-  void MakeHistory();
   void MakeFeeds();
   void MakeSagas();
-  void MakeLedgers();
-  class Indexes& MakeIndexes();
   template <typename T, typename... Arguments>
   T* AddService(Arguments&&... arguments) {
     return &services_.Add<T>(std::forward<Arguments>(arguments)...);
@@ -224,7 +221,6 @@ class Node {
   std::unique_ptr<struct FeatureContext> context_;
   ServiceSet services_;
   class LeaderJobs* jobs_ = nullptr;
-  class History* history_ = nullptr;
   class Feeds* feeds_ = nullptr;
   class Sagas* sagas_ = nullptr;
   std::unique_ptr<class Routes> routes_;

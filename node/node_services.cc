@@ -21,7 +21,7 @@ void Node::MakeChanges() {
 
 std::optional<Timestamp> Node::HeldFrom() {
   // Nothing may be dropped before the marks have been read.
-  if (history_ == nullptr) return Timestamp();
+  if (context_ == nullptr) return Timestamp();
   std::optional<Timestamp> oldest = holds_ == nullptr ? std::nullopt : holds_->Oldest();
   if (const auto held = placement_ == nullptr ? std::nullopt : placement_->HeldFrom())
     oldest = std::min(*held, oldest.value_or(*held));

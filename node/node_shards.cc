@@ -2,7 +2,6 @@
 #include "core/placement/regions.h"
 #include "core/settings/shard_numbers.h"
 #include "node/cluster/cluster_identity.h"
-#include "node/history/history.h"
 #include "node/node.h"
 #include "node/placement/local_replicas.h"
 
@@ -143,11 +142,8 @@ void Node::FollowFormats() {
   shards_->system().OnChange([this, &system, without_marks, seen = system.records().summary(),
                               others = without_marks()]() mutable {
     if (std::exchange(seen, system.records().summary()) == system.records().summary()) return;
-    // A mark comes every second under writes, and concerns only the history.
-    if (std::exchange(others, without_marks()) == without_marks() && history_ != nullptr) {
-      history_->OnRecordsChanged();
-      return ConfigureStates();
-    }
+    // A mark comes every second under writes, and concerns only the holds.
+    if (std::exchange(others, without_marks()) == without_marks()) return ConfigureStates();
     upgrade_->Follow();
     identity_->Follow();
     for (const auto& service : services_.hooks()) service->OnRecordsChanged();

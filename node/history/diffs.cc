@@ -6,10 +6,12 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "core/rdf/patch.h"
-#include "node/auth/readable_graphs.h"
+#include "node/auth/request_scope.h"
 #include "node/base/errors.h"
 #include "node/base/wakeup.h"
 #include "node/query/answer_encoder.h"
+#include "node/query/query_resources.h"
+#include "node/shard/shards.h"
 #include "node/txn/marks.h"
 #include "sparql/protocol/errors.h"
 
@@ -41,10 +43,10 @@ struct Diffs::Patch {
   Patch(http::CodingChoice coding, const std::shared_ptr<sparql::MemoryPool>& memory)
       : encoder(coding, memory) {}
 
-  void Append(const std::vector<Toggle>& toggles, const auth::Rights* rights) {
+  void Append(const std::vector<Toggle>& toggles, const RequestScope& scope) {
     rdf::Quad renamed;
     for (const Toggle& toggle : toggles) {
-      const rdf::Quad* const shown = ShownQuad(rights, toggle.quad, &renamed);
+      const rdf::Quad* const shown = scope.Shown(toggle.quad, &renamed);
       if (shown == nullptr) continue;
       rdf::AppendPatchChange(&unsent, toggle.added != backwards, *shown);
       ++rows;
@@ -69,64 +71,67 @@ struct Diffs::Running {
   const std::shared_ptr<Wakeup> wakeup;
   MonotonicTime deadline = MonotonicTime::max();
   End from = {}, to = {};
-  // The rights at the beginning, which are null if no login is required.
-  Access::RightsPtr rights = nullptr;
+  // This has the rights at the beginning.
+  RequestScope scope = RequestScope();
   bool erased = false;
   // Part of the answer is on its way, so an error can only break it off.
   bool begun = false;
 };
 
-Task<void> Diffs::Serve(DiffRequest request, PrincipalPtr by, std::string accept, bool head_only,
-                        http::ResponseWriter writer) {
-  if (running_.size() >= kRunningMax) {
-    const Status full =
-        ResourceExhausted("this node runs ", kRunningMax, " diffs; retry later or elsewhere");
-    co_return RespondError(writer, full, accept);
+HttpAnswer Diffs::Serve(const Call& call) {
+  QR_CO_ASSIGN_OR_RETURN(const DiffRequest request, DecodeDiffRequest(call.request));
+  for (const txn::ReadPattern& pattern : request.patterns) {
+    if (context_.audit != nullptr && pattern.graph)
+      call.notes().graphs.push_back(pattern.graph->value);
   }
+  if (running_.size() >= kRunningMax)
+    co_return ResourceExhausted("this node runs ", kRunningMax, " diffs; retry later or elsewhere");
   ++served_;
+  http::ResponseWriter writer = call.TakeWriter();
   Running diff{.request = request,
-               .by = std::move(by),
-               .head_only = head_only,
+               .by = call.by(),
+               .head_only = call.request.method == "HEAD",
                .writer = writer,
-               .started = parts_.env.clock().Now(),
-               .patch = std::make_shared<Patch>(request.options.coding, parts_.memory),
-               .wakeup = std::make_shared<Wakeup>(parts_.env)};
+               .started = context_.Now(),
+               .patch = std::make_shared<Patch>(request.options.coding, context_.resources.memory),
+               .wakeup = std::make_shared<Wakeup>(context_.env)};
   const auto place = running_.insert(running_.end(), &diff);
   const absl::Cleanup leave = [this, place] { running_.erase(place); };
   const Status status = co_await Answer(diff);
-  if (status.ok()) co_return;
-  writer.notes().reason = Message(status);
-  if (diff.begun) co_return writer.Abort(Message(status));
-  RespondError(writer, status, accept);
+  if (!status.ok() && diff.begun) {
+    writer.notes().reason = Message(status);
+    writer.Abort(Message(status));
+  } else if (!status.ok()) {
+    RespondError(writer, status, AcceptOf(call.request));
+  }
+  co_return http::Response();
 }
 
 StatusOr<Diffs::End> Diffs::EndAt(const sparql::Moment& moment, Timestamp now) const {
-  const Shard& system = parts_.shards.system();
   End end{.at = moment.timestamp.value_or(now)};
   if (moment.time) {
-    QR_ASSIGN_OR_RETURN(
-        const Mark mark,
-        Marks(system.state().records()).Resolve(*moment.time, parts_.env.clock().WallNow()));
+    QR_ASSIGN_OR_RETURN(const Mark mark,
+                        Marks(context_.records()).Resolve(*moment.time, context_.WallNow()));
     end = {.at = mark.at, .moment = {.mark = mark.time}};
   } else if (end.at > now) {
     return NotReached(end.at, now);
   }
-  const Timestamp start = HistoryStartIn(system.state().records());
+  const Timestamp start = HistoryStartIn(context_.records());
   if (end.at < start) return HistoryGone(end.at, start);
   return end;
 }
 
 // The barrier follows the timestamp, so the marks and the rights are at least as new as the data.
 Task<Status> Diffs::Resolve(Running& diff) {
-  Shard& system = parts_.shards.system();
+  Shard& system = context_.system;
   const MonotonicTime until = std::min(diff.deadline, diff.started + kDiffLeaderTimeout);
   if (system.is_witness()) co_return Unavailable("this node is a witness, which has no data");
-  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await parts_.changes.Now(until));
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await context_.changes.Now(until));
   QR_CO_RETURN_IF_ERROR(co_await system.Freshen(until));
-  QR_CO_RETURN_IF_ERROR(parts_.shards.CheckServesData());
+  QR_CO_RETURN_IF_ERROR(context_.shards.CheckServesData());
   QR_CO_RETURN_IF_ERROR(CheckApplicationFormats(system.formats(), "diffs"));
-  if (diff.by != nullptr) diff.rights = parts_.access.RightsOf(*diff.by);
   QR_CO_RETURN_IF_ERROR(CheckMayGoOn(diff));
+  QR_CO_ASSIGN_OR_RETURN(diff.scope, RequestScope::Of(context_.access, diff.by));
   QR_CO_ASSIGN_OR_RETURN(diff.from, EndAt(diff.request.from, now));
   QR_CO_ASSIGN_OR_RETURN(diff.to, EndAt(diff.request.to, now));
   co_return OkStatus();
@@ -135,14 +140,14 @@ Task<Status> Diffs::Resolve(Running& diff) {
 Status Diffs::CheckMayGoOn(const Running& diff) {
   if (diff.erased) return Unavailable("an erasure has ended this diff; send it again");
   if (diff.writer.client_gone()) return Cancelled("the client has gone");
-  if (parts_.env.clock().Now() >= diff.deadline) {
+  if (context_.Now() >= diff.deadline) {
     return sparql::WithAdvice(DeadlineExceeded("the diff was not complete in time"),
                               "Nothing was changed. Allow more time, or ask for less.");
   }
-  if (diff.by == nullptr && parts_.access.required())
+  if (diff.by == nullptr && context_.access.required())
     return Status(absl::StatusCode::kUnauthenticated, "this request needs a login");
-  QR_RETURN_IF_ERROR(parts_.access.Check(diff.by, auth::kReadData));
-  const uint64_t most = parts_.access.LimitsOf(diff.by).rows;
+  QR_RETURN_IF_ERROR(context_.access.Check(diff.by, auth::kReadData));
+  const uint64_t most = context_.access.LimitsOf(diff.by).rows;
   if (most == 0 || diff.patch->rows <= most) return OkStatus();
   return sparql::UnprocessableContent(StrCat("the diff has more rows than the ", most,
                                              " that the roles of ", diff.by->name, " allow"));
@@ -152,7 +157,7 @@ Task<Status> Diffs::Answer(Running& diff) {
   // Like an export, a diff takes as long as its client does, unless something sets a limit.
   if (const std::optional<int64_t> timeout_ms = diff.request.options.timeout_ms)
     diff.deadline = diff.started + milliseconds(*timeout_ms);
-  if (const uint64_t allowed = parts_.access.LimitsOf(diff.by).seconds; allowed != 0)
+  if (const uint64_t allowed = context_.access.LimitsOf(diff.by).seconds; allowed != 0)
     diff.deadline = std::min(diff.deadline, diff.started + seconds(allowed));
   QR_CO_RETURN_IF_ERROR(co_await Resolve(diff));
   Patch& patch = *diff.patch;
@@ -160,14 +165,12 @@ Task<Status> Diffs::Answer(Running& diff) {
   diff.from.AppendHeaders("from", &patch.unsent);
   diff.to.AppendHeaders("to", &patch.unsent);
   patch.unsent += rdf::kPatchBegin;
-  std::unique_ptr<ChangeStream> stream;
-  if (diff.from.at != diff.to.at) {
-    stream = parts_.changes.Read(
-        {.since = std::min(diff.from.at, diff.to.at),
-         .until = std::max(diff.from.at, diff.to.at),
-         .patterns = StoredPatterns(DatasetIdIn(diff.rights.get()), diff.request.patterns),
-         .order = ChangeOrder::kNet});
-  }
+  ChangesRequest changes{.since = std::min(diff.from.at, diff.to.at),
+                         .until = std::max(diff.from.at, diff.to.at),
+                         .patterns = diff.scope.Stored(diff.request.patterns),
+                         .order = ChangeOrder::kNet};
+  if (changes.since == changes.until) changes.patterns.clear();
+  const std::unique_ptr<ChangeStream> stream = InternalQuads(context_).Stream(std::move(changes));
   while (!patch.complete && !(diff.begun && diff.head_only)) {
     QR_CO_RETURN_IF_ERROR(co_await ReadMore(diff, stream.get()));
     QR_CO_RETURN_IF_ERROR(CheckMayGoOn(diff));
@@ -179,14 +182,7 @@ Task<Status> Diffs::Answer(Running& diff) {
 }
 
 Task<Status> Diffs::ReadMore(Running& diff, ChangeStream* stream) {
-  if (parts_.env.clock().Now() - diff.started >= kHoldAfter) {
-    // Without the hold the diff goes on, and fails only if its versions do go.
-    (co_await parts_.holds.Hold(std::min(diff.from.at, diff.to.at))).IgnoreError();
-  }
-  std::vector<Toggle> toggles;
-  if (stream != nullptr) {
-    QR_CO_ASSIGN_OR_RETURN(toggles, co_await stream->Next());
-  }
+  QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> toggles, co_await stream->Next());
   if (toggles.empty()) {
     diff.patch->unsent += rdf::kPatchCommit;
     diff.patch->complete = true;
@@ -194,13 +190,13 @@ Task<Status> Diffs::ReadMore(Running& diff, ChangeStream* stream) {
   }
   const uint64_t before = diff.patch->rows;
   const bool few = toggles.size() <= kTogglesWrittenOnLoopMax;
-  Closure append = [patch = diff.patch, toggles = std::move(toggles), rights = diff.rights] {
-    patch->Append(toggles, rights.get());
+  Closure append = [patch = diff.patch, toggles = std::move(toggles), scope = diff.scope] {
+    patch->Append(toggles, scope);
   };
   if (few) {
     append();
   } else {
-    co_await RunOffloaded(parts_.env.executor(), std::move(append));
+    co_await RunOffloaded(context_.env.executor(), std::move(append));
   }
   rows_ += diff.patch->rows - before;
   co_return OkStatus();
@@ -213,7 +209,7 @@ Task<Status> Diffs::Send(Running& diff) {
     shared->encoder.Encode(&shared->unsent, shared->complete);
   };
   if (diff.begun || patch.encoder.Compresses(patch.unsent.size())) {
-    co_await RunOffloaded(parts_.env.executor(), std::move(encode));
+    co_await RunOffloaded(context_.env.executor(), std::move(encode));
   } else {
     encode();
   }

@@ -10,20 +10,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <list>
-#include <memory>
-#include <string>
 #include <vector>
 
-#include "core/base/task.h"
-#include "core/env/env.h"
-#include "net/http/server.h"
-#include "node/auth/access.h"
-#include "node/backup/version_holds.h"
-#include "node/base/service.h"
+#include "node/api/call.h"
+#include "node/feature/internal_quads.h"
 #include "node/history/diff_request.h"
-#include "node/shard/shards.h"
-#include "node/txn/changes.h"
-#include "sparql/exec/memory_pool.h"
 
 namespace quadraft::node {
 
@@ -32,24 +23,11 @@ class Diffs : public Service {
   static constexpr size_t kRunningMax = 32;
   // A patch up to this size is sent whole, so that any error still has its own status.
   static constexpr size_t kWholeBytesMax = 1u << 20;
-  // A diff that has run for this long holds its versions, as a backup does.
-  static constexpr Duration kHoldAfter = seconds(5);
 
-  // The references must outlive this object.
-  struct Parts {
-    Env& env;
-    Shards& shards;
-    Changes& changes;
-    VersionHolds& holds;
-    Access& access;
-    // The compressors count in this pool.
-    std::shared_ptr<sparql::MemoryPool> memory;
-  };
-  explicit Diffs(Parts parts) : parts_(std::move(parts)) {}
+  explicit Diffs(const FeatureContext& context) : context_(context) {}
 
-  // Always answers through `writer`. `accept` decides the form of errors.
-  Task<void> Serve(DiffRequest request, PrincipalPtr by, std::string accept, bool head_only,
-                   http::ResponseWriter writer);
+  // Takes the call's writer once the diff has been admitted.
+  HttpAnswer Serve(const Call& call);
 
   // A running diff may have erased terms in its buffers and files, so it is broken off.
   void ForgetErased() override;
@@ -68,7 +46,7 @@ class Diffs : public Service {
   Task<Status> Send(Running& diff);
   Status CheckMayGoOn(const Running& diff);
 
-  const Parts parts_;
+  const FeatureContext& context_;
   std::list<Running*> running_;
   uint64_t served_ = 0, rows_ = 0;
 };

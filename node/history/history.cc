@@ -5,7 +5,11 @@
 #include <utility>
 
 #include "core/base/bytes.h"
+#include "node/base/json_text.h"
+#include "node/cluster/cluster_metadata.h"
+#include "node/cluster/live_settings.h"
 #include "node/shard/restore_mark.h"
+#include "node/txn/changes.h"
 #include "sparql/protocol/moment.h"
 
 namespace quadraft::node {
@@ -18,33 +22,41 @@ int64_t InMicroseconds(Duration time) { return time / microseconds(1); }
 
 }  // namespace
 
-History::History(Parts parts) : parts_(std::move(parts)), newest_seen_(parts_.env.clock().Now()) {
-  parts_.rpc.Handle(RpcMethod::kHistory,
-                    [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
-                      OnHint(bytes, std::move(reply));
-                    });
+History::History(const FeatureContext& context)
+    : context_(context),
+      job_(context.jobs.Add({.name = "history",
+                             .what = "logs the marks of the history",
+                             .wanted = [] { return true; },
+                             .step = [this](JobRun&) { return Step(); },
+                             .retry_min = kMarkInterval,
+                             .retry_max = kRetryPauseMax})),
+      newest_seen_(context.Now()) {
+  context_.rpc.Handle(RpcMethod::kHistory,
+                      [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
+                        OnHint(bytes, std::move(reply));
+                      });
 }
 
 History::~History() {
-  if (hold_timer_ != TimerId()) parts_.env.executor().Cancel(hold_timer_);
+  if (hold_timer_ != TimerId()) context_.env.executor().Cancel(hold_timer_);
 }
 
 void History::Start() {
-  Shard& system = parts_.shards.system();
+  Shard& system = context_.system;
   if (system.is_witness()) return;
   started_ = true;
-  OnRecordsChanged();
+  NoteRecords();
   // The node may have stopped before the mark of its last writes, even of one that left no quad.
   CountAllAsWritten();
-  // The first entry of a new leader wakes it for the writes that its predecessor has not marked.
+  // The first entry of a new leader makes its predecessor send a hint for the unmarked writes.
   Watch(system);
   OnShardsChanged();
   WakeIfDue(interval());
-  parts_.tasks.Spawn(AwaitMarks());
+  context_.tasks.Spawn(AwaitMarks());
 }
 
 void History::CountAllAsWritten() {
-  for (const Shards::Part& part : parts_.shards.all()) {
+  for (const Shards::Part& part : context_.shards.all()) {
     if (part.shard->holds_data() && (newest_ || part.shard->state().whole_content().quads > 0))
       written_ = std::max(written_, part.shard->state().newest());
   }
@@ -59,25 +71,25 @@ void History::ForgetErased() {
 }
 
 Duration History::interval() const {
-  return parts_.shards.has_many_nodes() ? kLargeMarkInterval : kMarkInterval;
+  return context_.shards.has_many_nodes() ? kLargeMarkInterval : kMarkInterval;
 }
 
-void History::OnRecordsChanged() {
+void History::NoteRecords() {
   if (!started_) return;
   if (const std::optional<Mark> newest = marks().Newest(); newest != newest_) {
     newest_ = newest;
-    newest_seen_ = parts_.env.clock().Now();
+    newest_seen_ = context_.Now();
     marked_ = std::max(marked_, newest.value_or(Mark()).at);
   }
   // The marks before a recovery or a restore lead to nothing, so later times need a new one.
-  written_ = std::max(written_, HistoryStartIn(parts_.shards.system().state().records()));
+  written_ = std::max(written_, HistoryStartIn(context_.records()));
   WakeIfDue(interval());
 }
 
 void History::OnShardsChanged() {
   if (!started_) return;
-  std::set<GroupId> present = {parts_.shards.system().group()};
-  for (const Shards::Part& part : parts_.shards.all()) {
+  std::set<GroupId> present = {context_.system.group()};
+  for (const Shards::Part& part : context_.shards.all()) {
     present.insert(part.shard->group());
     Watch(*part.shard);
   }
@@ -96,74 +108,77 @@ void History::NoteState(const store::GraphState& state, Hash128* seen) {
   const Hash128 digest = state.whole_content().digest;
   const bool changed = std::exchange(*seen, digest) != digest;
   written_ = std::max(written_, changed ? state.newest() : state.transactions().summary().last);
-  if (!running_) WakeIfDue(interval());
+  WakeIfDue(interval());
 }
 
 void History::OnHint(std::string_view bytes, RpcEndpoint::Reply reply) {
   uint64_t written = 0;
   if (!GetVarint(&bytes, &written)) return reply(DataLoss("the hint could not be decoded"));
   reply(std::string());
-  if (!started_ || !parts_.shards.system().leads()) return;
+  if (!started_ || !context_.system.leads()) return;
   hinted_ = std::max(hinted_, Timestamp(written));
   // The sender has already waited for its interval.
-  WakeIfDue(std::max(Duration(0), newest_seen_ + interval() - parts_.env.clock().Now()));
+  WakeIfDue(std::max(Duration(0), newest_seen_ + interval() - context_.Now()));
 }
 
 bool History::IsMarkDue() const {
-  const Shard& system = parts_.shards.system();
+  const Shard& system = context_.system;
   return std::max(written_, hinted_) > marked_ && system.formats() >= kFormatsWithApplications &&
-         CheckNotRestoring(system.state().records()).ok();
+         CheckNotRestoring(context_.records()).ok();
 }
 
 void History::WakeIfDue(Duration pause) {
-  if (running_ || !IsMarkDue()) return;
-  running_ = true;
-  parts_.tasks.Spawn(Run(pause));
+  const bool leads = context_.system.leads();
+  if ((leads ? mark_at_.has_value() : hinting_) || !IsMarkDue()) return;
+  if (!leads) return context_.tasks.Spawn(SendHints(pause));
+  mark_at_ = context_.Now() + pause;
+  job_.Wake("");
 }
 
-Task<void> History::Run(Duration pause) {
-  while (IsMarkDue()) {
+Task<StatusOr<Duration>> History::Step() {
+  if (mark_at_ && *mark_at_ <= context_.Now()) {
+    if (IsMarkDue()) QR_CO_RETURN_IF_ERROR(co_await LogMark());
+    mark_at_.reset();
+  }
+  if (!mark_at_ && IsMarkDue()) mark_at_ = context_.Now() + interval();
+  co_return mark_at_ ? *mark_at_ - context_.Now() : kUntilWoken;
+}
+
+Task<void> History::SendHints(Duration pause) {
+  for (hinting_ = true; IsMarkDue();) {
     const Timestamp written = written_, marked = marked_;
-    co_await Sleep(parts_.env.executor(), pause);
-    if (!IsMarkDue()) break;
-    if (parts_.shards.system().leads()) {
-      (co_await LogMark()).IgnoreError();
-    } else {
-      hinted_ = Timestamp();
-      // The leader sees the same writes in its own replicas.
-      if (parts_.shards.coverage() == Shards::Coverage::kWholeDataset && !must_hint_) break;
-      // Among many nodes it is enough that those ask whose writes have waited for a whole round.
-      const Timestamp waiting = parts_.shards.has_many_nodes() ? written : written_;
-      if (waiting > marked_) SendHint();
+    co_await Sleep(context_.env.executor(), pause);
+    if (!IsMarkDue() || context_.system.leads()) break;
+    hinted_ = Timestamp();
+    // The leader sees the same writes in its own replicas.
+    if (context_.shards.coverage() == Shards::Coverage::kWholeDataset && !must_hint_) break;
+    // Among many nodes it is enough that those ask whose writes have waited for a whole round.
+    const Timestamp waiting = context_.shards.has_many_nodes() ? written : written_;
+    if (const std::optional<NodeId> leader = context_.system.leader();
+        leader && waiting > marked_) {
+      std::string hint;
+      PutVarint(&hint, written_.value());
+      context_.rpc.Call(*leader, RpcMethod::kHistory, std::move(hint), kMarkTimeout,
+                        [](const StatusOr<std::string>&) {});
     }
     // The mark that a hint asks for arrives during the next pause.
-    const bool progress = marked_ > marked || written_ > written || pause < interval();
+    const bool progress = marked_ > marked || written_ > written;
     pause = progress ? interval() : std::min(2 * pause, kRetryPauseMax);
   }
-  running_ = must_hint_ = false;
-}
-
-void History::SendHint() {
-  const std::optional<NodeId> leader = parts_.shards.system().leader();
-  if (!leader) return;
-  std::string hint;
-  PutVarint(&hint, written_.value());
-  parts_.rpc.Call(*leader, RpcMethod::kHistory, std::move(hint), kMarkTimeout,
-                  [](const StatusOr<std::string>&) {});
+  hinting_ = must_hint_ = false;
 }
 
 Task<Status> History::LogMark() {
-  const MonotonicTime deadline = parts_.env.clock().Now() + kMarkTimeout;
+  const MonotonicTime deadline = context_.Now() + kMarkTimeout;
   const Timestamp written = written_, hinted = hinted_;
-  QR_CO_ASSIGN_OR_RETURN(const Timestamp at, co_await parts_.changes.Now(deadline));
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp at, co_await context_.changes.Now(deadline));
   // The marks of all earlier leaders must be applied, and the time must be read after the
   // timestamp was taken. An update that begins after that time then gets a higher timestamp.
-  QR_CO_RETURN_IF_ERROR(co_await parts_.shards.system().WaitUntilReady(deadline));
+  QR_CO_RETURN_IF_ERROR(co_await context_.system.WaitUntilReady(deadline));
   if (at > marks().Newest().value_or(Mark()).at) {
-    const WallTime begin = HistoryBegin(seconds(parts_.settings.Number("history")));
-    const std::vector<txn::RecordChange> changes =
-        marks().Add(at, parts_.env.clock().WallNow(), begin);
-    QR_CO_RETURN_IF_ERROR(co_await parts_.metadata.ChangeAsLeader(changes, deadline));
+    const WallTime begin = HistoryBegin(seconds(context_.settings.Number("history")));
+    const std::vector<txn::RecordChange> changes = marks().Add(at, context_.WallNow(), begin);
+    QR_CO_RETURN_IF_ERROR(co_await context_.metadata.ChangeAsLeader(changes, deadline));
     ++logged_;
   }
   marked_ = std::max(marked_, written);
@@ -172,16 +187,16 @@ Task<Status> History::LogMark() {
 }
 
 Task<void> History::AwaitMarks() {
-  while (!parts_.replicas.status(kSystemGroup).caught_up)
-    co_await Sleep(parts_.env.executor(), kCatchUpPollInterval);
+  while (!context_.replicas.status(kSystemGroup).caught_up)
+    co_await Sleep(context_.env.executor(), kCatchUpPollInterval);
   knows_marks_ = true;
-  parts_.hold_changed();
+  context_.holds_changed();
 }
 
 // One clock that jumps ahead must not cost the history, so both this node's and that of the marks
 // must agree. After a restart the newest mark counts as new, which only keeps versions longer.
 WallTime History::HistoryBegin(Duration length) const {
-  const Clock& clock = parts_.env.clock();
+  const Clock& clock = context_.env.clock();
   const int64_t by_marks =
       newest_.value_or(Mark()).time.unix_us + InMicroseconds(clock.Now() - newest_seen_);
   const int64_t now = std::min(clock.WallNow().unix_us, by_marks);
@@ -189,11 +204,13 @@ WallTime History::HistoryBegin(Duration length) const {
 }
 
 std::optional<Timestamp> History::HeldFrom() {
-  const Duration length = seconds(parts_.settings.Number("history"));
-  Executor& executor = parts_.env.executor();
+  // The node asks after each change of the records, and calls no other hook for a mark.
+  NoteRecords();
+  const Duration length = seconds(context_.settings.Number("history"));
+  Executor& executor = context_.env.executor();
   if (hold_timer_ != TimerId()) executor.Cancel(std::exchange(hold_timer_, TimerId()));
   if (!knows_marks_) return Timestamp();
-  if (length == Duration(0) || parts_.shards.system().formats() < kFormatsWithApplications)
+  if (length == Duration(0) || context_.system.formats() < kFormatsWithApplications)
     return std::nullopt;
   const int64_t step = InMicroseconds(length / kHoldSteps);
   const int64_t begin = HistoryBegin(length).unix_us;
@@ -203,7 +220,7 @@ std::optional<Timestamp> History::HeldFrom() {
     const int64_t wait = std::clamp(passes - begin, step, InMicroseconds(length) + step);
     hold_timer_ = executor.RunAfter(microseconds(wait), [this] {
       hold_timer_ = TimerId();
-      parts_.hold_changed();
+      context_.holds_changed();
     });
   }
   // The hold stays when all marks are old, because the next update may come before its mark.
@@ -223,11 +240,10 @@ void History::AddGauges(std::vector<Gauge>* out) const {
 void History::AddStatus(JsonObject* status) const {
   const std::optional<Mark> oldest = started_ ? marks().Oldest() : std::nullopt;
   if (!oldest) return;
-  JsonObject history;
-  history.Add("marks", uint64_t{marks().size()});
-  history.Add("oldest_mark", sparql::FormatMomentTime(oldest->time));
-  history.Add("newest_mark", sparql::FormatMomentTime(marks().Newest()->time));
-  status->AddRaw("history", history.Text());
+  const Json history = {{"marks", marks().size()},
+                        {"oldest_mark", sparql::FormatMomentTime(oldest->time)},
+                        {"newest_mark", sparql::FormatMomentTime(marks().Newest()->time)}};
+  AddMembers(status, {{"history", history}});
 }
 
 }  // namespace quadraft::node

@@ -12,23 +12,19 @@
 #define QUADRAFT_NODE_HISTORY_HISTORY_H_
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <set>
 #include <string_view>
 #include <vector>
 
-#include "core/base/task.h"
-#include "core/env/env.h"
-#include "node/base/rpc.h"
-#include "node/base/service.h"
-#include "node/cluster/cluster_metadata.h"
-#include "node/cluster/live_settings.h"
-#include "node/shard/shards.h"
-#include "node/txn/changes.h"
+#include "node/cluster/leader_job.h"
+#include "node/feature/context.h"
+#include "node/feature/feature.h"
 #include "node/txn/marks.h"
 
 namespace quadraft::node {
+
+extern const Feature kHistoryFeature;
 
 class History : public Service {
  public:
@@ -41,24 +37,10 @@ class History : public Service {
   // The hold advances in this many steps for each length of the history.
   static constexpr int kHoldSteps = 64;
 
-  // The references must outlive this object, and `tasks` must be destroyed before it.
-  struct Parts {
-    Env& env;
-    TaskScope& tasks;
-    RpcEndpoint& rpc;
-    const replica::ReplicaHost& replicas;
-    Shards& shards;
-    ClusterMetadata& metadata;
-    LiveSettings& settings;
-    Changes& changes;
-    // This has the node ask for HeldFrom again.
-    std::function<void()> hold_changed;
-  };
-  explicit History(Parts parts);
+  explicit History(const FeatureContext& context);
   ~History() override;
 
   void Start() override;
-  void OnRecordsChanged() override;
   void OnShardsChanged() override;
   std::optional<Timestamp> HeldFrom() override;
   void ForgetErased() override;
@@ -66,9 +48,10 @@ class History : public Service {
   void AddStatus(JsonObject* status) const override;
 
  private:
-  Marks marks() const { return Marks(parts_.shards.system().state().records()); }
+  Marks marks() const { return Marks(context_.records()); }
   Duration interval() const;
 
+  void NoteRecords();
   void Watch(Shard& shard);
   void CountAllAsWritten();
   // `seen` is the digest that the state had at the last call.
@@ -76,15 +59,17 @@ class History : public Service {
   void OnHint(std::string_view bytes, RpcEndpoint::Reply reply);
   bool IsMarkDue() const;
   void WakeIfDue(Duration pause);
-  Task<void> Run(Duration pause);
+  // The leader logs marks, and every other node sends hints.
+  Task<StatusOr<Duration>> Step();
   Task<Status> LogMark();
-  void SendHint();
+  Task<void> SendHints(Duration pause);
 
   Task<void> AwaitMarks();
   // Returns the time from which the history must be kept, before it is rounded to a step.
   WallTime HistoryBegin(Duration length) const;
 
-  const Parts parts_;
+  const FeatureContext& context_;
+  LeaderJob& job_;
   bool started_ = false;
   std::set<GroupId> watched_;
   // The newest write of the local replicas, and the newest one that another node has reported.
@@ -93,8 +78,10 @@ class History : public Service {
   Timestamp marked_;
   // The leader cannot know that this node needs a mark, even if it has all shards.
   bool must_hint_ = false;
-  // Run is running.
-  bool running_ = false;
+  // SendHints is running.
+  bool hinting_ = false;
+  // As the leader, this node logs its next mark at this time.
+  std::optional<MonotonicTime> mark_at_;
   uint64_t logged_ = 0;
 
   // The newest mark, and when this node first saw it.

@@ -2,15 +2,20 @@
 #ifndef QUADRAFT_NODE_INDEXES_INDEX_PAGES_H_
 #define QUADRAFT_NODE_INDEXES_INDEX_PAGES_H_
 
+#include <map>
 #include <span>
 #include <string>
 #include <string_view>
 
+#include "core/base/ids.h"
+#include "core/proto/indexes.pb.h"
 #include "node/base/dry_run.h"
-#include "node/indexes/index_calls.h"
 #include "node/indexes/index_records.h"
 
 namespace quadraft::node {
+
+using IndexReply = StatusOr<proto::IndexesReply>;
+using IndexReplies = std::map<NodeId, IndexReply>;
 
 // Returns a share from 0 to 1, which is 1 only if no row is left.
 double IndexProgress(const proto::IndexFigures& figures);

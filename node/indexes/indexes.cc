@@ -2,12 +2,16 @@
 
 #include <algorithm>
 #include <memory>
-#include <nlohmann/json.hpp>
 #include <utility>
 
-#include "node/indexes/index_pages.h"
+#include "node/base/json_text.h"
+#include "node/cluster/cluster_metadata.h"
+#include "node/cluster/node_calls.h"
+#include "node/feature/catalog.h"
 #include "node/indexes/mean_length.h"
+#include "node/query/queries.h"
 #include "node/shard/restore_mark.h"
+#include "sparql/planner/plan_memory.h"
 
 namespace quadraft::node {
 namespace {
@@ -19,8 +23,6 @@ constexpr Duration kIndexFiguresTimeout = seconds(1);
 // before it answers another linearizable query.
 constexpr Duration kIndexCallTimeout = Shard::kOpenAccessLease + seconds(1);
 constexpr Duration kIndexFollowTimeout = Shard::kOpenAccessLease;
-// An attempt is repeated only if another change of the indexes has succeeded meanwhile.
-constexpr size_t kIndexAttemptsMax = 2 * search::kIndexesMax;
 
 IndexesRequest IndexesRequestOf(IndexesRequest::Kind kind, std::string name = {}) {
   IndexesRequest request;
@@ -42,16 +44,12 @@ std::shared_ptr<const search::IndexCatalog> CatalogOfIndexes(const std::vector<S
   return first;
 }
 
-Status TooManyIndexChanges() {
-  return Aborted("nothing was done: other requests keep changing the indexes; retry");
-}
-
 }  // namespace
 
-Indexes::Indexes(IndexParts parts)
-    : parts_(std::move(parts)),
-      local_(parts_),
-      calls_(parts_, [this](IndexesRequest request) { return Answer(std::move(request)); }) {
+Indexes::Indexes(const FeatureContext& context) : context_(context), local_(context) {
+  ServeMembers<IndexesRequest>(
+      context.rpc, context.tasks, context.replicas, context.self, RpcMethod::kIndexes,
+      [this](NodeId, IndexesRequest request) { return Answer(std::move(request)); });
   Follow();
 }
 
@@ -61,28 +59,34 @@ void Indexes::OnRecordsChanged() { Follow(); }
 
 // A restore may bring definitions into a cluster that can still return to an older program.
 void Indexes::Follow() {
-  if (parts_.storage.is_witness() || parts_.system.formats() < kFormatsWithApplications) return;
-  const txn::RecordSummary summary = parts_.records().SummaryOf(kIndexRecords);
+  if (context_.system.is_witness() || context_.system.formats() < kFormatsWithApplications) return;
+  const txn::RecordSummary summary = context_.records().SummaryOf(kIndexRecords);
   if (std::exchange(followed_, summary) == summary) return;
-  const IndexRecords stored(parts_.records());
+  const IndexRecords stored(context_.records());
   for (const std::string& name : stored.unreadable()) {
-    parts_.env.Log(LogLevel::kWarning,
-                   StrCat("this program cannot read the definition of the index ", name,
-                          " and ignores it; `quadraft index drop ", name, "` removes it"));
+    context_.env.Log(LogLevel::kWarning,
+                     StrCat("this program cannot read the definition of the index ", name,
+                            " and ignores it; `quadraft index drop ", name, "` removes it"));
   }
   if (stored.in_all_datasets() == in_use_) return;
   in_use_ = stored.in_all_datasets();
-  parts_.publish(CatalogOfIndexes(in_use_));
+  QueryResources& resources = context_.resources;
+  resources.indexes = CatalogOfIndexes(in_use_);
+  // What was learned or cached belongs to the old catalog. The next query gives the cache its size
+  // back.
+  resources.plan_memories = std::make_shared<sparql::PlanMemories>();
+  resources.fragment_cache->SetBytesMax(0);
+  context_.queries.FollowIndexes(resources);
   local_.Use(in_use_);
 }
 
 Task<StatusOr<IndexRecords>> Indexes::Read(Duration timeout, PrincipalPtr by) {
-  if (parts_.storage.is_witness())
+  if (context_.system.is_witness())
     co_return Unavailable("this node is a witness, which keeps no indexes: ask another node");
-  const Status fresh = co_await parts_.system.Freshen(parts_.Now() + timeout);
+  const Status fresh = co_await context_.system.Freshen(context_.Now() + timeout);
   if (!fresh.ok()) co_return Unavailable("the indexes cannot be read now: ", Message(fresh));
-  QR_CO_ASSIGN_OR_RETURN(std::string dataset, parts_.resources.access->DatasetIdOf(by));
-  co_return IndexRecords(parts_.records(), std::move(dataset));
+  QR_CO_ASSIGN_OR_RETURN(std::string dataset, context_.access.DatasetIdOf(by));
+  co_return IndexRecords(context_.records(), std::move(dataset));
 }
 
 Task<IndexReply> Indexes::Answer(IndexesRequest request) {
@@ -101,8 +105,32 @@ Task<IndexReply> Indexes::Answer(IndexesRequest request) {
   co_return reply;
 }
 
+// The other node holds back an answer that says "running" for a while, so this loop needs no pause.
+Task<IndexReply> Indexes::Ask(IndexesRequest request, Duration timeout,
+                              std::function<bool()> wanted, NodeId node) {
+  for (IndexReply reply;; request.set_job(reply->verification().job())) {
+    if (node == context_.self) {
+      reply = co_await Answer(request);
+    } else {
+      const StatusOr<std::string> bytes = co_await CallNode(context_.rpc, node, RpcMethod::kIndexes,
+                                                            request.SerializeAsString(), timeout);
+      if (absl::IsDeadlineExceeded(bytes.status())) co_return Unavailable("it does not answer");
+      if (absl::IsUnimplemented(bytes.status())) co_return Unavailable("it is still starting");
+      reply = ParseAnswer<proto::IndexesReply>(node, bytes);
+    }
+    if (!reply.ok() || !reply->verification().running() || !wanted || !wanted()) co_return reply;
+  }
+}
+
+Task<IndexReplies> Indexes::AskAll(IndexesRequest request, Duration timeout,
+                                   std::function<bool()> wanted) {
+  return AskEach<IndexReply>(
+      context_.tasks, MembersAndSelf(context_.replicas, context_.self, /*with_witnesses=*/false),
+      std::bind_front(&Indexes::Ask, this, std::move(request), timeout, std::move(wanted)));
+}
+
 Task<IndexReplies> Indexes::AwaitFollowers() {
-  co_return co_await calls_.AskAll(IndexesRequestOf(IndexesRequest::FOLLOW), kIndexCallTimeout);
+  return AskAll(IndexesRequestOf(IndexesRequest::FOLLOW), kIndexCallTimeout, nullptr);
 }
 
 Task<StatusOr<IndexReplies>> Indexes::Survey(IndexesRequest request, Duration timeout,
@@ -112,14 +140,14 @@ Task<StatusOr<IndexReplies>> Indexes::Survey(IndexesRequest request, Duration ti
                                 " requests already; retry later");
   }
   ++surveys_;
-  IndexReplies replies = co_await calls_.AskAll(std::move(request), timeout, std::move(wanted));
+  IndexReplies replies = co_await AskAll(std::move(request), timeout, std::move(wanted));
   --surveys_;
   co_return replies;
 }
 
 Task<StatusOr<std::string>> Indexes::List(PrincipalPtr by, bool with_figures) {
-  QR_CO_ASSIGN_OR_RETURN(const IndexRecords stored, co_await Read(parts_.leader_timeout, by));
-  Access& access = *parts_.resources.access;
+  QR_CO_ASSIGN_OR_RETURN(const IndexRecords stored, co_await Read(context_.leader_timeout, by));
+  Access& access = context_.access;
   if (by == nullptr && access.required())
     co_return Status(absl::StatusCode::kUnauthenticated, "this request needs a login");
   const bool operates = access.Check(by, auth::kOperate).ok();
@@ -132,64 +160,57 @@ Task<StatusOr<std::string>> Indexes::List(PrincipalPtr by, bool with_figures) {
   co_return IndexListJson(stored.indexes(), &figures);
 }
 
-Status Indexes::CheckCreation(const IndexRecords& stored,
-                              const search::IndexDefinition& added) const {
-  QR_RETURN_IF_ERROR(CheckNotRestoring(parts_.records()));
-  QR_RETURN_IF_ERROR(stored.CheckRoomFor(added));
-  return parts_.resources.check_room ? parts_.resources.check_room() : OkStatus();
+StatusOr<std::optional<search::IndexDefinition>> Indexes::CheckCreation(
+    const IndexRecords& stored, const IndexRequest& request) const {
+  QR_RETURN_IF_ERROR(CheckApplicationFormats(context_.system.formats(), "indexes"));
+  const StoredIndex* const old = stored.Find(request.definition.name);
+  if (old != nullptr && request.IsFulfilledBy(old->definition)) return old->definition;
+  QR_RETURN_IF_ERROR(CheckNotRestoring(context_.records()));
+  QR_RETURN_IF_ERROR(stored.CheckRoomFor(request.definition));
+  if (context_.resources.check_room) QR_RETURN_IF_ERROR(context_.resources.check_room());
+  return std::nullopt;
 }
 
 Task<StatusOr<Indexes::Created>> Indexes::Create(IndexRequest request, Duration timeout,
                                                  bool dry_run, PrincipalPtr by) {
+  QR_CO_ASSIGN_OR_RETURN(IndexRecords stored, co_await Read(context_.leader_timeout, by));
+  QR_CO_ASSIGN_OR_RETURN(auto existing, CheckCreation(stored, request));
   search::IndexDefinition added = request.definition;
-  bool measured = !request.measures_mean_length;
-  for (size_t attempt = 0; attempt < kIndexAttemptsMax; ++attempt) {
-    QR_CO_ASSIGN_OR_RETURN(const IndexRecords stored, co_await Read(parts_.leader_timeout, by));
-    QR_CO_RETURN_IF_ERROR(CheckApplicationFormats(parts_.system.formats(), "indexes"));
-    const StoredIndex* const old = stored.Find(added.name);
-    const bool exists = old != nullptr && request.IsFulfilledBy(old->definition);
-    if (!exists) QR_CO_RETURN_IF_ERROR(CheckCreation(stored, added));
-    if (dry_run) co_return Created{false, DryRunOfIndexCreation(added, exists).Json()};
-    if (!exists && !std::exchange(measured, true)) {
-      QR_CO_ASSIGN_OR_RETURN(added.mean_length,
-                             co_await MeasureMeanLength(parts_, added.predicates,
-                                                        parts_.Now() + timeout, stored.dataset()));
-      // The measurement may have taken long, so the checks are made again.
-      continue;
-    }
-    if (!exists) {
-      const Status done = co_await parts_.metadata.Change(stored.Creation(added),
-                                                          parts_.Now() + parts_.leader_timeout);
-      if (absl::IsAborted(done)) continue;
-      QR_CO_RETURN_IF_ERROR(done);
-    }
-    const IndexReplies followed = co_await AwaitFollowers();
-    co_return Created{!exists, IndexChangeJson(exists ? old->definition : added, followed)};
+  if (dry_run) co_return Created{false, DryRunOfIndexCreation(added, existing.has_value()).Json()};
+  if (!existing && request.measures_mean_length) {
+    QR_CO_ASSIGN_OR_RETURN(added.mean_length,
+                           co_await MeasureMeanLength(context_, added.predicates,
+                                                      context_.Now() + timeout, stored.dataset()));
+    // The measurement may have taken long.
+    QR_CO_ASSIGN_OR_RETURN(stored, co_await Read(context_.leader_timeout, by));
   }
-  co_return TooManyIndexChanges();
+  RecordPlan create = [&]() -> StatusOr<RecordChanges> {
+    const IndexRecords present(context_.records(), stored.dataset());
+    QR_ASSIGN_OR_RETURN(existing, CheckCreation(present, request));
+    return existing ? RecordChanges() : present.Creation(added);
+  };
+  QR_CO_RETURN_IF_ERROR(co_await ChangeRecords(context_, std::move(create)));
+  const IndexReplies followed = co_await AwaitFollowers();
+  co_return Created{!existing, IndexChangeJson(existing.value_or(added), followed)};
 }
 
 Task<StatusOr<std::string>> Indexes::Drop(std::string name, bool dry_run, PrincipalPtr by) {
-  for (size_t attempt = 0; attempt < kIndexAttemptsMax; ++attempt) {
-    QR_CO_ASSIGN_OR_RETURN(const IndexRecords stored, co_await Read(parts_.leader_timeout, by));
-    QR_CO_RETURN_IF_ERROR(stored.CheckExists(name));
-    const StoredIndex* const old = stored.Find(name);
-    if (dry_run)
-      co_return DryRunOfIndexDrop(name, old == nullptr ? nullptr : &old->definition).Json();
-    const Status done =
-        co_await parts_.metadata.Change(IndexRemoval(parts_.records(), name, stored.dataset()),
-                                        parts_.Now() + parts_.leader_timeout);
-    if (absl::IsAborted(done)) continue;
-    QR_CO_RETURN_IF_ERROR(done);
-    const IndexReplies followed = co_await AwaitFollowers();
-    co_return IndexDropJson(name, followed);
-  }
-  co_return TooManyIndexChanges();
+  QR_CO_ASSIGN_OR_RETURN(const IndexRecords stored, co_await Read(context_.leader_timeout, by));
+  QR_CO_RETURN_IF_ERROR(stored.CheckExists(name));
+  if (const StoredIndex* const old = stored.Find(name); dry_run)
+    co_return DryRunOfIndexDrop(name, old == nullptr ? nullptr : &old->definition).Json();
+  RecordPlan drop = [&]() -> StatusOr<RecordChanges> {
+    QR_RETURN_IF_ERROR(IndexRecords(context_.records(), stored.dataset()).CheckExists(name));
+    return IndexRemoval(context_.records(), name, stored.dataset());
+  };
+  QR_CO_RETURN_IF_ERROR(co_await ChangeRecords(context_, std::move(drop)));
+  const IndexReplies followed = co_await AwaitFollowers();
+  co_return IndexDropJson(name, followed);
 }
 
 Task<StatusOr<std::string>> Indexes::Verify(std::string name, std::function<bool()> wanted,
                                             PrincipalPtr by) {
-  QR_CO_ASSIGN_OR_RETURN(const IndexRecords stored, co_await Read(parts_.leader_timeout, by));
+  QR_CO_ASSIGN_OR_RETURN(const IndexRecords stored, co_await Read(context_.leader_timeout, by));
   QR_CO_RETURN_IF_ERROR(stored.CheckExists(name));
   QR_CO_ASSIGN_OR_RETURN(
       const IndexReplies verified,
@@ -218,14 +239,14 @@ void Indexes::AddGauges(std::vector<Gauge>* out) const {
 
 void Indexes::AddStatusOfData(JsonObject* status) const {
   const std::vector<proto::IndexFigures> all = local_.Figures();
-  nlohmann::ordered_json building = nlohmann::ordered_json::array();
+  Json building;
   for (size_t i = 0; i < all.size(); ++i) {
     if (const double progress = IndexProgress(all[i]); progress < 1)
       building.push_back({{"name", in_use_[i].definition.name}, {"progress", progress}});
   }
-  if (building.empty()) return;
-  status->AddRaw("indexes_building",
-                 building.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
+  // The released list has no spaces.
+  const std::string list = building.dump(-1, ' ', false, Json::error_handler_t::replace);
+  if (!building.empty()) AddMembers(status, {{"indexes_building", RawJson(list)}});
 }
 
 // Every user sees the tasks, so they name no index.

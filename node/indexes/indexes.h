@@ -7,16 +7,21 @@
 #define QUADRAFT_NODE_INDEXES_INDEXES_H_
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "node/auth/access.h"
 #include "node/base/service.h"
-#include "node/indexes/index_calls.h"
+#include "node/feature/feature.h"
+#include "node/indexes/index_pages.h"
 #include "node/indexes/index_records.h"
 #include "node/indexes/index_request.h"
 #include "node/indexes/local_indexes.h"
 
 namespace quadraft::node {
+
+extern const Feature kIndexFeature;
 
 class Indexes : public Service {
  public:
@@ -24,7 +29,7 @@ class Indexes : public Service {
   static constexpr size_t kSurveysMax = 32;
 
   // Publishes the catalog that the stored records have.
-  explicit Indexes(IndexParts parts);
+  explicit Indexes(const FeatureContext& context);
 
   void Start() override;
   void OnRecordsChanged() override;
@@ -57,16 +62,24 @@ class Indexes : public Service {
  private:
   // Reads the records behind a read barrier.
   Task<StatusOr<IndexRecords>> Read(Duration timeout, PrincipalPtr by = nullptr);
-  Status CheckCreation(const IndexRecords& stored, const search::IndexDefinition& added) const;
+  // Returns the index that fulfils the request already, or nullopt if one may be created.
+  StatusOr<std::optional<search::IndexDefinition>> CheckCreation(const IndexRecords& stored,
+                                                                 const IndexRequest& request) const;
+  // A node whose verification is still running is asked again, for as long as `wanted` is set and
+  // returns true. `timeout` bounds each call.
+  Task<IndexReply> Ask(proto::IndexesRequest request, Duration timeout,
+                       std::function<bool()> wanted, NodeId node);
+  // Asks this node and each other member that is no witness.
+  Task<IndexReplies> AskAll(proto::IndexesRequest request, Duration timeout,
+                            std::function<bool()> wanted);
   Task<IndexReplies> AwaitFollowers();
   Task<StatusOr<IndexReplies>> Survey(proto::IndexesRequest request, Duration timeout,
                                       std::function<bool()> wanted);
   Task<IndexReply> Answer(proto::IndexesRequest request);
   void Follow();
 
-  const IndexParts parts_;
+  const FeatureContext& context_;
   LocalIndexes local_;
-  IndexCalls calls_;
   // The records from which `in_use_` was made. They count as none until the upgrade is finalized.
   txn::RecordSummary followed_;
   std::vector<StoredIndex> in_use_;

@@ -6,6 +6,8 @@
 
 #include "core/search/kinds.h"
 #include "node/base/signal.h"
+#include "node/shard/shard.h"
+#include "node/shard/storage.h"
 
 namespace quadraft::node {
 
@@ -30,15 +32,15 @@ struct LocalIndexes::Job {
   Signal ended;
 };
 
-LocalIndexes::LocalIndexes(const IndexParts& parts)
-    : parts_(parts),
-      keeper_(parts.storage.is_witness() ? nullptr
-                                         : store::CompanionKeeper::Of(parts.storage.kv())),
-      replays_until_(parts.replicas.last_index(kSystemGroup)) {}
+LocalIndexes::LocalIndexes(const FeatureContext& context)
+    : context_(context),
+      keeper_(context.storage.is_witness() ? nullptr
+                                           : store::CompanionKeeper::Of(context.storage.kv())),
+      replays_until_(context.replicas.last_index(kSystemGroup)) {}
 
 void LocalIndexes::Start() {
   if (keeper_ == nullptr) return;
-  parts_.system.OnChange([this] { TellKeeperAfterReplay(); });
+  context_.system.OnChange([this] { TellKeeperAfterReplay(); });
   TellKeeperAfterReplay();
 }
 
@@ -55,8 +57,8 @@ void LocalIndexes::Use(const std::vector<StoredIndex>& indexes) {
 void LocalIndexes::TellKeeperAfterReplay() {
   if (!replays_until_) return;
   // A new leader may have cut off the end of the log.
-  const LogIndex needed = std::min(*replays_until_, parts_.replicas.last_index(kSystemGroup));
-  if (parts_.system.state().applied_index() < needed) return;
+  const LogIndex needed = std::min(*replays_until_, context_.replicas.last_index(kSystemGroup));
+  if (context_.system.state().applied_index() < needed) return;
   replays_until_.reset();
   TellKeeper();
 }
@@ -103,9 +105,9 @@ StatusOr<std::shared_ptr<LocalIndexes::Job>> LocalIndexes::BeginJob(const std::s
       return ResourceExhausted("it is running ", kJobsMax, " verifications already");
     jobs_.erase(ended);
   }
-  auto job = jobs_.emplace_back(std::make_shared<Job>(parts_.env));
+  auto job = jobs_.emplace_back(std::make_shared<Job>(context_.env));
   // The id is random, so that it names no other job after a restart. Zero asks for a new job.
-  job->result.set_job(parts_.env.random("indexes/job").Next() | 1);
+  job->result.set_job(context_.env.random("indexes/job").Next() | 1);
   job->result.set_running(true);
   keeper_->Verify(entry->indexer->fingerprint(),
                   [job](const StatusOr<store::CompanionReport>& report) { job->Finish(report); });
@@ -123,7 +125,7 @@ Task<StatusOr<proto::IndexVerification>> LocalIndexes::Verify(std::string name, 
   QR_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Job> found,
                          job == 0 ? BeginJob(name) : FindJob(job));
   if (found->result.running())
-    co_await found->ended.After(found->ended.count(), parts_.Now() + kVerificationWait);
+    co_await found->ended.After(found->ended.count(), context_.Now() + kVerificationWait);
   co_return found->result;
 }
 

@@ -12,16 +12,17 @@
 #include <vector>
 
 #include "core/proto/indexes.pb.h"
+#include "core/rdf/dataset_state.h"
 #include "core/search/companion.h"
+#include "node/feature/context.h"
 #include "node/indexes/index_records.h"
-#include "node/indexes/parts.h"
 #include "store/companions/companion_keeper.h"
 
 namespace quadraft::node {
 
 // Returns a name that no index of another dataset has. LocalIndexes::Verify takes it.
 inline std::string QualifiedIndexName(std::string_view dataset, std::string_view name) {
-  return StrCat(dataset, dataset.empty() ? "" : "/", name);
+  return rdf::KeyInDataset(dataset, name);
 }
 
 class LocalIndexes {
@@ -31,8 +32,8 @@ class LocalIndexes {
   // The node remembers so many verifications.
   static constexpr size_t kJobsMax = 128;
 
-  // `parts` outlives this object.
-  explicit LocalIndexes(const IndexParts& parts);
+  // `context` outlives this object.
+  explicit LocalIndexes(const FeatureContext& context);
   LocalIndexes(const LocalIndexes&) = delete;
   LocalIndexes& operator=(const LocalIndexes&) = delete;
 
@@ -57,7 +58,7 @@ class LocalIndexes {
   StatusOr<std::shared_ptr<Job>> BeginJob(const std::string& name);
   StatusOr<std::shared_ptr<Job>> FindJob(uint64_t id) const;
 
-  const IndexParts& parts_;
+  const FeatureContext& context_;
   // This is null on a witness.
   const std::shared_ptr<store::CompanionKeeper> keeper_;
   std::vector<Entry> entries_;

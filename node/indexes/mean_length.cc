@@ -7,6 +7,8 @@
 #include "absl/strings/str_split.h"
 #include "node/auth/access.h"
 #include "node/query/dataset_work.h"
+#include "node/query/query_resources.h"
+#include "node/txn/read_snapshots.h"
 #include "sparql/distributed/gathered_query.h"
 #include "sparql/parser/parser.h"
 
@@ -49,11 +51,11 @@ std::vector<std::string> WordTotalsQueries(const std::vector<std::string>& predi
   return queries;
 }
 
-Task<StatusOr<std::string>> RunWordTotalsQuery(const IndexParts& parts, sparql::Query query,
+Task<StatusOr<std::string>> RunWordTotalsQuery(const FeatureContext& context, sparql::Query query,
                                                const DatasetView& dataset, MonotonicTime deadline) {
   constexpr sparql::ResultFormat kFormat = sparql::ResultFormat::kCsv;
   const auto run = std::make_shared<WordTotalsRun>();
-  sparql::QueryLimits limits = parts.resources.Limits(parts.env, deadline);
+  sparql::QueryLimits limits = context.resources.Limits(context.env, deadline);
   std::shared_ptr<sparql::GatheredQuery> gathered;
   if (dataset.shards == nullptr) {
     Closure open = [run, query = std::move(query), view = dataset.view, limits]() mutable {
@@ -61,12 +63,12 @@ Task<StatusOr<std::string>> RunWordTotalsQuery(const IndexParts& parts, sparql::
       run->status = started.status();
       if (started.ok()) run->query = *std::move(started);
     };
-    co_await RunOffloaded(parts.env.executor(), std::move(open));
+    co_await RunOffloaded(context.env.executor(), std::move(open));
     QR_CO_RETURN_IF_ERROR(run->status);
   } else {
     sparql::GatherOptions options =
-        GatherOptionsOf(parts.env, parts.resources.metrics, dataset, std::move(limits));
-    parts.resources.ConfigureFragments(&options);
+        GatherOptionsOf(context.env, context.resources.metrics, dataset, std::move(limits));
+    context.resources.ConfigureFragments(&options);
     auto gatherer = std::make_shared<sparql::Gatherer>(std::move(options));
     QR_CO_ASSIGN_OR_RETURN(gathered,
                            sparql::StartGathered(std::move(query), std::move(gatherer), kFormat));
@@ -75,7 +77,7 @@ Task<StatusOr<std::string>> RunWordTotalsQuery(const IndexParts& parts, sparql::
   do {
     if (gathered != nullptr) QR_CO_RETURN_IF_ERROR(co_await gathered->Fill());
     Closure step = [run] { run->AppendPiece(); };
-    co_await RunOffloaded(parts.env.executor(), std::move(step));
+    co_await RunOffloaded(context.env.executor(), std::move(step));
     QR_CO_RETURN_IF_ERROR(run->status);
   } while (!run->query->done());
   co_return run->answer;
@@ -94,23 +96,24 @@ Status AddWordTotals(const std::string& answer, WordTotals* totals) {
   return OkStatus();
 }
 
-Task<StatusOr<WordTotals>> CountWordsOfPredicates(const IndexParts& parts,
+Task<StatusOr<WordTotals>> CountWordsOfPredicates(const FeatureContext& context,
                                                   const std::vector<std::string>& predicates,
                                                   MonotonicTime deadline,
                                                   const std::string& dataset_id) {
   ReadRequest request{.read_set = WholeDataset(),
                       .deadline = deadline,
-                      .retry_timeout = parts.leader_timeout,
+                      .retry_timeout = context.leader_timeout,
                       .opens_all = true};
-  QR_CO_ASSIGN_OR_RETURN(ReadSnapshot snapshot, co_await parts.snapshots.Take(std::move(request)));
-  if (HasDatasets(parts.records()))
+  QR_CO_ASSIGN_OR_RETURN(ReadSnapshot snapshot,
+                         co_await context.snapshots.Take(std::move(request)));
+  if (HasDatasets(context.records()))
     snapshot.dataset = RestrictTo(std::move(snapshot.dataset), AllRightsIn(dataset_id));
   WordTotals totals;
   for (const std::string& text : WordTotalsQueries(predicates)) {
     QR_CO_ASSIGN_OR_RETURN(sparql::Query query, sparql::ParseQuery(text, {}));
     QR_CO_ASSIGN_OR_RETURN(
         const std::string answer,
-        co_await RunWordTotalsQuery(parts, std::move(query), snapshot.dataset, deadline));
+        co_await RunWordTotalsQuery(context, std::move(query), snapshot.dataset, deadline));
     QR_CO_RETURN_IF_ERROR(AddWordTotals(answer, &totals));
   }
   co_return totals;
@@ -118,13 +121,13 @@ Task<StatusOr<WordTotals>> CountWordsOfPredicates(const IndexParts& parts,
 
 }  // namespace
 
-Task<StatusOr<double>> MeasureMeanLength(const IndexParts& parts,
+Task<StatusOr<double>> MeasureMeanLength(const FeatureContext& context,
                                          std::vector<std::string> predicates,
                                          MonotonicTime deadline, std::string dataset_id) {
   StatusOr<WordTotals> totals;
   for (int snapshots = 0; snapshots < kWordTotalsSnapshotsMax; ++snapshots) {
-    totals = co_await CountWordsOfPredicates(parts, predicates, deadline, dataset_id);
-    if (!sparql::IsShardFailure(totals.status()) || parts.Now() >= deadline) break;
+    totals = co_await CountWordsOfPredicates(context, predicates, deadline, dataset_id);
+    if (!sparql::IsShardFailure(totals.status()) || context.Now() >= deadline) break;
   }
   // DeadlineExceeded would say that the outcome of the creation is unknown.
   if (absl::IsDeadlineExceeded(totals.status())) {

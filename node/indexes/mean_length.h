@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "node/indexes/parts.h"
+#include "node/feature/context.h"
 
 namespace quadraft::node {
 
@@ -14,7 +14,7 @@ namespace quadraft::node {
 //
 // The result is the quotient of two whole numbers at one timestamp, so it does not depend on where
 // the quads lie. The shards do the counting. No error means that anything was changed.
-Task<StatusOr<double>> MeasureMeanLength(const IndexParts& parts,
+Task<StatusOr<double>> MeasureMeanLength(const FeatureContext& context,
                                          std::vector<std::string> predicates,
                                          MonotonicTime deadline, std::string dataset_id = {});
 

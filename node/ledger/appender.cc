@@ -6,7 +6,6 @@
 
 #include "core/base/check.h"
 #include "core/base/mutant.h"
-#include "node/cluster/live_settings.h"
 
 namespace quadraft::node {
 namespace {
@@ -44,9 +43,9 @@ struct LeafJob {
 }  // namespace
 
 Task<Status> LedgerAppender::Round() {
-  const Hash128 request = store_.records().FingerprintOf(kLedgerRenewalRecord);
-  if (std::exchange(renewal_request_, request) != request) renew_at_ = store_.Now();
-  QR_CO_ASSIGN_OR_RETURN(LedgerView view, co_await store_.Load(name_));
+  const Hash128 request = context_.records().FingerprintOf(kLedgerRenewalRecord);
+  if (std::exchange(renewal_request_, request) != request) renew_at_ = context_.Now();
+  QR_CO_ASSIGN_OR_RETURN(LedgerView view, co_await store_.Load(key_));
   if (view.record.id != view_.record.id || view.epoch != view_.epoch) {
     position_ = Timestamp();
     losses_ = 0;
@@ -69,31 +68,31 @@ Task<Status> LedgerAppender::BeginOrigin() {
   const bool is_new = !view_.head_quad && view_.record.epoch == view_.epoch;
   LeafWriter writer(view_.head);
   writer.BeginOrigin(view_.record, view_.epoch, is_new ? view_.record.hold : view_.at,
-                     store_.parts().env.clock().WallNow());
+                     context_.WallNow());
   QR_CO_RETURN_IF_ERROR(co_await Commit(writer.Finish()));
   if (is_new) co_return OkStatus();
-  store_.parts().env.Log(LogLevel::kWarning, StrCat("after a restore or a recovery, the ledger '",
-                                                    name_, "' continues under the origin ",
-                                                    view_.record.OriginIn(view_.epoch)));
+  context_.env.Log(LogLevel::kWarning,
+                   StrCat("after a restore or a recovery, the ledger '", key_,
+                          "' continues under the origin ", view_.record.OriginIn(view_.epoch)));
   co_return co_await Renew();
 }
 
 Task<Status> LedgerAppender::NoteGap() {
   const Timestamp since = position_;
-  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Present());
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.quads().Now());
   LeafWriter writer(view_.head);
-  writer.NoteGap(since, now, store_.parts().env.clock().WallNow());
+  writer.NoteGap(since, now, context_.WallNow());
   QR_CO_RETURN_IF_ERROR(co_await Commit(writer.Finish()));
   ++counts_.gaps;
-  store_.parts().env.Log(LogLevel::kWarning,
-                         StrCat("the ledger '", name_, "' has a gap from timestamp ", since, " to ",
-                                now, ", because those versions are gone"));
+  context_.env.Log(LogLevel::kWarning,
+                   StrCat("the ledger '", key_, "' has a gap from timestamp ", since, " to ", now,
+                          ", because those versions are gone"));
   co_return co_await Renew();
 }
 
 Task<Status> LedgerAppender::CatchUp() {
-  const bool renews = options_.urgent || store_.Now() >= renew_at_;
-  Timestamp until = renews ? view_.at : Marks(store_.records()).Newest().value_or(Mark()).at;
+  const bool renews = options_.urgent || context_.Now() >= renew_at_;
+  Timestamp until = renews ? view_.at : Marks(context_.records()).Newest().value_or(Mark()).at;
   resumed_.reset();
   if (const std::optional<OpenLeaf> open = view_.head.open) {
     if (open->commitments.size() > 0) resumed_ = open->at;
@@ -113,7 +112,7 @@ Task<Status> LedgerAppender::CatchUp() {
 
 Task<Status> LedgerAppender::Append(ChangesRequest request) {
   const Timestamp until = request.until;
-  const std::unique_ptr<ChangeStream> stream = store_.parts().changes.Read(std::move(request));
+  const std::unique_ptr<ChangeStream> stream = context_.changes.Read(std::move(request));
   std::vector<Toggle> batch;
   size_t bytes = 0;
   while (true) {
@@ -127,7 +126,7 @@ Task<Status> LedgerAppender::Append(ChangesRequest request) {
       if (batch.size() == LedgerStore::kBatchQuadsMax || bytes >= kBatchBytesMax) {
         std::vector<Toggle> full = std::exchange(batch, {});
         QR_CO_RETURN_IF_ERROR(co_await Write(std::move(full), std::nullopt));
-        if (store_.Now() >= renew_at_) QR_CO_RETURN_IF_ERROR(co_await Renew());
+        if (context_.Now() >= renew_at_) QR_CO_RETURN_IF_ERROR(co_await Renew());
         bytes = 0;
       }
       bytes += BytesOfToggle(toggle);
@@ -149,10 +148,10 @@ Task<Status> LedgerAppender::Write(std::vector<Toggle> toggles, std::optional<Ti
   job->toggles = std::move(toggles);
   job->complete = complete;
   job->marks = LaterMarks();
-  if (quads > 0) job->salts = store_.parts().env.Secret(quads * ledger::kSaltBytes);
+  if (quads > 0) job->salts = context_.env.Secret(quads * ledger::kSaltBytes);
   job->step.head = view_.head;
   Closure run = [job] { job->Run(); };
-  co_await RunOffloaded(store_.parts().env.executor(), std::move(run));
+  co_await RunOffloaded(context_.env.executor(), std::move(run));
   if (complete && !view_.head.open && QR_MUTANT("leaf-apart-from-cursor")) {
     LedgerStep leaves{.head = job->step.head, .inserts = std::exchange(job->step.inserts, {})};
     leaves.head.cursor = view_.head.cursor;
@@ -173,13 +172,14 @@ Task<Status> LedgerAppender::DropLogged(std::vector<Toggle>* toggles) {
   }
   if (patterns.empty()) co_return OkStatus();
   std::set<rdf::Term> logged;
-  LedgerStore::Visitor note = [&](const rdf::Quad& quad) -> Status {
+  InternalQuads::Visitor note = [&](const rdf::Quad& quad) -> Status {
     QR_ASSIGN_OR_RETURN(const LedgerEntry entry, DecodeEntry(quad));
     if (view_.head.IsPending(entry.epoch, entry.leaf)) logged.insert(quad.subject);
     return OkStatus();
   };
-  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Present());
-  QR_CO_RETURN_IF_ERROR(co_await store_.Visit(std::move(patterns), now, std::move(note)));
+  LedgerView present = view_;
+  QR_CO_ASSIGN_OR_RETURN(present.at, co_await store_.quads().Now());
+  QR_CO_RETURN_IF_ERROR(co_await store_.Visit(present, std::move(patterns), std::move(note)));
   std::erase_if(*toggles, [&](const Toggle& toggle) {
     return toggle.at == resumed_ && logged.contains(subject_of(toggle));
   });
@@ -199,14 +199,13 @@ Task<Status> LedgerAppender::Commit(LedgerStep step) {
 
 Task<Status> LedgerAppender::Renew() {
   QR_CO_RETURN_IF_ERROR(co_await store_.Renew(view_, position_, /*progressed=*/true));
-  const Duration hold = seconds(store_.parts().settings.Number("feed-hold"));
-  renew_at_ = store_.Now() + std::clamp<Duration>(hold / 4, seconds(1), kRenewInterval);
+  renew_at_ = context_.Now() + std::max<Duration>(store_.holds().RenewInterval(), seconds(1));
   co_return OkStatus();
 }
 
 std::vector<Mark> LedgerAppender::LaterMarks() const {
-  std::vector<Mark> later = {{store_.parts().env.clock().WallNow(), Timestamp(UINT64_MAX)}};
-  const Marks marks(store_.records());
+  std::vector<Mark> later = {{context_.WallNow(), Timestamp(UINT64_MAX)}};
+  const Marks marks(context_.records());
   for (std::optional<Mark> mark = marks.Newest(); mark && mark->at > position_;
        mark = marks.AtOrBefore({mark->time.unix_us - 1})) {
     later.push_back(*mark);

@@ -28,8 +28,6 @@ struct LedgerCounts {
 class LedgerAppender {
  public:
   static constexpr size_t kBatchBytesMax = 1u << 20;
-  // The hold advances this often, or four times in `feed-hold` if that is shorter.
-  static constexpr Duration kRenewInterval = seconds(60);
   // A gap stays for ever, so this many rounds in a row must have found the history gone.
   static constexpr int kLossesBeforeGap = 3;
 
@@ -40,8 +38,8 @@ class LedgerAppender {
     std::function<bool()> goes_on;
   };
 
-  LedgerAppender(LedgerStore& store, std::string name, LedgerCounts& counts, Options options)
-      : store_(store), name_(std::move(name)), counts_(counts), options_(std::move(options)) {}
+  LedgerAppender(LedgerStore& store, std::string key, LedgerCounts& counts, Options options)
+      : store_(store), key_(std::move(key)), counts_(counts), options_(std::move(options)) {}
 
   // Appends the changes up to the newest mark, or up to the present if the hold is due. It does
   // nothing but load the view if the ledger is dropped.
@@ -65,7 +63,8 @@ class LedgerAppender {
   std::vector<Mark> LaterMarks() const;
 
   LedgerStore& store_;
-  const std::string name_;
+  const FeatureContext& context_ = store_.context();
+  const std::string key_;
   LedgerCounts& counts_;
   const Options options_;
   LedgerView view_;

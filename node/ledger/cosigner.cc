@@ -4,8 +4,8 @@
 
 #include "core/base/mutant.h"
 #include "core/ledger/words.h"
+#include "node/base/fields.h"
 #include "node/cluster/cluster_metadata.h"
-#include "node/saga/fields.h"
 #include "sparql/protocol/errors.h"
 
 namespace quadraft::node {
@@ -15,7 +15,7 @@ constexpr std::string_view kCosignerKeyRecord = "cosigner/key", kCosignedRecords
 constexpr size_t kCosignerIdBytes = 8;
 
 std::string EncodeCosigned(const CosignedOrigin& origin) {
-  saga::FieldWriter out;
+  FieldWriter out;
   out.Text(origin.key);
   out.Number(origin.last.tree.size);
   out.Text(ledger::TextOf(origin.last.tree.root));
@@ -23,7 +23,7 @@ std::string EncodeCosigned(const CosignedOrigin& origin) {
 }
 
 StatusOr<CosignedOrigin> DecodeCosigned(std::string_view origin, std::string_view value) {
-  saga::FieldReader in(value);
+  FieldReader in(value);
   CosignedOrigin decoded;
   decoded.key = in.Text();
   decoded.last.origin = origin;
@@ -52,15 +52,18 @@ StatusOr<ledger::Signature> CheckExtends(const ledger::Extension& extension,
 
 }  // namespace
 
+Cosigner::Cosigner(LedgerStore& store)
+    : store_(store), origins_(context_, kCosignedRecords, &DecodeCosigned, &EncodeCosigned) {}
+
 std::string Cosigner::ClusterId() const {
-  const std::string* const id = store_.records().Find(kClusterRecord);
+  const std::string* const id = context_.records().Find(kClusterRecord);
   return id == nullptr ? std::string() : *id;
 }
 
 std::optional<ledger::PrivateKey> Cosigner::Key() const {
-  const std::string* const value = store_.records().Find(kCosignerKeyRecord);
+  const std::string* const value = context_.records().Find(kCosignerKeyRecord);
   if (value == nullptr) return std::nullopt;
-  saga::FieldReader in(*value);
+  FieldReader in(*value);
   const std::string cluster = in.Text(), id = in.Text();
   const StatusOr<crypto::Key> seed = crypto::Key::FromBytes(in.Text());
   if (cluster != ClusterId() || !seed.ok()) return std::nullopt;
@@ -68,73 +71,57 @@ std::optional<ledger::PrivateKey> Cosigner::Key() const {
 }
 
 Task<StatusOr<ledger::PrivateKey>> Cosigner::EnsureKey() {
-  LedgerStore::ValueEdit draw = [this](std::optional<std::string>* value) {
+  RecordEdit draw = [this](std::optional<std::string>* value) {
     if (Key()) return OkStatus();
-    saga::FieldWriter out;
+    FieldWriter out;
     out.Text(ClusterId());
-    out.Text(store_.parts().env.Secret(kCosignerIdBytes));
-    out.Text(store_.parts().env.Secret(crypto::kKeyBytes));
+    out.Text(context_.env.Secret(kCosignerIdBytes));
+    out.Text(context_.env.Secret(crypto::kKeyBytes));
     *value = out.encoded();
     return OkStatus();
   };
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen());
   QR_CO_RETURN_IF_ERROR(
-      co_await store_.ChangeRecord(std::string(kCosignerKeyRecord), std::move(draw)));
+      co_await ChangeRecord(context_, std::string(kCosignerKeyRecord), std::move(draw)));
   std::optional<ledger::PrivateKey> key = Key();
   if (!key) co_return Unavailable("the cluster is being restored or recovered");
   co_return *std::move(key);
-}
-
-StatusOr<std::vector<CosignedOrigin>> Cosigner::Origins() const {
-  std::vector<CosignedOrigin> origins;
-  const txn::RecordTable::Records& table = store_.records().records();
-  for (auto it = table.lower_bound(kCosignedRecords);
-       it != table.end() && it->first.starts_with(kCosignedRecords); ++it) {
-    QR_ASSIGN_OR_RETURN(CosignedOrigin origin,
-                        DecodeCosigned(it->first.substr(kCosignedRecords.size()), it->second));
-    origins.push_back(std::move(origin));
-  }
-  return origins;
 }
 
 Task<Status> Cosigner::Introduce(ledger::PublicKey key, std::string origin) {
   if (!key.Owns(origin))
     co_return InvalidArgument("an origin begins with the name of its ledger's key and a slash");
   QR_CO_RETURN_IF_ERROR((co_await EnsureKey()).status());
-  LedgerStore::ValueEdit add = [&](std::optional<std::string>* value) -> Status {
-    if (*value) {
-      QR_ASSIGN_OR_RETURN(const CosignedOrigin known, DecodeCosigned(origin, **value));
-      if (known.key == key.Text()) return OkStatus();
+  Catalog<CosignedOrigin>::Edit add = [&](std::optional<CosignedOrigin>* known) {
+    if (*known) {
+      if ((*known)->key == key.Text()) return OkStatus();
       return AlreadyExists("nothing was done: this cluster knows that origin with another key");
     }
-    if (store_.records().SummaryOf(kCosignedRecords).count >= kOriginsMax)
+    if (origins_.all().size() >= kOriginsMax)
       return AlreadyExists("nothing was done: a cluster cosigns at most ", kOriginsMax, " origins");
-    *value = EncodeCosigned({key.Text(), {origin, {0, ledger::Frontier().Root()}}});
+    *known = {key.Text(), {origin, {0, ledger::Frontier().Root()}}};
     return OkStatus();
   };
-  co_return co_await store_.ChangeRecord(StrCat(kCosignedRecords, origin), std::move(add));
+  co_return co_await origins_.Change(origin, std::move(add));
 }
 
 Task<StatusOr<ledger::Note>> Cosigner::Cosign(ledger::Extension extension) {
   const ledger::Checkpoint& checkpoint = extension.note.checkpoint;
-  const std::string record = StrCat(kCosignedRecords, checkpoint.origin);
   Status unknown = NotFound(
       "nothing was signed: this cluster does not know the origin ", checkpoint.origin,
       ", because the ledger is new or was restored or recovered; an admin of this cluster can "
       "introduce it with `quadraft ledger cosign --introduce`");
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen());
-  if (store_.records().Find(record) == nullptr) co_return unknown;
+  if (!origins_.all().contains(checkpoint.origin)) co_return unknown;
   QR_CO_ASSIGN_OR_RETURN(const ledger::PrivateKey key, co_await EnsureKey());
   ledger::Signature own;
-  LedgerStore::ValueEdit advance = [&](std::optional<std::string>* value) -> Status {
-    if (!*value) return unknown;
-    QR_ASSIGN_OR_RETURN(CosignedOrigin known, DecodeCosigned(checkpoint.origin, **value));
-    QR_ASSIGN_OR_RETURN(own, CheckExtends(extension, known));
-    known.last = checkpoint;
-    *value = EncodeCosigned(known);
+  Catalog<CosignedOrigin>::Edit advance = [&](std::optional<CosignedOrigin>* known) -> Status {
+    if (!*known) return unknown;
+    QR_ASSIGN_OR_RETURN(own, CheckExtends(extension, **known));
+    (*known)->last = checkpoint;
     return OkStatus();
   };
-  QR_CO_RETURN_IF_ERROR(co_await store_.ChangeRecord(record, std::move(advance)));
+  QR_CO_RETURN_IF_ERROR(co_await origins_.Change(checkpoint.origin, std::move(advance)));
   ledger::Note note{checkpoint, {own, key.Sign(checkpoint)}};
   co_return note;
 }

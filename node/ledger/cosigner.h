@@ -27,12 +27,12 @@ class Cosigner {
  public:
   static constexpr size_t kOriginsMax = 4096;
 
-  explicit Cosigner(LedgerStore& store) : store_(store) {}
+  explicit Cosigner(LedgerStore& store);
 
   // Both describe the records as far as this node has applied them. There is no key before the
   // first origin is introduced.
   std::optional<ledger::PrivateKey> Key() const;
-  StatusOr<std::vector<CosignedOrigin>> Origins() const;
+  StatusOr<std::vector<CosignedOrigin>> Origins() const { return origins_.List(); }
 
   // A known origin keeps its last tree. Returns AlreadyExists if it has another key.
   Task<Status> Introduce(ledger::PublicKey key, std::string origin);
@@ -45,6 +45,8 @@ class Cosigner {
   Task<StatusOr<ledger::PrivateKey>> EnsureKey();
 
   LedgerStore& store_;
+  const FeatureContext& context_ = store_.context();
+  const Catalog<CosignedOrigin> origins_;
 };
 
 }  // namespace quadraft::node

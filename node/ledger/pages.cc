@@ -5,72 +5,58 @@
 #include <vector>
 
 #include "core/ledger/words.h"
-#include "node/base/json.h"
+#include "node/base/json_text.h"
 #include "sparql/protocol/moment.h"
 
 namespace quadraft::node {
 namespace {
 
-JsonObject CheckpointJson(const ledger::Checkpoint& checkpoint) {
-  JsonObject out;
-  out.Add("origin", checkpoint.origin);
-  out.Add("size", checkpoint.tree.size);
-  out.Add("root", ledger::TextOf(checkpoint.tree.root));
-  return out;
-}
-
-std::string OriginsJson(const LedgerRecord& record, const LedgerOrigins& ended) {
-  std::multimap<uint64_t, const LedgerOrigin*> by_age;
-  for (const auto& [epoch, origin] : ended) by_age.emplace(origin.generation, &origin);
-  std::vector<std::string> rows;
-  for (const auto& [generation, origin] : by_age)
-    rows.push_back(CheckpointJson({record.OriginIn(origin->epoch), origin->tree}).Text());
-  return JsonRows(rows, ", ");
+Json CheckpointJson(const ledger::Checkpoint& checkpoint) {
+  return {{"origin", checkpoint.origin},
+          {"size", checkpoint.tree.size},
+          {"root", ledger::TextOf(checkpoint.tree.root)}};
 }
 
 }  // namespace
 
 std::string LedgerJson(const LedgerView& view, const LedgerOrigins& ended, bool with_scope) {
   const LedgerRecord& record = view.record;
-  JsonObject out;
-  out.Add("name", record.name);
-  out.Add("state", view.dropped() ? "dropping" : view.follows() ? "following" : "starting");
-  out.Add("key", record.Key().public_key().Text());
+  Json out = {{"name", record.name}};
+  out["state"] = view.dropped() ? "dropping" : view.follows() ? "following" : "starting";
+  out["key"] = record.Key().public_key().Text();
   if (with_scope) {
-    out.AddRaw("graph_prefixes", JsonStrings(record.scope.prefixes));
-    out.AddRaw("default_graph", StrCat(record.scope.default_graph));
-    out.AddRaw("all_graphs", StrCat(record.scope.all_graphs));
+    out["graph_prefixes"] = record.scope.prefixes;
+    out["default_graph"] = record.scope.default_graph;
+    out["all_graphs"] = record.scope.all_graphs;
   }
   if (view.head_quad && !view.dropped()) {
-    out.AddRaw("tree", CheckpointJson({record.OriginIn(view.head.epoch), view.head.Tree()}).Text());
-    out.Add("timestamp", view.position().value());
-    out.Add("time", sparql::FormatMomentTime(view.head.time));
+    out["tree"] = CheckpointJson({record.OriginIn(view.head.epoch), view.head.Tree()});
+    out["timestamp"] = view.position().value();
+    out["time"] = sparql::FormatMomentTime(view.head.time);
   }
-  out.Add("gaps", view.head.gaps);
-  out.AddRaw("earlier_origins", OriginsJson(record, ended));
-  std::vector<std::string> cosigned;
-  for (const ledger::Note& note : record.cosigned) {
-    JsonObject row = CheckpointJson(note.checkpoint);
-    row.Add("cosigner", note.signatures.back().key_name);
-    cosigned.push_back(row.Text());
-  }
-  out.AddRaw("cosigned", JsonRows(cosigned, ", "));
-  return out.Text();
+  out["gaps"] = view.head.gaps;
+  std::multimap<uint64_t, Json> by_age;
+  for (const auto& [epoch, origin] : ended)
+    by_age.emplace(origin.generation, CheckpointJson({record.OriginIn(origin.epoch), origin.tree}));
+  out["earlier_origins"] = JsonList(by_age, [](const auto& one) { return one.second; });
+  out["cosigned"] = JsonList(record.cosigned, [](const ledger::Note& note) {
+    Json row = CheckpointJson(note.checkpoint);
+    row["cosigner"] = note.signatures.back().key_name;
+    return row;
+  });
+  return JsonText(out);
 }
 
 StatusOr<std::string> CosignerJson(const Cosigner& cosigner) {
   QR_ASSIGN_OR_RETURN(const std::vector<CosignedOrigin> origins, cosigner.Origins());
-  std::vector<std::string> rows;
-  for (const CosignedOrigin& origin : origins) {
-    JsonObject row = CheckpointJson(origin.last);
-    row.Add("key", origin.key);
-    rows.push_back(row.Text());
-  }
-  JsonObject out;
-  if (const std::optional<ledger::PrivateKey> key = cosigner.Key())
-    out.Add("key", key->public_key().Text());
-  out.AddRaw("origins", JsonRows(rows));
-  return out.Text();
+  Json out;
+  if (const auto key = cosigner.Key()) out["key"] = key->public_key().Text();
+  out["origins"] = JsonLines(origins, [](const CosignedOrigin& origin) {
+    Json row = CheckpointJson(origin.last);
+    row["key"] = origin.key;
+    return row;
+  });
+  return JsonText(out);
 }
 
 }  // namespace quadraft::node

@@ -55,8 +55,8 @@ StatusOr<ledger::Note> LedgerProver::NoteOf(const std::string& epoch) const {
 }
 
 Task<Status> LedgerProver::Fetch(TreeReader* tree, std::vector<txn::ReadPattern> patterns) {
-  LedgerStore::Visitor add = [tree](const rdf::Quad& quad) { return tree->Add(quad); };
-  co_return co_await store_.Visit(std::move(patterns), view_.at, std::move(add));
+  InternalQuads::Visitor add = [tree](const rdf::Quad& quad) { return tree->Add(quad); };
+  co_return co_await store_.Visit(view_, std::move(patterns), std::move(add));
 }
 
 Task<StatusOr<std::vector<ledger::Digest>>> LedgerProver::PathIn(
@@ -138,7 +138,7 @@ Task<StatusOr<std::vector<LedgerEntry>>> LedgerProver::Candidates(std::string li
                                                                   std::optional<Timestamp> at) {
   const EntryOrder order(view_.head, ended_);
   std::map<std::pair<bool, LedgerRank>, LedgerEntry, std::greater<>> best;
-  LedgerStore::Visitor consider = [&](const rdf::Quad& quad) -> Status {
+  InternalQuads::Visitor consider = [&](const rdf::Quad& quad) -> Status {
     QR_ASSIGN_OR_RETURN(LedgerEntry entry, DecodeEntry(quad));
     if (entry.at > at.value_or(entry.at) || (!choice_.origin.empty() && entry.epoch != epoch_))
       return OkStatus();
@@ -151,7 +151,7 @@ Task<StatusOr<std::vector<LedgerEntry>>> LedgerProver::Candidates(std::string li
   };
   std::vector<txn::ReadPattern> entries = {
       PatternOfLedgerSubject(SubjectOfEntries(view_.record.id, line))};
-  QR_CO_RETURN_IF_ERROR(co_await store_.Visit(std::move(entries), view_.at, std::move(consider)));
+  QR_CO_RETURN_IF_ERROR(co_await store_.Visit(view_, std::move(entries), std::move(consider)));
   std::vector<LedgerEntry> candidates;
   candidates.reserve(best.size());
   for (auto& [key, entry] : best) candidates.push_back(std::move(entry));

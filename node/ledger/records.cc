@@ -7,30 +7,23 @@
 #include "absl/strings/ascii.h"
 #include "core/rdf/checked_term.h"
 #include "core/rdf/dataset_graph.h"
-#include "node/saga/fields.h"
-#include "node/saga/json_value.h"
+#include "node/base/fields.h"
+#include "node/base/json_value.h"
 
 namespace quadraft::node {
 namespace {
 
 constexpr size_t kScopeJsonBytesMax = 256u << 10;
 
-StatusOr<bool> FlagIn(const saga::JsonValue& object, std::string_view name) {
-  const saga::JsonValue* const flag = object.Find(name);
-  if (flag == nullptr) return false;
-  if (flag->kind == saga::JsonValue::Kind::kBoolean) return flag->text == "true";
-  return InvalidArgument("\"", name, "\" must be true or false");
-}
-
-StatusOr<std::vector<std::string>> PrefixesIn(const saga::JsonValue& object) {
-  const saga::JsonValue* const list = object.Find("graph_prefixes");
+StatusOr<std::vector<std::string>> PrefixesIn(const JsonValue& object) {
+  const JsonValue* const list = object.Find("graph_prefixes");
   if (list == nullptr) return std::vector<std::string>();
-  if (list->kind != saga::JsonValue::Kind::kArray || list->children.size() > kLedgerPrefixesMax)
+  if (list->kind != JsonValue::Kind::kArray || list->children.size() > kLedgerPrefixesMax)
     return InvalidArgument("\"graph_prefixes\" is an array of at most ", kLedgerPrefixesMax);
   std::set<std::string> prefixes;
-  for (const saga::JsonValue& prefix : list->children) {
-    if (prefix.kind != saga::JsonValue::Kind::kString ||
-        prefix.text.size() > kLedgerPrefixBytesMax || !rdf::CheckedIri(prefix.text).ok()) {
+  for (const JsonValue& prefix : list->children) {
+    if (prefix.kind != JsonValue::Kind::kString || prefix.text.size() > kLedgerPrefixBytesMax ||
+        !rdf::CheckedIri(prefix.text).ok()) {
       return InvalidArgument(
           "a graph prefix is the beginning of an absolute IRI, of at most ", kLedgerPrefixBytesMax,
           " bytes and without angle brackets, such as http://example.org/books/");
@@ -55,12 +48,12 @@ Status CheckLedgerName(std::string_view name) {
 }
 
 StatusOr<LedgerScope> LedgerScope::Parse(std::string_view json) {
-  QR_ASSIGN_OR_RETURN(const saga::JsonValue root, saga::ParseJson(json, kScopeJsonBytesMax));
+  QR_ASSIGN_OR_RETURN(const JsonValue root, ParseJson(json, kScopeJsonBytesMax));
   QR_RETURN_IF_ERROR(root.CheckMembers({"graph_prefixes", "default_graph", "all_graphs"}));
   LedgerScope scope;
   QR_ASSIGN_OR_RETURN(scope.prefixes, PrefixesIn(root));
-  QR_ASSIGN_OR_RETURN(scope.default_graph, FlagIn(root, "default_graph"));
-  QR_ASSIGN_OR_RETURN(scope.all_graphs, FlagIn(root, "all_graphs"));
+  QR_ASSIGN_OR_RETURN(scope.default_graph, root.FlagOf("default_graph"));
+  QR_ASSIGN_OR_RETURN(scope.all_graphs, root.FlagOf("all_graphs"));
   if (scope.all_graphs != (scope.default_graph || !scope.prefixes.empty())) return scope;
   return InvalidArgument(
       "a ledger covers either all graphs, or graph prefixes and perhaps the default graph");
@@ -75,7 +68,7 @@ bool LedgerScope::Covers(const rdf::Term& graph) const {
 }
 
 StatusOr<LedgerRecord> LedgerRecord::Decode(std::string_view name, std::string_view value) {
-  saga::FieldReader in(value);
+  FieldReader in(value);
   LedgerRecord record;
   record.name = name;
   record.id = in.Text();
@@ -98,11 +91,12 @@ StatusOr<LedgerRecord> LedgerRecord::Decode(std::string_view name, std::string_v
   QR_RETURN_IF_ERROR(in.Finish("record of a ledger"));
   if (!sound) return DataLoss("the stored record of a ledger is malformed");
   record.seed = *seed;
+  record.renewed.unix_us = static_cast<int64_t>(in.Number(INT64_MAX));
   return record;
 }
 
 std::string LedgerRecord::Encode() const {
-  saga::FieldWriter out;
+  FieldWriter out;
   out.Text(id);
   out.Text(seed.bytes());
   out.Number(scope.prefixes.size());
@@ -115,6 +109,7 @@ std::string LedgerRecord::Encode() const {
   out.Text(swept);
   out.Number(cosigned.size());
   for (const ledger::Note& note : cosigned) out.Text(note.Text());
+  if (renewed.unix_us > 0) out.Number(static_cast<uint64_t>(renewed.unix_us));
   return out.encoded();
 }
 

@@ -11,6 +11,7 @@
 
 #include "core/base/ids.h"
 #include "core/base/status.h"
+#include "core/env/time.h"
 #include "core/ledger/note.h"
 #include "core/rdf/term.h"
 
@@ -46,7 +47,7 @@ struct LedgerRecord {
   LedgerScope scope;
   // The ledger's quads are being deleted, and then this record is.
   bool dropping = false;
-  // In this epoch (node/feed/cursor.h), every change up to `hold` has its leaf.
+  // In this epoch (node/feature/held_cursor.h), every change up to `hold` has its leaf.
   std::string epoch;
   Timestamp hold;
   // This grows whenever the driver has made progress, and so renews the hold.
@@ -55,6 +56,8 @@ struct LedgerRecord {
   std::string swept;
   // Each is the newest note of one cosigner, with the ledger's signature and then the cosigner's.
   std::vector<ledger::Note> cosigned;
+  // The time of the last renewal. An older program skips this field, and omits it when it writes.
+  WallTime renewed = {};
 
   // The error is DataLoss.
   static StatusOr<LedgerRecord> Decode(std::string_view name, std::string_view value);

@@ -8,7 +8,7 @@
 #include "core/ledger/words.h"
 #include "core/privacy/selection.h"
 #include "core/rdf/internal_graph.h"
-#include "node/saga/fields.h"
+#include "node/base/fields.h"
 
 namespace quadraft::node {
 namespace {
@@ -21,14 +21,14 @@ constexpr size_t kEntryKeyBytes = 18;
 
 rdf::Term HeadSubject(std::string_view id) { return rdf::Term::Iri(StrCat(kLedgerScheme, id)); }
 
-void WriteFrontier(const ledger::Frontier& tree, saga::FieldWriter* out) {
+void WriteFrontier(const ledger::Frontier& tree, FieldWriter* out) {
   out->Number(tree.size());
   std::string hashes;
   for (const ledger::Digest& hash : tree.hashes()) StrAppend(&hashes, ledger::TextOf(hash), " ");
   out->Text(hashes);
 }
 
-StatusOr<ledger::Frontier> ReadFrontier(saga::FieldReader& in) {
+StatusOr<ledger::Frontier> ReadFrontier(FieldReader& in) {
   const uint64_t size = in.Number();
   const std::string text = in.Text();
   std::string_view rest = text;
@@ -77,7 +77,7 @@ txn::ReadPattern PatternOfHead(std::string_view id) {
 }
 
 rdf::Quad HeadQuad(const LedgerHead& head) {
-  saga::FieldWriter out;
+  FieldWriter out;
   out.Text(head.id);
   out.Text(head.epoch);
   for (const uint64_t number : {static_cast<uint64_t>(head.life), head.generation,
@@ -97,7 +97,7 @@ rdf::Quad HeadQuad(const LedgerHead& head) {
 }
 
 StatusOr<LedgerHead> DecodeHead(const rdf::Quad& quad) {
-  saga::FieldReader in(quad.object.value);
+  FieldReader in(quad.object.value);
   LedgerHead head;
   head.id = in.Text();
   head.epoch = in.Text();
@@ -121,7 +121,7 @@ StatusOr<LedgerHead> DecodeHead(const rdf::Quad& quad) {
 }
 
 rdf::Quad OriginQuad(std::string_view id, const LedgerOrigin& origin) {
-  saga::FieldWriter out;
+  FieldWriter out;
   out.Text(origin.epoch);
   out.Number(origin.generation);
   out.Number(origin.tree.size);
@@ -132,7 +132,7 @@ rdf::Quad OriginQuad(std::string_view id, const LedgerOrigin& origin) {
 }
 
 StatusOr<LedgerOrigin> DecodeOrigin(const rdf::Quad& quad) {
-  saga::FieldReader in(quad.object.value);
+  FieldReader in(quad.object.value);
   LedgerOrigin origin;
   origin.epoch = in.Text();
   origin.generation = in.Number();
@@ -151,12 +151,12 @@ rdf::Term SubjectOfEntries(std::string_view id, std::string_view line) {
 
 rdf::Quad EntryQuad(std::string_view id, const LedgerEntry& entry, const rdf::Quad& quad,
                     std::string_view line) {
-  saga::FieldWriter nodes;
+  FieldWriter nodes;
   privacy::AnyNodeIn(quad, [&nodes](const rdf::Term& node) {
     nodes.Text(StrCat(node.is_blank() ? '_' : '<', node.value));
     return false;
   });
-  saga::FieldWriter out;
+  FieldWriter out;
   out.Text(entry.epoch);
   out.Text(nodes.encoded().size() <= LedgerEntry::kNodeBytesMax ? std::string_view(nodes.encoded())
                                                                 : std::string_view());
@@ -168,12 +168,12 @@ rdf::Quad EntryQuad(std::string_view id, const LedgerEntry& entry, const rdf::Qu
 }
 
 StatusOr<LedgerEntry> DecodeEntry(const rdf::Quad& quad) {
-  saga::FieldReader in(quad.object.value);
+  FieldReader in(quad.object.value);
   LedgerEntry entry;
   entry.added = LedgerIdIn(quad, LedgerPart::kAdded).has_value();
   entry.epoch = in.Text();
   const std::string listed = in.Text();
-  saga::FieldReader nodes(listed);
+  FieldReader nodes(listed);
   for (std::string node = nodes.Text(); !node.empty(); node = nodes.Text()) {
     const std::string_view value = std::string_view(node).substr(1);
     entry.nodes.push_back(node[0] == '_' ? rdf::Term::Blank(value) : rdf::Term::Iri(value));

@@ -3,8 +3,8 @@
 #include <set>
 
 #include "core/ledger/words.h"
+#include "node/base/fields.h"
 #include "node/ledger/stored_forms.h"
-#include "node/saga/fields.h"
 
 namespace quadraft::node {
 namespace {
@@ -18,7 +18,7 @@ rdf::Term SubjectInTree(const TreeName& name, uint32_t level, uint64_t index) {
 // The fields are the level, the index of the first text, the number of texts, and the texts.
 rdf::Quad TreeQuad(const TreeName& name, ledger::Subtree first,
                    const std::vector<std::string>& texts) {
-  saga::FieldWriter out;
+  FieldWriter out;
   for (const uint64_t number : {uint64_t{first.level}, first.index, uint64_t{texts.size()}})
     out.Number(number);
   for (const std::string& text : texts) out.Text(text);
@@ -101,7 +101,7 @@ std::vector<txn::ReadPattern> TreeReader::PatternsOfPath(
 }
 
 Status TreeReader::Add(const rdf::Quad& quad) {
-  saga::FieldReader in(quad.object.value);
+  FieldReader in(quad.object.value);
   const auto level = static_cast<uint32_t>(in.Number(UINT32_MAX));
   const uint64_t first = in.Number(ledger::kTreeSizeMax), count = in.Number(kLedgerBlockItems);
   for (uint64_t index = first; index < first + count; ++index) {

@@ -11,9 +11,9 @@ namespace quadraft::node {
 
 // A quad that went during a gap, or between two origins, has no entry for that. It is missing from
 // the next state, so after each new state the sweep also examines the added quads, once.
-Task<Status> LedgerSweeper::ForgetDeleted(std::string name) {
+Task<Status> LedgerSweeper::ForgetDeleted(std::string key) {
   if (QR_MUTANT("erasure-keeps-salt")) co_return OkStatus();
-  QR_CO_ASSIGN_OR_RETURN(const LedgerView view, co_await store_.Load(name));
+  QR_CO_ASSIGN_OR_RETURN(const LedgerView view, co_await store_.Load(key));
   QR_CO_ASSIGN_OR_RETURN(const LedgerOrigins ended, co_await store_.LoadEndedOrigins(view));
   const EntryOrder order(view.head, ended);
   const std::string baseline = view.head.BaselineText();
@@ -21,7 +21,7 @@ Task<Status> LedgerSweeper::ForgetDeleted(std::string name) {
   if (view.record.swept != baseline)
     patterns.push_back(PatternOfLedger(view.record.id, LedgerPart::kAdded));
   std::set<rdf::Term> subjects;
-  LedgerStore::BatchVisitor examine = [&](std::vector<Toggle> batch) -> Task<Status> {
+  InternalQuads::BatchVisitor examine = [&](std::vector<Toggle> batch) -> Task<StatusOr<bool>> {
     for (Toggle& one : batch) {
       QR_CO_ASSIGN_OR_RETURN(const LedgerEntry entry, DecodeEntry(one.quad));
       if (!order.Verdict(entry).second) subjects.insert(std::move(one.quad.subject));
@@ -29,9 +29,11 @@ Task<Status> LedgerSweeper::ForgetDeleted(std::string name) {
       std::set<rdf::Term> full = std::exchange(subjects, {});
       QR_CO_RETURN_IF_ERROR(co_await ForgetIfDeleted(view, ended, std::move(full)));
     }
-    co_return OkStatus();
+    co_return true;
   };
-  QR_CO_RETURN_IF_ERROR(co_await store_.VisitBatches(patterns, view.at, std::move(examine)));
+  ChangesRequest entries = QuadsAt(std::move(patterns), view.at);
+  QR_CO_RETURN_IF_ERROR(
+      (co_await store_.quads().VisitBatches(std::move(entries), std::move(examine))).status());
   if (!subjects.empty())
     QR_CO_RETURN_IF_ERROR(co_await ForgetIfDeleted(view, ended, std::move(subjects)));
   std::function<void(LedgerRecord*)> note = [&](LedgerRecord* record) { record->swept = baseline; };
@@ -45,7 +47,7 @@ Task<Status> LedgerSweeper::ForgetIfDeleted(LedgerView view, const LedgerOrigins
   if (view.epoch != epoch) co_return Aborted("a recovery has come in between; erase again");
   const EntryOrder order(view.head, ended);
   std::map<rdf::Term, std::pair<LedgerRank, bool>> verdicts;
-  LedgerStore::Visitor judge = [&](const rdf::Quad& quad) -> Status {
+  InternalQuads::Visitor judge = [&](const rdf::Quad& quad) -> Status {
     QR_ASSIGN_OR_RETURN(const LedgerEntry entry, DecodeEntry(quad));
     std::pair<LedgerRank, bool>& verdict = verdicts[quad.subject];
     verdict = std::max(verdict, order.Verdict(entry));
@@ -54,7 +56,7 @@ Task<Status> LedgerSweeper::ForgetIfDeleted(LedgerView view, const LedgerOrigins
   std::vector<txn::ReadPattern> patterns;
   patterns.reserve(subjects.size());
   for (const rdf::Term& subject : subjects) patterns.push_back(PatternOfLedgerSubject(subject));
-  QR_CO_RETURN_IF_ERROR(co_await store_.Visit(std::move(patterns), view.at, std::move(judge)));
+  QR_CO_RETURN_IF_ERROR(co_await store_.Visit(view, std::move(patterns), std::move(judge)));
   // The appender needs the entries of an open leaf, whose change is younger than the erasure.
   const std::function<bool(const rdf::Quad&)> is_closed = [&view](const rdf::Quad& quad) {
     const StatusOr<LedgerEntry> entry = DecodeEntry(quad);
@@ -67,7 +69,7 @@ Task<Status> LedgerSweeper::ForgetIfDeleted(LedgerView view, const LedgerOrigins
       if (!verdict.second)
         gone.emplace_back(PatternOfLedger(view.record.id, part)).subject = subject;
     }
-    QR_CO_RETURN_IF_ERROR(co_await store_.DeleteMatches(std::move(gone), view.at, is_closed));
+    QR_CO_RETURN_IF_ERROR(co_await store_.DeleteMatches(view, std::move(gone), is_closed));
   }
   co_return OkStatus();
 }
@@ -86,40 +88,37 @@ Task<Status> LedgerSweeper::Purge(LedgerRecord record) {
   view.record = std::move(record);
   QR_CO_RETURN_IF_ERROR(co_await store_.LoadHead(&view));
   QR_CO_RETURN_IF_ERROR(co_await SetLife(&view, LedgerHead::Life::kDropping));
-  const std::function<bool(const rdf::Quad&)> any = [](const rdf::Quad&) { return true; };
   for (const LedgerPart part :
        {LedgerPart::kAdded, LedgerPart::kDeleted, LedgerPart::kTree, LedgerPart::kOrigin}) {
-    QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Present());
+    QR_CO_ASSIGN_OR_RETURN(view.at, co_await store_.quads().Now());
     std::vector<txn::ReadPattern> patterns = {PatternOfLedger(view.record.id, part)};
-    QR_CO_RETURN_IF_ERROR(co_await store_.DeleteMatches(std::move(patterns), now, any));
+    QR_CO_RETURN_IF_ERROR(co_await store_.DeleteMatches(view, std::move(patterns), nullptr));
   }
   QR_CO_RETURN_IF_ERROR(co_await store_.LoadHead(&view));
   QR_CO_RETURN_IF_ERROR(co_await SetLife(&view, LedgerHead::Life::kGone));
-  LedgerStore::ValueEdit remove = [&](std::optional<std::string>* value) {
-    const StatusOr<LedgerRecord> stored = store_.Find(view.record.name);
-    if (stored.ok() && stored->id == view.record.id) value->reset();
+  Catalog<LedgerRecord>::Edit remove = [&view](std::optional<LedgerRecord>* stored) {
+    if (*stored && (*stored)->id == view.record.id) stored->reset();
     return OkStatus();
   };
-  co_return co_await store_.ChangeRecord(StrCat(kLedgerRecords, view.record.name),
-                                         std::move(remove));
+  co_return co_await store_.catalog().Change(view.record.name, std::move(remove));
 }
 
 // A record is older than its head, so the records are read last.
 Task<Status> LedgerSweeper::PurgeUnrecorded() {
   std::set<std::string> ids;
-  LedgerStore::Visitor note = [&ids](const rdf::Quad& quad) -> Status {
+  InternalQuads::Visitor note = [&ids](const rdf::Quad& quad) -> Status {
     QR_ASSIGN_OR_RETURN(const LedgerHead head, DecodeHead(quad));
     if (head.life != LedgerHead::Life::kGone) ids.insert(head.id);
     return OkStatus();
   };
-  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Present());
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.quads().Now());
   std::vector<txn::ReadPattern> heads = {PatternOfHeads()};
-  QR_CO_RETURN_IF_ERROR(co_await store_.Visit(std::move(heads), now, std::move(note)));
+  QR_CO_RETURN_IF_ERROR(
+      co_await store_.quads().Visit(QuadsAt(std::move(heads), now), std::move(note)));
   if (ids.empty()) co_return OkStatus();
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen());
-  if (store_.all().size() != store_.records().SummaryOf(kLedgerRecords).count)
-    co_return DataLoss("the record of a ledger cannot be read, so its entries cannot be erased");
-  for (const auto& [name, record] : store_.all()) ids.erase(record.id);
+  QR_CO_ASSIGN_OR_RETURN(const std::vector<LedgerRecord> recorded, store_.catalog().List());
+  for (const LedgerRecord& record : recorded) ids.erase(record.id);
   for (const std::string& id : ids) {
     LedgerRecord record;
     record.id = id;

@@ -22,7 +22,7 @@ class LedgerSweeper {
   explicit LedgerSweeper(LedgerStore& store) : store_(store) {}
 
   // Deletes the entries of every quad that the ledger's leaves show to be gone.
-  Task<Status> ForgetDeleted(std::string name);
+  Task<Status> ForgetDeleted(std::string key);
   // Deletes the ledger's quads, and then its record if it has one.
   Task<Status> Purge(LedgerRecord record);
   // Purges the ledgers that have quads and no record. A restore to a moment can leave such quads,

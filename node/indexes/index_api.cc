@@ -1,26 +1,62 @@
-// The paths of search indexes, and their description.
-#include "node/http/api_parts.h"
-#include "node/http/index_handler.h"
+// Serves and describes /indexes, and declares the feature.
+#include "node/api/call.h"
+#include "node/indexes/indexes.h"
 
 namespace quadraft::node {
 namespace {
+
+constexpr uint64_t kIndexTimeoutMsMax = 86'400'000;
+
+constexpr ParameterRules kIndexRules = {.unknown = "this request has no parameter {encoded}",
+                                        .repeated = {}};
+constexpr ParameterRules kNewIndexRules = {
+    .unknown =
+        "this request has no parameter {encoded}; the options of an index belong into the body",
+    .repeated = {}};
+
+HttpAnswer ListIndexes(const Call& call) {
+  const bool figures = call.Flag("figures", true);
+  co_return JsonTextResponse(co_await call.Get<Indexes>().List(call.by(), figures));
+}
+
+HttpAnswer CreateIndex(const Call& call) {
+  QR_CO_ASSIGN_OR_RETURN(const auto wish, ParseIndexRequest(call.segment(), call.request.body));
+  Duration timeout = milliseconds(call.Number("timeout"));
+  if (timeout == Duration(0)) timeout = call.Get<FeatureContext>().settings.Now().query_timeout;
+  QR_CO_ASSIGN_OR_RETURN(
+      const Indexes::Created created,
+      co_await call.Get<Indexes>().Create(wish, timeout, call.Flag("dry-run"), call.by()));
+  co_return JsonTextResponse(created.json, created.is_new ? 201 : 200);
+}
+
+HttpAnswer DropIndex(const Call& call) {
+  const bool dry_run = call.Flag("dry-run");
+  co_return JsonTextResponse(co_await call.Get<Indexes>().Drop(call.segment(), dry_run, call.by()));
+}
+
+HttpAnswer VerifyIndex(const Call& call) {
+  const std::function<bool()> wanted = std::not_fn(call.gone());
+  co_return JsonTextResponse(
+      co_await call.Get<Indexes>().Verify(call.segment(), wanted, call.by()));
+}
 
 // clang-format off
 constexpr Path kIndexPaths[] = {
     Path("/indexes", auth::kSee,
          "Lists the text, spatial and vector indexes for a caller who may query or operate.",
-         {OnGet().With("figures.index").Returns("Indexes 400 403")})
-        .AlsoNeeds({auth::kReadData | auth::kOperate, "read or operate"})
-        .StreamedBy<&IndexHandler::IndexesPage>(),
+         {OnGet(ListIndexes).With("figures.index").Tolerates("dry-run.change")
+              .Returns("Indexes 400 403")})
+        .AlsoNeeds({auth::kReadData | auth::kOperate, "read or operate"}),
     Path("/indexes/NAME", auth::kAdmin, "Creates or drops an index.",
-         {OnPut("Creates an index, which the nodes then build in the background.")
-              .With("dry-run.change timeout.index").Takes("NewIndex")
+         {OnPut(CreateIndex,
+                "Creates an index, which the nodes then build in the background.")
+              .With("dry-run.change timeout.index").Takes("NewIndex").Under(kNewIndexRules)
               .Returns("IndexExists IndexCreated 400 422 @commit"),
-          OnDelete("Drops an index.").With("dry-run.change")
-              .Returns("IndexDropped 400 404 @commit")}).StreamedBy<&IndexHandler::IndexesPage>(),
+          OnDelete(DropIndex, "Drops an index.").With("dry-run.change")
+              .Returns("IndexDropped 400 404 @commit")}),
     Path("/indexes/NAME/verify", auth::kOperate,
          "Makes every node compare its part of an index with its data, and waits for the result.",
-         {OnPost().Returns("IndexVerified 400 404")}).StreamedBy<&IndexHandler::IndexesPage>(),
+         {OnPost(VerifyIndex).Tolerates("dry-run.change").Returns("IndexVerified 400 404")}),
 };
 // clang-format on
 
@@ -29,7 +65,8 @@ constexpr openapi::Parameter kIndexParameters[] = {
      "With `false` the answer has only the definitions, and no other node is asked for figures."},
     {"timeout.index", "query", "integer",
      "How many milliseconds the measurement of the mean length may take. The default is the "
-     "setting `query-timeout`."},
+     "setting `query-timeout`.",
+     false, 0, kIndexTimeoutMsMax, "timeout must be a number of milliseconds up to {most}"},
 };
 
 constexpr openapi::RequestBody kIndexBodies[] = {
@@ -77,7 +114,8 @@ constexpr openapi::Schema kIndexSchemas[] = {
     {"IndexInProgress", "An index that a node is building.", "name:string progress:number"},
 };
 
-constexpr openapi::Placeholder kIndexPlaceholders[] = {{"indexes", "The name of the index."}};
+constexpr openapi::Placeholder kIndexPlaceholders[] = {
+    {"indexes", "The name of the index.", CheckIndexName}};
 
 }  // namespace
 
@@ -89,7 +127,12 @@ ApiPart IndexApi() {
           .schemas = kIndexSchemas,
           .placeholders = kIndexPlaceholders,
           .scope = DatasetScope::kOne,
-          .manual = "indexes.md"};
+          .manual = "indexes.md",
+          .rules = &kIndexRules};
 }
+
+const Feature kIndexFeature = {
+    .install = [](const FeatureContext& context) { context.services.Add<Indexes>(context); },
+    .api = IndexApi};
 
 }  // namespace quadraft::node

@@ -1,19 +1,23 @@
-// The paths of reads of the past, and their description.
-#include <utility>
-
-#include "node/http/api_parts.h"
-#include "node/http/history_handler.h"
+// Describes /diff and the parameters for reads of the past, and declares the feature.
+#include "node/history/diffs.h"
+#include "node/history/history.h"
 
 namespace quadraft::node {
 namespace {
 
+HttpAnswer ServeDiff(const Call& call) { return call.Get<Diffs>().Serve(call); }
+
+void InstallHistory(const FeatureContext& context) {
+  context.services.Add<History>(context);
+  context.services.Add<Diffs>(context);
+}
+
 // clang-format off
 constexpr Path kHistoryPaths[] = {
     Path("/diff", auth::kReadData, "Returns the net difference between two moments, as RDF Patch.",
-         {OnGet()
+         {OnGet(ServeDiff).Under(kUndecoded)
               .With("from.diff to.diff graph.diff default.diff subj.diff pred.diff obj.diff "
-                    "timeout Accept-Encoding").Returns("Diff 400 410 412 422 504")})
-        .StreamedBy<&HistoryHandler::Diff>(),
+                    "timeout Accept-Encoding").Returns("Diff 400 410 412 422 504")}),
 };
 // clang-format on
 
@@ -56,10 +60,6 @@ constexpr openapi::Schema kHistorySchemas[] = {
 
 }  // namespace
 
-void PatchStore(ServiceSet& services, http::Request request, http::ResponseWriter writer) {
-  services.Get<HistoryHandler>().Patch(std::move(request), std::move(writer));
-}
-
 ApiPart HistoryApi() {
   return {.paths = kHistoryPaths,
           .parameters = kHistoryParameters,
@@ -69,5 +69,7 @@ ApiPart HistoryApi() {
           .scope = DatasetScope::kOne,
           .manual = "history.md"};
 }
+
+const Feature kHistoryFeature = {.install = InstallHistory, .api = HistoryApi};
 
 }  // namespace quadraft::node
