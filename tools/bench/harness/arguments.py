@@ -13,7 +13,7 @@ NUMBERS: dict[str, tuple[type, str]] = {
     "quads": (int, "the size of the data"),
     "triples": (int, "the size of the generated data"),
     "clients": (int, "the connections that send requests"),
-    "seconds": (float, "the length of each measured run"),
+    "seconds": (float, "how long each case is measured"),
     "rounds": (int, "how often each case runs"),
     "settle": (float, "the most seconds to wait for idle servers"),
     "seed": (int, "the seed of the random choices"),

@@ -268,16 +268,17 @@ try_cli() {
 last_output() { cat "$folder/out" && { [ "$stderr_name" = out ] || cat "$folder/$stderr_name"; }; }
 works() { try_cli "$@" || fail "$*: $(last_output)"; }
 says() { grep -q -- "$1" "$folder/out" "$folder/$stderr_name" || fail "expected '$1' in: $(last_output)"; }
-ends_with() { # CODE_GLOB PATTERN ARGUMENT...
+ends_with() { # CODE PATTERN ARGUMENT...
   local code=0
   try_cli "${@:3}" || code=$?
-  # shellcheck disable=SC2053 # The code is a glob.
-  [[ $code == $1 ]] || fail "${*:3} ended with $code: $(last_output)"
+  [ "$code" = "$1" ] || fail "${*:3} ended with $code: $(last_output)"
   says "$2"
 }
 refused() { # PATTERN ARGUMENT...
-  ends_with '[12]' "$@"
-  grep -q -- "$1" "$folder/$stderr_name" || fail "${*:2} should say '$1' as an error"
+  local code=0
+  try_cli "${@:2}" || code=$?
+  [[ $code == [12] ]] || fail "${*:2} ended with $code: $(last_output)"
+  grep -q -- "$1" "$folder/$stderr_name" || fail "${*:2} should say '$1' as an error: $(last_output)"
 }
 
 # `must_print` checks what must hold at once. `eventually prints` suits what depends on an election,
