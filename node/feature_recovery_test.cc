@@ -73,10 +73,14 @@ TEST(FeaturePairsOfRecovery, LostShapesStopUpdatesUntilTheyAreRepaired) {
   }
 }
 
-TEST(FeaturePairsOfRecovery, ASiteRejoinsAfterItHasLostSomeErasures) {
+void RejoinAfterLosingSomeErasures(bool in_further_dataset) {
   ElasticCluster cluster(1, {.nodes = 4, .shards = 4, .replicas = 1});
   ASSERT_TRUE(cluster.WaitUntilSettled());
   MergeBed site(&cluster), peer = AddLoneSite(cluster, NodeId{51});
+  PrivacyBed admin(&cluster);
+  if (in_further_dataset) {
+    ASSERT_EQ(site.UseNewDataset("books"), 200);
+  }
   ASSERT_EQ(peer.Create(), 201);
   ASSERT_EQ(site.Join(peer), 200);
   ASSERT_EQ(peer.Add(":kept :p 1"), 200);
@@ -85,9 +89,18 @@ TEST(FeaturePairsOfRecovery, ASiteRejoinsAfterItHasLostSomeErasures) {
     ASSERT_EQ(peer.Erase(StrCat("subject=urn:s", i)).status, 200);
   }
   ASSERT_EQ(site.Sync(), "ok");
-  RecoverAsEmpty(cluster, 0, &site);
+  RecoverAsEmpty(cluster, 0, &admin);
+  site.node = admin.node;
   EXPECT_EQ(MergeBed::Field(site.Command("rejoin"), "ok"), "true");
   EXPECT_EQ(site.Shown(), peer.Shown());
+}
+
+TEST(FeaturePairsOfRecovery, ASiteRejoinsAfterItHasLostSomeErasures) {
+  RejoinAfterLosingSomeErasures(/*in_further_dataset=*/false);
+}
+
+TEST(FeaturePairsOfRecovery, ASiteInAFurtherDatasetRejoins) {
+  RejoinAfterLosingSomeErasures(/*in_further_dataset=*/true);
 }
 
 TEST(FeaturePairsOfRecovery, UnfinishedErasuresOutliveTheShardOfTheirEntries) {

@@ -100,6 +100,7 @@ class Node {
   Storage& storage() { return *storage_; }
   const QueryResources& resources() const { return resources_; }
   class LeaderJobs& jobs() { return *jobs_; }
+  ServiceSet& services() { return services_; }
   class Changes& changes() { return *changes_; }
   const class SettingsComparison& settings() const { return *comparison_; }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/bytes.h"
+#include "node/auth/access.h"
 #include "node/update/dot_writes.h"
 #include "node/update/mutations.h"
 #include "sparql/protocol/errors.h"
@@ -39,6 +40,11 @@ StatusOr<std::vector<GraphPtr>> ChosenGraphs(const FeatureContext& context,
     if (graph->name.dataset == name.dataset) graphs.push_back(graph);
   }
   return graphs;
+}
+
+std::string DatasetNameOf(const FeatureContext& context, const MergeableGraph& graph) {
+  if (graph.name.dataset.empty()) return "";
+  return context.access.DatasetNameOf(graph.name.dataset).value_or("");
 }
 
 uint64_t DrawName(const FeatureContext& context) {

@@ -28,6 +28,8 @@ Task<StatusOr<GraphPtr>> FindFresh(const FeatureContext& context, MergeableName 
 // Returns that graph, or all graphs of the dataset for an empty IRI.
 StatusOr<std::vector<GraphPtr>> ChosenGraphs(const FeatureContext& context,
                                              const MergeableName& name);
+// Returns the name of the graph's dataset, or an empty one for `ds` and after a drop.
+std::string DatasetNameOf(const FeatureContext& context, const MergeableGraph& graph);
 // Returns a number that is not zero, and that a copy of this node's folder would not draw.
 uint64_t DrawName(const FeatureContext& context);
 

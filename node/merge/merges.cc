@@ -48,7 +48,7 @@ Status Resume(GraphRecord& record) {
   return OkStatus();
 }
 
-void AddUnconfirmed(const MergeableGraph& graph, uint64_t erasures,
+void AddUnconfirmed(const MergeableGraph& graph, const std::string& dataset, uint64_t erasures,
                     const std::vector<proto::MergeMeeting>& meetings,
                     std::vector<UnconfirmedSite>* sites) {
   for (const proto::MergePeer& peer : graph.record.peers()) {
@@ -56,11 +56,12 @@ void AddUnconfirmed(const MergeableGraph& graph, uint64_t erasures,
         std::ranges::find_if(meetings, [&](const auto& one) { return one.url() == peer.url(); });
     const uint64_t confirmed = met == meetings.end() ? 0 : met->erasures();
     if (!peer.pull_only() && confirmed < erasures)
-      sites->push_back({graph.iri(), peer.url(), "", erasures - confirmed});
+      sites->push_back({graph.iri(), peer.url(), "", erasures - confirmed, dataset});
   }
   for (const proto::MergeMeeting& met : meetings) {
     if (met.url().empty() && met.erasures() < erasures)
-      sites->push_back({graph.iri(), "", merge::HexOf(met.site()), erasures - met.erasures()});
+      sites->push_back(
+          {graph.iri(), "", merge::HexOf(met.site()), erasures - met.erasures(), dataset});
   }
 }
 
@@ -161,7 +162,8 @@ Task<StatusOr<std::vector<UnconfirmedSite>>> Merges::UnconfirmedSites() {
     QR_CO_ASSIGN_OR_RETURN(const proto::MergeErasures erasures,
                            co_await SiteErasures::SummaryAt(store, now));
     QR_CO_ASSIGN_OR_RETURN(const auto meetings, co_await meetings_.List(named.second));
-    AddUnconfirmed(*named.second, erasures.count(), meetings, &sites);
+    AddUnconfirmed(*named.second, DatasetNameOf(context_, *named.second), erasures.count(),
+                   meetings, &sites);
   }
   co_return sites;
 }

@@ -91,15 +91,16 @@ Task<void> Peers::RunRound(const GraphPtr& graph, Link& link, Endpoint& own, End
   report->took = context_.Now() - begun;
   ++rounds_;
   if (!report->status.ok()) ++failed_rounds_;
-  Audit(*report);
+  Audit(*graph, *report);
 }
 
 // The peer's audit log has the requests. This site's log has the rounds that moved any subject.
-void Peers::Audit(const RoundReport& report) {
+void Peers::Audit(const MergeableGraph& graph, const RoundReport& report) {
   if (report.counts.subjects == 0) return;
   audit::GraphSet graphs;
   graphs.Add(report.graph);
   audit::Record record;
+  record.by.dataset = DatasetNameOf(context_, graph);
   record.method = "POST";
   record.path = kRoundPath;
   record.right = report.pushes ? "read" : "insert,delete";

@@ -65,7 +65,7 @@ class Peers {
   Task<void> RunRound(const GraphPtr& graph, Link& link, Endpoint& own, Endpoint& peer,
                       RoundReport* report);
   Task<void> Note(GraphPtr graph, merge::SiteName peer, const std::vector<RoundReport>& reports);
-  void Audit(const RoundReport& report);
+  void Audit(const MergeableGraph& graph, const RoundReport& report);
   Task<StatusOr<Duration>> SyncByTimer(JobRun& run);
   Task<StatusOr<Duration>> Settle(JobRun& run);
 

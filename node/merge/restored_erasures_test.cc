@@ -48,5 +48,25 @@ TEST(RestoredMergeErasuresTest, HiddenValuesGoAndAPeersErasureKeepsToItsGraph) {
   }
 }
 
+TEST(RestoredMergeErasuresTest, APeersErasureKeepsToItsDataset) {
+  ElasticCluster cluster(1, {.nodes = 3, .shards = 2});
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  MergeBed first(&cluster), books(&cluster), ship = AddLoneSite(cluster, NodeId{51});
+  ASSERT_EQ(books.UseNewDataset("books"), 200);
+  ASSERT_EQ(first.Create(), 201);
+  ASSERT_EQ(books.Create(), 201);
+  ASSERT_EQ(first.Add(":carol :name 'kept'"), 200);
+  ASSERT_EQ(books.Add(":carol :name 'secret'"), 200);
+  ASSERT_EQ(ship.Join(books), 200);
+  ErasedChain chain;
+  ASSERT_EQ(ExtendChain(first, &chain), OkStatus());
+  ASSERT_EQ(ship.Erase("subject=urn:carol").status, 200);
+  ASSERT_EQ(ship.Sync(), "ok");
+  const auto restored = RestoreErasedStream(chain, UINT64_MAX, {.newest = first.List()});
+  ASSERT_EQ(restored.status(), OkStatus());
+  EXPECT_EQ(restored->Lines().size(), 1u);
+  EXPECT_THAT(restored->sent, testing::Not(testing::HasSubstr("secret")));
+}
+
 }  // namespace
 }  // namespace quadraft::node

@@ -65,9 +65,9 @@ StatusOr<privacy::Erasure> DecodeSentErasure(const std::string& line) {
 StatusOr<privacy::DatasetLimit> DatasetLimitOf(const SiteStore& store) {
   const std::string& id = store.graph()->name.dataset;
   if (id.empty()) return privacy::DatasetLimit();
-  const auto names = DatasetNamesIn(store.context().records());
-  if (!names.contains(id)) return NotFound("the dataset of the mergeable graph has been dropped");
-  return privacy::DatasetLimit(privacy::ErasedDataset{names.at(id), id});
+  const std::string name = DatasetNameOf(store.context(), *store.graph());
+  if (name.empty()) return NotFound("the dataset of the mergeable graph has been dropped");
+  return privacy::DatasetLimit(privacy::ErasedDataset{name, id});
 }
 
 }  // namespace
@@ -260,21 +260,21 @@ Task<Status> SiteErasures::Perform(const SiteStore& store, privacy::ErasureList 
   request.found = std::move(found);
   request.performs = std::move(entries);
   // The leader removes the traces by a compaction, for which it must know to look.
-  Expiry& expiry = context_.services.Get<Privacy>().expiry();
-  QR_CO_RETURN_IF_ERROR(co_await expiry.Announce());
-  QR_CO_ASSIGN_OR_RETURN(
-      const EraseOutcome outcome,
-      co_await context_.services.Get<Privacy>().eraser().Erase(std::move(request)));
+  Privacy& service = context_.services.Get<Privacy>();
+  QR_CO_RETURN_IF_ERROR(co_await service.expiry().Announce());
+  QR_CO_ASSIGN_OR_RETURN(const EraseOutcome outcome,
+                         co_await service.eraser().Erase(std::move(request)));
   audit::Record record;
+  record.by.dataset = DatasetNameOf(context_, *store.graph());
   record.method = "ERASE";
   record.path = "/erasures";
   record.rows = outcome.quads;
   record.graphs.push_back(store.graph()->iri());
   record.text = StrCat("erasure ", outcome.entry.number, " has performed ", count,
                        " erasures of other sites");
-  context_.services.Get<Privacy>().store().Audit(std::move(record), outcome.committed);
+  service.store().Audit(std::move(record), outcome.committed);
   // If this fails, the leader finds the erasure by its second read.
-  (co_await expiry.Announce()).IgnoreError();
+  (co_await service.expiry().Announce()).IgnoreError();
   co_return OkStatus();
 }
 

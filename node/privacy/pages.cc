@@ -51,6 +51,7 @@ Json UnconfirmedSiteJson(const UnconfirmedSite& site) {
   if (!site.url.empty()) out["url"] = site.url;
   if (!site.site.empty()) out["site"] = site.site;
   out["unconfirmed"] = site.erasures;
+  if (!site.dataset.empty()) out["dataset"] = site.dataset;
   return out;
 }
 

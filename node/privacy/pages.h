@@ -22,6 +22,8 @@ struct UnconfirmedSite {
   // A peer has a URL, and a visitor only its name.
   std::string url, site;
   uint64_t erasures = 0;
+  // This is empty for `ds`.
+  std::string dataset = {};
 };
 
 std::string ErasuresJson(const StoredErasures& stored, const std::vector<PlaceReport>& places,

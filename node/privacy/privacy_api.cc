@@ -323,7 +323,7 @@ constexpr openapi::Schema kPrivacySchemas[] = {
      "places:BackupPlace[] sites?:UnconfirmedSite[]"},
     {"UnconfirmedSite",
      "A peer or a visitor of a mergeable graph, and how many of its erasures it lacks.",
-     "graph:string url?:string site?:string unconfirmed:integer"},
+     "graph:string url?:string site?:string unconfirmed:integer dataset?:string"},
     {"Erasure", "One erasure, with the places that lack its entry and those that hold its text.",
      "number:integer kind:'subject'|'graph'|'expiry' hash:string time:string quads:integer "
      "done:boolean nodes_done:boolean unconfirmed:string[] holding:string[] from_peer?:boolean "

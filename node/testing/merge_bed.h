@@ -24,7 +24,15 @@ class MergeBed : public PrivacyBed {
  public:
   explicit MergeBed(SimCluster* cluster, NodeId id = NodeId{1}) : PrivacyBed(cluster) { node = id; }
 
-  std::string url() const { return StrCat("http://node", node, ":8000"); }
+  std::string url() const { return StrCat("http://node", node, ":8000", path_); }
+  // Creates a dataset, to which all further requests go.
+  int UseNewDataset(const std::string& name) {
+    headers.clear();
+    const int status = Ask("POST", "/$/datasets?dbName=" + name).status;
+    headers.emplace_back("quadraft-dataset", name);
+    path_ = "/" + name;
+    return status;
+  }
   // `more` are further members of the body, each after a comma.
   http::Response Command(std::string_view name, std::string_view more = {}) {
     return Ask("POST", StrCat("/merges/", name), StrCat(R"({"graph": ")", kStock, "\"", more, "}"));
@@ -66,6 +74,9 @@ class MergeBed : public PrivacyBed {
   }
 
   std::string rounds;
+
+ private:
+  std::string path_;
 };
 
 // Starts a cluster of one node with one shard.

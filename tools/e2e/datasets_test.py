@@ -225,6 +225,7 @@ def check_restore_to_a_moment(stack, program):
     cluster.cli("ledger", "create", "books", "--all-graphs")
     cluster.text(1, "GET", "/ledgers/books/checkpoint")
     cluster.cli("merge", "create", "urn:quadraft:merge:notes")
+    cluster.cli("merge", "create", "urn:quadraft:merge:notes", "--dataset", "hr")
     cluster.cli("dataset", "create", "empty")
     cluster.cli("dataset", "drop", "gone", "--yes")
     shapes = "INSERT DATA { GRAPH root: { :S sh:targetNode :a ; sh:path :title ; sh:maxCount 1 } }"
@@ -244,7 +245,8 @@ def check_restore_to_a_moment(stack, program):
     expect(rows(restored, "ds"), [])
     expect(update(restored, "hr", "INSERT DATA { :a :title 'more' }").status, 409)
     restored.text(1, "GET", "/ledgers/books/checkpoint")
-    must(restored, "ds", "INSERT DATA { GRAPH <urn:quadraft:merge:notes> { :a :p 1 } }")
+    for name in ("ds", "hr"):
+        must(restored, name, "INSERT DATA { GRAPH <urn:quadraft:merge:notes> { :a :p 1 } }")
 
 
 def check_restore_of_first_dataset(cluster):

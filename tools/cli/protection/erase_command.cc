@@ -275,7 +275,8 @@ void PrintErasureDebts(const nlohmann::json& report) {
     std::cout
         << (is_peer ? ValueAt(site, "url") : "Site " + ValueAt(site, "site"))
         << " has not confirmed " << ValueAt(site, "unconfirmed") << " of the erasures of <"
-        << ValueAt(site, "graph") << ">: "
+        << ValueAt(site, "graph") << ">"
+        << (site.contains("dataset") ? " in the dataset " + ValueAt(site, "dataset") : "") << ": "
         << (is_peer
                 ? "run `quadraft merge sync`.\n"
                 : "let it sync, or run `quadraft merge leave --visitor` if it no longer exists.\n");
