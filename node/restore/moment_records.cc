@@ -25,7 +25,11 @@ void MomentRecords::NoteQuad(const std::array<std::string_view, 4>& terms) {
   if (!rdf::IsInternalGraph(graph)) return;
   internal_names_.emplace(rdf::FamilyOfInternalName(graph.value));
   if (graph == rdf::InternalGraph("ledger")) internal_names_.emplace(terms[1]);
-  if (graph == rdf::InternalGraph("merge/creations")) internal_names_.emplace(terms[0]);
+  // The subject of a creation ends with the name of the mergeable graph's state.
+  const rdf::NameInDataset state = rdf::SplitInternalGraph(graph);
+  const size_t created = terms[0].find("merge/");
+  if (state.name == "merge/creations" && created != std::string_view::npos)
+    internal_names_.emplace(rdf::InternalGraphIn(state.dataset, terms[0].substr(created)).value);
 }
 
 bool MomentRecords::HasInternalName(std::string_view part) const {
@@ -41,8 +45,11 @@ bool MomentRecords::IsNeeded(std::string_view name, std::string_view value) cons
   if (name == kShapesRecord) return has_graph("schema");
   if (name == kErasureKeyRecord) return has_graph("erasures") || has_graph("expiry");
   if (name == kExpiryRecord) return has_graph("expiry");
-  if (name.starts_with(kMergeableRecords))
-    return HasInternalName(name.substr(kMergeableRecords.size()));
+  if (name.starts_with(kMergeableRecords)) {
+    const auto [dataset, id] = rdf::SplitDatasetKey(name.substr(kMergeableRecords.size()));
+    return HasInternalName(rdf::InternalGraphIn(dataset, StrCat("merge/", id)).value) ||
+           HasInternalName(rdf::InternalGraphIn(dataset, StrCat("dots/", id)).value);
+  }
   if (!name.starts_with(kLedgerRecords)) return false;
   const auto ledger = LedgerRecord::Decode(name.substr(kLedgerRecords.size()), value);
   return ledger.ok() && HasInternalName(ledger->id);
