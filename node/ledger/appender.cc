@@ -122,7 +122,9 @@ Task<Status> LedgerAppender::Append(ChangesRequest request) {
     QR_CO_RETURN_IF_ERROR(toggles.status());
     if (toggles->empty()) break;
     for (Toggle& toggle : *toggles) {
-      if (!view_.record.scope.Covers(toggle.quad.graph)) continue;
+      if (!view_.record.CoversStored(toggle.quad.graph)) continue;
+      // An auditor knows a graph only by the name that it has in its dataset.
+      if (!view_.record.dataset.empty()) toggle.quad.graph = rdf::OwnGraphName(toggle.quad.graph);
       if (batch.size() == LedgerStore::kBatchQuadsMax || bytes >= kBatchBytesMax) {
         std::vector<Toggle> full = std::exchange(batch, {});
         QR_CO_RETURN_IF_ERROR(co_await Write(std::move(full), std::nullopt));

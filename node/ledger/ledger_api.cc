@@ -38,6 +38,21 @@ HttpAnswer ReadAgainIfGone(const Call& call, OperationFunction function) {
 
 LedgerStore& StoreOf(const Call& call) { return call.Get<Ledgers>().store(); }
 
+// The records must be fresh, or the dataset's name could still lead to a dropped one.
+Task<StatusOr<std::string>> KeyOf(const Call& call) {
+  if (!call.dataset().empty()) QR_CO_RETURN_IF_ERROR(co_await StoreOf(call).Freshen());
+  QR_CO_ASSIGN_OR_RETURN(const std::string dataset, call.DatasetId());
+  co_return rdf::KeyInDataset(dataset, call.segment());
+}
+
+// The ledger of a further dataset tells nothing about the other datasets.
+Status CheckReadsAllGraphs(const Call& call) {
+  Access& access = call.node.access;
+  if (!call.dataset().empty() && access.RightsOf(*call.by())->graphs.Everywhere(auth::kRead))
+    return OkStatus();
+  return access.CheckReadsAll(call.by());
+}
+
 CheckpointChoice ChoiceOf(const Call& call) { return {call.Text("origin"), call.Text("cosigner")}; }
 
 StatusOr<std::optional<Timestamp>> TimestampIn(const Call& call) {
@@ -76,13 +91,15 @@ Task<StatusOr<std::string>> Describe(const Call& call, std::string key) {
   QR_CO_ASSIGN_OR_RETURN(const LedgerView view, co_await StoreOf(call).Load(key));
   QR_CO_ASSIGN_OR_RETURN(const LedgerOrigins ended, co_await StoreOf(call).LoadEndedOrigins(view));
   // A prefix may name a graph that the user must not know of.
-  co_return LedgerJson(view, ended, call.MayReadAll());
+  co_return LedgerJson(view, ended, CheckReadsAllGraphs(call).ok());
 }
 
 HttpAnswer List(const Call& call) {
   QR_CO_RETURN_IF_ERROR(co_await StoreOf(call).Freshen());
+  QR_CO_ASSIGN_OR_RETURN(const std::string dataset, call.DatasetId());
   Json rows;
   for (const std::string& key : StoreOf(call).Keys()) {
+    if (rdf::SplitDatasetKey(key).dataset != dataset) continue;
     const StatusOr<std::string> row = co_await Describe(call, key);
     if (absl::IsNotFound(row.status())) continue;
     QR_CO_RETURN_IF_ERROR(row.status());
@@ -92,14 +109,15 @@ HttpAnswer List(const Call& call) {
 }
 
 HttpAnswer Show(const Call& call) {
-  co_return JsonTextResponse(co_await Describe(call, call.segment()));
+  QR_CO_ASSIGN_OR_RETURN(const std::string key, co_await KeyOf(call));
+  co_return JsonTextResponse(co_await Describe(call, key));
 }
 
 HttpAnswer Create(const Call& call) {
   QR_CO_ASSIGN_OR_RETURN(const LedgerScope scope, LedgerScope::Parse(call.request.body));
-  QR_CO_ASSIGN_OR_RETURN(const bool created,
-                         co_await call.Get<Ledgers>().Create(call.segment(), scope));
-  const StatusOr<std::string> json = co_await Describe(call, call.segment());
+  QR_CO_ASSIGN_OR_RETURN(const std::string key, co_await KeyOf(call));
+  QR_CO_ASSIGN_OR_RETURN(const bool created, co_await call.Get<Ledgers>().Create(key, scope));
+  const StatusOr<std::string> json = co_await Describe(call, key);
   if (json.ok() || !created) co_return JsonTextResponse(json, created ? 201 : 200);
   // Unavailable would say that nothing was done.
   co_return DeadlineExceeded("the ledger was created, but cannot be read: ",
@@ -107,14 +125,15 @@ HttpAnswer Create(const Call& call) {
 }
 
 HttpAnswer Drop(const Call& call) {
-  QR_CO_ASSIGN_OR_RETURN(const bool gone, co_await call.Get<Ledgers>().Drop(call.segment()));
+  QR_CO_ASSIGN_OR_RETURN(const std::string key, co_await KeyOf(call));
+  QR_CO_ASSIGN_OR_RETURN(const bool gone, co_await call.Get<Ledgers>().Drop(key));
   co_return http::Response{.status = gone ? 204 : 202};
 }
 
 Task<StatusOr<LedgerView>> AwaitLeaves(const Call& call, std::optional<Timestamp> at,
                                        bool* covered) {
-  co_return co_await StoreOf(call).AwaitLeaves(call.segment(), at, call.Now() + kLeavesWait,
-                                               covered);
+  QR_CO_ASSIGN_OR_RETURN(const std::string key, co_await KeyOf(call));
+  co_return co_await StoreOf(call).AwaitLeaves(key, at, call.Now() + kLeavesWait, covered);
 }
 
 // A ledger that is behind still answers, with the leaves that it has.
@@ -145,7 +164,7 @@ HttpAnswer Extension(const Call& call) {
 HttpAnswer Leaves(const Call& call) {
   QR_CO_ASSIGN_OR_RETURN(LedgerProver prover, co_await ProverOf(call));
   // A leaf tells when some graph has changed, and by how many quads.
-  QR_CO_RETURN_IF_ERROR(call.node.access.CheckReadsAll(call.by()));
+  QR_CO_RETURN_IF_ERROR(CheckReadsAllGraphs(call));
   QR_CO_ASSIGN_OR_RETURN(const auto leaves, co_await prover.Leaves(call.Number("from")));
   std::string lines;
   for (const ledger::Leaf& leaf : leaves) lines += leaf.Text();
@@ -154,7 +173,7 @@ HttpAnswer Leaves(const Call& call) {
 
 HttpAnswer ProveLeaf(const Call& call) {
   QR_CO_ASSIGN_OR_RETURN(LedgerProver prover, co_await ProverOf(call));
-  QR_CO_RETURN_IF_ERROR(call.node.access.CheckReadsAll(call.by()));
+  QR_CO_RETURN_IF_ERROR(CheckReadsAllGraphs(call));
   co_return LedgerFile(co_await prover.ProveLeaf(call.Number("leaf")));
 }
 
@@ -195,7 +214,8 @@ HttpAnswer ProveQuad(const Call& call) {
 HttpAnswer KeepCosigned(const Call& call) {
   QR_CO_ASSIGN_OR_RETURN(const auto body, KeyAndText(call, "checkpoint"));
   QR_CO_ASSIGN_OR_RETURN(const ledger::Note note, ledger::Note::Parse(body.second));
-  co_return NoContent(co_await call.Get<Ledgers>().KeepCosigned(call.segment(), body.first, note));
+  QR_CO_ASSIGN_OR_RETURN(const std::string key, co_await KeyOf(call));
+  co_return NoContent(co_await call.Get<Ledgers>().KeepCosigned(key, body.first, note));
 }
 
 HttpAnswer ShowCosigner(const Call& call) {
@@ -293,7 +313,7 @@ constexpr openapi::Response kLedgerResponses[] = {
 constexpr openapi::Schema kLedgerSchemas[] = {
     {"LedgerScope", "The graphs of a ledger: either all, or those that the other members name.",
      "graph_prefixes?:string[] default_graph?:boolean all_graphs?:boolean"},
-    {"Ledgers", "All ledgers of the cluster.", "ledgers:Ledger[]"},
+    {"Ledgers", "All ledgers of the dataset.", "ledgers:Ledger[]"},
     {"Ledger",
      "A ledger. Only a caller who may read all graphs sees which ones it covers. Every change up "
      "to `timestamp` has its leaf, and `time` is that of the newest leaf.",
@@ -327,7 +347,7 @@ ApiPart LedgerApi() {
           .schemas = kLedgerSchemas,
           .groups = kLedgerGroups,
           .placeholders = kLedgerPlaceholders,
-          .scope = DatasetScope::kFirst,
+          .scope = DatasetScope::kOne,
           .manual = "ledger.md",
           .rules = &ledger_api::kRules,
           .around = ledger_api::ReadAgainIfGone};

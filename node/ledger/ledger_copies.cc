@@ -8,7 +8,7 @@
 namespace quadraft::node {
 
 Status LedgerCopies::Learn(const rdf::Quad& quad) {
-  if (PatternOfHeads().Matches(quad)) {
+  if (PatternOfHeads().predicate == quad.predicate) {
     QR_ASSIGN_OR_RETURN(const LedgerHead head, DecodeHead(quad));
     ledgers_[head.id].head = head;
   } else if (const std::optional<std::string> id = LedgerIdIn(quad, LedgerPart::kOrigin)) {
@@ -46,14 +46,14 @@ void LedgerCopies::Finish(std::vector<rdf::Quad>* doomed) {
 }
 
 Task<Status> EraseFromRestoredLedgers(RestoredDataset& dataset) {
-  if (!dataset.compacts || !dataset.id.empty()) co_return OkStatus();
+  if (!dataset.compacts) co_return OkStatus();
   LedgerCopies copies(dataset.unfinished, dataset.selected);
   const RestoredDataset::Visitor learn = [&](const rdf::Quad& quad) { return copies.Learn(quad); };
   const RestoredDataset::Visitor judge = [&](rdf::Quad quad) {
     return copies.Judge(std::move(quad), &dataset.writes.deletes);
   };
-  QR_CO_RETURN_IF_ERROR(co_await dataset.visit(LedgerGraph(), learn));
-  QR_CO_RETURN_IF_ERROR(co_await dataset.visit(LedgerGraph(), judge));
+  QR_CO_RETURN_IF_ERROR(co_await dataset.visit(LedgerGraphIn(dataset.id), learn));
+  QR_CO_RETURN_IF_ERROR(co_await dataset.visit(LedgerGraphIn(dataset.id), judge));
   copies.Finish(&dataset.writes.deletes);
   co_return OkStatus();
 }

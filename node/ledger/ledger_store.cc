@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/mutant.h"
+#include "node/auth/access.h"
 
 namespace quadraft::node {
 namespace {
@@ -29,6 +30,11 @@ Timestamp LedgerView::position() const {
   return record.epoch == head.epoch ? std::max(head.cursor, record.hold) : head.cursor;
 }
 
+ChangesRequest LedgerView::Matches(std::vector<txn::ReadPattern> patterns) const {
+  for (txn::ReadPattern& pattern : patterns) pattern.graph = LedgerGraphIn(record.dataset);
+  return QuadsAt(std::move(patterns), at);
+}
+
 LedgerStore::LedgerStore(const FeatureContext& context)
     : context_(context),
       catalog_(context, kLedgerRecords, std::bind_front(&DecodeRenewed, &context.env.clock()),
@@ -36,13 +42,17 @@ LedgerStore::LedgerStore(const FeatureContext& context)
 
 std::vector<std::string> LedgerStore::Keys() const {
   std::vector<std::string> keys;
-  for (const auto& [key, record] : catalog_.all()) keys.push_back(key);
+  for (const auto& [key, record] : catalog_.all()) {
+    if (context_.access.DatasetNameOf(rdf::SplitDatasetKey(key).dataset).ok()) keys.push_back(key);
+  }
   return keys;
 }
 
 StatusOr<LedgerRecord> LedgerStore::Find(std::string_view key) const {
+  const auto [dataset, name] = rdf::SplitDatasetKey(key);
+  QR_RETURN_IF_ERROR(context_.access.DatasetNameOf(dataset).status());
   QR_ASSIGN_OR_RETURN(const LedgerRecord* const found, catalog_.Find(key));
-  if (found == nullptr) return NoSuchLedger(key);
+  if (found == nullptr) return NoSuchLedger(name);
   return *found;
 }
 
@@ -57,7 +67,7 @@ Task<Status> LedgerStore::Change(LedgerRecord ledger, std::function<void(LedgerR
     edit(&**record);
     return OkStatus();
   };
-  co_return co_await catalog_.Change(ledger.name, std::move(change));
+  co_return co_await catalog_.Change(ledger.RecordKey(), std::move(change));
 }
 
 Task<Status> LedgerStore::Renew(const LedgerView& view, Timestamp position, bool progressed) {
@@ -119,8 +129,8 @@ Task<StatusOr<LedgerOrigins>> LedgerStore::LoadEndedOrigins(const LedgerView& vi
   co_return origins;
 }
 
-Task<StatusOr<std::optional<Timestamp>>> LedgerStore::FindChange(LedgerScope scope, Timestamp since,
-                                                                 Timestamp until) {
+Task<StatusOr<std::optional<Timestamp>>> LedgerStore::FindChange(const LedgerRecord& record,
+                                                                 Timestamp since, Timestamp until) {
   ChangesRequest request{.since = since, .until = until};
   const std::unique_ptr<ChangeStream> stream = context_.changes.Read(std::move(request));
   std::optional<Timestamp> found;
@@ -128,7 +138,8 @@ Task<StatusOr<std::optional<Timestamp>>> LedgerStore::FindChange(LedgerScope sco
     QR_CO_ASSIGN_OR_RETURN(const std::vector<Toggle> toggles, co_await stream->Next());
     if (toggles.empty()) break;
     for (const Toggle& toggle : toggles) {
-      if (scope.Covers(toggle.quad.graph)) found = std::max(toggle.at, found.value_or(toggle.at));
+      if (record.CoversStored(toggle.quad.graph))
+        found = std::max(toggle.at, found.value_or(toggle.at));
     }
   }
   co_return found;
@@ -149,7 +160,7 @@ Task<StatusOr<LedgerView>> LedgerStore::AwaitLeaves(std::string key,
     }
     *covered = view.follows() && view.position() >= until;
     if (!*covered && view.follows() && view.position() >= awaited) {
-      const auto change = co_await FindChange(view.record.scope, view.position(), until);
+      const auto change = co_await FindChange(view.record, view.position(), until);
       if (!OldestLeft(change.status())) QR_CO_RETURN_IF_ERROR(change.status());
       *covered = change.ok() && !*change;
       if (change.ok()) awaited = change->value_or(awaited);
@@ -170,17 +181,21 @@ Task<StatusOr<LedgerView>> LedgerStore::AwaitLeaves(std::string key,
 
 Task<Status> LedgerStore::Visit(const LedgerView& view, std::vector<txn::ReadPattern> patterns,
                                 InternalQuads::Visitor visit) const {
-  return quads_.Visit(QuadsAt(std::move(patterns), view.at), std::move(visit));
+  return quads_.Visit(view.Matches(std::move(patterns)), std::move(visit));
 }
 
 Task<Status> LedgerStore::Commit(LedgerView* view, LedgerStep step, bool urgent) {
   if (view->epoch != Epoch() && !QR_MUTANT("restore-forks-ledger")) co_return EpochHasEnded();
   if (QR_MUTANT("signed-before-commit")) proposed = step.head.Tree();
+  const rdf::Term graph = LedgerGraphIn(view->record.dataset);
   rdf::Quad head_quad = HeadQuad(step.head);
+  head_quad.graph = graph;
+  for (rdf::Quad& quad : step.inserts) quad.graph = graph;
   OptimisticCommit commit;
+  commit.dataset_id = view->record.dataset;
   commit.snapshot = view->at;
   commit.origin = urgent ? Origin::kCluster : Origin::kUser;
-  commit.reads.push_back(PatternOfHead(view->record.id));
+  commit.reads.emplace_back(PatternOfHead(view->record.id)).graph = graph;
   if (view->head_quad) commit.internal_writes.deletes.push_back(*view->head_quad);
   commit.internal_writes.inserts = std::move(step.inserts);
   commit.internal_writes.inserts.push_back(head_quad);
@@ -200,7 +215,7 @@ Task<Status> LedgerStore::DeleteMatches(const LedgerView& view,
   InternalQuads::Deletion deletion{.part_quads = kBatchQuadsMax, .only = std::move(doomed)};
   deletion.commit.snapshot = view.at;
   deletion.commit.origin = Origin::kCluster;
-  return quads_.DeleteInParts(QuadsAt(std::move(patterns), view.at), std::move(deletion));
+  return quads_.DeleteInParts(view.Matches(std::move(patterns)), std::move(deletion));
 }
 
 }  // namespace quadraft::node

@@ -31,6 +31,8 @@ struct LedgerView {
   bool follows() const { return head.epoch == epoch && !(head.open && head.open->is_state); }
   // Every change up to this timestamp has its leaf, if follows() is true.
   Timestamp position() const;
+  // Returns the request for the matches at `at`, in the internal graph of the ledger's dataset.
+  ChangesRequest Matches(std::vector<txn::ReadPattern> patterns) const;
 };
 
 class LedgerStore {
@@ -47,7 +49,8 @@ class LedgerStore {
   CursorHolds& holds() { return holds_; }
 
   // These describe the cluster metadata as far as this node has applied it. The keys include those
-  // of unreadable records, for which Find returns DataLoss.
+  // of unreadable records, for which Find returns DataLoss. They omit those of dropped datasets,
+  // whose state the sweeper of datasets removes.
   std::vector<std::string> Keys() const;
   StatusOr<LedgerRecord> Find(std::string_view key) const;
   std::string Epoch() const;
@@ -84,7 +87,7 @@ class LedgerStore {
 
  private:
   // Returns the timestamp of some change in (since, until] that the ledger covers, if there is one.
-  Task<StatusOr<std::optional<Timestamp>>> FindChange(LedgerScope scope, Timestamp since,
+  Task<StatusOr<std::optional<Timestamp>>> FindChange(const LedgerRecord& record, Timestamp since,
                                                       Timestamp until);
 
   const FeatureContext& context_;

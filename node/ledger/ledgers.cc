@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/proto/rpc.pb.h"
+#include "node/auth/access.h"
 #include "node/base/json_text.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/ledger/sweeper.h"
@@ -14,6 +15,13 @@ namespace quadraft::node {
 namespace {
 
 constexpr size_t kLedgerIdBytes = 8;
+constexpr uint32_t kFormatsWithLedgersInDatasets = 17;
+
+// Every user sees /status and the long tasks, so they name nothing of a further dataset.
+bool IsOfFirstDataset(std::string_view key) { return rdf::SplitDatasetKey(key).dataset.empty(); }
+std::string ShownLedgerName(const std::string& key) {
+  return IsOfFirstDataset(key) ? key : "of a further dataset";
+}
 
 // The oldest note gives way if there are too many.
 void ReplaceCosigned(const ledger::Note& note, std::vector<ledger::Note>* kept) {
@@ -84,11 +92,16 @@ std::optional<Timestamp> Ledgers::HeldFrom() {
 
 Task<StatusOr<bool>> Ledgers::Create(std::string key, LedgerScope scope) {
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen());
+  if (!IsOfFirstDataset(key)) {
+    QR_CO_RETURN_IF_ERROR(CheckApplicationFormats(
+        context_.system.formats(), "ledgers in further datasets", kFormatsWithLedgersInDatasets));
+  }
   Env& env = context_.env;
   // Without an id, a restore would not end the epoch, and the first erasure would.
   QR_CO_RETURN_IF_ERROR(co_await EnsureClusterId(context_));
   LedgerRecord record;
-  record.name = key;
+  record.dataset = rdf::SplitDatasetKey(key).dataset;
+  record.name = rdf::SplitDatasetKey(key).name;
   record.id = HexEncode(env.Secret(kLedgerIdBytes));
   record.seed = crypto::Key::FromSecret(env.Secret(crypto::kKeyBytes));
   record.scope = std::move(scope);
@@ -169,8 +182,12 @@ Task<StatusOr<bool>> Ledgers::BeforeCompaction(ErasureRequest request) {
   }
   for (const std::string& key : store_.Keys()) {
     const Status prepared = co_await PrepareErasure(key, request);
-    if (std::ranges::count(store_.Keys(), key) > 0)
-      QR_CO_RETURN_IF_ERROR(Annotate(prepared, StrCat("the ledger '", key, "'")));
+    if (prepared.ok() || absl::IsNotFound(store_.Find(key).status())) continue;
+    const auto [dataset, name] = rdf::SplitDatasetKey(key);
+    std::string which = StrCat("the ledger '", name, "'");
+    if (!dataset.empty())
+      StrAppend(&which, " of the dataset ", context_.access.DatasetNameOf(dataset).value_or(""));
+    co_return Annotate(prepared, which);
   }
   LedgerSweeper sweeper(store_);
   if (request.blocked_timeout > Duration(0) && MayHaveQuads())
@@ -245,8 +262,9 @@ void Ledgers::AddStatus(JsonObject* status) const {
   if (count == 0) return;
   Json stalled = Json::array();
   for (const auto& [key, run] : job_.runs()) {
-    if (run.failures() >= kFailuresBeforeStall)
-      stalled.push_back({{"name", key}, {"problem", run.error()}});
+    if (run.failures() < kFailuresBeforeStall) continue;
+    const std::string problem = IsOfFirstDataset(key) ? run.error() : "see `quadraft tasks`";
+    stalled.push_back({{"name", ShownLedgerName(key)}, {"problem", problem}});
   }
   AddMembers(status, {{"ledgers", {{"count", count}, {"stalled", stalled}}}});
 }
@@ -261,7 +279,8 @@ void Ledgers::AddTasks(proto::NodeReport* report) const {
     proto::LongTask& task = *report->add_tasks();
     task.set_kind("ledger");
     task.set_what(
-        StrCat(view.dropped() ? "drops the ledger " : "writes a large leaf of the ledger ", key));
+        StrCat(view.dropped() ? "drops the ledger " : "writes a large leaf of the ledger ",
+               ShownLedgerName(key)));
   }
 }
 

@@ -31,6 +31,13 @@ class LedgersTest : public testing::Test {
       quads += part.shard->state().internal_content().quads;
     return quads;
   }
+  // Creates the dataset `shop`, and returns a client that works in it.
+  LedgerBed NewShop() {
+    EXPECT_EQ(bed_.Ask("PUT", "/datasets/shop").status, 201);
+    LedgerBed shop(&cluster_);
+    shop.headers = {{"quadraft-dataset", "shop"}};
+    return shop;
+  }
 
   SimCluster cluster_{1};
   LedgerBed bed_{&cluster_};
@@ -195,6 +202,77 @@ TEST_F(LedgersTest, ADropLeavesOnlyTheHeadAndFreesTheName) {
   ASSERT_EQ(bed_.Create(), 201);
   EXPECT_EQ(bed_.Leaves(), "state:100");
   EXPECT_NE(bed_.Checkpoint().origin, before.origin);
+}
+
+TEST_F(LedgersTest, EachDatasetHasItsOwnLedgersAndGraphNames) {
+  LedgerBed shop = NewShop();
+  shop.Book(":old :p 1");
+  ASSERT_EQ(bed_.Create(), 201);
+  EXPECT_EQ(shop.Ask("GET", "/ledgers").body, "{\"ledgers\": []}\n");
+  const http::Response made = bed_.Ask("PUT", "/shop/ledgers/books", R"({"all_graphs": true})");
+  ASSERT_EQ(made.status, 201);
+  shop.key = ledger::PublicKey::Parse(LedgerBed::Field(made, "key"));
+  bed_.Book(":a :p 1");
+  ASSERT_EQ(shop.Insert(":c :p 1 . GRAPH :books { :b :p 1 }"), 200);
+  EXPECT_EQ(bed_.Leaves(), "state:0 change:1");
+  EXPECT_EQ(shop.Leaves(), "state:1 change:2");
+  EXPECT_EQ(shop.Prove("<urn:old> <urn:p> 1"), "existed");
+  EXPECT_EQ(shop.Prove("<urn:b> <urn:p> 1"), "added");
+  EXPECT_EQ(shop.proof.Text().find(rdf::kDatasetGraphPrefix), std::string::npos);
+  EXPECT_FALSE(shop.proof.Verify(*bed_.key).ok());
+  EXPECT_EQ(shop.Ask("POST", "/ledgers/books/proof", "<urn:c> <urn:p> 1 .").status, 200);
+  EXPECT_EQ(shop.Prove("<urn:a> <urn:p> 1"), "404");
+  EXPECT_EQ(bed_.Prove("<urn:b> <urn:p> 1"), "404");
+  EXPECT_EQ(shop.Ask("DELETE", "/ledgers/books").status, 204);
+  EXPECT_EQ(bed_.Prove("<urn:a> <urn:p> 1"), "added");
+}
+
+TEST_F(LedgersTest, AnErasureInOneDatasetRemovesOnlyItsSalts) {
+  LedgerBed shop = NewShop();
+  for (LedgerBed* const one : {&bed_, &shop}) {
+    ASSERT_EQ(one->Create(), 201);
+    one->Book(":alice :p 1 . :bob :p 1");
+  }
+  ASSERT_EQ(shop.Prove("<urn:alice> <urn:p> 1"), "added");
+  const std::string salt = ledger::Base64Of(shop.proof.quad.value().salt);
+  ASSERT_GT(FilesWith(salt), 0u);
+  ASSERT_EQ(shop.Erase("subject=urn:alice").status, 200);
+  ASSERT_EQ(bed_.Compact(), "done");
+  EXPECT_EQ(FilesWith(salt), 0u);
+  EXPECT_EQ(shop.Leaves(), "state:0 change:2 change:1");
+  EXPECT_EQ(shop.Prove("<urn:bob> <urn:p> 1"), "added");
+  EXPECT_EQ(bed_.Prove("<urn:alice> <urn:p> 1"), "added");
+}
+
+TEST_F(LedgersTest, ADroppedDatasetTakesItsLedgersAlong) {
+  LedgerBed shop = NewShop();
+  ASSERT_EQ(shop.Create(), 201);
+  shop.Book(LedgerBed::Numbered(100));
+  ASSERT_EQ(shop.Leaves(), "state:0 change:100");
+  ASSERT_EQ(bed_.Ask("DELETE", "/datasets/shop").status / 100, 2);
+  EXPECT_EQ(NewShop().Ask("GET", "/ledgers/books").status, 404);
+  cluster_.world().RunFor(seconds(10));
+  EXPECT_EQ(InternalQuads(), 0u);
+  EXPECT_EQ(cluster_.node(NodeId{1})->state().records().SummaryOf(kLedgerRecords).count, 0u);
+  ASSERT_EQ(shop.Create(), 201);
+  EXPECT_EQ(shop.Leaves(), "state:0");
+}
+
+TEST_F(LedgersTest, AnUnreadableRecordIsReportedUntilItIsDropped) {
+  ASSERT_EQ(bed_.Create(), 201);
+  bed_.Book(":a :p 1");
+  const std::string salt = SaltOf("<urn:a> <urn:p> 1");
+  bed_.node = cluster_.leader().value();
+  cluster_.node(bed_.node)->shards().system().Propose(
+      txn::EncodeRecordChanges({{"ledger/books", "damaged"}}),
+      [](const StatusOr<replica::ProposalResult>&) {});
+  cluster_.world().RunFor(seconds(10));
+  for (const char* page : {"/ledgers", "/ledgers/books", "/status"})
+    EXPECT_NE(bed_.Ask("GET", page).body.find("ledger/books cannot be read"), std::string::npos);
+  EXPECT_NE(bed_.Compact(), "done");
+  EXPECT_EQ(bed_.Ask("DELETE", "/ledgers/books").status, 202);
+  EXPECT_EQ(bed_.Compact(), "done");
+  EXPECT_EQ(FilesWith(salt), 0u);
 }
 
 TEST_F(LedgersTest, AnIdleLedgerWritesNoQuadAndNoPageHasItsKey) {

@@ -67,9 +67,16 @@ bool LedgerScope::Covers(const rdf::Term& graph) const {
          });
 }
 
-StatusOr<LedgerRecord> LedgerRecord::Decode(std::string_view name, std::string_view value) {
+bool LedgerRecord::CoversStored(const rdf::Term& graph) const {
+  if (dataset.empty()) return scope.Covers(graph);
+  return rdf::DatasetOfGraph(graph) == dataset && scope.Covers(rdf::OwnGraphName(graph));
+}
+
+StatusOr<LedgerRecord> LedgerRecord::Decode(std::string_view key, std::string_view value) {
   FieldReader in(value);
   LedgerRecord record;
+  const auto [dataset, name] = rdf::SplitDatasetKey(key);
+  record.dataset = dataset;
   record.name = name;
   record.id = in.Text();
   const StatusOr<crypto::Key> seed = crypto::Key::FromBytes(in.Text());

@@ -1,5 +1,6 @@
-// A ledger's record "ledger/NAME" in the cluster metadata. It has the definition, the private key,
-// and the hold that keeps the versions which the ledger still has to read.
+// A ledger's record "ledger/KEY" in the cluster metadata. It has the definition, the private key,
+// and the hold that keeps the versions which the ledger still has to read. The key of the record
+// names the dataset and the ledger (core/rdf/dataset_state.h).
 #ifndef QUADRAFT_NODE_LEDGER_RECORDS_H_
 #define QUADRAFT_NODE_LEDGER_RECORDS_H_
 
@@ -13,7 +14,7 @@
 #include "core/base/status.h"
 #include "core/env/time.h"
 #include "core/ledger/note.h"
-#include "core/rdf/term.h"
+#include "core/rdf/dataset_state.h"
 
 namespace quadraft::node {
 
@@ -35,6 +36,7 @@ struct LedgerScope {
 
   // Reads the JSON that creates a ledger. The error is InvalidArgument.
   static StatusOr<LedgerScope> Parse(std::string_view json);
+  // This takes the name that the graph has in its dataset.
   bool Covers(const rdf::Term& graph) const;
   friend bool operator==(const LedgerScope&, const LedgerScope&) = default;
 };
@@ -58,10 +60,15 @@ struct LedgerRecord {
   std::vector<ledger::Note> cosigned;
   // The time of the last renewal. An older program skips this field, and omits it when it writes.
   WallTime renewed = {};
+  // This is the id of the dataset, which is empty for `ds`.
+  std::string dataset = {};
 
   // The error is DataLoss.
-  static StatusOr<LedgerRecord> Decode(std::string_view name, std::string_view value);
+  static StatusOr<LedgerRecord> Decode(std::string_view key, std::string_view value);
   std::string Encode() const;
+
+  std::string RecordKey() const { return rdf::KeyInDataset(dataset, name); }
+  bool CoversStored(const rdf::Term& graph) const;
 
   ledger::PrivateKey Key() const { return {KeyName(), seed}; }
   std::string KeyName() const { return StrCat("quadraft/", name, "/", id); }

@@ -10,10 +10,14 @@
 namespace quadraft::node {
 namespace {
 
-TEST(RestoredLedgersTest, LoseTheEntriesOfErasedQuadsAndNoOthers) {
+void ExpectErasedEntriesGoneIn(const std::string& dataset) {
   ElasticCluster cluster(1, {.nodes = 3, .shards = 2});
   ASSERT_TRUE(cluster.WaitUntilSettled());
   LedgerBed bed(&cluster);
+  if (dataset != "ds") {
+    ASSERT_EQ(bed.Ask("PUT", "/datasets/" + dataset).status, 201);
+  }
+  bed.headers = {{"quadraft-dataset", dataset}};
   ASSERT_EQ(bed.Create(), 201);
   bed.Book(
       ":alice-secret :p 1, 2 ; :home [ :street 'x' ] . :bob :p 1, 2, <<( :a :p :alice-secret )>>");
@@ -26,6 +30,7 @@ TEST(RestoredLedgersTest, LoseTheEntriesOfErasedQuadsAndNoOthers) {
   const std::string erased = salt_of("<urn:alice-secret> <urn:p> 2");
   // The backup has this deletion, and not yet its leaf.
   bed.Unbook(":alice-secret :p 2");
+  bed.headers.clear();
   ErasedChain chain;
   ASSERT_EQ(ExtendChain(bed, &chain), OkStatus());
   ASSERT_EQ(bed.Erase("subject=urn:alice-secret").status, 200);
@@ -41,6 +46,12 @@ TEST(RestoredLedgersTest, LoseTheEntriesOfErasedQuadsAndNoOthers) {
     EXPECT_NE(restored->sent.find(kept), std::string::npos);
   }
 }
+
+TEST(RestoredLedgersTest, LoseTheEntriesOfErasedQuadsAndNoOthers) {
+  ExpectErasedEntriesGoneIn("ds");
+}
+
+TEST(RestoredLedgersTest, LoseThemInAFurtherDatasetToo) { ExpectErasedEntriesGoneIn("shop"); }
 
 }  // namespace
 }  // namespace quadraft::node

@@ -7,7 +7,7 @@
 #include "core/auth/encoding.h"
 #include "core/ledger/words.h"
 #include "core/privacy/selection.h"
-#include "core/rdf/internal_graph.h"
+#include "core/rdf/dataset_state.h"
 #include "node/base/fields.h"
 
 namespace quadraft::node {
@@ -42,7 +42,11 @@ StatusOr<ledger::Frontier> ReadFrontier(FieldReader& in) {
 
 }  // namespace
 
-rdf::Term LedgerGraph() { return rdf::InternalGraph("ledger"); }
+rdf::Term LedgerGraph() { return LedgerGraphIn({}); }
+
+rdf::Term LedgerGraphIn(std::string_view dataset) {
+  return rdf::InternalGraphIn(dataset, "ledger");
+}
 
 rdf::Term PredicateOfLedger(std::string_view id, LedgerPart part) {
   return rdf::Term::Iri(StrCat(kLedgerScheme, id, kPartSuffixes[static_cast<size_t>(part)]));

@@ -1,4 +1,5 @@
-// The quads in which all ledgers keep their state. They lie in the internal graph "ledger".
+// The quads in which all ledgers keep their state. They lie in the internal graph "ledger" of their
+// dataset. The functions here name that of `ds`, and LedgerStore substitutes the right one.
 //
 // - The *head* has the ledger's cursor and the right edge of its tree. Every commit of a ledger
 //   reads and replaces it, so any number of nodes may append at once.
@@ -28,6 +29,7 @@
 namespace quadraft::node {
 
 rdf::Term LedgerGraph();
+rdf::Term LedgerGraphIn(std::string_view dataset);
 
 // Each of these has a predicate of its own in each ledger.
 enum class LedgerPart : uint8_t { kAdded, kDeleted, kTree, kOrigin };

@@ -31,7 +31,7 @@ Task<Status> LedgerSweeper::ForgetDeleted(std::string key) {
     }
     co_return true;
   };
-  ChangesRequest entries = QuadsAt(std::move(patterns), view.at);
+  ChangesRequest entries = view.Matches(std::move(patterns));
   QR_CO_RETURN_IF_ERROR(
       (co_await store_.quads().VisitBatches(std::move(entries), std::move(examine))).status());
   if (!subjects.empty())
@@ -100,28 +100,33 @@ Task<Status> LedgerSweeper::Purge(LedgerRecord record) {
     if (*stored && (*stored)->id == view.record.id) stored->reset();
     return OkStatus();
   };
-  co_return co_await store_.catalog().Change(view.record.name, std::move(remove));
+  co_return co_await store_.catalog().Change(view.record.RecordKey(), std::move(remove));
 }
 
 // A record is older than its head, so the records are read last.
 Task<Status> LedgerSweeper::PurgeUnrecorded() {
-  std::set<std::string> ids;
+  // This has the dataset of each ledger, by the ledger's id.
+  std::map<std::string, std::string> ids;
   InternalQuads::Visitor note = [&ids](const rdf::Quad& quad) -> Status {
     QR_ASSIGN_OR_RETURN(const LedgerHead head, DecodeHead(quad));
-    if (head.life != LedgerHead::Life::kGone) ids.insert(head.id);
+    if (head.life != LedgerHead::Life::kGone)
+      ids[head.id] = rdf::SplitInternalGraph(quad.graph).dataset;
     return OkStatus();
   };
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.quads().Now());
-  std::vector<txn::ReadPattern> heads = {PatternOfHeads()};
+  std::vector<txn::ReadPattern> heads;
+  for (const auto& [dataset, name] : DatasetNamesIn(store_.context().records()))
+    heads.emplace_back(PatternOfHeads()).graph = LedgerGraphIn(dataset);
   QR_CO_RETURN_IF_ERROR(
       co_await store_.quads().Visit(QuadsAt(std::move(heads), now), std::move(note)));
   if (ids.empty()) co_return OkStatus();
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen());
   QR_CO_ASSIGN_OR_RETURN(const std::vector<LedgerRecord> recorded, store_.catalog().List());
   for (const LedgerRecord& record : recorded) ids.erase(record.id);
-  for (const std::string& id : ids) {
+  for (const auto& [id, dataset] : ids) {
     LedgerRecord record;
     record.id = id;
+    record.dataset = dataset;
     QR_CO_RETURN_IF_ERROR(co_await Purge(std::move(record)));
   }
   co_return OkStatus();

@@ -24,7 +24,7 @@ void MomentRecords::NoteQuad(const std::array<std::string_view, 4>& terms) {
   if (const std::string_view id = rdf::DatasetOfGraph(graph); !id.empty()) datasets_.emplace(id);
   if (!rdf::IsInternalGraph(graph)) return;
   internal_names_.emplace(rdf::FamilyOfInternalName(graph.value));
-  if (graph == rdf::InternalGraph("ledger")) internal_names_.emplace(terms[1]);
+  if (rdf::SplitInternalGraph(graph).name == "ledger") internal_names_.emplace(terms[1]);
   // The subject of a creation ends with the name of the mergeable graph's state.
   const rdf::NameInDataset state = rdf::SplitInternalGraph(graph);
   const size_t created = terms[0].find("merge/");
