@@ -60,6 +60,7 @@ constexpr StateKind kRows[] = {
 
     Record("datasets", kRights, kExactMoment, kCluster, kOpen, kNoTerms),
     Record("dataset/named/", kRights, kExactMoment, kCluster, kOpen, kNoTerms),
+    Record("dataset/start/", kUnaffected, kThisCluster, kDataset, kOpen, kNoTerms),
     Record("dropped-dataset/", kRights, kExactMoment, kCluster, kOpen, kDatasets),
     // Prefixes and indexes have one folder for `ds`, and another for the further datasets.
     Record("prefix/", kUnaffected, kExactMoment, kDataset, kOpen, kAdministrator),

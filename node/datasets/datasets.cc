@@ -7,6 +7,8 @@
 #include "node/query/query_resources.h"
 #include "node/query/stored_graphs.h"
 #include "node/shard/restore_mark.h"
+#include "node/txn/changes.h"
+#include "node/txn/marks.h"
 #include "sparql/entailment/regimes.h"
 #include "sparql/protocol/errors.h"
 
@@ -121,6 +123,10 @@ Task<Status> Datasets::Create(std::string name, std::string entailment) {
   QR_CO_RETURN_IF_ERROR(co_await Freshen());
   if (context_.resources.check_room) QR_CO_RETURN_IF_ERROR(context_.resources.check_room());
   QR_CO_RETURN_IF_ERROR(co_await PrepareCluster());
+  // An earlier commit may share the first fresh timestamp (core/txn/participant.h).
+  QR_CO_RETURN_IF_ERROR((co_await context_.changes.Now(context_.LeaderDeadline())).status());
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp now,
+                         co_await context_.changes.Now(context_.LeaderDeadline()));
   if (FindDataset(context_.records(), name)) co_return taken;
   if (Count() >= kDatasetsMax) {
     co_return sparql::UnprocessableContent(StrCat("nothing was done: a cluster has at most ",
@@ -131,6 +137,8 @@ Task<Status> Datasets::Create(std::string name, std::string entailment) {
       QR_MUTANT("recreated-dataset-has-old-quads") ? name : context_.env.Secret(sizeof(Hash128));
   const DatasetRecord record{Fingerprint(seed).ToHex().substr(0, rdf::kDatasetIdBytes), entailment};
   RecordChanges changes(1, catalog_.Replacing(name, record));
+  if (context_.system.formats() >= kFormatsWithDatasetStarts)
+    changes.push_back(RecordOfDatasetStart(record.id, {context_.WallNow(), now}));
   const Status done =
       co_await context_.metadata.Change(std::move(changes), context_.LeaderDeadline());
   co_return absl::IsAborted(done) ? taken : done;

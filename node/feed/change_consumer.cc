@@ -61,7 +61,8 @@ Task<StatusOr<Timestamp>> ChangeConsumer::Open() {
     // The feed may have been acknowledged since this request got its timestamp.
     if (start.cursor.epoch == epoch_) present.at = std::max(present.at, start.cursor.at);
   }
-  QR_CO_ASSIGN_OR_RETURN(const Cursor from, start.Resolve(present, parts_.records()));
+  QR_CO_ASSIGN_OR_RETURN(const Cursor from,
+                         start.Resolve(present, parts_.records(), DatasetIdIn(rights_.get())));
   if (start.kind != FeedStart::Kind::kInitial) given_ = from.at;
   position_ = feed == nullptr ? from.at : feed->SkipQuiet(from);
   co_return std::max(present.at, position_);

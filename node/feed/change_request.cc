@@ -80,7 +80,8 @@ StatusOr<FeedStart> FeedStart::Parse(std::string_view text) {
   return FeedStart{.kind = Kind::kCursor, .cursor = cursor};
 }
 
-StatusOr<Cursor> FeedStart::Resolve(const Cursor& present, const txn::RecordTable& records) const {
+StatusOr<Cursor> FeedStart::Resolve(const Cursor& present, const txn::RecordTable& records,
+                                    std::string_view dataset_id) const {
   if (kind != Kind::kCursor && kind != Kind::kTimestamp) return present;
   if (kind == Kind::kCursor) {
     QR_RETURN_IF_ERROR(CheckEpoch(cursor, records));
@@ -88,6 +89,8 @@ StatusOr<Cursor> FeedStart::Resolve(const Cursor& present, const txn::RecordTabl
   } else if (cursor.at < HistoryStartIn(records)) {
     return CursorGone(
         StrCat("the cluster was recovered or restored after the timestamp ", cursor.at));
+  } else if (cursor.at < DatasetStartIn(records, dataset_id).at) {
+    return CursorGone(StrCat("the dataset was created after the timestamp ", cursor.at));
   }
   if (cursor.at > present.at) {
     return InvalidArgument("the timestamp ", cursor.at, " lies in the future; the cluster is at ",

@@ -26,7 +26,8 @@ struct FeedStart {
   // Returns the cursor that this names. `present` is a fresh cursor with the consumer's scope, and
   // the result for kUnset, kNow and kInitial. A cursor of another epoch or scope gives a 410
   // status, and one from the future InvalidArgument.
-  StatusOr<Cursor> Resolve(const Cursor& present, const txn::RecordTable& records) const;
+  StatusOr<Cursor> Resolve(const Cursor& present, const txn::RecordTable& records,
+                           std::string_view dataset_id = {}) const;
 };
 
 struct FeedRequest {

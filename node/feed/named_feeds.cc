@@ -222,7 +222,8 @@ Task<StatusOr<bool>> NamedFeeds::Create(std::string name, FeedFilter filter, Fee
   present.scope = ScopeOf(filter, by == nullptr ? nullptr : parts_.access.RightsOf(*by).get());
   QR_CO_ASSIGN_OR_RETURN(const std::string key, KeyOf(name, by));
   if (!all().contains(key)) {
-    QR_CO_ASSIGN_OR_RETURN(const Cursor from, start.Resolve(present, parts_.records()));
+    QR_CO_ASSIGN_OR_RETURN(const Cursor from, start.Resolve(present, parts_.records(),
+                                                            rdf::SplitDatasetKey(key).dataset));
     if (from.at < present.at)
       QR_CO_RETURN_IF_ERROR(co_await CheckFeedHistory(parts_.changes, filter, from.at));
   }
@@ -236,7 +237,8 @@ Task<StatusOr<bool>> NamedFeeds::Create(std::string name, FeedFilter filter, Fee
           "' exists with another filter or owner; drop it, or choose another name");
     }
     QR_RETURN_IF_ERROR(CheckRoom(by));
-    QR_ASSIGN_OR_RETURN(const Cursor from, start.Resolve(present, parts_.records()));
+    QR_ASSIGN_OR_RETURN(const Cursor from, start.Resolve(present, parts_.records(),
+                                                         rdf::SplitDatasetKey(key).dataset));
     NamedFeed& made = feed->emplace();
     made.filter = filter;
     made.record.set_owner(OwnerNameOf(by.get()));

@@ -107,7 +107,8 @@ HttpAnswer Diffs::Serve(const Call& call) {
   co_return http::Response();
 }
 
-StatusOr<Diffs::End> Diffs::EndAt(const sparql::Moment& moment, Timestamp now) const {
+StatusOr<Diffs::End> Diffs::EndAt(const Running& diff, const sparql::Moment& moment,
+                                  Timestamp now) const {
   End end{.at = moment.timestamp.value_or(now)};
   if (moment.time) {
     QR_ASSIGN_OR_RETURN(const Mark mark,
@@ -118,6 +119,8 @@ StatusOr<Diffs::End> Diffs::EndAt(const sparql::Moment& moment, Timestamp now) c
   }
   const Timestamp start = HistoryStartIn(context_.records());
   if (end.at < start) return HistoryGone(end.at, start);
+  QR_RETURN_IF_ERROR(
+      CheckDatasetExisted(context_.records(), diff.scope.dataset_id(), end.at, moment.time));
   return end;
 }
 
@@ -132,8 +135,8 @@ Task<Status> Diffs::Resolve(Running& diff) {
   QR_CO_RETURN_IF_ERROR(CheckApplicationFormats(system.formats(), "diffs"));
   QR_CO_RETURN_IF_ERROR(CheckMayGoOn(diff));
   QR_CO_ASSIGN_OR_RETURN(diff.scope, RequestScope::Of(context_.access, diff.by));
-  QR_CO_ASSIGN_OR_RETURN(diff.from, EndAt(diff.request.from, now));
-  QR_CO_ASSIGN_OR_RETURN(diff.to, EndAt(diff.request.to, now));
+  QR_CO_ASSIGN_OR_RETURN(diff.from, EndAt(diff, diff.request.from, now));
+  QR_CO_ASSIGN_OR_RETURN(diff.to, EndAt(diff, diff.request.to, now));
   co_return OkStatus();
 }
 

@@ -40,7 +40,7 @@ class Diffs : public Service {
 
   Task<Status> Answer(Running& diff);
   Task<Status> Resolve(Running& diff);
-  StatusOr<End> EndAt(const sparql::Moment& moment, Timestamp now) const;
+  StatusOr<End> EndAt(const Running& diff, const sparql::Moment& moment, Timestamp now) const;
   // Adds the next toggles to the patch, or its last row.
   Task<Status> ReadMore(Running& diff, ChangeStream* stream);
   Task<Status> Send(Running& diff);

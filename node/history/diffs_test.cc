@@ -40,6 +40,39 @@ class DiffTest : public testing::Test {
   PastClient client_{&cluster_};
 };
 
+TEST_F(DiffTest, AMomentBeforeTheCreationOfADatasetIsGone) {
+  const auto ask = [this](std::string method, std::string path, std::string query = {}) {
+    return client_.Send(kAsked, std::move(method), std::move(path), std::move(query));
+  };
+  const auto wall_time = [this] {
+    cluster_.world().RunFor(seconds(3));
+    std::string time = client_.Time(kAsked);
+    cluster_.world().RunFor(seconds(3));
+    return time;
+  };
+  const std::string lookup = "query=ASK%7B%3Curn:a%3E?p?o%7D";
+  ASSERT_EQ(ask("POST", "/$/datasets", "dbName=shop").status, 200);
+  http::Request insert = SimCluster::UpdateRequest("INSERT DATA { <urn:b> <urn:p> 1 }");
+  insert.path = "/shop/update";
+  const std::string old = StrCat(PastClient::TimestampOf(client_.Send(kOther, insert)));
+  const std::string old_time = wall_time();
+  EXPECT_EQ(ask("GET", "/shop/diff", "from=" + old).status, 200);
+  ASSERT_EQ(ask("DELETE", "/$/datasets/shop").status, 200);
+  cluster_.world().RunFor(seconds(5));
+  ASSERT_EQ(ask("POST", "/$/datasets", "dbName=shop").status, 200);
+  const std::string first = StrCat(PastClient::TimestampOf(ask("GET", "/shop/sparql", lookup)));
+  for (const auto& [moment, status] : {std::pair(old, 410), std::pair(old_time, 410),
+                                       std::pair(first, 200), std::pair(wall_time(), 200)}) {
+    EXPECT_EQ(ask("GET", "/shop/sparql", StrCat(lookup, "&at=", moment)).status, status) << moment;
+    EXPECT_EQ(ask("GET", "/shop/diff", "from=" + moment).status, status) << moment;
+    EXPECT_EQ(ask("GET", "/shop/diff", "from=now&to=" + moment).status, status) << moment;
+    EXPECT_EQ(ask("GET", "/diff", "from=" + moment).status, 200) << moment;
+  }
+  EXPECT_EQ(ask("GET", "/shop/changes", "since=" + old).status, 410);
+  EXPECT_EQ(ask("PUT", "/shop/feeds/mirror", "since=" + old).status, 410);
+  EXPECT_EQ(ask("GET", "/shop/changes", "since=" + first).status, 200);
+}
+
 TEST_F(DiffTest, IsTheNetDifferenceInEitherDirection) {
   const uint64_t from = Update("INSERT DATA { :a :p 'kept', 'back' . GRAPH :g { :b :p 'gone' } }");
   Update("DELETE DATA { :a :p 'back' }; INSERT DATA { :c :p 'brief' }");

@@ -33,7 +33,7 @@ class LedgersTest : public testing::Test {
   }
   // Creates the dataset `shop`, and returns a client that works in it.
   LedgerBed NewShop() {
-    EXPECT_EQ(bed_.Ask("PUT", "/datasets/shop").status, 201);
+    EXPECT_EQ(bed_.Ask("POST", "/$/datasets?dbName=shop").status, 200);
     LedgerBed shop(&cluster_);
     shop.headers = {{"quadraft-dataset", "shop"}};
     return shop;
@@ -249,7 +249,7 @@ TEST_F(LedgersTest, ADroppedDatasetTakesItsLedgersAlong) {
   ASSERT_EQ(shop.Create(), 201);
   shop.Book(LedgerBed::Numbered(100));
   ASSERT_EQ(shop.Leaves(), "state:0 change:100");
-  ASSERT_EQ(bed_.Ask("DELETE", "/datasets/shop").status / 100, 2);
+  ASSERT_EQ(bed_.Ask("DELETE", "/$/datasets/shop").status, 200);
   EXPECT_EQ(NewShop().Ask("GET", "/ledgers/books").status, 404);
   cluster_.world().RunFor(seconds(10));
   EXPECT_EQ(InternalQuads(), 0u);

@@ -15,7 +15,7 @@ void ExpectErasedEntriesGoneIn(const std::string& dataset) {
   ASSERT_TRUE(cluster.WaitUntilSettled());
   LedgerBed bed(&cluster);
   if (dataset != "ds") {
-    ASSERT_EQ(bed.Ask("PUT", "/datasets/" + dataset).status, 201);
+    ASSERT_EQ(bed.Ask("POST", "/$/datasets?dbName=" + dataset).status, 200);
   }
   bed.headers = {{"quadraft-dataset", dataset}};
   ASSERT_EQ(bed.Create(), 201);

@@ -14,6 +14,7 @@
 #include "node/query/query_step.h"
 #include "node/query/read_set.h"
 #include "node/query/transaction_scope.h"
+#include "node/txn/marks.h"
 #include "sparql/algebra/clone.h"
 #include "sparql/algebra/lookup.h"
 #include "sparql/distributed/gathered_query.h"
@@ -246,6 +247,16 @@ Task<StatusOr<DatasetView>> Queries::ReadFor(PrincipalPtr by, Freshness freshnes
   }
   if (DatasetView& whole = snapshot->dataset; whole.exact && whole.view != nullptr) whole.version = whole.digest;
   if (by != nullptr) QR_CO_RETURN_IF_ERROR(co_await snapshots_.AwaitAccounts(request(std::vector<txn::ReadPattern>()), snapshot->at));
+  if (by != nullptr && !by->dataset.empty()) {
+    QR_CO_ASSIGN_OR_RETURN(const std::string id, resources_.access->DatasetIdOf(by));
+    if (freshness.at || freshness.at_time) {
+      QR_CO_RETURN_IF_ERROR(CheckDatasetExisted(snapshots_.records(), id, snapshot->at, freshness.at_time));
+    } else if (DatasetView& read = snapshot->dataset; only_view && !local && !read.exact && read.view != nullptr) {
+      // A read of one shard names that shard's last write, which `at` might refuse. The dataset was
+      // just as empty at its start.
+      read.at = std::max(read.at, DatasetStartIn(snapshots_.records(), id).at);
+    }
+  }
   co_return resources_.access->Restrict(std::move(snapshot->dataset), by);
 }
 

@@ -9,6 +9,7 @@
 
 #include "absl/strings/cord.h"
 #include "absl/strings/numbers.h"
+#include "core/base/bytes.h"
 #include "core/base/mutant.h"
 #include "node/txn/changes.h"
 #include "node/txn/oracle.h"
@@ -42,6 +43,10 @@ Status NoMarkBefore(WallTime time, const std::optional<Mark>& oldest) {
   return sparql::WithAdvice(std::move(gone), "Ask for a later time, or name a timestamp instead.");
 }
 
+std::string NameOfDatasetStart(std::string_view dataset_id) {
+  return StrCat("dataset/start/", dataset_id, "/");
+}
+
 }  // namespace
 
 Timestamp HistoryStartIn(const txn::RecordTable& records) {
@@ -49,6 +54,31 @@ Timestamp HistoryStartIn(const txn::RecordTable& records) {
   uint64_t restored = 0;
   if (text == nullptr || !absl::SimpleAtoi(*text, &restored)) restored = 0;
   return std::max(Timestamp(restored), LastRecoveryIn(records));
+}
+
+txn::RecordChange RecordOfDatasetStart(std::string_view dataset_id, Mark start) {
+  std::string value;
+  PutVarint(&value, static_cast<uint64_t>(start.time.unix_us));
+  PutVarint(&value, start.at.value());
+  return {NameOfDatasetStart(dataset_id), std::move(value)};
+}
+
+Mark DatasetStartIn(const txn::RecordTable& records, std::string_view dataset_id) {
+  const std::string* const value = records.Find(NameOfDatasetStart(dataset_id));
+  std::string_view rest = value == nullptr ? std::string_view() : *value;
+  uint64_t unix_us = 0, at = 0;
+  if (!GetVarint(&rest, &unix_us) || !GetVarint(&rest, &at)) return {};
+  return {WallTime{static_cast<int64_t>(unix_us)}, Timestamp(at)};
+}
+
+Status CheckDatasetExisted(const txn::RecordTable& records, std::string_view dataset_id,
+                           Timestamp at, std::optional<WallTime> time) {
+  const Mark start = DatasetStartIn(records, dataset_id);
+  if (at >= start.at || (time && *time >= start.time)) return OkStatus();
+  return sparql::WithAdvice(
+      sparql::Gone(
+          StrCat("the dataset was created after that moment; its oldest timestamp is ", start.at)),
+      "Ask for a later moment. Only a backup has the data of a dropped dataset.");
 }
 
 Status NotReached(Timestamp wanted, Timestamp fresh) {

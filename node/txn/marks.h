@@ -37,11 +37,24 @@ Status NotReached(Timestamp wanted, Timestamp fresh);
 // Returns the Unavailable error for a stale read that needs a timestamp which this node lacks.
 Status NotReachedHere(Timestamp wanted, const Status& cause);
 
+// Clusters note when a dataset is created from these formats on.
+inline constexpr uint32_t kFormatsWithDatasetStarts = 17;
+
 struct Mark {
   WallTime time;
   Timestamp at;
   friend bool operator==(const Mark&, const Mark&) = default;
 };
+
+// A dataset's start lies after every write to an earlier dataset of its name, and before its own
+// first write. DatasetStartIn returns zeros for `ds`, and for a dataset that was restored or that
+// an older program has created.
+txn::RecordChange RecordOfDatasetStart(std::string_view dataset_id, Mark start);
+Mark DatasetStartIn(const txn::RecordTable& records, std::string_view dataset_id);
+// Returns an error with the HTTP status 410 for a moment before that start. If the client has named
+// a `time`, that decides, because the mark of a later time may still precede the start.
+Status CheckDatasetExisted(const txn::RecordTable& records, std::string_view dataset_id,
+                           Timestamp at, std::optional<WallTime> time = std::nullopt);
 
 // A view of the marks among `records`, which must outlive it.
 class Marks {

@@ -91,6 +91,7 @@ class ReadSnapshots {
   bool has_families() const { return shards_.partitioner().has_families(); }
   // Tells the placer which shards a query reads together.
   void CountJoin(const std::vector<txn::ReadPattern>& patterns) { shards_.CountJoin(patterns); }
+  const txn::RecordTable& records() const { return shards_.system().state().records(); }
   bool has_data() const { return !shards_.system().is_witness(); }
   // Returns how many bounded reads of several shards asked no other node.
   uint64_t reused() const { return cross_shard_->reused(); }
