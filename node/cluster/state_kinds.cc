@@ -93,6 +93,7 @@ constexpr StateKind kRows[] = {
 
     Record("privacy/key", kUnaffected, kExactMoment, kCluster, kSecret, kNoTerms),
     Record("privacy/expiry", kUnaffected, kExactMoment, kCluster, kOpen, kNoTerms),
+    Record("privacy/expiring/", kUnaffected, kExactMoment, kDataset, kOpen, kNoTerms),
     Record("privacy/place/", kUnaffected, kAnyRestore, kCluster, kOpen, kNoTerms),
     Record("privacy/repeated", kUnaffected, kAnyRestore, kCluster, kOpen, kNoTerms),
     Record("erasure/", kUnaffected, kAnyRestore, kCluster, kSecret, kNoTerms),

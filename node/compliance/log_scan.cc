@@ -258,7 +258,7 @@ void LogScan::AddEventOf(const Fields& record) {
   if (section.empty() || record.IsGet() || record.HasFailed() ||
       record.Names(question_.graph()) == ScanAnswer::kNo)
     return;
-  if (path == "/expiry" && !question_.dataset().empty()) return;
+  if (path == "/expiry" && !record.IsIn(question_.dataset())) return;
   std::string text = record.Text("text");
   if (section == kGrantsSection && path.ends_with("/grants")) {
     text = GrantTextIn(std::move(text));

@@ -182,8 +182,11 @@ Task<Status> Eraser::Attempt(const EraseRequest& request, ClusterQuads& source, 
   QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store_.quads().Now());
   round->entry = OutlineOf(request);
   const std::vector<std::string> datasets = DatasetsCoveredBy(round->entry, store_.records());
-  if (!request.iri.empty() && std::ranges::count(datasets, "") > 0)
-    QR_CO_RETURN_IF_ERROR(co_await AddRule(request, &commit));
+  const std::vector<std::string> expiring = ExpiringDatasetsIn(store_.records());
+  for (const std::string& id : datasets) {
+    if (!request.iri.empty() && (request.rule || std::ranges::binary_search(expiring, id)))
+      QR_CO_RETURN_IF_ERROR(co_await AddRule(request, id, &commit));
+  }
 
   QR_CO_RETURN_IF_ERROR(co_await source.MoveTo(commit.snapshot));
   const std::optional<rdf::Term> dropped = DroppedGraphOf(request);
@@ -212,8 +215,10 @@ Task<Status> Eraser::Attempt(const EraseRequest& request, ClusterQuads& source, 
   for (txn::ReadPattern& pattern : source.copies().Widen(selection.AllPatterns()))
     commit.reads.push_back(std::move(pattern));
   commit.writes.deletes = round->selected.quads;
-  Task<StatusOr<Timestamp>> run = dropped ? store_.CommitWithDrop(std::move(commit), dropped->value)
-                                          : store_.Commit(std::move(commit));
+  const std::string limited_to = round->entry.dataset.value_or(privacy::ErasedDataset()).id;
+  Task<StatusOr<Timestamp>> run =
+      dropped ? store_.CommitWithDrop(std::move(commit), limited_to, request.iri)
+              : store_.Commit(std::move(commit));
   QR_CO_ASSIGN_OR_RETURN(round->committed, co_await std::move(run));
   co_return OkStatus();
 }
@@ -238,8 +243,9 @@ Task<Status> Eraser::FindViolations(const EraseRequest& request, Round* round) {
   co_return OkStatus();
 }
 
-Task<Status> Eraser::AddRule(const EraseRequest& request, OptimisticCommit* commit) {
-  commit->reads.push_back(PatternOfExpiryRule(request.iri));
+Task<Status> Eraser::AddRule(const EraseRequest& request, const std::string& dataset,
+                             OptimisticCommit* commit) {
+  commit->reads.push_back(PatternOfExpiryRule(request.iri, dataset));
   QR_CO_ASSIGN_OR_RETURN(std::vector<rdf::Quad> quads,
                          co_await store_.Read(commit->reads.back(), commit->snapshot));
   if (request.rule && quads != std::vector{ExpiryQuad(*request.rule)})

@@ -103,7 +103,8 @@ class Eraser {
   Task<Status> RunRound(const EraseRequest& request, ClusterQuads& source, Round* round);
   Task<Status> Attempt(const EraseRequest& request, ClusterQuads& source, Round* round);
   Task<Status> FindViolations(const EraseRequest& request, Round* round);
-  Task<Status> AddRule(const EraseRequest& request, OptimisticCommit* commit);
+  Task<Status> AddRule(const EraseRequest& request, const std::string& dataset,
+                       OptimisticCommit* commit);
   Task<StatusOr<ListEnd>> FindListEnd(Timestamp at);
   Task<Status> AddEntry(const EraseRequest& request, Round* round, OptimisticCommit* commit);
 

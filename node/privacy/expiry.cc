@@ -1,13 +1,16 @@
 #include "node/privacy/expiry.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <utility>
 
 #include "core/base/mutant.h"
 #include "core/proto/privacy.pb.h"
+#include "core/replica/codec.h"
 #include "core/replica/replica_host.h"
 #include "node/cluster/compaction.h"
+#include "node/cluster/dataset_records.h"
 #include "node/cluster/live_settings.h"
 #include "node/cluster/node_calls.h"
 #include "node/update/stored_names.h"
@@ -23,8 +26,10 @@ uint64_t OwnClock(Env& env) {
   return static_cast<uint64_t>(std::max<int64_t>(env.clock().WallNow().unix_us, 1));
 }
 
-audit::Record RecordOfExpiry(const ExpiryRule& rule, const EraseOutcome& outcome) {
+audit::Record RecordOfExpiry(const ExpiryRule& rule, const std::string& dataset,
+                             const EraseOutcome& outcome) {
   audit::Record record;
+  if (!rule.dataset.empty()) record.by.dataset = dataset;
   record.method = "EXPIRE";
   record.path = "/expiry";
   if (rule.erase) {
@@ -80,27 +85,37 @@ Task<StatusOr<Expiry::AgreedTime>> Expiry::AskClocks() {
   co_return AgreedTime{{static_cast<int64_t>(reached)}, {static_cast<int64_t>(not_passed)}};
 }
 
-Task<StatusOr<ExpiryRule>> Expiry::Set(std::string graph, Duration lifetime, bool erase) {
+Task<StatusOr<ExpiryRule>> Expiry::Set(std::string dataset, std::string graph, Duration lifetime,
+                                       bool erase) {
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen(kExpiryFeature));
+  if (!dataset.empty()) {
+    QR_CO_RETURN_IF_ERROR(CheckApplicationFormats(store_.context().system.formats(),
+                                                  "graphs that expire in further datasets",
+                                                  replica::kWireVersionDatasetErasures));
+  }
   QR_CO_RETURN_IF_ERROR(CheckNotMergeable(graph));
   QR_CO_RETURN_IF_ERROR(CheckOwnNames({}, {}, txn::GraphClear{.graph = rdf::Term::Iri(graph)}));
   QR_CO_ASSIGN_OR_RETURN(const AgreedTime now, co_await AskClocks());
-  const ExpiryRule rule{graph, {now.not_passed.unix_us + lifetime / microseconds(1)}, erase};
+  const ExpiryRule rule{
+      graph, {now.not_passed.unix_us + lifetime / microseconds(1)}, erase, dataset};
   // The key also tells the backups that their restores have rules to apply.
   QR_CO_RETURN_IF_ERROR((co_await store_.EnsureKey()).status());
+  if (!dataset.empty() && store_.records().Find(ExpiringDatasetRecord(dataset)) == nullptr)
+    QR_CO_RETURN_IF_ERROR(
+        co_await SetRecord(store_.context(), ExpiringDatasetRecord(dataset), "yes"));
   QR_CO_RETURN_IF_ERROR(co_await Announce());
-  QR_CO_RETURN_IF_ERROR(co_await Replace(std::move(graph), rule));
+  QR_CO_RETURN_IF_ERROR(co_await Replace(PatternOfExpiryRule(graph, dataset), rule));
   co_return rule;
 }
 
-Task<Status> Expiry::Cancel(std::string graph) {
+Task<Status> Expiry::Cancel(std::string dataset, std::string graph) {
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen(kExpiryFeature));
-  co_return co_await Replace(std::move(graph), std::nullopt);
+  co_return co_await Replace(PatternOfExpiryRule(graph, dataset), std::nullopt);
 }
 
-Task<StatusOr<std::vector<ExpiryRule>>> Expiry::List() {
+Task<StatusOr<std::vector<ExpiryRule>>> Expiry::List(std::string dataset) {
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen(kExpiryFeature));
-  QR_CO_ASSIGN_OR_RETURN(const auto quads, co_await store_.ReadNow(PatternOfExpiryRules()));
+  QR_CO_ASSIGN_OR_RETURN(const auto quads, co_await store_.ReadNow(PatternOfExpiryRules(dataset)));
   co_return DecodeExpiryRules(quads);
 }
 
@@ -109,26 +124,27 @@ Task<Status> Expiry::Announce() {
   co_return co_await SetRecord(store_.context(), std::string(kExpiryRecord), StrCat(nonce));
 }
 
-Task<Status> Expiry::Replace(std::string graph, std::optional<ExpiryRule> rule) {
-  Status replaced = co_await TryReplace(graph, rule);
+Task<Status> Expiry::Replace(txn::ReadPattern old, std::optional<ExpiryRule> rule) {
+  Status replaced = co_await TryReplace(old, rule);
   for (int attempt = 1; attempt < Eraser::kAttemptsMax && IsOutdated(replaced); ++attempt)
-    replaced = co_await TryReplace(graph, rule);
+    replaced = co_await TryReplace(old, rule);
   if (IsOutdated(replaced)) co_return Aborted("other requests keep changing that graph's rule");
   // If this fails, the leader finds the change by its second read.
   if (replaced.ok()) (co_await Announce()).IgnoreError();
   co_return replaced;
 }
 
-Task<Status> Expiry::TryReplace(const std::string& graph, const std::optional<ExpiryRule>& rule) {
+Task<Status> Expiry::TryReplace(const txn::ReadPattern& old,
+                                const std::optional<ExpiryRule>& rule) {
   OptimisticCommit commit;
   QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store_.quads().Now());
-  commit.reads.push_back(PatternOfExpiryRule(graph));
+  commit.reads.push_back(old);
   txn::WriteSet& writes = commit.internal_writes;
   QR_CO_ASSIGN_OR_RETURN(writes.deletes, co_await store_.Read(commit.reads[0], commit.snapshot));
   if (writes.deletes.empty()) {
     if (!rule) co_return NotFound("that graph has no expiry rule; it may have expired already");
-    QR_CO_ASSIGN_OR_RETURN(const auto all,
-                           co_await store_.Read(PatternOfExpiryRules(), commit.snapshot));
+    QR_CO_ASSIGN_OR_RETURN(
+        const auto all, co_await store_.Read(PatternOfExpiryRules(rule->dataset), commit.snapshot));
     if (all.size() >= kExpiryRulesMax)
       co_return AlreadyExists(kExpiryRulesMax, " graphs have an expiry rule; cancel one first");
   }
@@ -144,7 +160,15 @@ void Expiry::Review() {
 }
 
 Task<Status> Expiry::ReadRules(Watch& watch) {
-  QR_CO_ASSIGN_OR_RETURN(watch.rules, co_await List());
+  watch.rules.clear();
+  for (const std::string& dataset : ExpiringDatasetsIn(store_.records())) {
+    QR_CO_ASSIGN_OR_RETURN(const std::vector<ExpiryRule> more, co_await List(dataset));
+    std::vector<ExpiryRule> all;
+    std::ranges::merge(watch.rules, more, std::back_inserter(all),
+                       [](const ExpiryRule& a, const ExpiryRule& b) { return a.due < b.due; });
+    all.resize(std::min(all.size(), kExpiryRulesMax));
+    watch.rules = std::move(all);
+  }
   QR_CO_ASSIGN_OR_RETURN(const StoredErasures stored, co_await store_.ReadErasuresNow());
   bool of_expiry = false, of_peer = false;
   for (const privacy::Erasure& erasure : stored.list) {
@@ -212,23 +236,28 @@ Task<StatusOr<Duration>> Expiry::Look(JobRun& run) {
 Task<StatusOr<Timestamp>> Expiry::Drop(const ExpiryRule& rule, bool ends_rule) {
   OptimisticCommit commit;
   QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store_.quads().Now());
-  commit.reads.push_back(PatternOfExpiryRule(rule.graph));
+  commit.reads.push_back(PatternOfExpiryRule(rule.graph, rule.dataset));
   QR_CO_ASSIGN_OR_RETURN(std::vector<rdf::Quad> stored,
                          co_await store_.Read(commit.reads[0], commit.snapshot));
   if (stored != std::vector{ExpiryQuad(rule)}) co_return NotFound("the rule has changed");
   if (ends_rule) commit.internal_writes.deletes = std::move(stored);
-  const StatusOr<Timestamp> dropped = co_await store_.CommitWithDrop(std::move(commit), rule.graph);
+  const StatusOr<Timestamp> dropped =
+      co_await store_.CommitWithDrop(std::move(commit), rule.dataset, rule.graph);
   if (IsChangedRead(dropped.status())) co_return NotFound("the rule may have changed");
   co_return dropped;
 }
 
 Task<Status> Expiry::Expire(ExpiryRule rule) {
+  const std::string dataset = DatasetNamesIn(store_.records())[rule.dataset];
+  if (dataset.empty()) co_return NotFound("the rule's dataset has been dropped");
   EraseOutcome outcome;
   if (rule.erase) {
     EraseRequest request{.kind = privacy::ErasureKind::kExpiry,
                          .iri = rule.graph,
                          .saga_wait = kSagaWait,
                          .rule = rule};
+    // An expiry in `ds` implies its limit, so that older programs can read the entry.
+    if (!rule.dataset.empty()) request.dataset = {dataset, rule.dataset};
     const StatusOr<EraseOutcome> erased = co_await eraser_.Erase(std::move(request));
     // Any user can start a saga that names the graph, so that holds up the erasure but not the
     // drop.
@@ -239,7 +268,7 @@ Task<Status> Expiry::Expire(ExpiryRule rule) {
     QR_CO_ASSIGN_OR_RETURN(outcome.committed, co_await Drop(rule, /*ends_rule=*/true));
   }
   ++expired_;
-  store_.Audit(RecordOfExpiry(rule, outcome), outcome.committed);
+  store_.Audit(RecordOfExpiry(rule, dataset, outcome), outcome.committed);
   co_return OkStatus();
 }
 

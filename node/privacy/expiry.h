@@ -39,11 +39,12 @@ class Expiry {
 
   Expiry(PrivacyStore& store, Eraser& eraser);
 
-  // Sets or replaces the rule of a graph, whose IRI the caller has checked.
-  Task<StatusOr<ExpiryRule>> Set(std::string graph, Duration lifetime, bool erase);
+  // Sets or replaces the rule of a graph, whose IRI the caller has checked. `dataset` is an id.
+  Task<StatusOr<ExpiryRule>> Set(std::string dataset, std::string graph, Duration lifetime,
+                                 bool erase);
   // Returns NotFound if the graph has no rule.
-  Task<Status> Cancel(std::string graph);
-  Task<StatusOr<std::vector<ExpiryRule>>> List();
+  Task<Status> Cancel(std::string dataset, std::string graph);
+  Task<StatusOr<std::vector<ExpiryRule>>> List(std::string dataset);
 
   // Makes the leader read the rules again, and look for erasures that wait for a compaction.
   Task<Status> Announce();
@@ -66,12 +67,13 @@ class Expiry {
     // The rules must be read now, or at that time.
     bool stale = false;
     std::optional<MonotonicTime> reread_at;
+    // These are the kExpiryRulesMax earliest rules of all datasets.
     std::vector<ExpiryRule> rules;
   };
 
   Task<StatusOr<AgreedTime>> AskClocks();
-  Task<Status> Replace(std::string graph, std::optional<ExpiryRule> rule);
-  Task<Status> TryReplace(const std::string& graph, const std::optional<ExpiryRule>& rule);
+  Task<Status> Replace(txn::ReadPattern old, std::optional<ExpiryRule> rule);
+  Task<Status> TryReplace(const txn::ReadPattern& old, const std::optional<ExpiryRule>& rule);
 
   // Returns how long the leader may wait.
   Task<StatusOr<Duration>> Look(JobRun& run);

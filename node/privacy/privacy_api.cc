@@ -179,24 +179,27 @@ StatusOr<std::string> ExpiringGraphOf(const Call& call) {
 
 HttpAnswer SetExpiryRule(const Call& call) {
   QR_CO_ASSIGN_OR_RETURN(std::string graph, ExpiringGraphOf(call));
+  QR_CO_ASSIGN_OR_RETURN(const std::string dataset, call.DatasetId());
   const uint64_t after = call.Number("after");
   const auto most = static_cast<uint64_t>(Expiry::kLifetimeMax / seconds(1));
   if (after == 0 || after > most)
     co_return InvalidArgument("after is a number of seconds from 1 to ", most, ", or 100 years");
   const Duration lifetime = seconds(static_cast<int64_t>(after));
   Expiry& expiry = call.Get<Privacy>().expiry();
-  QR_CO_ASSIGN_OR_RETURN(const ExpiryRule rule,
-                         co_await expiry.Set(std::move(graph), lifetime, call.Flag("erase")));
+  QR_CO_ASSIGN_OR_RETURN(const ExpiryRule rule, co_await expiry.Set(dataset, std::move(graph),
+                                                                    lifetime, call.Flag("erase")));
   co_return JsonTextResponse(ExpiryRuleJson(rule));
 }
 
 HttpAnswer CancelExpiryRule(const Call& call) {
   QR_CO_ASSIGN_OR_RETURN(std::string graph, ExpiringGraphOf(call));
-  co_return NoContent(co_await call.Get<Privacy>().expiry().Cancel(std::move(graph)));
+  QR_CO_ASSIGN_OR_RETURN(const std::string dataset, call.DatasetId());
+  co_return NoContent(co_await call.Get<Privacy>().expiry().Cancel(dataset, std::move(graph)));
 }
 
 HttpAnswer ListExpiryRules(const Call& call) {
-  QR_CO_ASSIGN_OR_RETURN(const auto rules, co_await call.Get<Privacy>().expiry().List());
+  QR_CO_ASSIGN_OR_RETURN(const std::string dataset, call.DatasetId());
+  QR_CO_ASSIGN_OR_RETURN(const auto rules, co_await call.Get<Privacy>().expiry().List(dataset));
   co_return JsonTextResponse(ExpiryRulesJson(rules));
 }
 
@@ -257,7 +260,7 @@ constexpr Path kPrivacyPaths[] = {
               .With("graph.expiry after.expiry erase.expiry").Returns("ExpiryRule 400 @commit"),
           OnDelete(CancelExpiryRule, "Removes the rule of a graph.").With("graph.expiry")
               .Returns("Done 400 404 @commit")})
-        .In(DatasetScope::kFirst),
+        .In(DatasetScope::kOne),
     Path("/backup/erasures", auth::kAdmin,
          "Returns the erasure list, as `quadraft backup` stores it. The answer is empty if a place "
          "needs no list, or no newer one.",

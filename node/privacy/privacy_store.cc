@@ -75,15 +75,17 @@ Task<StatusOr<Timestamp>> PrivacyStore::Commit(OptimisticCommit commit) {
 }
 
 // Only a DROP that comes before all other writes is done without reading the graph.
-Task<StatusOr<Timestamp>> PrivacyStore::CommitWithDrop(OptimisticCommit commit, std::string graph) {
+Task<StatusOr<Timestamp>> PrivacyStore::CommitWithDrop(OptimisticCommit commit, std::string dataset,
+                                                       std::string graph) {
+  const rdf::Term stored = rdf::StoredGraph(dataset, rdf::Term::Iri(graph));
   InternalQuads::Deletion in_parts;
   in_parts.part_quads = kQuadsPerPart;
   in_parts.commit.snapshot = commit.snapshot;
   in_parts.commit.origin = commit.origin == Origin::kUser ? Origin::kCluster : commit.origin;
-  in_parts.commit.reads.push_back(PatternOfExpiryRule(graph));
-  const txn::ReadPattern whole{.graph = rdf::Term::Iri(graph)};
+  in_parts.commit.reads.push_back(PatternOfExpiryRule(graph, dataset));
+  const txn::ReadPattern whole{.graph = stored};
   ChangesRequest all = QuadsAt(whole, commit.snapshot);
-  commit.tail.emplace_back().set_update(StrCat("DROP SILENT GRAPH <", graph, ">"));
+  commit.tail.emplace_back().set_update(StrCat("DROP SILENT GRAPH <", stored.value, ">"));
   if (!commit.writes.empty())
     commit.tail.emplace_back().set_write_set(txn::EncodeWriteSet(std::exchange(commit.writes, {})));
   const StatusOr<Timestamp> committed = co_await Commit(std::move(commit));

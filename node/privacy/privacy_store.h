@@ -64,7 +64,8 @@ class PrivacyStore {
   // The same commit also drops `graph`. If that is too large for one transaction, this deletes its
   // quads in parts instead, each on condition that its expiry rule is unchanged, and then returns a
   // conflict, so that the caller begins again.
-  Task<StatusOr<Timestamp>> CommitWithDrop(OptimisticCommit commit, std::string graph);
+  Task<StatusOr<Timestamp>> CommitWithDrop(OptimisticCommit commit, std::string dataset,
+                                           std::string graph);
 
  private:
   Task<StatusOr<StoredErasures>> DecodeErasures(std::vector<rdf::Quad> quads);

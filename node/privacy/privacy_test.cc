@@ -279,5 +279,40 @@ TEST_F(PrivacyTest, ASlowClockDoesNotShortenALifetime) {
   EXPECT_FALSE(AwaitQuads(0, 3));
 }
 
+TEST_F(PrivacyTest, AGraphExpiresOnlyInTheDatasetOfItsRule) {
+  ASSERT_EQ(bed_->Ask("POST", "/$/datasets?dbName=books").status, 200);
+  const http::Headers in_books = {{"quadraft-dataset", "books"}};
+  for (const http::Headers& headers : {http::Headers(), in_books}) {
+    bed_->headers = headers;
+    ASSERT_EQ(bed_->Insert("GRAPH :g { :a :p 1 } GRAPH :h { :a :p 2 } :h :p 3 . :a :p 4"), 200);
+  }
+  ASSERT_EQ(Expire("graph=urn:g&after=1"), 200);
+  ASSERT_EQ(Expire("graph=urn:h&after=2&erase=true"), 200);
+  ASSERT_EQ(Expire("graph=urn:late&after=9000"), 200);
+  EXPECT_TRUE(AwaitQuads(1, 30));
+  bed_->headers.clear();
+  EXPECT_EQ(bed_->Quads().size(), 4u);
+  EXPECT_EQ(bed_->List().at(0).dataset.value_or(privacy::ErasedDataset()).name, "books");
+
+  const std::string none = "{\"rules\": []}\n";
+  EXPECT_EQ(bed_->Ask("GET", "/expiry").body, none);
+  ASSERT_EQ(bed_->Erase("subject=urn:late", "dataset=ds").status, 200);
+  EXPECT_NE(bed_->Ask("GET", "/expiry", "", in_books).body.find("urn:late"), std::string::npos);
+  ASSERT_EQ(bed_->Erase("subject=urn:late").status, 200);
+  EXPECT_EQ(bed_->Ask("GET", "/expiry", "", in_books).body, none);
+}
+
+TEST_F(PrivacyTest, ARuleEndsWithItsDataset) {
+  ASSERT_EQ(bed_->Ask("POST", "/$/datasets?dbName=books").status, 200);
+  ASSERT_EQ(bed_->Ask("PUT", "/books/expiry?graph=urn:g&after=10&erase=true").status, 200);
+  ASSERT_EQ(bed_->Ask("DELETE", "/$/datasets/books").status / 100, 2);
+  ASSERT_EQ(bed_->Ask("POST", "/$/datasets?dbName=books").status, 200);
+  bed_->headers = {{"quadraft-dataset", "books"}};
+  ASSERT_EQ(bed_->Insert("GRAPH :g { :a :p 1 }"), 200);
+  EXPECT_FALSE(AwaitQuads(0, 15));
+  bed_->headers.clear();
+  EXPECT_TRUE(bed_->List().empty());
+}
+
 }  // namespace
 }  // namespace quadraft::node

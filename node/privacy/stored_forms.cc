@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <tuple>
 
+#include "core/rdf/dataset_state.h"
 #include "core/rdf/internal_graph.h"
 #include "node/base/fields.h"
+#include "node/cluster/dataset_records.h"
 
 namespace quadraft::node {
 namespace {
@@ -19,7 +21,21 @@ rdf::Term ExpirySubject(std::string_view graph) {
   return PrivacyIri(StrCat("expiry:", Fingerprint(graph).ToHex()));
 }
 
+rdf::Term ExpiryGraph(std::string_view dataset) { return rdf::InternalGraphIn(dataset, "expiry"); }
+
 }  // namespace
+
+std::string ExpiringDatasetRecord(std::string_view dataset) {
+  return StrCat("privacy/expiring/", rdf::KeyInDataset(dataset, ""));
+}
+
+std::vector<std::string> ExpiringDatasetsIn(const txn::RecordTable& records) {
+  std::vector<std::string> ids;
+  for (const auto& [id, name] : DatasetNamesIn(records)) {
+    if (id.empty() || records.Find(ExpiringDatasetRecord(id)) != nullptr) ids.push_back(id);
+  }
+  return ids;
+}
 
 rdf::Quad ErasureQuad(const privacy::Erasure& erasure) {
   return {ErasureSubject(erasure.number), PrivacyIri("entry"),
@@ -66,13 +82,15 @@ rdf::Quad ExpiryQuad(const ExpiryRule& rule) {
   out.Number(static_cast<uint64_t>(rule.due.unix_us));
   out.Number(rule.erase ? 1 : 0);
   return {ExpirySubject(rule.graph), PrivacyIri("expires"), rdf::Term::Literal(out.encoded()),
-          rdf::InternalGraph("expiry")};
+          ExpiryGraph(dataset)};
 }
 
-txn::ReadPattern PatternOfExpiryRules() { return {.graph = rdf::InternalGraph("expiry")}; }
+txn::ReadPattern PatternOfExpiryRules(std::string_view dataset) {
+  return {.graph = ExpiryGraph(dataset)};
+}
 
-txn::ReadPattern PatternOfExpiryRule(std::string_view graph) {
-  return {.subject = ExpirySubject(graph), .graph = rdf::InternalGraph("expiry")};
+txn::ReadPattern PatternOfExpiryRule(std::string_view graph, std::string_view dataset) {
+  return {.subject = ExpirySubject(graph), .graph = ExpiryGraph(dataset)};
 }
 
 StatusOr<std::vector<ExpiryRule>> DecodeExpiryRules(const std::vector<rdf::Quad>& quads) {
@@ -83,6 +101,7 @@ StatusOr<std::vector<ExpiryRule>> DecodeExpiryRules(const std::vector<rdf::Quad>
     rule.graph = in.Text();
     rule.due = {static_cast<int64_t>(in.Number(INT64_MAX))};
     rule.erase = in.Flag();
+    rule.dataset = rdf::SplitInternalGraph(quad.graph).dataset;
     QR_RETURN_IF_ERROR(in.Finish("expiry rule of a graph"));
   }
   std::ranges::sort(rules, [](const ExpiryRule& a, const ExpiryRule& b) {

@@ -3,7 +3,7 @@
 // An erasure is one subject of the internal graph "erasures", named by its number. One quad has its
 // entry. A second is added once a compaction has removed its traces from all nodes, and has a
 // timestamp from which on backups are free of them. An expiry rule is one quad of the internal
-// graph "expiry".
+// graph "expiry" of its dataset.
 #ifndef QUADRAFT_NODE_PRIVACY_STORED_FORMS_H_
 #define QUADRAFT_NODE_PRIVACY_STORED_FORMS_H_
 
@@ -18,6 +18,7 @@
 #include "core/base/status.h"
 #include "core/env/time.h"
 #include "core/privacy/erasure_list.h"
+#include "core/txn/records.h"
 #include "core/txn/write_set.h"
 
 namespace quadraft::node {
@@ -27,6 +28,10 @@ namespace quadraft::node {
 inline constexpr std::string_view kErasureKeyRecord = "privacy/key";
 // This record changes with the expiry rules, so that the leader reads them again.
 inline constexpr std::string_view kExpiryRecord = "privacy/expiry";
+// A further dataset gets this record before its first rule, so that nobody reads all datasets.
+std::string ExpiringDatasetRecord(std::string_view dataset);
+// Returns the ids of the existing datasets that may have rules, beginning with that of `ds`.
+std::vector<std::string> ExpiringDatasetsIn(const txn::RecordTable& records);
 
 inline constexpr size_t kErasuresMax = 200'000;
 inline constexpr size_t kExpiryRulesMax = 100'000;
@@ -48,17 +53,19 @@ txn::ReadPattern PatternOfErasure(uint64_t number);
 StatusOr<StoredErasures> DecodeStoredErasures(const std::vector<rdf::Quad>& quads);
 
 struct ExpiryRule {
-  // This is the graph's IRI.
+  // This is the graph's IRI in its dataset.
   std::string graph;
   WallTime due;
   // The graph is erased, and not only dropped.
   bool erase = false;
+  // The id of that dataset.
+  std::string dataset = {};
   friend bool operator==(const ExpiryRule&, const ExpiryRule&) = default;
 };
 
 rdf::Quad ExpiryQuad(const ExpiryRule& rule);
-txn::ReadPattern PatternOfExpiryRules();
-txn::ReadPattern PatternOfExpiryRule(std::string_view graph);
+txn::ReadPattern PatternOfExpiryRules(std::string_view dataset = {});
+txn::ReadPattern PatternOfExpiryRule(std::string_view graph, std::string_view dataset = {});
 // Returns the rules in the order in which they are due, or DataLoss if one is malformed.
 StatusOr<std::vector<ExpiryRule>> DecodeExpiryRules(const std::vector<rdf::Quad>& quads);
 

@@ -23,13 +23,14 @@ void MomentRecords::NoteQuad(const std::array<std::string_view, 4>& terms) {
   const rdf::Term graph = rdf::DecodeTerm(terms[3]).value_or(rdf::Term());
   if (const std::string_view id = rdf::DatasetOfGraph(graph); !id.empty()) datasets_.emplace(id);
   if (!rdf::IsInternalGraph(graph)) return;
+  const auto [dataset, name] = rdf::SplitInternalGraph(graph);
+  if (!dataset.empty()) datasets_.emplace(dataset);
   internal_names_.emplace(rdf::FamilyOfInternalName(graph.value));
-  if (rdf::SplitInternalGraph(graph).name == "ledger") internal_names_.emplace(terms[1]);
-  // The subject of a creation ends with the name of the mergeable graph's state.
-  const rdf::NameInDataset state = rdf::SplitInternalGraph(graph);
-  const size_t created = terms[0].find("merge/");
-  if (state.name == "merge/creations" && created != std::string_view::npos)
-    internal_names_.emplace(rdf::InternalGraphIn(state.dataset, terms[0].substr(created)).value);
+  if (name == "ledger") internal_names_.emplace(terms[1]);
+  if (name == "merge/creations") internal_names_.emplace(terms[0]);
+  if (name == "expiry")
+    expiry_records_.insert({std::string(kErasureKeyRecord), std::string(kExpiryRecord),
+                            ExpiringDatasetRecord(dataset)});
 }
 
 bool MomentRecords::HasInternalName(std::string_view part) const {
@@ -41,10 +42,10 @@ bool MomentRecords::IsNeeded(std::string_view name, std::string_view value) cons
   const auto has_graph = [this](std::string_view graph) {
     return internal_names_.contains(rdf::InternalGraph(graph).value);
   };
+  if (expiry_records_.contains(name)) return true;
   if (name == kHasDatasetsRecord) return !datasets_.empty();
   if (name == kShapesRecord) return has_graph("schema");
-  if (name == kErasureKeyRecord) return has_graph("erasures") || has_graph("expiry");
-  if (name == kExpiryRecord) return has_graph("expiry");
+  if (name == kErasureKeyRecord) return has_graph("erasures");
   if (name.starts_with(kMergeableRecords)) {
     const auto [dataset, id] = rdf::SplitDatasetKey(name.substr(kMergeableRecords.size()));
     return HasInternalName(rdf::InternalGraphIn(dataset, StrCat("merge/", id)).value) ||

@@ -45,6 +45,8 @@ class MomentRecords : public store::ChainReader::RecordChooser {
   std::set<std::string, std::less<>> datasets_;
   // The terms of internal quads that say which feature, ledger or mergeable graph they belong to.
   std::set<std::string, std::less<>> internal_names_;
+  // The records that the expiry rules among the quads need.
+  std::set<std::string, std::less<>> expiry_records_;
   // The new value of each record that changes.
   txn::RecordTable::Records chosen_;
   std::set<std::string> uncertain_;

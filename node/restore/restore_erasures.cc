@@ -38,12 +38,6 @@ std::set<std::string> StoredDatasetsIn(const txn::RecordTable& records) {
   return ids;
 }
 
-StatusOr<std::vector<ExpiryRule>> ExpiryRulesIn(const store::GraphState& state) {
-  const rdf::Term graph = PatternOfExpiryRules().graph.value_or(rdf::Term());
-  QR_ASSIGN_OR_RETURN(const auto quads, RestoredQuads(state).InternalQuads(graph));
-  return DecodeExpiryRules(quads);
-}
-
 // The backup may be older than the upgrade that the list needs. The restore replaces the id.
 void AddFinalization(const txn::RecordTable& records, const privacy::ErasureList& list,
                      std::vector<txn::RecordChange>* changes) {
@@ -203,7 +197,7 @@ class RestoreEraser {
                                          [this, &dataset] { return Apply(&dataset); });
       };
       QR_CO_RETURN_IF_ERROR(co_await EraseFromFeatures(dataset));
-      if (id.empty()) QR_CO_RETURN_IF_ERROR(co_await ApplyExpiryRules(terms.later));
+      QR_CO_RETURN_IF_ERROR(co_await ApplyExpiryRules(dataset));
       applied_.cancelled_sagas += dataset.cancelled_sagas;
     }
     co_return OkStatus();
@@ -227,21 +221,25 @@ class RestoreEraser {
     co_return co_await Write(std::move(writes));
   }
 
-  Task<Status> ApplyExpiryRules(const privacy::ErasedTerms& erased) {
-    QR_CO_ASSIGN_OR_RETURN(const auto rules, ExpiryRulesIn(restore_.state()));
-    txn::WriteSet writes;
+  Task<Status> ApplyExpiryRules(RestoredDataset& dataset) {
+    QR_CO_ASSIGN_OR_RETURN(const auto rules, ExpiryRulesIn(restore_.state(), dataset.id));
+    txn::WriteSet& writes = dataset.writes;
     for (const ExpiryRule& rule : rules) {
       const rdf::Term graph = rdf::Term::Iri(rule.graph);
       const bool due = rule.due <= options_.now;
-      if (erased.Contains(graph) || (due && options_.keep_expired)) {
+      if (dataset.later.Contains(graph) || (due && options_.keep_expired)) {
         writes.deletes.push_back(ExpiryQuad(rule));
       } else if (due) {
-        QR_CO_RETURN_IF_ERROR(Drop(graph));
+        QR_CO_RETURN_IF_ERROR(Drop(rdf::StoredGraph(dataset.id, graph)));
         ++applied_.expired_graphs;
       }
     }
-    has_rules_ = writes.deletes.size() < rules.size();
-    co_return co_await Write(std::move(writes));
+    if (writes.deletes.size() < rules.size()) {
+      has_rules_ = true;
+      if (!dataset.id.empty())
+        dataset.changes.push_back({ExpiringDatasetRecord(dataset.id), "yes"});
+    }
+    co_return co_await Apply(&dataset);
   }
 
   // The copy of this state has no trace of any erasure, and so has no backup of the new cluster.
@@ -292,6 +290,13 @@ Task<Status> AddCopiedChunk(Env& env, Restore& copy, std::string_view chunk) {
 
 }  // namespace
 
+StatusOr<std::vector<ExpiryRule>> ExpiryRulesIn(const store::GraphState& state,
+                                                std::string_view dataset) {
+  const rdf::Term graph = PatternOfExpiryRules(dataset).graph.value_or(rdf::Term());
+  QR_ASSIGN_OR_RETURN(const auto quads, RestoredQuads(state).InternalQuads(graph));
+  return DecodeExpiryRules(quads);
+}
+
 Task<StatusOr<ErasuresApplied>> ApplyErasuresToPart(Env& env, Restore& restore,
                                                     const RestoreErasureOptions& options) {
   RestoreEraser eraser(env, restore, options);
@@ -309,10 +314,13 @@ Task<StatusOr<Restored>> ApplyErasures(Env& env, Restore& restore,
 
 StatusOr<std::vector<std::string>> ExpiredGraphsIn(const store::GraphState& state,
                                                    const RestoreErasureOptions& options) {
-  QR_ASSIGN_OR_RETURN(std::vector<ExpiryRule> rules, ExpiryRulesIn(state));
   std::vector<std::string> graphs;
-  for (ExpiryRule& rule : rules) {
-    if (rule.due <= options.now && !options.keep_expired) graphs.push_back(std::move(rule.graph));
+  for (const std::string& id : StoredDatasetsIn(state.records())) {
+    QR_ASSIGN_OR_RETURN(const std::vector<ExpiryRule> rules, ExpiryRulesIn(state, id));
+    for (const ExpiryRule& rule : rules) {
+      if (rule.due <= options.now && !options.keep_expired)
+        graphs.push_back(rdf::StoredGraph(id, rdf::Term::Iri(rule.graph)).value);
+    }
   }
   return graphs;
 }

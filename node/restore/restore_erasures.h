@@ -23,6 +23,7 @@
 #include "core/privacy/erasure_list.h"
 #include "node/backup/restore.h"
 #include "node/feature/feature.h"
+#include "node/privacy/stored_forms.h"
 
 namespace quadraft::node {
 
@@ -44,7 +45,9 @@ Task<StatusOr<Restored>> ApplyErasures(Env& env, Restore& restore,
 // Does the same for a state that has only a part of the backup's quads (streamed_erasures.h).
 Task<StatusOr<ErasuresApplied>> ApplyErasuresToPart(Env& env, Restore& restore,
                                                     const RestoreErasureOptions& options);
-// Returns the IRIs of the graphs that those functions drop because they have expired.
+StatusOr<std::vector<ExpiryRule>> ExpiryRulesIn(const store::GraphState& state,
+                                                std::string_view dataset);
+// Returns the stored names of the graphs that those functions drop because they have expired.
 StatusOr<std::vector<std::string>> ExpiredGraphsIn(const store::GraphState& state,
                                                    const RestoreErasureOptions& options);
 

@@ -269,5 +269,17 @@ TEST_F(RestoredLeftoversTest, ExpiredGraphsAreLeftOutUnlessTheOperatorKeepsThem)
   EXPECT_EQ(kept.Lines(/*internal=*/true).size(), 1u);
 }
 
+TEST_F(RestoredLeftoversTest, AnExpiredGraphOfAFurtherDatasetIsLeftOutThereAlone) {
+  ASSERT_EQ(bed_.Ask("POST", "/$/datasets?dbName=books").status, 200);
+  ASSERT_EQ(bed_.Insert("GRAPH :due { :a :p 1 }"), 200);
+  bed_.headers = {{"quadraft-dataset", "books"}};
+  ASSERT_EQ(bed_.Insert("GRAPH :due { :a :p 'an expired text' }"), 200);
+  ASSERT_EQ(bed_.Ask("PUT", "/expiry?graph=urn:due&after=1000").status, 200);
+  bed_.headers.clear();
+  ASSERT_EQ(ExtendChain(bed_, &chain_), OkStatus());
+  options_.now = {(chain_.back().progress.stream.unix_ms + 2'000'000) * 1000};
+  EXPECT_EQ(RestoreWithout("an expired text").Lines(), bed_.Quads());
+}
+
 }  // namespace
 }  // namespace quadraft::node

@@ -93,13 +93,13 @@ Task<StatusOr<Restored>> StreamedErasures::Prepare(RestoreOptions options, Chunk
   // The tables are installed upon a state that has applied an entry.
   QR_CO_RETURN_IF_ERROR(held_->Write(txn::EncodeWriteSet({})));
   QR_CO_RETURN_IF_ERROR(co_await HoldBack(backup));
-  // Only now are the rules known. Applying the same changes again leads to the same quads.
-  QR_CO_ASSIGN_OR_RETURN(const auto expired, ExpiredGraphsIn(held_->state(), options_));
-  for (const std::string& graph : expired) expired_graphs_.insert(rdf::Term::Iri(graph));
-  if (!expired.empty()) QR_CO_RETURN_IF_ERROR(co_await HoldBack(backup));
   if (!end_ || !tables_) co_return DataLoss("the backup has no whole state: it was not finished");
   const store::SnapshotEnd end = *end_;
   QR_CO_RETURN_IF_ERROR(held_->ReplaceTables(*tables_, end.index));
+  // Only now are the datasets and their rules known. The same changes again give the same quads.
+  QR_CO_ASSIGN_OR_RETURN(const auto expired, ExpiredGraphsIn(held_->state(), options_));
+  for (const std::string& graph : expired) expired_graphs_.insert(rdf::Term::Iri(graph));
+  if (!expired.empty()) QR_CO_RETURN_IF_ERROR(co_await HoldBack(backup));
 
   store::ContentSum content{.digest = end.digest, .quads = end.quad_count};
   content.Subtract(held_->state().whole_content());

@@ -191,6 +191,7 @@ def check_erasure_and_backups(stack, cluster):
         expect(rows(cluster, dataset, visits), [])
     must(cluster, "books", "INSERT DATA { :eve :p 1 GRAPH :eve { :x :p 2 } }")
     backups = str(cluster.folder / "backups")
+    cluster.cli("graph", "expire", "urn:e:loans", "--after", "30d", "--dataset", "books")
     cluster.cli("backup", "create", backups)
     cluster.cli("erase", "--subject", "urn:e:eve")
     gone = "SELECT * { { :eve ?p ?o } UNION { GRAPH :eve { ?s ?p ?o } } }"
@@ -205,6 +206,7 @@ def check_erasure_and_backups(stack, cluster):
         expect((rows(there, name), rows(there, name, gone)), (titles("books"), []))
         expect(there.text(1, "GET", f"/repositories/{name}/namespaces/e"), "urn:e:")
         expect(len(there.get(1, f"/{name}/indexes")), 1)
+        expect([rule["graph"] for rule in there.get(1, f"/{name}/expiry")["rules"]], ["urn:e:loans"])
         expect(update(there, name, "INSERT DATA { :a :title 'more' }").status, 409)
     expect(rows(whole, "ds"), titles("ds"))
 

@@ -286,9 +286,8 @@ int RestoreOneDataset(const BackupOptions& options, const RestoreRequest& reques
   std::cout << "The dataset " << name << " has them now. Prefixes: " << result->prefixes
             << ". Indexes, which are built in the background: " << result->indexes << ".\n"
             << "Grants, named feeds and the history are not restored"
-            << (options.dataset == rdf::kFirstDataset
-                    ? ", nor are sagas, ledgers, expiry rules and the merging of graphs.\n"
-                    : ".\n");
+            << ", nor are sagas, ledgers and the merging of graphs.\n";
+  if (result->expiry_rules > 0) std::cout << "Expiry rules: " << result->expiry_rules << ".\n";
   if (result->renamed_graphs) {
     std::cout
         << "Mergeable graphs, and others with reserved names, are ordinary graphs there, with "
@@ -298,7 +297,7 @@ int RestoreOneDataset(const BackupOptions& options, const RestoreRequest& reques
     WarnOfPlainCopy(options, result->backup, "dataset", "restore into an encrypted cluster");
   if (result->refused.empty()) return 0;
   for (const Status& refusal : result->refused) ComplainOfRead(refusal);
-  std::cerr << "quadraft: next: the data is complete; add those prefixes and indexes yourself\n";
+  std::cerr << "quadraft: next: the data is complete; add those definitions yourself\n";
   return 1;
 }
 

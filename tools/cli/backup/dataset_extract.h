@@ -35,7 +35,7 @@ struct DatasetOutline {
 // if the definition of one of its indexes cannot be read.
 StatusOr<DatasetOutline> OutlineOfDataset(const txn::RecordTable& records, std::string_view name);
 
-// A new dataset cannot have a graph with a reserved name, such as a mergeable graph. It gets an
+// A copy cannot have a graph with a reserved name, and is no site of a mergeable graph. It gets an
 // ordinary graph instead, whose name is this prefix followed by the reserved name.
 inline constexpr std::string_view kRestoredGraphPrefix = "urn:quadraft:restored:";
 
@@ -48,7 +48,7 @@ class DatasetQuads {
 
   // Returns the inserts of an encoded write set that belong to the dataset, under the graph names
   // that they have there. Those of the shapes graph are added to shapes() instead. Internal graphs
-  // belong to no dataset. Returns ResourceExhausted once the shapes exceed kShapesBytesMax.
+  // are left out. Returns ResourceExhausted once the shapes exceed kShapesBytesMax.
   StatusOr<txn::WriteSetBuilder> Take(std::string_view write_set);
   const txn::WriteSetBuilder& shapes() const { return shapes_; }
   bool has_renamed() const { return has_renamed_; }

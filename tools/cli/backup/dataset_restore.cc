@@ -101,6 +101,22 @@ class DatasetFiller {
                                       "any data that violates them, and store them yourself"));
   }
 
+  // A rule is a promise to delete the graph, which holds for its copy too.
+  Task<void> SendExpiryRules(const std::vector<node::ExpiryRule>& rules) {
+    for (const node::ExpiryRule& rule : rules) {
+      const Duration left = microseconds(rule.due.unix_us - env_.clock().WallNow().unix_us);
+      std::string query =
+          StrCat("graph=", http::PercentEncode(rule.graph),
+                 "&after=", std::max<int64_t>(left / seconds(1), 0) + 1, "&erase=", rule.erase);
+      const std::string what = StrCat("PUT /expiry?", query, " has failed");
+      http::Request request = RequestTo("PUT", "/expiry");
+      request.query = std::move(query);
+      const auto answer = co_await FetchBody(client_, std::move(request), timeout_);
+      if (!answer.ok()) result_->refused.push_back(Annotate(answer.status(), what));
+      result_->expiry_rules += answer.ok() ? 1 : 0;
+    }
+  }
+
  private:
   // A wrong guess at the shards costs only speed, so failures are ignored.
   Task<LoadBatches> BatchesForShards() {
@@ -194,6 +210,7 @@ Task<Status> CreateAndFillDataset(Env& env, const store::GraphState& state,
                                   const DatasetRestoreOptions& options, RestoredDataset* result) {
   QR_CO_ASSIGN_OR_RETURN(const DatasetOutline outline,
                          OutlineOfDataset(state.records(), options.name));
+  QR_CO_ASSIGN_OR_RETURN(const auto rules, node::ExpiryRulesIn(state, outline.id));
   ClusterClient client(env, options.endpoints);
   const auto created =
       co_await FetchBody(client, DatasetCreation(options.new_name, outline.entailment),
@@ -203,12 +220,18 @@ Task<Status> CreateAndFillDataset(Env& env, const store::GraphState& state,
   DatasetFiller filler(env, request, options, outline, result);
   const Status filled = co_await filler.Run(state);
   // After a failure, parts may have been stored that were never acknowledged.
-  if (filled.ok() && result->quads == 0) co_return filled;
+  if (filled.ok() && result->quads == 0 && rules.empty()) co_return filled;
   // The erasure list belongs to no dataset.
   SelectDataset("");
   const Status current = co_await CheckNoErasureSince(env, request.target_erasures, options,
                                                       seconds(request.common.timeout_s));
-  if (current.ok()) co_return filled;
+  if (current.ok()) {
+    // The rules come last, because one that is due may begin an erasure at once. The data stays if
+    // only its shapes have failed, and so needs them too.
+    SelectDataset(options.new_name);
+    if (filled.ok() || result->quads > 0) co_await filler.SendExpiryRules(rules);
+    co_return filled;
+  }
   co_return Annotate(
       current, StrCat(filled.ok() ? "" : Message(filled) + "; ", "the dataset ", options.new_name,
                       " may hold erased data: run `quadraft dataset drop ", options.new_name,

@@ -29,10 +29,11 @@ struct RestoredDataset {
   RestoreResult backup;
   uint64_t quads = 0;
   size_t prefixes = 0, indexes = 0;
-  // The cluster has refused these prefixes and indexes. Each error has the definition.
+  // The cluster has refused these prefixes, indexes and rules. Each error has the definition.
   std::vector<Status> refused;
   // Some graphs have got names below kRestoredGraphPrefix (dataset_extract.h).
   bool renamed_graphs = false;
+  size_t expiry_rules = 0;
 };
 
 // Returns AlreadyExists, and changes nothing, if the cluster has a dataset with the new name. The
