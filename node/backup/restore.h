@@ -89,7 +89,6 @@ class Restore {
   Status ReplaceTables(const store::SideTables& tables, LogIndex index);
 
   const store::GraphState& state() const { return storage_->state(kGroup); }
-  const StateKinds& kinds() const { return options_.kinds; }
 
  private:
   static constexpr GroupId kGroup = meta::MetaData::kFirstGroup;

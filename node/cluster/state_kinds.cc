@@ -156,7 +156,9 @@ void StateKinds::Declare(std::span<const StateKind> rows) {
       QR_CHECK(old.name != row.name || old.is_graph != row.is_graph);
     // The id of a dataset follows the name of the row.
     QR_CHECK(row.is_graph || row.owner == StateKind::kCluster || row.name.ends_with('/'));
-    QR_CHECK(row.is_graph || row.holder != Holder::kPlainQuads);
+    // Plain quads lie in one graph for each dataset.
+    QR_CHECK(row.holder != Holder::kPlainQuads ||
+             (row.is_graph && row.name.find_first_of("{@") == row.name.npos));
     rows_.push_back(row);
   }
 }

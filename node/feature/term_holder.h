@@ -102,6 +102,7 @@ struct RestoredDataset {
 
   std::string id;
   const txn::RecordTable& records;
+  const StateKinds& kinds;
   // The terms that were erased from this whole dataset after the restored moment.
   const privacy::ErasedTerms& later;
   // These add its erasures in one mergeable graph, and those that no compaction had finished.

@@ -12,6 +12,7 @@
 #include "node/api/call.h"
 #include "node/auth/access.h"
 #include "node/auth/readable_graphs.h"
+#include "node/privacy/plain_quads.h"
 #include "node/privacy/privacy.h"
 #include "sparql/protocol/shape_refusal.h"
 
@@ -359,8 +360,12 @@ ApiPart PrivacyApi() {
           .rules = &kPrivacyRules};
 }
 
-const Feature kPrivacyFeature = {
-    .install = [](const FeatureContext& context) { context.services.Add<Privacy>(context); },
-    .api = PrivacyApi};
+const Feature kPrivacyFeature = {.install =
+                                     [](const FeatureContext& context) {
+                                       context.services.Add<Privacy>(context);
+                                       context.services.Add<PlainQuads>();
+                                     },
+                                 .erase_from_restored = EraseFromRestoredPlainQuads,
+                                 .api = PrivacyApi};
 
 }  // namespace quadraft::node

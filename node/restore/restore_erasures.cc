@@ -18,6 +18,7 @@
 #include "node/cluster/dataset_records.h"
 #include "node/feed/named_feeds.h"
 #include "node/ledger/ledger_copies.h"
+#include "node/privacy/plain_quads.h"
 #include "node/privacy/stored_forms.h"
 #include "node/restore/restored_quads.h"
 #include "node/saga/saga_copies.h"
@@ -56,7 +57,9 @@ void AddFinalization(const txn::RecordTable& records, const privacy::ErasureList
 class RestoreEraser {
  public:
   RestoreEraser(Env& env, Restore& restore, const RestoreErasureOptions& options)
-      : env_(env), restore_(restore), options_(options), quads_(restore.state()) {}
+      : env_(env), restore_(restore), options_(options), quads_(restore.state()) {
+    for (const Feature* feature : options.further_features) kinds_.Declare(feature->state);
+  }
 
   Task<StatusOr<ErasuresApplied>> Run() {
     const rdf::Term graph = PatternOfErasures().graph.value_or(rdf::Term());
@@ -186,6 +189,7 @@ class RestoreEraser {
       // The backup may also lie between an erasure and its compaction.
       RestoredDataset dataset{.id = id,
                               .records = records,
+                              .kinds = kinds_,
                               .later = terms.later,
                               .unfinished = terms.unfinished,
                               .ever = ever,
@@ -204,7 +208,8 @@ class RestoreEraser {
   }
 
   Task<Status> EraseFromFeatures(RestoredDataset& dataset) {
-    std::vector hooks = {EraseFromRestoredFeeds, EraseFromRestoredSagas, EraseFromRestoredLedgers};
+    std::vector hooks = {EraseFromRestoredFeeds, EraseFromRestoredSagas, EraseFromRestoredLedgers,
+                         EraseFromRestoredPlainQuads};
     for (const Feature* feature : options_.further_features)
       hooks.push_back(feature->erase_from_restored);
     for (const auto erase : hooks) {
@@ -256,7 +261,7 @@ class RestoreEraser {
   // The records can be some seconds older than the quads.
   Status CleanTables() {
     const txn::RecordTable& records = restore_.state().records();
-    std::vector<txn::RecordChange> changes = RemovalsOfUnportable(records, restore_.kinds());
+    std::vector<txn::RecordChange> changes = RemovalsOfUnportable(records, kinds_);
     if (!own_.list.empty() && records.Find(kErasureKeyRecord) == nullptr)
       changes.push_back(
           {std::string(kErasureKeyRecord), std::string(own_.list.back().key.bytes())});
@@ -274,6 +279,7 @@ class RestoreEraser {
   Restore& restore_;
   const RestoreErasureOptions& options_;
   RestoredQuads quads_;
+  StateKinds kinds_;
   // The list of the restored state, and the erasures after its moment.
   StoredErasures own_;
   privacy::ErasureList later_;

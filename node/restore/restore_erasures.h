@@ -34,7 +34,7 @@ struct RestoreErasureOptions {
   WallTime now;
   // If this is true, those graphs stay instead, and their rules are removed.
   bool keep_expired = false;
-  // These are as in NodeOptions. RestoreOptions::kinds must have their rows.
+  // These are as in NodeOptions.
   std::vector<const Feature*> further_features = {};
 };
 
