@@ -180,8 +180,8 @@ void Node::AddOperatorHandlers() {
                              options_.recent_log,
                              options_.machine});
   services_.Add<ClusterShapes>(options_.id, *rpc_, queries_->shapes());
-  services_.Add<ClusterRestore>(
-      {env_, tasks_, *rpc_, *shards_, *snapshots_, *metadata_, *live_settings_, ranges_.get()});
+  services_.Add<ClusterRestore>({env_, tasks_, *rpc_, *shards_, *snapshots_, *metadata_,
+                                 *live_settings_, ranges_.get(), changes_.get()});
 }
 
 }  // namespace quadraft::node

@@ -14,8 +14,10 @@
 #include "node/cluster/dataset_records.h"
 #include "node/shard/restore_mark.h"
 #include "node/shard/side_table_proposal.h"
+#include "node/txn/changes.h"
 #include "node/txn/marks.h"
 #include "node/txn/oracle.h"
+#include "node/txn/schema_guard.h"
 
 namespace quadraft::node {
 namespace {
@@ -139,15 +141,60 @@ Task<StatusOr<store::ContentSum>> ClusterRestore::WholeContentOf(const ReadSnaps
   co_return co_await WholeContentAt(*parts_.ranges, snapshot.at);
 }
 
+Task<StatusOr<std::vector<rdf::Quad>>> ClusterRestore::LeftoverQuads(RestoredContent content) {
+  std::vector<rdf::Quad> quads;
+  QR_CO_ASSIGN_OR_RETURN(const Phase phase, co_await PhaseOf(std::move(content)));
+  if (phase == Phase::kLoading || phase == Phase::kVerified) co_return quads;
+  QR_CO_ASSIGN_OR_RETURN(const ReadSnapshot snapshot, co_await ReadDataset());
+  if (snapshot.dataset.quads != 0) co_return quads;
+  QR_CO_ASSIGN_OR_RETURN(const store::ContentSum whole, co_await WholeContentOf(snapshot));
+  if (whole.quads == 0) co_return quads;
+  ChangesRequest request{.until = snapshot.at, .from_nothing = true};
+  request.patterns.assign(1, SchemaVersionPattern());
+  QR_CO_ASSIGN_OR_RETURN(auto versions,
+                         co_await parts_.changes->ReadAll(std::move(request), whole.quads));
+  if (versions.size() != whole.quads) co_return quads;
+  quads.reserve(versions.size());
+  for (Toggle& version : versions) quads.push_back(std::move(version.quad));
+  co_return quads;
+}
+
+// Names one internal graph that has a quad.
+Task<StatusOr<std::string>> ClusterRestore::DescribeInternalState(Timestamp at) {
+  const StateKinds& kinds = parts_.metadata.kinds();
+  std::map<std::string, std::string> names = DatasetNamesIn(records());
+  ChangesRequest request{.until = at, .from_nothing = true, .patterns = {}};
+  for (const StateKind& row : kinds.rows()) {
+    const rdf::Term graph = rdf::InternalGraph(row.name);
+    if (row.is_graph && row.owner == StateKind::kCluster && graph != SchemaFence().graph)
+      request.patterns.emplace_back().graph = graph;
+  }
+  for (const auto& [id, name] : names) {
+    for (const rdf::Term& graph : kinds.GraphsOf(id, records()))
+      request.patterns.emplace_back().graph = graph;
+  }
+  const auto stream = parts_.changes->Read(std::move(request));
+  QR_CO_ASSIGN_OR_RETURN(const std::vector<Toggle> found, co_await stream->Next());
+  // A dropped dataset or an abandoned restore has graphs that no record leads to.
+  if (found.empty()) co_return std::string("the state of sagas, ledgers or another feature");
+  const rdf::NameInDataset graph = rdf::SplitInternalGraph(found.front().quad.graph);
+  std::string state =
+      StrCat("the internal state '", graph.name.substr(0, graph.name.find('/')), "'");
+  if (!graph.dataset.empty())
+    StrAppend(&state, " in the dataset ", names[std::string(graph.dataset)]);
+  co_return state;
+}
+
 Task<Status> ClusterRestore::CheckEmpty() {
   QR_CO_ASSIGN_OR_RETURN(const ReadSnapshot snapshot, co_await ReadDataset());
   const DatasetView& dataset = snapshot.dataset;
   if (dataset.quads == 0 && dataset.exact) {
     QR_CO_ASSIGN_OR_RETURN(const store::ContentSum whole, co_await WholeContentOf(snapshot));
     if (whole.quads == 0) co_return OkStatus();
-    co_return FailedPrecondition(
-        "this cluster has the state of sagas, erasures or expiring graphs, which DROP ALL does not "
-        "remove, and a backup is restored only into an empty one: start a new cluster");
+    QR_CO_ASSIGN_OR_RETURN(const std::string state, co_await DescribeInternalState(snapshot.at));
+    co_return FailedPrecondition("this cluster has ", state,
+                                 ", which DROP ALL does not remove, and a backup is restored only "
+                                 "into an empty one: start a new cluster");
   }
   if (dataset.quads == 0) co_return Unavailable("clients are writing to this cluster");
   co_return FailedPrecondition("this cluster has ", dataset.quads,
@@ -311,7 +358,8 @@ Task<Status> ClusterRestore::ProposeImport(ShardRef ref, std::string payload) {
   co_return co_await ProposeToSideTable(*shard, std::move(payload));
 }
 
-bool ClusterRestore::IsRestored(std::string_view record) const {
+bool ClusterRestore::IsRestored(std::string_view record, std::string_view value) const {
+  if (record.starts_with(kDatasetShapesRecords)) return value.starts_with(kUnconfirmedDigest);
   if (parts_.metadata.kinds().OfRecord(record).reach < StateKind::kAnyRestore) return false;
   // A restore never opens a cluster that requires logins.
   return record != StrCat(kSettingRecords, "auth") || !parts_.settings.Now().auth_required;
@@ -325,7 +373,7 @@ Task<Status> ClusterRestore::Finish(RestoredContent content, std::string records
   auto changes = txn::DecodeRecordChanges(records);
   if (!changes.ok()) co_return Malformed(changes.status());
   std::erase_if(*changes, [this](const txn::RecordChange& change) {
-    return !change.value || change.replaces || !IsRestored(change.name);
+    return !change.value || change.replaces || !IsRestored(change.name, *change.value);
   });
   RemoveTokensOfReplacedUsers(this->records(), &*changes);
   RemoveReplacedIndexes(this->records(), &*changes);

@@ -30,6 +30,7 @@
 
 namespace quadraft::node {
 
+class Changes;
 class RangeService;
 
 // Identifies the state that is being restored.
@@ -58,6 +59,8 @@ class ClusterRestore {
     LiveSettings& settings;
     // Without this, only the quads of users are counted.
     RangeService* ranges = nullptr;
+    // This must be set if `ranges` is.
+    Changes* changes = nullptr;
   };
   explicit ClusterRestore(Parts parts);
   ClusterRestore(const ClusterRestore&) = delete;
@@ -66,6 +69,9 @@ class ClusterRestore {
   // Every step returns FailedPrecondition if the cluster is not elastic, or is not at that step of
   // a restore of `content`. After Unavailable or DeadlineExceeded the caller repeats the step.
 
+  // Shapes leave their version behind when they are dropped. If the cluster has nothing else, this
+  // returns those quads, which the caller deletes before Begin.
+  Task<StatusOr<std::vector<rdf::Quad>>> LeftoverQuads(RestoredContent content);
   // Returns true if an earlier attempt has passed Verify. Refuses a cluster that has quads, unless
   // they come from an unfinished restore of the same content.
   Task<StatusOr<bool>> Begin(RestoredContent content);
@@ -86,6 +92,7 @@ class ClusterRestore {
   Task<StatusOr<Phase>> PhaseOf(RestoredContent content);
   Task<Status> Expect(RestoredContent content, Phase expected);
   Task<Status> CheckEmpty();
+  Task<StatusOr<std::string>> DescribeInternalState(Timestamp at);
   Task<StatusOr<ReadSnapshot>> ReadDataset();
   Task<StatusOr<store::ContentSum>> WholeContentOf(const ReadSnapshot& snapshot);
   // Returns the change that sets the mark, or removes it, unless it has changed in the meantime.
@@ -93,7 +100,7 @@ class ClusterRestore {
   Task<Status> Change(std::vector<txn::RecordChange> changes);
   // Does what Change does, and in the same entry makes all later timestamps higher than `floor`.
   Task<Status> ChangeAndRaiseTimestamps(std::vector<txn::RecordChange> changes, uint64_t floor);
-  bool IsRestored(std::string_view record) const;
+  bool IsRestored(std::string_view record, std::string_view value) const;
   Task<Status> ImportKeyedRows(std::string body);
   Task<Status> SendImport(ShardRef ref, std::string payload);
   Task<Status> ProposeImport(ShardRef ref, std::string payload);

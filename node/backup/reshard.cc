@@ -12,6 +12,7 @@
 #include "node/cluster/cluster_metadata.h"
 #include "node/shard/shards.h"
 #include "node/shard/storage.h"
+#include "node/txn/marks.h"
 #include "store/backup/view_snapshot.h"
 #include "store/seal/sealed_folder.h"
 #include "store/state/snapshot_chunk.h"
@@ -174,6 +175,8 @@ Task<Status> Reshard(Env& env, ReshardOptions options, const store::GraphState& 
   txn::RecordTable& records = tables.records();
   std::vector<txn::RecordChange> changes = RemovalsOfUnportable(records, options.kinds);
   changes.push_back({std::string(kClusterRecord), options.cluster});
+  // All quads get the first timestamp, but are the data of the backup's, and of no earlier one.
+  changes.push_back({std::string(kRestoredAtRecord), StrCat(from.applied_index())});
   QR_CO_RETURN_IF_ERROR(records.Apply(changes));
   for (size_t i = 0; i < parts.size(); ++i)
     QR_CO_RETURN_IF_ERROR(parts[i].Finish(tables, storage.shards()[i].buckets));

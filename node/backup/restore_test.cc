@@ -159,6 +159,8 @@ TEST_P(RestoredSessionsTest, OldUpdatesAreRepeatedAndNewSessionsGetHigherNumbers
   EXPECT_TRUE(absl::IsFailedPrecondition(RestoreInto(folder, backup->body, 2)))
       << "a node's folder is never written into";
   const auto cluster = StartOnCopy(folder.disk(), new_shards);
+  const http::Request past{.method = "GET", .path = "/query", .query = "query=ASK%7B%7D&at=1"};
+  EXPECT_EQ(cluster->Call(kRestoredNode, past)->status, 410) << "the history begins at the backup";
   for (int i = 0; i < kSessions; ++i) EXPECT_GT(Register(*cluster).index, sessions.back().index);
   EXPECT_EQ(Increment(*cluster, sessions.front(), 1), "200 repeated");
   EXPECT_EQ(Increment(*cluster, sessions.back(), 1), "200 repeated");

@@ -30,6 +30,8 @@ inline constexpr std::string_view kDatasetPrefixRecords = "dataset/prefix/";
 inline constexpr std::string_view kDatasetIndexRecords = "index/of/";
 inline constexpr std::string_view kDatasetFeedRecords = "feed/";
 inline constexpr std::string_view kDatasetShapesRecords = "shapes/digest/";
+// A digest of shapes that begins with this timestamp has yet to be compared with the stored shapes.
+inline constexpr std::string_view kUnconfirmedDigest = "0 ";
 
 struct DatasetRecord {
   std::string id;

@@ -70,7 +70,7 @@ constexpr StateKind kRows[] = {
     Record("index/last", kUnaffected, kExactMoment, kCluster, kOpen, kNoTerms),
 
     Record("shapes/enforced", kRights, kExactMoment, kCluster, kOpen, kNoTerms),
-    // A digest has a timestamp of one cluster.
+    // A digest has a timestamp of one cluster. RemovalsOfUnportable keeps those without one.
     Record("shapes/digest/", kUnaffected, kThisCluster, kDataset, kOpen, kNoTerms),
     // A restored cluster finds again which datasets have shapes.
     Record("shapes/used/", kUnaffected, kThisCluster, kDataset, kOpen, kNoTerms),

@@ -43,6 +43,27 @@ Status CheckMayRestore(Access& access, const PrincipalPtr& by) {
   return access.Check(by, auth::kWriteData);
 }
 
+proto::MutationRequest RestoringMutation(const Call& call, std::string writes) {
+  proto::MutationRequest mutation;
+  mutation.set_write_set(std::move(writes));
+  mutation.set_restores(call.node.system.formats() >= kFormatsWithApplications);
+  if (call.by() != nullptr) EncodeBy(*call.by(), call.request.client, mutation.mutable_by());
+  return mutation;
+}
+
+// Shapes that are stored meanwhile get a new version, which this leaves alone.
+Task<Status> RemoveLeftoverQuads(const Call& call, RestoredContent content) {
+  txn::WriteSet writes;
+  QR_CO_ASSIGN_OR_RETURN(writes.deletes,
+                         co_await call.Get<ClusterRestore>().LeftoverQuads(std::move(content)));
+  if (writes.empty()) co_return OkStatus();
+  proto::MutationRequest mutation = RestoringMutation(call, txn::EncodeWriteSet(writes));
+  const Front& node = call.Get<Front>();
+  const MonotonicTime deadline = call.Now() + ClusterRestore::kStepTimeout;
+  co_return (co_await node.mutations.Run(std::move(mutation), deadline, node.leader_timeout))
+      .status();
+}
+
 // The client has divided the quads by the shards that it was told of, which may have split since.
 Task<Status> WriteRestoredQuads(const Call& call, RestoredContent content) {
   const Front& node = call.Get<Front>();
@@ -61,10 +82,7 @@ Task<Status> WriteRestoredQuads(const Call& call, RestoredContent content) {
   const MonotonicTime deadline = call.Now() + ClusterRestore::kStepTimeout;
   uint64_t rows = 0;
   for (std::string& writes : **batches) {
-    proto::MutationRequest mutation;
-    mutation.set_write_set(std::move(writes));
-    mutation.set_restores(node.system.formats() >= kFormatsWithApplications);
-    if (request.by != nullptr) EncodeBy(*request.by, request.client, mutation.mutable_by());
+    proto::MutationRequest mutation = RestoringMutation(call, std::move(writes));
     QR_CO_ASSIGN_OR_RETURN(
         const proto::MutationResponse written,
         co_await node.mutations.Run(std::move(mutation), deadline, node.leader_timeout, gone));
@@ -98,6 +116,7 @@ HttpAnswer TakeRestoreStep(const Call& call) {
   const std::string step = call.Text("step");
   if (step == "begin") {
     QR_CO_RETURN_IF_ERROR(CheckMayRestore(call.node.access, call.by()));
+    QR_CO_RETURN_IF_ERROR(co_await RemoveLeftoverQuads(call, content));
     QR_CO_ASSIGN_OR_RETURN(const bool verified, co_await restore.Begin(content));
     co_return RestoreBegun(call.Get<Front>().shards, verified);
   }

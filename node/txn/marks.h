@@ -24,7 +24,7 @@ namespace quadraft::node {
 inline constexpr std::string_view kMarkRecords = "history/mark/";
 
 // This record holds a timestamp, in decimal, at which the last restore into this running cluster
-// had written all its quads.
+// had written all its quads. A restore into a folder with several shards sets that of its backup.
 inline constexpr std::string_view kRestoredAtRecord = "placement/restored-at";
 
 // Returns the timestamp of the last recovery of a shard or of the last restore, or zero. What the

@@ -241,13 +241,15 @@ std::string SchemaCache::DigestRecord() const {
 
 // The timestamp stays below the recovery, so the damage still counts if the commit fails.
 Task<Status> SchemaCache::Accept(Hash128 digest, MonotonicTime deadline) {
-  std::vector<txn::RecordChange> changes = {{DigestRecord(), "0 " + digest.ToHex()}};
+  std::vector<txn::RecordChange> changes = {
+      {DigestRecord(), StrCat(kUnconfirmedDigest, digest.ToHex())}};
   const Status set = co_await parts_.metadata->Change(std::move(changes), deadline);
   co_return set.ok() ? set : Unavailable("nothing was done: ", set.message());
 }
 
 Task<Status> SchemaCache::CompareDigest(KnownSchema* known, MonotonicTime deadline) {
-  if (!NotesShapes()) co_return OkStatus();
+  // A classic cluster has a digest only from the backup of a recovered one, until it agrees.
+  if (!NotesShapes() && records().Find(DigestRecord()) == nullptr) co_return OkStatus();
   QR_CO_RETURN_IF_ERROR(co_await parts_.shards.system().Freshen(deadline));
   const std::string digest = known->schema->Digest().ToHex();
   const Timestamp recovery = LastRecoveryIn(records());
@@ -265,6 +267,7 @@ Task<Status> SchemaCache::CompareDigest(KnownSchema* known, MonotonicTime deadli
   }
   std::vector<txn::RecordChange> changes = {{DigestRecord(), StrCat(known->seen_at, " ", digest),
                                              records().FingerprintOf(DigestRecord())}};
+  if (!NotesShapes()) changes.front().value.reset();
   const Status set = co_await parts_.metadata->Change(std::move(changes), deadline);
   // Aborted means that another node was first.
   co_return absl::IsAborted(set) ? OkStatus() : set;
