@@ -82,7 +82,7 @@ rdf::Quad ExpiryQuad(const ExpiryRule& rule) {
   out.Number(static_cast<uint64_t>(rule.due.unix_us));
   out.Number(rule.erase ? 1 : 0);
   return {ExpirySubject(rule.graph), PrivacyIri("expires"), rdf::Term::Literal(out.encoded()),
-          ExpiryGraph(dataset)};
+          ExpiryGraph(rule.dataset)};
 }
 
 txn::ReadPattern PatternOfExpiryRules(std::string_view dataset) {
