@@ -8,6 +8,7 @@
 #include "node/feature/placement_terms.h"
 #include "node/feature/write_hints.h"
 #include "node/history/history.h"
+#include "node/http/feed_handler.h"
 #include "node/indexes/indexes.h"
 #include "node/interactive/feature.h"
 #include "node/keys/keys.h"
@@ -16,6 +17,7 @@
 #include "node/node.h"
 #include "node/operations/operations.h"
 #include "node/privacy/privacy.h"
+#include "node/saga/sagas.h"
 
 namespace quadraft::node {
 
@@ -66,9 +68,10 @@ void Node::InstallFeatures() {
 
   install(kInteractiveFeature);
 
-  MakeFeeds();
+  install(kFeedFeature);
+  ConnectFeeds(*context_);
 
-  MakeSagas();
+  install(kSagaFeature);
 
   install(kLedgerFeature);
 

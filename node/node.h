@@ -141,8 +141,6 @@ class Node {
   void MakeChanges();
   void InstallFeatures();
   // Each of these makes a service and its handler, in a file of its own such as node_feeds.cc.
-  void MakeFeeds();
-  void MakeSagas();
   template <typename T, typename... Arguments>
   T* AddService(Arguments&&... arguments) {
     return &services_.Add<T>(std::forward<Arguments>(arguments)...);
@@ -222,8 +220,6 @@ class Node {
   std::unique_ptr<struct FeatureContext> context_;
   ServiceSet services_;
   class LeaderJobs* jobs_ = nullptr;
-  class Feeds* feeds_ = nullptr;
-  class Sagas* sagas_ = nullptr;
   std::unique_ptr<class Routes> routes_;
   std::unique_ptr<http::HttpServer> http_;
   std::unique_ptr<class ClusterIdentity> identity_;

@@ -6,7 +6,6 @@
 #include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/rdf/patch.h"
-#include "node/auth/readable_graphs.h"
 #include "node/backup/version_holds.h"
 #include "node/feed/named_feeds.h"
 #include "sparql/protocol/errors.h"
@@ -52,9 +51,9 @@ Task<StatusOr<Timestamp>> ChangeConsumer::Open() {
     QR_CO_ASSIGN_OR_RETURN(feed, named_.FindOwn(request_.feed, by_));
     request_.filter = feed->filter;
   }
-  rights_ = PresentRights();
+  reader_ = PresentScope();
   epoch_ = present.epoch;
-  scope_ = present.scope = ScopeOf(request_.filter, rights_.get());
+  scope_ = present.scope = ScopeOf(request_.filter, reader_.rights().get());
   FeedStart start = request_.start;
   if (feed != nullptr && start.kind == FeedStart::Kind::kUnset) {
     QR_CO_ASSIGN_OR_RETURN(start, feed->Start());
@@ -62,7 +61,7 @@ Task<StatusOr<Timestamp>> ChangeConsumer::Open() {
     if (start.cursor.epoch == epoch_) present.at = std::max(present.at, start.cursor.at);
   }
   QR_CO_ASSIGN_OR_RETURN(const Cursor from,
-                         start.Resolve(present, parts_.records(), DatasetIdIn(rights_.get())));
+                         start.Resolve(present, parts_.records(), reader_.dataset_id()));
   if (start.kind != FeedStart::Kind::kInitial) given_ = from.at;
   position_ = feed == nullptr ? from.at : feed->SkipQuiet(from);
   co_return std::max(present.at, position_);
@@ -74,9 +73,9 @@ Task<Status> ChangeConsumer::Judge() {
     // A user who may read nothing any more has other read grants, which the scope shows below.
     if (!absl::IsPermissionDenied(login)) QR_CO_RETURN_IF_ERROR(login);
     Access::RightsPtr rights = PresentRights();
-    if (rights != rights_ && ScopeOf(request_.filter, rights.get()) != scope_)
+    if (rights != reader_.rights() && ScopeOf(request_.filter, rights.get()) != scope_)
       co_return ScopeChanged();
-    rights_ = std::move(rights);
+    reader_ = RequestScope(std::move(rights), by_);
     QR_CO_RETURN_IF_ERROR(login);
   }
   QR_CO_RETURN_IF_ERROR(CheckEpoch(CursorAt(position_), parts_.records()));
@@ -84,7 +83,7 @@ Task<Status> ChangeConsumer::Judge() {
 }
 
 const rdf::Quad* ChangeConsumer::Wanted(const rdf::Quad& stored, rdf::Quad* renamed) const {
-  const rdf::Quad* const shown = ShownQuad(rights_.get(), stored, renamed);
+  const rdf::Quad* const shown = reader_.Shown(stored, renamed);
   return shown != nullptr && request_.filter.Matches(*shown) ? shown : nullptr;
 }
 
@@ -96,7 +95,7 @@ StatusOr<bool> ChangeConsumer::Give(Timestamp at, Timestamp known, std::string_v
     open_change_ = at;
     if (request_.events) rows_ = 0;
   }
-  const uint64_t rows_max = rights_ == nullptr ? 0 : rights_->limits.rows;
+  const uint64_t rows_max = reader_.rights() == nullptr ? 0 : reader_.rights()->limits.rows;
   if (rows_max != 0 && ++rows_ > rows_max) return TooManyFeedQuads(rows_max, request_.events);
   AddRow(row);
   ++context_.counts.quads;
@@ -123,7 +122,7 @@ Task<StatusOr<bool>> ChangeConsumer::ReadAlone(ChangesRequest request) {
   ++context_.counts.own_reads;
   const Timestamp until = request.until;
   const bool initial = request.from_nothing;
-  request.patterns = StoredPatterns(DatasetIdIn(rights_.get()), request_.filter.Patterns());
+  request.patterns = reader_.Stored(request_.filter.Patterns());
   reads_from_ = position_;
   const std::unique_ptr<ChangeStream> stream = parts_.changes.Read(std::move(request));
   bool any = false;

@@ -60,7 +60,7 @@ class ChangeConsumer : public Consumer {
  private:
   // Checks the login, the epoch and the rights.
   Task<Status> Judge();
-  // Returns the quad as the consumer gets it, or null if it does not. See ShownQuad.
+  // Returns the quad as the consumer gets it, or null if it does not. See RequestScope::Shown.
   const rdf::Quad* Wanted(const rdf::Quad& stored, rdf::Quad* renamed) const;
   // Returns false if the consumer is full, and a 422 status if its user may not have so many rows.
   StatusOr<bool> Give(Timestamp at, Timestamp known, std::string_view row);
@@ -70,7 +70,7 @@ class ChangeConsumer : public Consumer {
 
   NamedFeeds& named_;
   uint64_t epoch_ = 0, scope_ = 0;
-  Access::RightsPtr rights_;
+  RequestScope reader_;
   // The quads of the page, or of the stream's open change, if the user has a limit on rows.
   uint64_t rows_ = 0;
   // The timestamp of the change that has begun and not ended.

@@ -71,7 +71,7 @@ void ChangeEvents::EndChange(Timestamp at) {
 void ChangeEvents::Flush() { Send(std::exchange(events_, {}), position_); }
 
 void ChangeEvents::OnWindow() {
-  if (parts_.env.clock().Now() - progress_at_ >= Rounds::kBeatInterval) SendProgress(position_);
+  if (parts_.Now() - progress_at_ >= Rounds::kBeatInterval) SendProgress(position_);
 }
 
 void ChangeEvents::SendProgress(Timestamp at) {
@@ -79,7 +79,7 @@ void ChangeEvents::SendProgress(Timestamp at) {
   http::AppendEvent(&events_, "progress", cursor);
   http::AppendEventId(&events_, cursor);
   given_ = at;
-  progress_at_ = parts_.env.clock().Now();
+  progress_at_ = parts_.Now();
   Flush();
 }
 

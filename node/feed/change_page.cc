@@ -9,7 +9,7 @@
 namespace quadraft::node {
 
 Task<Status> ChangePage::Run() {
-  const MonotonicTime deadline = parts_.env.clock().Now() + request_.wait;
+  const MonotonicTime deadline = parts_.Now() + request_.wait;
   QR_CO_ASSIGN_OR_RETURN(present_, co_await Open());
   QR_CO_RETURN_IF_ERROR(co_await SendInitial());
   QR_CO_RETURN_IF_ERROR(co_await CatchUp(present_));
@@ -30,7 +30,7 @@ Task<Status> ChangePage::AwaitChange(MonotonicTime deadline) {
     if (round == nullptr) break;
     present_ = std::max(present_, round->until.at);
     QR_CO_RETURN_IF_ERROR(co_await SendRound(std::move(round)));
-    if (parts_.env.clock().Now() >= deadline) break;
+    if (parts_.Now() >= deadline) break;
   }
   co_return OkStatus();
 }

@@ -5,8 +5,7 @@
 #include "core/auth/account.h"
 #include "core/auth/limits.h"
 #include "net/http/event_stream.h"
-#include "node/auth/readable_graphs.h"
-#include "node/base/json.h"
+#include "node/base/json_text.h"
 #include "node/cluster/draining.h"
 #include "sparql/protocol/errors.h"
 
@@ -29,7 +28,7 @@ Consumer::Consumer(Context context, PrincipalPtr by, http::ResponseWriter writer
       writer_(std::move(writer)),
       wakeup_(std::make_shared<Wakeup>(parts_.env)),
       began_on_draining_node_(parts_.draining.on()),
-      began_at_(parts_.env.clock().Now()),
+      began_at_(parts_.Now()),
       login_checked_at_(began_at_),
       accounts_checked_(AccountsDigest(parts_.records())) {
   writer_.OnClientGone([wakeup = wakeup_] { wakeup->Wake(); });
@@ -68,7 +67,7 @@ Status Consumer::CheckInterrupted() const {
 }
 
 void Consumer::Subscribe(std::vector<txn::ReadPattern> patterns) {
-  patterns = StoredPatterns(DatasetIdIn(PresentRights().get()), std::move(patterns));
+  patterns = PresentScope().Stored(std::move(patterns));
   subscription_ =
       std::make_unique<Rounds::Subscription>(context_.rounds, std::move(patterns), wakeup_);
 }
@@ -96,20 +95,20 @@ Task<StatusOr<RoundPtr>> Consumer::NextRound(MonotonicTime deadline) {
       QR_CO_RETURN_IF_ERROR(round->status);
       co_return round;
     }
-    if (parts_.env.clock().Now() >= deadline) co_return RoundPtr();
+    if (parts_.Now() >= deadline) co_return RoundPtr();
     co_await wakeup_->Until(deadline);
   }
 }
 
 Task<Status> Consumer::CheckLogin() {
-  QR_CO_RETURN_IF_ERROR(parts_.access.DatasetIdOf(by_).status());
+  QR_CO_RETURN_IF_ERROR(RequestScope::Of(parts_.access, by_).status());
   if (by_ == nullptr || by_->proof == auth::kOpenAccessProof) {
     if (!parts_.access.required()) co_return OkStatus();
     co_return absl::UnauthenticatedError("this request needs a login");
   }
   const http::Request* const request = writer_.event_stream_request();
   if (request == nullptr) co_return OkStatus();
-  const MonotonicTime now = parts_.env.clock().Now();
+  const MonotonicTime now = parts_.Now();
   if (by_->proof == "kerberos") {
     if (now - began_at_ < kTicketStreamLife) co_return OkStatus();
     co_return Unavailable("this stream needs a new Kerberos ticket; reconnect");
@@ -123,7 +122,7 @@ Task<Status> Consumer::CheckLogin() {
   // The request may have named its dataset by its path.
   std::erase_if(again.headers, [](const auto& one) { return one.first == auth::kDatasetHeader; });
   if (!by_->dataset.empty()) again.headers.emplace_back(auth::kDatasetHeader, by_->dataset);
-  co_return co_await parts_.check_login(std::move(again));
+  co_return co_await context_.check_login(std::move(again));
 }
 
 Access::RightsPtr Consumer::PresentRights() const {
@@ -152,11 +151,9 @@ void Consumer::Send(std::string bytes, Timestamp oldest) {
 
 void Consumer::EndWithEvent(std::string_view type, const Status& why, std::string_view more) {
   if (!begun_) BeginEventStream();
-  JsonObject data;
-  data.Add("status", static_cast<uint64_t>(sparql::HttpStatusFor(why)));
-  data.Add("reason", Message(why));
+  const Json data = {{"status", sparql::HttpStatusFor(why)}, {"reason", Message(why)}};
   std::string text;
-  http::AppendEvent(&text, type, data.Text());
+  http::AppendEvent(&text, type, JsonText(data));
   text += more;
   writer_.notes().reason = Message(why);
   writer_.Write(std::move(text)).IgnoreError();

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "net/http/server.h"
-#include "node/auth/access.h"
+#include "node/auth/request_scope.h"
 #include "node/feed/parts.h"
 #include "node/feed/rounds.h"
 
@@ -35,9 +35,10 @@ class Consumer {
   static constexpr Duration kReconnectDelay = milliseconds(500);
 
   struct Context {
-    const FeedParts& parts;
+    const FeatureContext& parts;
     Rounds& rounds;
     FeedCounts& counts;
+    const FeedLoginCheck& check_login;
   };
 
   Consumer(Context context, PrincipalPtr by, http::ResponseWriter writer);
@@ -76,6 +77,7 @@ class Consumer {
   Task<Status> CheckLogin();
   // Returns the user's present rights, or null if no login was required.
   Access::RightsPtr PresentRights() const;
+  RequestScope PresentScope() const { return RequestScope(PresentRights(), by_); }
 
   bool begun() const { return begun_; }
   void Begin(http::Headers headers);
@@ -86,7 +88,7 @@ class Consumer {
   void EndWithEvent(std::string_view type, const Status& why, std::string_view more = {});
 
   const Context context_;
-  const FeedParts& parts_;
+  const FeatureContext& parts_;
   const PrincipalPtr by_;
   http::ResponseWriter writer_;
   const std::shared_ptr<Wakeup> wakeup_;

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/base/mutant.h"
-#include "node/auth/readable_graphs.h"
+#include "node/auth/request_scope.h"
 #include "node/shard/shards.h"
 #include "node/txn/changes.h"
 
@@ -37,20 +37,20 @@ Status FeedsHoldUpErasure(const txn::RecordTable& records, const std::vector<std
 std::vector<std::string> FeedErasure::FeedsBehind(Timestamp through) {
   std::vector<std::string> names;
   for (const auto& [name, feed] : named_.all()) {
-    if (named_.IsCurrent(feed) && feed.cursor().at < through) names.push_back(name);
+    if (named_.IsCurrent(*feed) && feed->cursor().at < through) names.push_back(name);
   }
   return names;
 }
 
 Task<StatusOr<Timestamp>> FeedErasure::AwaitFeeds(ErasureRequest request) {
-  const Clock& clock = parts_.env.clock();
-  QR_CO_RETURN_IF_ERROR(co_await parts_.shards.system().Freshen(request.deadline));
+  const Clock& clock = context_.env.clock();
+  QR_CO_RETURN_IF_ERROR(co_await context_.system.Freshen(request.deadline));
   // A cluster that is closed for a restore has no consumers either.
-  if (parts_.shards.system().formats() < kFormatsWithApplications ||
-      !parts_.shards.CheckServesData().ok()) {
+  if (context_.system.formats() < kFormatsWithApplications ||
+      !context_.shards.CheckServesData().ok()) {
     co_return Timestamp();
   }
-  QR_CO_ASSIGN_OR_RETURN(const Cursor through, co_await PresentCursor(parts_));
+  QR_CO_ASSIGN_OR_RETURN(const Cursor through, co_await PresentCursor(context_));
   const Duration wait =
       request.force ? std::min(kForcedWait, request.blocked_timeout) : request.blocked_timeout;
   const MonotonicTime deadline = clock.Now() + wait;
@@ -61,8 +61,8 @@ Task<StatusOr<Timestamp>> FeedErasure::AwaitFeeds(ErasureRequest request) {
       QR_CO_RETURN_IF_ERROR(co_await TryPass(name, through, over && request.force, &known));
     const std::vector<std::string> behind = FeedsBehind(through.at);
     if (behind.empty()) break;
-    if (over) co_return FeedsHoldUpErasure(parts_.records(), behind, wait);
-    co_await Sleep(parts_.env.executor(), kPollInterval);
+    if (over) co_return FeedsHoldUpErasure(context_.records(), behind, wait);
+    co_await Sleep(context_.env.executor(), kPollInterval);
   }
   QR_CO_RETURN_IF_ERROR(co_await RedactFilters(through.at));
   co_return through.at;
@@ -72,14 +72,14 @@ Task<Status> FeedErasure::TryPass(std::string name, Cursor through, bool force,
                                   LastChanges* known) {
   const auto found = named_.all().find(name);
   if (found == named_.all().end()) co_return OkStatus();
-  const Cursor cursor = found->second.cursor();
+  const Cursor cursor = found->second->cursor();
   const auto covers = [](const LastChange& last, const Cursor& now) {
     return last.from.epoch == now.epoch && last.from.scope == now.scope && last.from.at <= now.at;
   };
   bool gone = false;
   if (!known->contains(name) || !covers(known->at(name), cursor)) {
     const StatusOr<Timestamp> last =
-        co_await FindLastChange(found->second, std::string(DatasetOfFeed(name)), through.at);
+        co_await FindLastChange(*found->second, std::string(DatasetOfFeed(name)), through.at);
     gone = IsCursorGone(last.status());
     if (!last.ok() && !gone) co_return Annotate(last.status(), StrCat("the feed ", name));
     (*known)[name] = {cursor, last.value_or(through.at)};
@@ -103,22 +103,23 @@ Task<Status> FeedErasure::TryPass(std::string name, Cursor through, bool force,
 // does not count, provided that the stored login still has the rights of the cursor.
 Task<StatusOr<Timestamp>> FeedErasure::FindLastChange(NamedFeed feed, std::string dataset_id,
                                                       Timestamp through) {
-  Access::RightsPtr rights;
+  const RequestScope whole = RequestScope::OfCluster(dataset_id);
+  RequestScope reader;
   proto::Principal login;
   if (!feed.record.login().empty() && login.ParseFromString(feed.record.login()))
-    rights = parts_.access.RightsOf(DecodeBy(login));
-  if (ScopeOf(feed.filter, rights.get()) != feed.cursor().scope) rights = AllRightsIn(dataset_id);
+    reader = RequestScope(context_.access.RightsOf(DecodeBy(login)));
+  if (ScopeOf(feed.filter, reader.rights().get()) != feed.cursor().scope) reader = whole;
   const std::unique_ptr<ChangeStream> stream =
-      parts_.changes.Read({.since = feed.cursor().at,
-                           .until = through,
-                           .patterns = StoredPatterns(dataset_id, feed.filter.Patterns())});
+      context_.changes.Read({.since = feed.cursor().at,
+                             .until = through,
+                             .patterns = whole.Stored(feed.filter.Patterns())});
   Timestamp last;
   while (true) {
     QR_CO_ASSIGN_OR_RETURN(const std::vector<Toggle> toggles, co_await stream->Next());
     if (toggles.empty()) co_return last;
     for (const Toggle& toggle : toggles) {
       rdf::Quad renamed;
-      const rdf::Quad* const shown = ShownQuad(rights.get(), toggle.quad, &renamed);
+      const rdf::Quad* const shown = reader.Shown(toggle.quad, &renamed);
       if (shown != nullptr && feed.filter.Matches(*shown)) last = std::max(last, toggle.at);
     }
   }
@@ -126,7 +127,7 @@ Task<StatusOr<Timestamp>> FeedErasure::FindLastChange(NamedFeed feed, std::strin
 
 Task<StatusOr<bool>> FeedErasure::HasQuad(txn::ReadPattern pattern, Timestamp at) {
   const std::unique_ptr<ChangeStream> stream =
-      parts_.changes.Read({.until = at, .from_nothing = true, .patterns = {std::move(pattern)}});
+      context_.changes.Read({.until = at, .from_nothing = true, .patterns = {std::move(pattern)}});
   const StatusOr<std::vector<Toggle>> toggles = co_await stream->Next();
   // A value that is redacted without need only makes its feed slower.
   if (IsCursorGone(toggles.status())) co_return false;
@@ -136,11 +137,11 @@ Task<StatusOr<bool>> FeedErasure::HasQuad(txn::ReadPattern pattern, Timestamp at
 
 Task<Status> FeedErasure::RedactFilters(Timestamp at) {
   std::vector<std::pair<std::string, FeedFilter>> filters;
-  for (const auto& [name, feed] : named_.all()) filters.emplace_back(name, feed.filter);
+  for (const auto& [name, feed] : named_.all()) filters.emplace_back(name, feed->filter);
   for (const auto& [name, filter] : filters) {
     std::vector<txn::ReadPattern> unused;
     for (const txn::ReadPattern& value : filter.ValuePatterns()) {
-      const std::vector<txn::ReadPattern> stored = StoredPatterns(DatasetOfFeed(name), {value});
+      const auto stored = RequestScope::OfCluster(DatasetOfFeed(name)).Stored(std::vector{value});
       QR_CO_ASSIGN_OR_RETURN(const bool used, co_await HasQuad(stored.front(), at));
       if (!used) unused.push_back(value);
     }

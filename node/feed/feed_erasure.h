@@ -24,7 +24,8 @@ class FeedErasure {
   // The error names at most this many feeds.
   static constexpr size_t kNamedInErrorMax = 20;
 
-  FeedErasure(const FeedParts& parts, NamedFeeds& named) : parts_(parts), named_(named) {}
+  FeedErasure(const FeatureContext& context, NamedFeeds& named)
+      : context_(context), named_(named) {}
 
   // Returns the timestamp up to which the replicas may give up versions, or zero for all. Returns
   // Aborted with the names of the feeds that were still behind after `blocked_timeout`.
@@ -48,7 +49,7 @@ class FeedErasure {
                                            Timestamp through);
   Task<StatusOr<bool>> HasQuad(txn::ReadPattern pattern, Timestamp at);
 
-  const FeedParts& parts_;
+  const FeatureContext& context_;
   NamedFeeds& named_;
 };
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
+#include "node/cluster/compaction.h"
 #include "node/feed/change_events.h"
 #include "node/feed/change_page.h"
 #include "node/feed/feed_erasure.h"
@@ -18,40 +19,43 @@ Status FeedNodeStops() { return Unavailable("this node is stopping; reconnect to
 
 }  // namespace
 
-Feeds::Feeds(FeedParts parts, WriteHints& hints)
-    : parts_(std::move(parts)),
-      hints_(hints),
-      rounds_(std::make_unique<Rounds>(parts_, hints_)),
-      named_(std::make_unique<NamedFeeds>(parts_)),
-      counts_(std::make_unique<FeedCounts>()) {}
+Feeds::Feeds(const FeatureContext& context)
+    : context_(context),
+      hints_(context.services.Get<WriteHints>()),
+      rounds_(std::make_unique<Rounds>(context_, hints_)),
+      named_(std::make_unique<NamedFeeds>(context_)),
+      counts_(std::make_unique<FeedCounts>()) {
+  context.compaction.AwaitFeedsWith(std::bind_front(&Feeds::AwaitFeeds, this));
+}
 
 Feeds::~Feeds() = default;
 
 void Feeds::ServeChanges(FeedRequest request, PrincipalPtr by, http::ResponseWriter writer) {
-  const Consumer::Context context{parts_, *rounds_, *counts_};
+  const Consumer::Context context{context_, *rounds_, *counts_, check_login_};
   if (request.events) {
-    parts_.tasks.Spawn(Serve(std::make_unique<ChangeEvents>(context, *named_, std::move(request),
-                                                            std::move(by), std::move(writer))));
+    context_.tasks.Spawn(Serve(std::make_unique<ChangeEvents>(context, *named_, std::move(request),
+                                                              std::move(by), std::move(writer))));
   } else {
-    parts_.tasks.Spawn(Serve(std::make_unique<ChangePage>(context, *named_, std::move(request),
-                                                          std::move(by), std::move(writer))));
+    context_.tasks.Spawn(Serve(std::make_unique<ChangePage>(context, *named_, std::move(request),
+                                                            std::move(by), std::move(writer))));
   }
 }
 
 void Feeds::ServeLiveQuery(sparql::Query query, const QueryRequest& request,
                            http::ResponseWriter writer) {
-  const Consumer::Context context{parts_, *rounds_, *counts_};
-  parts_.tasks.Spawn(
+  const Consumer::Context context{context_, *rounds_, *counts_, check_login_};
+  context_.tasks.Spawn(
       Serve(std::make_unique<LiveQuery>(context, std::move(query), request, std::move(writer))));
 }
 
 Status Feeds::Admit(const Consumer& consumer) const {
   if (stopping_) return FeedNodeStops();
-  if (const uint64_t limit = parts_.settings.Number("max-consumers"); consumers_.size() >= limit) {
+  if (const uint64_t limit = context_.settings.Number("max-consumers");
+      consumers_.size() >= limit) {
     return ResourceExhausted("this node serves as many consumers as max-consumers allows (", limit,
                              "); retry later or elsewhere");
   }
-  const uint64_t most = consumer.is_query() ? parts_.access.LimitsOf(consumer.by()).queries : 0;
+  const uint64_t most = consumer.is_query() ? context_.access.LimitsOf(consumer.by()).queries : 0;
   if (most == 0) return OkStatus();
   const auto own = std::ranges::count_if(consumers_, [&consumer](const auto& one) {
     const Consumer& other = *one.second;
@@ -72,14 +76,14 @@ Task<void> Feeds::Serve(std::unique_ptr<Consumer> consumer) {
 }
 
 Task<StatusOr<Timestamp>> Feeds::AwaitFeeds(ErasureRequest request) {
-  FeedErasure erasure(parts_, *named_);
+  FeedErasure erasure(context_, *named_);
   co_return co_await erasure.AwaitFeeds(request);
 }
 
 void Feeds::OnRecordsChanged() {
   if (consumers_.empty()) return;
-  const Hash128 accounts = AccountsDigest(parts_.records());
-  const uint64_t epoch = EpochOf(parts_.records());
+  const Hash128 accounts = AccountsDigest(context_.records());
+  const uint64_t epoch = EpochOf(context_.records());
   if (accounts == accounts_ && epoch == epoch_) return;
   accounts_ = accounts;
   epoch_ = epoch;
@@ -89,7 +93,7 @@ void Feeds::OnRecordsChanged() {
 std::optional<Timestamp> Feeds::HeldFrom() { return named_->HeldFrom(); }
 
 void Feeds::ForgetErased() {
-  const Timestamp through = parts_.erased_through();
+  const Timestamp through = context_.compaction.local().erased_through();
   rounds_->Forget();
   for (const auto& [id, consumer] : consumers_) consumer->ForgetErased(through);
 }

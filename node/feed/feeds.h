@@ -1,5 +1,5 @@
-// The change feed of one node (docs/feeds.md). It owns the write hints, the shared rounds, the
-// named feeds and the consumers, and connects them to the node's hooks.
+// The change feed of one node (docs/feeds.md). It owns the shared rounds, the named feeds and the
+// consumers, and connects them to the node's hooks.
 #ifndef QUADRAFT_NODE_FEED_FEEDS_H_
 #define QUADRAFT_NODE_FEED_FEEDS_H_
 
@@ -11,6 +11,7 @@
 
 #include "net/http/server.h"
 #include "node/base/service.h"
+#include "node/feature/feature.h"
 #include "node/feature/write_hints.h"
 #include "node/feed/parts.h"
 
@@ -27,12 +28,15 @@ class NamedFeeds;
 struct QueryRequest;
 class Rounds;
 
+extern const Feature kFeedFeature;
+
 class Feeds : public Service {
  public:
-  Feeds(FeedParts parts, WriteHints& hints);
+  explicit Feeds(const FeatureContext& context);
   ~Feeds() override;
 
   NamedFeeds& named() { return *named_; }
+  void CheckLoginsWith(FeedLoginCheck check) { check_login_ = std::move(check); }
 
   // Both answer through `writer`, at once or for as long as the client listens.
   void ServeChanges(FeedRequest request, std::shared_ptr<const auth::Principal> by,
@@ -53,7 +57,8 @@ class Feeds : public Service {
   Status Admit(const Consumer& consumer) const;
   Task<void> Serve(std::unique_ptr<Consumer> consumer);
 
-  const FeedParts parts_;
+  const FeatureContext& context_;
+  FeedLoginCheck check_login_;
   WriteHints& hints_;
   const std::unique_ptr<Rounds> rounds_;
   const std::unique_ptr<NamedFeeds> named_;

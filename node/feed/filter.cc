@@ -10,7 +10,7 @@
 #include "core/rdf/portable_labels.h"
 #include "core/rdf/syntax.h"
 #include "node/auth/readable_graphs.h"
-#include "node/base/json.h"
+#include "node/base/json_text.h"
 #include "node/feature/filter_term.h"
 
 namespace quadraft::node {
@@ -101,24 +101,19 @@ uint64_t FeedFilter::Hash() const {
 }
 
 std::string FeedFilter::Json() const {
-  JsonObject object;
+  node::Json object = node::Json::object();
   for (size_t i = 0; i < values_.size(); ++i) {
-    std::string list;
     for (const Value& value : values_[i]) {
-      if (!list.empty()) list += ", ";
-      if (!value.term) {
-        list += "null";
-        continue;
-      }
+      node::Json& listed = object[std::string(kFilterNames[i])].emplace_back();
+      if (!value.term) continue;
       rdf::Term shown = *value.term;
       rdf::MakeLabelsPortable(&shown);
       std::string text = shown.is_default_graph() ? "default" : "";
       rdf::AppendNTerm(&text, shown);
-      sparql::AppendJsonString(&list, text);
+      listed = text;
     }
-    if (!list.empty()) object.AddRaw(kFilterNames[i], StrCat("[", list, "]"));
   }
-  return object.Text();
+  return JsonText(object);
 }
 
 std::vector<txn::ReadPattern> FeedFilter::ValuePatterns() const {

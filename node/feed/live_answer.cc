@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "net/http/event_stream.h"
-#include "node/base/json.h"
+#include "node/base/json_text.h"
 #include "node/query/read_set.h"
 #include "node/query/system_graph_name.h"
 #include "sparql/algebra/clone.h"
@@ -132,8 +132,8 @@ StatusOr<LiveAnswer> EvaluateLiveQuery(const sparql::Query& query,
 }
 
 std::string LiveEvent(const LiveAnswer* before, const LiveAnswer& after, Timestamp at) {
-  JsonObject data;
-  data.Add("timestamp", at.value());
+  Json data;
+  data["timestamp"] = at.value();
   std::string event;
   if (before != nullptr) {
     const RowSplit went = SplitRows(before->rows, after.rows);
@@ -141,19 +141,19 @@ std::string LiveEvent(const LiveAnswer* before, const LiveAnswer& after, Timesta
     // A delta cannot say that rows have changed places.
     if (!after.ordered || went.shared == came.shared) {
       if (went.own.empty() && came.own.empty()) return event;
-      data.AddRaw("removed", StrCat("[", went.own, "]"));
-      data.AddRaw("added", StrCat("[", came.own, "]"));
+      data["removed"] = RawJson(StrCat("[", went.own, "]"));
+      data["added"] = RawJson(StrCat("[", came.own, "]"));
       if (after.ordered) {
-        data.AddRaw("removed_at", StrCat("[", went.own_at, "]"));
-        data.AddRaw("added_at", StrCat("[", came.own_at, "]"));
+        data["removed_at"] = RawJson(StrCat("[", went.own_at, "]"));
+        data["added_at"] = RawJson(StrCat("[", came.own_at, "]"));
       }
-      http::AppendEvent(&event, "delta", data.Text());
+      http::AppendEvent(&event, "delta", JsonText(data));
       return event;
     }
   }
-  data.AddRaw("head", after.head);
-  data.AddRaw("results", StrCat("{\"bindings\": [", SplitRows(after.rows, {}).own, "]}"));
-  http::AppendEvent(&event, "rows", data.Text());
+  data["head"] = RawJson(after.head);
+  data["results"] = RawJson(StrCat("{\"bindings\": [", SplitRows(after.rows, {}).own, "]}"));
+  http::AppendEvent(&event, "rows", JsonText(data));
   return event;
 }
 

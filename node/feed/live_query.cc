@@ -23,7 +23,7 @@ LiveQuery::LiveQuery(Context context, sparql::Query query, const QueryRequest& r
       text_(request.text),
       reading_(request.reading),
       accept_(request.accept),
-      timeout_(request.deadline - parts_.env.clock().Now()),
+      timeout_(request.deadline - parts_.Now()),
       has_other_options_(request.explain || request.freshness.at || request.freshness.at_time ||
                          writer_.notes().scope) {}
 
@@ -70,7 +70,7 @@ Task<Status> LiveQuery::Run() {
     if (beats) beat = round->beat;
     if (round != nullptr) QR_CO_RETURN_IF_ERROR(co_await Follow(std::move(round)));
     stale_ |= indexes_ != parts_.resources.indexes || IsOutdated();
-    if (stale_ && parts_.env.clock().Now() >= next_run_) QR_CO_RETURN_IF_ERROR(co_await Refresh());
+    if (stale_ && parts_.Now() >= next_run_) QR_CO_RETURN_IF_ERROR(co_await Refresh());
     if (!beats) continue;
     // A comment keeps the connection alive while the query rests.
     std::string event = stale_ ? ":\n\n" : "";
@@ -91,7 +91,7 @@ void LiveQuery::End(const Status& why) {
 }
 
 bool LiveQuery::IsOutdated() const {
-  return dataset_id_ != DatasetIdIn(PresentRights().get()) ||
+  return dataset_id_ != PresentScope().dataset_id() ||
          (reading_ != nullptr && reading_->IsOutdated());
 }
 
@@ -100,7 +100,7 @@ Task<Status> LiveQuery::Adopt() {
     QR_CO_ASSIGN_OR_RETURN(sparql::Query query, reading_->Parse(text_));
     query_ = std::make_shared<const sparql::Query>(std::move(query));
   }
-  dataset_id_ = DatasetIdIn(PresentRights().get());
+  dataset_id_ = PresentScope().dataset_id();
   // No hint is lost, because every write after the next timestamp comes after the subscription.
   Subscribe(PatternsReadBy(*query_));
   QR_CO_ASSIGN_OR_RETURN(position_, co_await PresentCursor(parts_));
@@ -122,26 +122,24 @@ Task<Status> LiveQuery::Follow(RoundPtr round) {
   co_return OkStatus();
 }
 
-bool LiveQuery::Reads(const rdf::Quad& quad, const auth::Rights* rights) const {
+bool LiveQuery::Reads(const rdf::Quad& quad, const RequestScope& scope) const {
   if (answer_ == nullptr) return true;
   rdf::Quad renamed;
-  const rdf::Quad* const shown = ShownQuad(rights, quad, &renamed);
+  const rdf::Quad* const shown = scope.Shown(quad, &renamed);
   const auto matches = [shown](const txn::ReadPattern& pattern) { return pattern.Matches(*shown); };
   return shown != nullptr && std::ranges::any_of(answer_->reads, matches);
 }
 
 Task<StatusOr<bool>> LiveQuery::IsTouchedBy(RoundPtr round) {
-  const Access::RightsPtr rights = PresentRights();
+  const RequestScope scope = PresentScope();
   const auto touches = [&](const Toggle& toggle) {
-    return toggle.at > position_.at && Reads(toggle.quad, rights.get());
+    return toggle.at > position_.at && Reads(toggle.quad, scope);
   };
   if (subscription().IsServedBy(*round, position_.at))
     co_return std::ranges::any_of(round->toggles, touches);
   ++context_.counts.own_reads;
-  const std::unique_ptr<ChangeStream> stream =
-      parts_.changes.Read({.since = position_.at,
-                           .until = round->until.at,
-                           .patterns = StoredPatterns(DatasetIdIn(rights.get()), answer_->reads)});
+  const std::unique_ptr<ChangeStream> stream = parts_.changes.Read(
+      {.since = position_.at, .until = round->until.at, .patterns = scope.Stored(answer_->reads)});
   round = nullptr;
   while (true) {
     const StatusOr<std::vector<Toggle>> toggles = co_await stream->Next();

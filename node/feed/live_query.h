@@ -48,7 +48,7 @@ class LiveQuery : public Consumer {
   Task<Status> Adopt();
   Task<Status> Follow(RoundPtr round);
   Task<StatusOr<bool>> IsTouchedBy(RoundPtr round);
-  bool Reads(const rdf::Quad& quad, const auth::Rights* rights) const;
+  bool Reads(const rdf::Quad& quad, const RequestScope& scope) const;
   // Runs the query at `position_` or later, and sends what has changed.
   Task<Status> Refresh();
   Task<StatusOr<Outcome>> Evaluate();

@@ -6,21 +6,30 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
-#include "core/base/mutant.h"
 #include "node/auth/owner_name.h"
-#include "node/base/json.h"
+#include "node/auth/request_scope.h"
+#include "node/base/json_text.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/cluster/dataset_records.h"
 #include "node/feature/term_holder.h"
-#include "node/shard/shards.h"
 #include "node/txn/changes.h"
 #include "sparql/protocol/errors.h"
 
 namespace quadraft::node {
 namespace {
 
-// The wall clock may step, so the node looks at its holds at least this often.
-constexpr Duration kFeedHoldReview = seconds(600);
+// A record that cannot be read is a feed of no epoch, which holds nothing and can be dropped.
+NamedFeed DecodeNamedFeed(std::string_view, std::string_view value) {
+  proto::NamedFeed record;
+  if (!record.ParseFromString(std::string(value))) return {};
+  StatusOr<FeedFilter> filter = FeedFilter::Decode(record);
+  return filter.ok() ? NamedFeed{std::move(record), *std::move(filter)} : NamedFeed();
+}
+
+std::string EncodeNamedFeed(NamedFeed feed) {
+  feed.filter.Encode(&feed.record);
+  return feed.record.SerializeAsString();
+}
 
 Status CheckFeedName(std::string_view name) {
   const auto allowed = [](char c) {
@@ -60,10 +69,7 @@ void NoteFeedLogin(const PrincipalPtr& by, NamedFeed* feed) {
 
 }  // namespace
 
-std::string_view DatasetOfFeed(std::string_view key) {
-  const size_t slash = key.find('/');
-  return slash == std::string_view::npos ? std::string_view() : key.substr(0, slash);
-}
+std::string_view DatasetOfFeed(std::string_view key) { return rdf::SplitDatasetKey(key).dataset; }
 
 StatusOr<FeedStart> NamedFeed::Start() const {
   if (record.lost()) return FeedLostChanges();
@@ -76,119 +82,66 @@ Timestamp NamedFeed::SkipQuiet(const Cursor& from) const {
                                                           : from.at;
 }
 
-NamedFeeds::NamedFeeds(const FeedParts& parts) : parts_(parts) {
-  parts_.metadata.AmendWith(std::bind_front(&NamedFeeds::Disown, this));
+NamedFeeds::NamedFeeds(const FeatureContext& context)
+    : context_(context), feeds_(context, kFeedRecords, DecodeNamedFeed, EncodeNamedFeed) {
+  context_.metadata.AmendWith(std::bind_front(&NamedFeeds::Disown, this));
 }
 
 Task<Status> NamedFeeds::Disown(std::vector<txn::RecordChange>* changes, MonotonicTime) {
   const std::set<std::string> removed = OwnersRemovedBy(*changes);
   if (removed.empty()) co_return OkStatus();
   for (const auto& [name, feed] : all()) {
-    if (!removed.contains(feed.record.owner())) continue;
-    auto record = feed.record;
-    record.clear_owner();
-    changes->push_back(
-        {StrCat(kFeedRecords, name), record.SerializeAsString(), Fingerprint(values_[name])});
+    if (!removed.contains(feed->record.owner())) continue;
+    NamedFeed disowned = *feed;
+    disowned.record.clear_owner();
+    changes->push_back(feeds_.Replacing(name, disowned));
   }
   co_return OkStatus();
-}
-
-NamedFeeds::~NamedFeeds() {
-  if (timer_at_) parts_.env.executor().Cancel(timer_);
-}
-
-const NamedFeeds::Feeds& NamedFeeds::all() {
-  const txn::RecordTable& records = parts_.records();
-  const txn::RecordSummary summary = records.SummaryOf(kFeedRecords);
-  if (std::exchange(seen_, summary) == summary) return feeds_;
-  const auto gone = [&](const auto& one) {
-    return records.Find(StrCat(kFeedRecords, one.first)) == nullptr;
-  };
-  if (std::erase_if(values_, gone) > 0) std::erase_if(feeds_, gone);
-  for (auto it = records.records().lower_bound(kFeedRecords);
-       it != records.records().end() && it->first.starts_with(kFeedRecords); ++it) {
-    const std::string name = it->first.substr(kFeedRecords.size());
-    if (std::exchange(values_[name], it->second) == it->second) continue;
-    // A record that cannot be read is a feed of no epoch, which holds nothing and can be dropped.
-    NamedFeed& feed = feeds_[name] = NamedFeed();
-    const bool parsed = feed.record.ParseFromString(it->second);
-    StatusOr<FeedFilter> filter = FeedFilter::Decode(feed.record);
-    if (parsed && filter.ok()) {
-      feed.filter = *std::move(filter);
-    } else {
-      feed.record.Clear();
-    }
-  }
-  return feeds_;
 }
 
 // A feed from before logins were required belongs to the admins.
 bool NamedFeeds::Owns(const NamedFeed& feed, const PrincipalPtr& by) const {
   if (by == nullptr) return true;
   const std::string& owner = feed.record.owner();
-  return owner.empty() ? parts_.access.Check(by, auth::kAdmin).ok()
+  return owner.empty() ? context_.access.Check(by, auth::kAdmin).ok()
                        : owner == OwnerNameOf(by.get());
 }
 
 StatusOr<std::string> NamedFeeds::KeyOf(std::string_view name, const PrincipalPtr& by) const {
   if (name.find('/') != std::string_view::npos) return NoSuchFeed(name);
-  QR_ASSIGN_OR_RETURN(const std::string dataset, parts_.access.DatasetIdOf(by));
-  return StrCat(dataset, dataset.empty() ? "" : "/", name);
+  QR_ASSIGN_OR_RETURN(const RequestScope scope, RequestScope::Of(context_.access, by));
+  return scope.Key(name);
 }
 
 bool NamedFeeds::Operates(const PrincipalPtr& by) const {
-  return parts_.access.Check(by, auth::kOperate).ok();
+  return context_.access.Check(by, auth::kOperate).ok();
 }
 
 StatusOr<const NamedFeed*> NamedFeeds::FindOwn(std::string_view name, const PrincipalPtr& by) {
   QR_ASSIGN_OR_RETURN(const std::string key, KeyOf(name, by));
-  const auto found = all().find(key);
-  if (found == feeds_.end() || !Owns(found->second, by)) return NoSuchFeed(name);
-  return &found->second;
+  QR_ASSIGN_OR_RETURN(const NamedFeed* const feed, feeds_.Find(key));
+  if (feed == nullptr || !Owns(*feed, by)) return NoSuchFeed(name);
+  return feed;
 }
 
 Task<StatusOr<Cursor>> NamedFeeds::Admit(PrincipalPtr by) {
-  QR_CO_ASSIGN_OR_RETURN(const Cursor present, co_await PresentCursorForRequest(parts_));
-  if (by == nullptr && parts_.access.required())
+  QR_CO_ASSIGN_OR_RETURN(const Cursor present, co_await PresentCursorForRequest(context_));
+  if (by == nullptr && context_.access.required())
     co_return absl::UnauthenticatedError("this request needs a login");
-  QR_CO_RETURN_IF_ERROR(parts_.access.Check(by, auth::kSee));
+  QR_CO_RETURN_IF_ERROR(context_.access.Check(by, auth::kSee));
   co_return present;
-}
-
-Task<Status> NamedFeeds::Update(std::string name, Edit edit) {
-  const MonotonicTime deadline = parts_.env.clock().Now() + kWriteTimeout;
-  const std::string record = StrCat(kFeedRecords, name);
-  for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
-    std::optional<NamedFeed> feed;
-    std::optional<std::string> before;
-    if (const auto found = all().find(name); found != feeds_.end()) {
-      feed = found->second;
-      before = values_[name];
-    }
-    QR_CO_RETURN_IF_ERROR(edit(&feed));
-    std::vector<txn::RecordChange> changes = {
-        {record, std::nullopt, parts_.records().FingerprintOf(record)}};
-    if (feed) {
-      feed->filter.Encode(&feed->record);
-      changes[0].value = feed->record.SerializeAsString();
-    }
-    if (changes[0].value == before) co_return OkStatus();
-    const Status changed = co_await parts_.metadata.Change(std::move(changes), deadline);
-    if (!absl::IsAborted(changed)) co_return changed;
-    QR_CO_RETURN_IF_ERROR(co_await parts_.shards.system().Freshen(deadline));
-  }
-  co_return Aborted("other requests keep changing the feed '", name, "'");
 }
 
 // The cursor is as old as the first moment that is not below it. A consumer that acknowledges often
 // and falls ever further behind therefore uses up its hold too.
 void NamedFeeds::Move(NamedFeed* feed, const Cursor& to, Timestamp present) const {
+  QR_CHECK(to.at <= present) << "a feed would skip changes that are still to come";
   proto::NamedFeed& record = feed->record;
   auto& moments = *record.mutable_moments();
   if (record.epoch() != to.epoch) moments.Clear();
   while (!moments.empty() && moments[0].timestamp() < to.at.value()) moments.erase(moments.begin());
-  const int64_t now = parts_.env.clock().WallNow().unix_us;
-  const int64_t spacing = HoldLength() / microseconds(1) / kMomentsPerHold;
+  const int64_t now = context_.WallNow().unix_us;
+  const int64_t spacing = holds_.Length() / microseconds(1) / kMomentsPerHold;
   if (moments.empty() ||
       (now - moments.rbegin()->unix_us() >= spacing && moments.size() < 2 * kMomentsPerHold)) {
     proto::FeedMoment& moment = *moments.Add();
@@ -202,10 +155,10 @@ void NamedFeeds::Move(NamedFeed* feed, const Cursor& to, Timestamp present) cons
 
 Status NamedFeeds::CheckRoom(const PrincipalPtr& by) {
   const auto own = std::ranges::count_if(all(), [&by](const auto& one) {
-    const std::string& owner = one.second.record.owner();
+    const std::string& owner = one.second->record.owner();
     return !owner.empty() && owner == OwnerNameOf(by.get());
   });
-  if (feeds_.size() < kFeedsMax && static_cast<size_t>(own) < kFeedsPerUserMax) return OkStatus();
+  if (all().size() < kFeedsMax && static_cast<size_t>(own) < kFeedsPerUserMax) return OkStatus();
   return sparql::WithAdvice(
       sparql::WithHttpStatus(
           ResourceExhausted("a cluster has at most ", kFeedsMax,
@@ -218,14 +171,14 @@ Task<StatusOr<bool>> NamedFeeds::Create(std::string name, FeedFilter filter, Fee
                                         PrincipalPtr by) {
   QR_CO_RETURN_IF_ERROR(CheckFeedName(name));
   QR_CO_ASSIGN_OR_RETURN(Cursor present, co_await Admit(by));
-  QR_CO_RETURN_IF_ERROR(parts_.access.Check(by, auth::kReadData));
-  present.scope = ScopeOf(filter, by == nullptr ? nullptr : parts_.access.RightsOf(*by).get());
+  QR_CO_RETURN_IF_ERROR(context_.access.Check(by, auth::kReadData));
+  present.scope = ScopeOf(filter, by == nullptr ? nullptr : context_.access.RightsOf(*by).get());
   QR_CO_ASSIGN_OR_RETURN(const std::string key, KeyOf(name, by));
   if (!all().contains(key)) {
-    QR_CO_ASSIGN_OR_RETURN(const Cursor from, start.Resolve(present, parts_.records(),
+    QR_CO_ASSIGN_OR_RETURN(const Cursor from, start.Resolve(present, context_.records(),
                                                             rdf::SplitDatasetKey(key).dataset));
     if (from.at < present.at)
-      QR_CO_RETURN_IF_ERROR(co_await CheckFeedHistory(parts_.changes, filter, from.at));
+      QR_CO_RETURN_IF_ERROR(co_await CheckFeedHistory(context_.changes, filter, from.at));
   }
   bool created = false;
   Edit create = [&](std::optional<NamedFeed>* feed) -> Status {
@@ -237,7 +190,7 @@ Task<StatusOr<bool>> NamedFeeds::Create(std::string name, FeedFilter filter, Fee
           "' exists with another filter or owner; drop it, or choose another name");
     }
     QR_RETURN_IF_ERROR(CheckRoom(by));
-    QR_ASSIGN_OR_RETURN(const Cursor from, start.Resolve(present, parts_.records(),
+    QR_ASSIGN_OR_RETURN(const Cursor from, start.Resolve(present, context_.records(),
                                                          rdf::SplitDatasetKey(key).dataset));
     NamedFeed& made = feed->emplace();
     made.filter = filter;
@@ -253,15 +206,15 @@ Task<StatusOr<bool>> NamedFeeds::Create(std::string name, FeedFilter filter, Fee
 
 Task<Status> NamedFeeds::Acknowledge(std::string name, Cursor cursor, PrincipalPtr by) {
   QR_CO_ASSIGN_OR_RETURN(Cursor present, co_await Admit(by));
-  QR_CO_RETURN_IF_ERROR(parts_.access.Check(by, auth::kReadData));
+  QR_CO_RETURN_IF_ERROR(context_.access.Check(by, auth::kReadData));
   Edit acknowledge = [&](std::optional<NamedFeed>* found) -> Status {
     if (!*found) return NoSuchFeed(name);
     NamedFeed& feed = **found;
     if (!Owns(feed, by)) return NoSuchFeed(name);
     present.scope =
-        ScopeOf(feed.filter, by == nullptr ? nullptr : parts_.access.RightsOf(*by).get());
+        ScopeOf(feed.filter, by == nullptr ? nullptr : context_.access.RightsOf(*by).get());
     const FeedStart given{FeedStart::Kind::kCursor, cursor};
-    QR_RETURN_IF_ERROR(given.Resolve(present, parts_.records()).status());
+    QR_RETURN_IF_ERROR(given.Resolve(present, context_.records()).status());
     const Cursor stored = feed.cursor();
     const bool behind = stored.epoch == cursor.epoch && cursor.at < stored.at;
     if (behind && feed.record.lost()) return FeedLostChanges();
@@ -289,84 +242,60 @@ Task<Status> NamedFeeds::Drop(std::string name, PrincipalPtr by) {
 
 Task<StatusOr<std::string>> NamedFeeds::Describe(std::optional<std::string> name, PrincipalPtr by) {
   QR_CO_ASSIGN_OR_RETURN(const Cursor present, co_await Admit(by));
-  std::string list;
-  QR_CO_ASSIGN_OR_RETURN(const std::string dataset, parts_.access.DatasetIdOf(by));
+  QR_CO_ASSIGN_OR_RETURN(const RequestScope scope, RequestScope::Of(context_.access, by));
+  Json list = Json::array();
   for (const auto& [key, feed] : all()) {
-    if (DatasetOfFeed(key) != dataset) continue;
-    const std::string own_name = key.substr(key.find('/') + 1);
-    const bool visible = Owns(feed, by) || Operates(by);
-    if (name == own_name && !visible) co_return NoSuchFeed(own_name);
-    if (name == own_name) co_return JsonOf(own_name, feed, present.at, by);
-    if (!name && visible)
-      StrAppend(&list, list.empty() ? "" : ", ", JsonOf(own_name, feed, present.at, by));
+    if (DatasetOfFeed(key) != scope.dataset_id() || !(Owns(*feed, by) || Operates(by))) continue;
+    const std::string own_name(rdf::SplitDatasetKey(key).name);
+    if (name == own_name) co_return JsonOf(own_name, *feed, present.at, by);
+    if (!name) list.push_back(RawJson(JsonOf(own_name, *feed, present.at, by)));
   }
   if (name) co_return NoSuchFeed(*name);
-  co_return StrCat("{\"feeds\": [", list, "]}");
+  co_return JsonText({{"feeds", list}});
 }
 
 std::string NamedFeeds::JsonOf(const std::string& name, const NamedFeed& feed, Timestamp present,
                                const PrincipalPtr& by) const {
-  JsonObject out;
-  out.Add("name", name);
-  out.Add("owner", ShownOwner(feed.record.owner()));
+  Json out = {{"name", name}, {"owner", ShownOwner(feed.record.owner())}};
   // A filter may quote data that an operator must not read.
-  if ((Owns(feed, by) && parts_.access.Check(by, auth::kReadData).ok()) ||
-      parts_.access.CheckReadsAll(by).ok())
-    out.AddRaw("filter", feed.filter.Json());
-  out.Add("cursor", feed.cursor().Text());
+  if ((Owns(feed, by) && context_.access.Check(by, auth::kReadData).ok()) ||
+      context_.access.CheckReadsAll(by).ok())
+    out["filter"] = RawJson(feed.filter.Json());
+  out["cursor"] = feed.cursor().Text();
   const bool current = IsCurrent(feed);
-  out.Add("state", !current ? "reset" : AgeOf(feed) < HoldLength() ? "held" : "expired");
+  const Duration age = holds_.AgeOf(HeldBy(feed));
+  out["state"] = !current ? "reset" : age < holds_.Length() ? "held" : "expired";
   if (current) {
-    out.Add("lag_seconds", static_cast<uint64_t>(AgeOf(feed) / seconds(1)));
-    out.Add("lag_timestamps", present.value() - std::min(present, feed.cursor().at).value());
-    out.Add("hold_seconds", static_cast<uint64_t>(HoldLength() / seconds(1)));
+    out["lag_seconds"] = age / seconds(1);
+    out["lag_timestamps"] = present.value() - std::min(present, feed.cursor().at).value();
+    out["hold_seconds"] = holds_.Length() / seconds(1);
   }
-  return out.Text();
+  return JsonText(out);
 }
 
 bool NamedFeeds::IsCurrent(const NamedFeed& feed) const {
-  return !feed.record.lost() && feed.record.epoch() == EpochOf(parts_.records());
+  return !feed.record.lost() && feed.record.epoch() == EpochOf(context_.records());
 }
 
-Duration NamedFeeds::HoldLength() const { return seconds(parts_.settings.Number("feed-hold")); }
-
-Duration NamedFeeds::AgeOf(const NamedFeed& feed) const {
-  if (feed.record.moments().empty()) return Duration(0);
-  const int64_t age_us = parts_.env.clock().WallNow().unix_us - feed.record.moments(0).unix_us();
-  return microseconds(std::max<int64_t>(age_us, 0));
+HeldCursor NamedFeeds::HeldBy(const NamedFeed& feed) const {
+  const auto& moments = feed.record.moments();
+  return {feed.cursor().at, moments.empty() ? context_.WallNow() : WallTime{moments[0].unix_us()}};
 }
 
-std::optional<Timestamp> NamedFeeds::HeldFrom() {
-  if (all().empty()) return std::nullopt;
-  // This may make the node ask for the holds, so it comes before the loop.
-  const Duration length = HoldLength();
-  std::optional<Timestamp> oldest;
-  Duration review = kFeedHoldReview;
-  for (const auto& [name, feed] : feeds_) {
-    const Duration left = QR_MUTANT("hold-never-ends") ? length : length - AgeOf(feed);
-    if (left <= Duration(0) || !IsCurrent(feed)) continue;
-    oldest = std::min(feed.cursor().at, oldest.value_or(feed.cursor().at));
-    review = std::min(review, left + milliseconds(1));
+std::vector<HeldCursor> NamedFeeds::CurrentCursors() const {
+  std::vector<HeldCursor> cursors;
+  for (const auto& [key, feed] : all()) {
+    if (IsCurrent(*feed)) cursors.push_back(HeldBy(*feed));
   }
-  const MonotonicTime at = parts_.env.clock().Now() + review;
-  if (!oldest || (timer_at_ && *timer_at_ <= at)) return oldest;
-  if (timer_at_) parts_.env.executor().Cancel(timer_);
-  timer_at_ = at;
-  timer_ = parts_.env.executor().RunAfter(review, [this] {
-    timer_at_.reset();
-    parts_.holds_changed();
-  });
-  return oldest;
+  return cursors;
 }
+
+std::optional<Timestamp> NamedFeeds::HeldFrom() { return holds_.Oldest(CurrentCursors()); }
 
 double NamedFeeds::HoldUsed() {
-  if (all().empty()) return 0;
-  const Duration length = HoldLength();
   Duration oldest{0};
-  for (const auto& [name, feed] : feeds_) {
-    if (IsCurrent(feed)) oldest = std::max(oldest, AgeOf(feed));
-  }
-  return static_cast<double>(oldest.count()) / static_cast<double>(length.count());
+  for (const HeldCursor& cursor : CurrentCursors()) oldest = std::max(oldest, holds_.AgeOf(cursor));
+  return static_cast<double>(oldest.count()) / static_cast<double>(holds_.Length().count());
 }
 
 // The filter keeps the digest of a removed term, so the feed matches the same quads.

@@ -11,14 +11,13 @@
 #define QUADRAFT_NODE_FEED_NAMED_FEEDS_H_
 
 #include <cstddef>
-#include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "core/proto/feed.pb.h"
 #include "node/auth/access.h"
+#include "node/feature/catalog.h"
 #include "node/feed/change_request.h"
 #include "node/feed/filter.h"
 #include "node/feed/parts.h"
@@ -50,18 +49,13 @@ class NamedFeeds {
   static constexpr size_t kNameBytesMax = 128;
   // The age of a cursor is known to about one in so many parts of `feed-hold`.
   static constexpr int kMomentsPerHold = 16;
-  // How often a change is tried while other requests change the same feed.
-  static constexpr int kAttemptsMax = 8;
-  static constexpr Duration kWriteTimeout = seconds(10);
 
-  explicit NamedFeeds(const FeedParts& parts);
+  explicit NamedFeeds(const FeatureContext& context);
   NamedFeeds(const NamedFeeds&) = delete;
   NamedFeeds& operator=(const NamedFeeds&) = delete;
-  ~NamedFeeds();
 
-  // The pointers and references to feeds are valid until the next wait.
-  using Feeds = std::map<std::string, NamedFeed, std::less<>>;
-  const Feeds& all();
+  // The pointers and references to feeds are valid until the next wait. No entry is an error.
+  const Catalog<NamedFeed>::Entries& all() const { return feeds_.all(); }
   // Returns NotFound, also if the feed is not that of `by`.
   StatusOr<const NamedFeed*> FindOwn(std::string_view name, const PrincipalPtr& by);
 
@@ -75,18 +69,16 @@ class NamedFeeds {
   // Returns the JSON of one feed, or without a name that of all feeds that `by` may see.
   Task<StatusOr<std::string>> Describe(std::optional<std::string> name, PrincipalPtr by);
 
-  // Changes one feed atomically. `edit` gets a copy of the feed, or nullopt if there is none, and
-  // may be called several times. Nothing is written if it fails or changes nothing.
-  using Edit = std::function<Status(std::optional<NamedFeed>* feed)>;
-  Task<Status> Update(std::string name, Edit edit);
+  using Edit = Catalog<NamedFeed>::Edit;
+  Task<Status> Update(std::string key, Edit edit) {
+    return feeds_.Change(std::move(key), std::move(edit));
+  }
   // Moves the feed's cursor to `to`, which is at most the fresh timestamp `present`.
   void Move(NamedFeed* feed, const Cursor& to, Timestamp present) const;
 
   // Returns true if the feed's consumer can go on from its cursor, provided that the history is
   // there.
   bool IsCurrent(const NamedFeed& feed) const;
-  // Returns the oldest timestamp that a feed holds, and makes sure that the node asks again when a
-  // hold ends.
   std::optional<Timestamp> HeldFrom();
   // Returns the largest share of `feed-hold` that a feed has used, which may be above one.
   double HoldUsed();
@@ -100,19 +92,14 @@ class NamedFeeds {
   StatusOr<std::string> KeyOf(std::string_view name, const PrincipalPtr& by) const;
   bool Owns(const NamedFeed& feed, const PrincipalPtr& by) const;
   bool Operates(const PrincipalPtr& by) const;
-  Duration HoldLength() const;
-  Duration AgeOf(const NamedFeed& feed) const;
+  HeldCursor HeldBy(const NamedFeed& feed) const;
+  std::vector<HeldCursor> CurrentCursors() const;
   std::string JsonOf(const std::string& name, const NamedFeed& feed, Timestamp present,
                      const PrincipalPtr& by) const;
 
-  const FeedParts& parts_;
-  Feeds feeds_;
-  // The values from which `feeds_` was decoded, by the feeds' names, and their summary.
-  std::map<std::string, std::string, std::less<>> values_;
-  txn::RecordSummary seen_;
-  // The timer for the end of the next hold, and its time.
-  TimerId timer_;
-  std::optional<MonotonicTime> timer_at_;
+  const FeatureContext& context_;
+  const Catalog<NamedFeed> feeds_;
+  CursorHolds holds_{context_};
 };
 
 struct RestoredDataset;

@@ -32,7 +32,7 @@ Rounds::Subscription::Subscription(Rounds& rounds, std::vector<txn::ReadPattern>
       wakeup_(std::move(wakeup)),
       taken_(rounds.count_) {
   rounds_.subscriptions_[id_] = this;
-  if (!std::exchange(rounds_.running_, true)) rounds_.parts_.tasks.Spawn(rounds_.Run());
+  if (!std::exchange(rounds_.running_, true)) rounds_.context_.tasks.Spawn(rounds_.Run());
 }
 
 RoundPtr Rounds::Subscription::TakeRound() {
@@ -47,7 +47,7 @@ void Rounds::Forget() {
 }
 
 Task<void> Rounds::Run() {
-  const Clock& clock = parts_.env.clock();
+  const Clock& clock = context_.env.clock();
   MonotonicTime next_beat = clock.Now() + kBeatInterval;
   std::optional<Cursor> position;
   while (!subscriptions_.empty()) {
@@ -58,7 +58,7 @@ Task<void> Rounds::Run() {
       next_beat = began + kBeatInterval;
     }
     auto round = std::make_shared<Round>();
-    const StatusOr<Cursor> until = co_await PresentCursor(parts_);
+    const StatusOr<Cursor> until = co_await PresentCursor(context_);
     round->status = until.status();
     if (until.ok()) {
       const bool continues = position && position->epoch == until->epoch;
@@ -78,7 +78,7 @@ Task<void> Rounds::Run() {
     for (const auto& [id, subscription] : subscriptions_) subscription->wakeup_->Wake();
     if (until.ok()) co_await hints_.After(seen, next_beat);
     const Duration early = began + kIntervalMin - clock.Now();
-    if (early > Duration(0)) co_await Sleep(parts_.env.executor(), early);
+    if (early > Duration(0)) co_await Sleep(context_.env.executor(), early);
   }
   latest_ = nullptr;
   running_ = false;
@@ -104,7 +104,7 @@ Task<bool> Rounds::ReadToggles(Round* round) {
                          .shard_timeout = kShardTimeout};
   if (request.since >= request.until || request.patterns.empty()) co_return true;
   // The round sorts by itself, so that it can give up early instead of spilling.
-  const std::unique_ptr<ChangeStream> stream = parts_.changes.Read(std::move(request));
+  const std::unique_ptr<ChangeStream> stream = context_.changes.Read(std::move(request));
   size_t bytes = 0;
   while (true) {
     StatusOr<std::vector<Toggle>> batch = co_await stream->Next();

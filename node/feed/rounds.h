@@ -84,7 +84,7 @@ class Rounds {
     uint64_t taken_;
   };
 
-  Rounds(const FeedParts& parts, WriteHints& hints) : parts_(parts), hints_(hints) {}
+  Rounds(const FeatureContext& context, WriteHints& hints) : context_(context), hints_(hints) {}
 
   // Drops the toggles that are kept, and begins a new round soon.
   void Forget();
@@ -97,7 +97,7 @@ class Rounds {
   Task<bool> ReadToggles(Round* round);
   std::vector<txn::ReadPattern> Patterns() const;
 
-  const FeedParts& parts_;
+  const FeatureContext& context_;
   WriteHints& hints_;
   std::map<uint64_t, Subscription*> subscriptions_;
   uint64_t last_id_ = 0;

@@ -1,35 +1,29 @@
-// Serves /changes and /feeds (docs/feeds.md).
+// Hands live queries to the change feed, and lets it check the logins of its streams again.
 #ifndef QUADRAFT_NODE_HTTP_FEED_HANDLER_H_
 #define QUADRAFT_NODE_HTTP_FEED_HANDLER_H_
 
-#include <string>
-
-#include "core/base/task.h"
-#include "net/http/server.h"
+#include "node/feed/feeds.h"
+#include "node/http/authorizer.h"
+#include "node/http/forwarded_scheme.h"
+#include "node/http/query_handler.h"
 
 namespace quadraft::node {
 
-class Feeds;
+inline Task<Status> CheckLoginAgain(const FeatureContext* context, http::Request request) {
+  TakeForwardedScheme(context->settings, &request);
+  // A browser's session needs no further header for a request that only reads.
+  request.method = "GET";
+  http::Headers unused;
+  Authorizer& authorizer = context->services.Get<Authorizer>();
+  co_return co_await authorizer.Authorize(auth::kReadData, &request, &unused);
+}
 
-class FeedHandler {
- public:
-  struct Parts {
-    TaskScope& tasks;
-    Feeds& feeds;
-  };
-  explicit FeedHandler(Parts parts) : parts_(parts) {}
-
-  void ChangesPage(http::Request request, http::ResponseWriter writer);
-  // Serves /feeds and all paths below it.
-  void FeedsPage(http::Request request, http::ResponseWriter writer);
-
- private:
-  Task<void> Answer(http::Request request, http::ResponseWriter writer);
-  Task<StatusOr<http::Response>> Respond(const http::Request& request);
-  Task<StatusOr<http::Response>> Create(std::string name, const http::Request& request);
-
-  const Parts parts_;
-};
+inline void ConnectFeeds(const FeatureContext& context) {
+  Feeds& feeds = context.services.Get<Feeds>();
+  feeds.CheckLoginsWith(std::bind_front(CheckLoginAgain, &context));
+  context.services.Get<QueryHandler>().ServeLiveQueriesWith(
+      std::bind_front(&Feeds::ServeLiveQuery, &feeds));
+}
 
 }  // namespace quadraft::node
 

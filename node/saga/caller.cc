@@ -24,7 +24,7 @@ CallResult FailedCall(CallResult::Kind kind, const Status& why) {
 
 }  // namespace
 
-StatusOr<std::string> AllowedUrl(const Context& context, std::string_view iri) {
+StatusOr<std::string> AllowedUrl(const FeatureContext& context, std::string_view iri) {
   const auto list = sparql::AllowList::Parse(context.settings.Value("saga-allow"));
   if (!list.ok())
     return sparql::NotAllowedBySettings(StrCat("saga-allow is invalid: ", list.status().message()));
@@ -64,7 +64,7 @@ CallResult ResultOf(const StatusOr<http::Response>& answer) {
   return result;
 }
 
-Task<CallResult> SendCall(const Context& context, std::string iri, http::Request request,
+Task<CallResult> SendCall(const FeatureContext& context, std::string iri, http::Request request,
                           Duration timeout) {
   const StatusOr<std::string> allowed = AllowedUrl(context, iri);
   if (!allowed.ok()) co_return FailedCall(CallResult::Kind::kHopeless, allowed.status());

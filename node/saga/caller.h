@@ -36,7 +36,7 @@ struct CallResult {
 };
 
 // Returns the address to ask for `iri`, or PermissionDenied if `saga-allow` does not list it.
-StatusOr<std::string> AllowedUrl(const Context& context, std::string_view iri);
+StatusOr<std::string> AllowedUrl(const FeatureContext& context, std::string_view iri);
 
 // Returns the request of a step's call or of its undo, without its path. All copies are equal.
 http::Request RequestOfCall(const SagaState& state, size_t step, bool undo);
@@ -44,7 +44,7 @@ http::Request RequestOfCall(const SagaState& state, size_t step, bool undo);
 CallResult ResultOf(const StatusOr<http::Response>& answer);
 
 // Sends one copy of a call.
-Task<CallResult> SendCall(const Context& context, std::string iri, http::Request request,
+Task<CallResult> SendCall(const FeatureContext& context, std::string iri, http::Request request,
                           Duration timeout);
 
 }  // namespace quadraft::node::saga

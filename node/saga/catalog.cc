@@ -5,17 +5,13 @@
 #include "core/base/mutant.h"
 #include "core/rdf/text.h"
 #include "node/auth/owner_name.h"
-#include "node/base/service.h"
+#include "node/base/fields.h"
 #include "node/cluster/cluster_metadata.h"
-#include "node/feed/cursor.h"
-#include "node/saga/fields.h"
 #include "node/shard/shards.h"
 
 namespace quadraft::node::saga {
 namespace {
 
-constexpr std::string_view kDefinitionRecords = "saga/definition/";
-constexpr std::string_view kTriggerRecords = "saga/trigger/";
 constexpr std::string_view kSagaEpochRecord = "saga/epoch";
 constexpr uint32_t kFormatsWithOwnerGenerations = 17;
 // A full table of records must never prevent the removal of an account.
@@ -26,25 +22,18 @@ std::string GenerationRecordOf(std::string_view owner) {
   return StrCat("saga/generation/", Fingerprint(owner).ToHex());
 }
 
-struct DefinitionRecord {
-  uint64_t version = 0;
-  // This is empty if the definition was deleted or has never existed.
-  std::string text;
-};
-
-DefinitionRecord DecodeDefinitionRecord(const std::string* encoded) {
-  if (encoded == nullptr) return {};
-  FieldReader in(*encoded);
+DefinitionRecord DecodeDefinitionRecord(std::string_view, std::string_view encoded) {
+  FieldReader in(encoded);
   DefinitionRecord record;
   record.version = in.Number();
   record.text = in.Text();
   return record;
 }
 
-std::string EncodeDefinitionRecord(uint64_t version, std::string_view text) {
+std::string EncodeDefinitionRecord(const DefinitionRecord& record) {
   FieldWriter out;
-  out.Number(version);
-  out.Text(text);
+  out.Number(record.version);
+  out.Text(record.text);
   return out.encoded();
 }
 
@@ -74,27 +63,19 @@ StatusOr<TriggerRecord> DecodeTrigger(std::string_view name, std::string_view en
   return trigger;
 }
 
-template <typename Visit>
-void ForEachRecordIn(const txn::RecordTable& table, std::string_view prefix, Visit visit) {
-  const auto& all = table.records();
-  for (auto it = all.lower_bound(prefix); it != all.end() && it->first.starts_with(prefix); ++it)
-    visit(it->first.substr(prefix.size()), it->second);
-}
-
 }  // namespace
 
-const txn::RecordTable& Catalog::records() const {
-  return context_.shards.system().state().records();
+Parameters TriggerRecord::Given() const {
+  Parameters given = {{"subject", ""}, {"predicate", ""}, {"object", ""}};
+  // The default graph has no name.
+  if (pattern.back() != "default") given.push_back({"graph", ""});
+  return given;
 }
 
-Task<Status> Catalog::Freshen() {
-  Shard& system = context_.shards.system();
-  if (system.is_witness())
-    co_return Unavailable("node ", context_.self, " is a witness and holds no data; ask another");
-  QR_CO_RETURN_IF_ERROR(co_await system.Freshen(context_.Deadline()));
-  QR_CO_RETURN_IF_ERROR(CheckApplicationFormats(system.formats(), "sagas"));
-  co_return context_.shards.CheckServesData();
-}
+Catalog::Catalog(const FeatureContext& context)
+    : context_(context),
+      definitions_(context, "saga/definition/", DecodeDefinitionRecord, EncodeDefinitionRecord),
+      triggers_(context.records(), "saga/trigger/", DecodeTrigger) {}
 
 bool Catalog::used() const { return records().Find(kSagaEpochRecord) != nullptr; }
 
@@ -117,49 +98,32 @@ bool Catalog::running() {
          shards.CheckServesData().ok() && !shards.system().is_witness();
 }
 
-Task<Status> Catalog::Change(txn::RecordChange change) {
-  std::vector<txn::RecordChange> changes;
-  // Without an id, a restored copy of the cluster would have the same epoch.
-  if (records().Find(kClusterRecord) == nullptr) {
-    std::vector<txn::RecordChange> id;
-    id.push_back({std::string(kClusterRecord), NewClusterId(context_.env), std::nullopt});
-    QR_CO_RETURN_IF_ERROR(co_await context_.metadata.Change(std::move(id), context_.Deadline()));
-  }
-  changes.push_back(std::move(change));
-  if (!used()) changes.push_back({std::string(kSagaEpochRecord), epoch(), std::nullopt});
-  co_return co_await context_.metadata.Change(std::move(changes), context_.Deadline());
-}
-
 Task<Status> Catalog::BeginPause() {
-  std::vector<txn::RecordChange> changes = {
-      {std::string(kSagaEpochRecord), "unknown", Fingerprint("")}};
-  const Status changed = co_await context_.metadata.Change(std::move(changes), context_.Deadline());
-  if (!absl::IsAborted(changed)) co_return changed;
-  co_return co_await Freshen();
+  return ChangeRecord(context_, std::string(kSagaEpochRecord), [](auto* allowed) {
+    *allowed = allowed->value_or("unknown");
+    return OkStatus();
+  });
 }
 
 Task<Status> Catalog::EndPause() {
   if (!paused()) co_return OkStatus();
-  txn::RecordChange change{std::string(kSagaEpochRecord), epoch(), std::nullopt};
-  co_return co_await Change(std::move(change));
+  co_return co_await SetRecord(context_, std::string(kSagaEpochRecord), epoch());
 }
 
 StatusOr<DefinitionVersion> Catalog::Find(std::string_view name) {
   QR_RETURN_IF_ERROR(CheckName("saga", name));
-  const DefinitionRecord record =
-      DecodeDefinitionRecord(records().Find(StrCat(kDefinitionRecords, name)));
-  if (record.text.empty())
+  QR_ASSIGN_OR_RETURN(const DefinitionRecord* const record, definitions_.Find(name));
+  if (record == nullptr || record->text.empty())
     return NotFound("no saga is defined as '", name, "'; `quadraft saga define` defines one");
-  QR_ASSIGN_OR_RETURN(DefinitionPtr parsed, Parse(record.text));
-  return DefinitionVersion{std::string(name), record.version, std::move(parsed)};
+  QR_ASSIGN_OR_RETURN(DefinitionPtr parsed, Parse(record->text));
+  return DefinitionVersion{std::string(name), record->version, std::move(parsed)};
 }
 
 std::vector<DefinitionVersion> Catalog::Definitions() const {
   std::vector<DefinitionVersion> all;
-  ForEachRecordIn(records(), kDefinitionRecords, [&](std::string name, const std::string& value) {
-    const DefinitionRecord record = DecodeDefinitionRecord(&value);
-    if (!record.text.empty()) all.push_back({std::move(name), record.version, nullptr});
-  });
+  for (const auto& [key, record] : definitions_.all()) {
+    if (record.ok() && !record->text.empty()) all.push_back({key, record->version, nullptr});
+  }
   return all;
 }
 
@@ -167,39 +131,41 @@ Task<StatusOr<DefinitionVersion>> Catalog::Define(std::string name, std::string 
                                                   bool* created) {
   QR_CO_RETURN_IF_ERROR(CheckName("saga", name));
   QR_CO_ASSIGN_OR_RETURN(const DefinitionPtr parsed, Parse(rdf::WithoutByteOrderMark(text)));
-  const std::string key = StrCat(kDefinitionRecords, name);
-  const DefinitionRecord before = DecodeDefinitionRecord(records().Find(key));
-  DefinitionVersion defined{name, before.version, parsed};
-  *created = before.text.empty();
-  if (before.text == parsed->text) co_return defined;
   for (const TriggerRecord& trigger : Triggers()) {
     if (trigger.saga != name) continue;
     // Each insert would otherwise be used up by a saga that fails.
-    Parameters given = {{"subject", ""}, {"predicate", ""}, {"object", ""}};
-    if (trigger.pattern.back() != "default") given.push_back({"graph", ""});
     const std::string why = StrCat("the trigger '", trigger.name,
                                    "' starts this saga, and gives it only the terms of a quad");
-    QR_CO_RETURN_IF_ERROR(Annotate(CheckNeedsAtStart(parsed->definition, given), why));
+    QR_CO_RETURN_IF_ERROR(Annotate(CheckNeedsAtStart(parsed->definition, trigger.Given()), why));
   }
-  if (*created && Definitions().size() >= kDefinitionsMax)
-    co_return AlreadyExists("the cluster has ", kDefinitionsMax, " definitions; delete one first");
-  txn::RecordChange change{key, EncodeDefinitionRecord(++defined.version, parsed->text),
-                           records().FingerprintOf(key)};
-  QR_CO_RETURN_IF_ERROR(co_await Change(std::move(change)));
-  co_return defined;
+  QR_CO_RETURN_IF_ERROR(co_await EnsureClusterId(context_));
+  DefinitionRecord record;
+  RecordPlan plan = [&]() -> StatusOr<RecordChanges> {
+    QR_ASSIGN_OR_RETURN(const DefinitionRecord* const before, definitions_.Find(name));
+    record = before == nullptr ? DefinitionRecord() : *before;
+    *created = record.text.empty();
+    if (*created && Definitions().size() >= kDefinitionsMax)
+      return AlreadyExists("the cluster has ", kDefinitionsMax, " definitions; delete one first");
+    if (std::exchange(record.text, parsed->text) != parsed->text) ++record.version;
+    RecordChanges changes = {definitions_.Replacing(name, record)};
+    if (!used()) changes.push_back({std::string(kSagaEpochRecord), epoch(), std::nullopt});
+    return changes;
+  };
+  QR_CO_RETURN_IF_ERROR(co_await ChangeRecords(context_, std::move(plan)));
+  co_return DefinitionVersion{name, record.version, parsed};
 }
 
 Task<Status> Catalog::Remove(std::string name) {
-  QR_CO_ASSIGN_OR_RETURN(const DefinitionVersion found, Find(name));
-  for (const TriggerRecord& trigger : Triggers()) {
-    if (trigger.saga != name) continue;
-    co_return AlreadyExists("nothing was done: the trigger '", trigger.name,
-                            "' starts this saga; drop it first");
-  }
-  const std::string key = StrCat(kDefinitionRecords, name);
-  txn::RecordChange change{key, EncodeDefinitionRecord(found.version, ""),
-                           records().FingerprintOf(key)};
-  co_return co_await Change(std::move(change));
+  return definitions_.Change(name, [this, name](std::optional<DefinitionRecord>* record) {
+    QR_RETURN_IF_ERROR(Find(name).status());
+    for (const TriggerRecord& trigger : Triggers()) {
+      if (trigger.saga != name) continue;
+      return AlreadyExists("nothing was done: the trigger '", trigger.name,
+                           "' starts this saga; drop it first");
+    }
+    (*record)->text.clear();
+    return OkStatus();
+  });
 }
 
 StatusOr<DefinitionPtr> Catalog::Parse(std::string_view text) {
@@ -218,16 +184,16 @@ DefinitionPtr Catalog::Cached(const std::string& digest) const {
 
 StatusOr<TriggerRecord> Catalog::FindTrigger(std::string_view name) const {
   QR_RETURN_IF_ERROR(CheckName("trigger", name));
-  const std::string* const encoded = records().Find(StrCat(kTriggerRecords, name));
-  if (encoded == nullptr) return NotFound("there is no trigger '", name, "'");
-  return DecodeTrigger(name, *encoded);
+  QR_ASSIGN_OR_RETURN(const TriggerRecord* const trigger, triggers_.Find(name));
+  if (trigger == nullptr) return NotFound("there is no trigger '", name, "'");
+  return *trigger;
 }
 
 std::vector<TriggerRecord> Catalog::Triggers() const {
   std::vector<TriggerRecord> all;
-  ForEachRecordIn(records(), kTriggerRecords, [&](std::string_view name, std::string_view value) {
-    if (auto trigger = DecodeTrigger(name, value); trigger.ok()) all.push_back(*std::move(trigger));
-  });
+  for (const auto& [key, trigger] : triggers_.all()) {
+    if (trigger.ok()) all.push_back(*trigger);
+  }
   return all;
 }
 
@@ -237,11 +203,10 @@ Task<Status> Catalog::Disown(std::vector<txn::RecordChange>* changes, MonotonicT
   for (TriggerRecord& trigger : Triggers()) {
     if (removed.contains(OwnerNameOf(&trigger.owner))) {
       trigger.owner = {};
-      changes->push_back(
-          {StrCat(kTriggerRecords, trigger.name), EncodeTrigger(trigger), trigger.read_as});
+      changes->push_back(ChangeOf(trigger));
     }
   }
-  if (!used() || context_.shards.system().formats() < kFormatsWithOwnerGenerations ||
+  if (!used() || context_.system.formats() < kFormatsWithOwnerGenerations ||
       records().summary().count >= kRecordsForGenerationsMax)
     co_return OkStatus();
   for (const std::string& owner : removed) {
@@ -262,15 +227,17 @@ auth::Principal Catalog::OwnerOf(const SagaState& state) const {
   return {.name = StrCat(state.owner.name, " (removed)"), .proof = "password"};
 }
 
-Task<Status> Catalog::WriteTrigger(TriggerRecord trigger) {
-  txn::RecordChange change{StrCat(kTriggerRecords, trigger.name), EncodeTrigger(trigger),
-                           trigger.read_as};
-  co_return co_await Change(std::move(change));
+txn::RecordChange Catalog::ChangeOf(const TriggerRecord& trigger) const {
+  return {triggers_.NameOf(trigger.name), EncodeTrigger(trigger), trigger.read_as};
 }
 
-Task<Status> Catalog::RemoveTrigger(TriggerRecord trigger) {
-  txn::RecordChange change{StrCat(kTriggerRecords, trigger.name), std::nullopt, trigger.read_as};
-  co_return co_await Change(std::move(change));
+Task<Status> Catalog::WriteTrigger(const TriggerRecord& trigger) {
+  return context_.metadata.Change({ChangeOf(trigger)}, context_.Deadline());
+}
+
+Task<Status> Catalog::RemoveTrigger(const TriggerRecord& trigger) {
+  return context_.metadata.Change({{triggers_.NameOf(trigger.name), std::nullopt, trigger.read_as}},
+                                  context_.Deadline());
 }
 
 }  // namespace quadraft::node::saga

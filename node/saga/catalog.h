@@ -18,7 +18,9 @@
 #include <string_view>
 #include <vector>
 
-#include "core/txn/records.h"
+#include "node/cluster/leader_job.h"
+#include "node/feature/catalog.h"
+#include "node/feature/held_cursor.h"
 #include "node/saga/context.h"
 #include "node/saga/definition.h"
 #include "node/saga/state.h"
@@ -63,6 +65,16 @@ struct TriggerRecord {
   bool scan = false;
   // The fingerprint of the record that this was read from, or that of "" for a new trigger.
   Hash128 read_as = Fingerprint("");
+
+  HeldCursor held() const { return {hold, renewed}; }
+  // Returns the parameters that its sagas get, without values.
+  Parameters Given() const;
+};
+
+struct DefinitionRecord {
+  uint64_t version = 0;
+  // This is empty if the definition was deleted or has never existed.
+  std::string text;
 };
 
 class Catalog {
@@ -70,17 +82,19 @@ class Catalog {
   // The most parsed definitions that a node caches.
   static constexpr size_t kCachedMax = 256;
 
-  explicit Catalog(const Context& context) : context_(context) {}
+  explicit Catalog(const FeatureContext& context);
 
-  // Returns once this node has applied every change that was made before the call. The errors also
-  // say that the cluster cannot offer sagas yet, or that this node serves no data.
-  Task<Status> Freshen();
+  Task<Status> Freshen() { return FreshenWithData(context_, "sagas"); }
+  CursorHolds& holds() { return holds_; }
 
   // Returns true if a saga has ever been defined.
   bool used() const;
   bool paused();
   // Returns true if this node may drive sagas and triggers now.
   bool running();
+  std::vector<JobWork> DrivenShards() {
+    return running() ? context_.jobs.LedShards() : std::vector<JobWork>();
+  }
   const std::string& epoch();
   // BeginPause does nothing if the cluster has a record of sagas already.
   Task<Status> BeginPause();
@@ -108,14 +122,17 @@ class Catalog {
   StatusOr<TriggerRecord> FindTrigger(std::string_view name) const;
   std::vector<TriggerRecord> Triggers() const;
   // Both return Aborted if the record has changed since `trigger` was read.
-  Task<Status> WriteTrigger(TriggerRecord trigger);
-  Task<Status> RemoveTrigger(TriggerRecord trigger);
+  Task<Status> WriteTrigger(const TriggerRecord& trigger);
+  Task<Status> RemoveTrigger(const TriggerRecord& trigger);
 
  private:
-  const txn::RecordTable& records() const;
-  Task<Status> Change(txn::RecordChange change);
+  const txn::RecordTable& records() const { return context_.records(); }
+  txn::RecordChange ChangeOf(const TriggerRecord& trigger) const;
 
-  const Context& context_;
+  const FeatureContext& context_;
+  const node::Catalog<DefinitionRecord> definitions_;
+  const RecordCache<TriggerRecord> triggers_;
+  CursorHolds holds_{context_};
   std::map<std::string, DefinitionPtr> cache_;
   // The epoch, and the state of the records from which it was computed.
   std::string epoch_;

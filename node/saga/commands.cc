@@ -15,7 +15,7 @@ namespace {
 constexpr Duration kPollPauseMin = milliseconds(5);
 
 // A saga that could call a service, but not undo the call, must not begin.
-Status CheckCallsAllowed(const Context& context, const Definition& definition) {
+Status CheckCallsAllowed(const FeatureContext& context, const Definition& definition) {
   for (const Step& step : definition.steps) {
     for (const Action* action : {&step.forward, &step.undo}) {
       if (action->kind == Action::Kind::kCall)
@@ -61,7 +61,7 @@ Task<StatusOr<SagaState>> Commands::Start(std::string name, std::string id, std:
     commit.snapshot = now;
     commit.reads.push_back(PatternOfSubject(subject));
     AddNewSaga(state, *defined.parsed, &commit.internal_writes);
-    const StatusOr<Timestamp> committed = co_await store_.Commit(std::move(commit));
+    const StatusOr<Timestamp> committed = co_await store_.Commit(commit);
     *created = committed.ok();
     if (committed.ok()) co_return state;
     status = committed.status();
@@ -103,7 +103,7 @@ Task<StatusOr<Page>> Commands::List(ListRequest request, User by) {
   }
   const bool sees_all = IsOperator(context_.access, by);
   Smallest<std::string, SagaState> first(request.limit, /*bytes_max=*/0);
-  SagaStore::Visitor select = [&](SagaState state) {
+  SagaStore::StateVisitor select = [&](SagaState state) {
     std::string key = StrCat(state.name, "/", state.id);
     if (key <= request.after || (!request.name.empty() && state.name != request.name) ||
         std::ranges::count(request.phases, state.phase()) == 0 ||
@@ -114,8 +114,7 @@ Task<StatusOr<Page>> Commands::List(ListRequest request, User by) {
     first.Add(std::move(key), std::move(state), /*bytes=*/0);
     return OkStatus();
   };
-  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
-  QR_CO_RETURN_IF_ERROR(co_await store_.Visit(std::move(shelves), now, std::move(select)));
+  QR_CO_RETURN_IF_ERROR(co_await store_.VisitStates(shelves, std::move(select)));
   Page page;
   for (const auto& [key, entry] : first.entries()) page.sagas.push_back(entry.value);
   if (first.has_more()) page.next = first.entries().rbegin()->first;
@@ -145,6 +144,13 @@ Task<StatusOr<SagaState>> Commands::Change(rdf::Term subject, Edit edit) {
     if (!IsChangedRead(status)) break;
   }
   co_return status;
+}
+
+Task<StatusOr<SagaState>> Commands::Strip(rdf::Term subject) {
+  return Change(std::move(subject), [](SagaState* state) {
+    EraseTexts(state);
+    return OkStatus();
+  });
 }
 
 }  // namespace quadraft::node::saga

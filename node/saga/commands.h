@@ -40,7 +40,7 @@ class Commands {
   // A request that waits for a saga's end reads it again after a pause, which doubles up to this.
   static constexpr Duration kPollPauseMax = milliseconds(500);
 
-  Commands(const Context& context, Catalog& catalog, SagaStore& store)
+  Commands(const FeatureContext& context, Catalog& catalog, SagaStore& store)
       : context_(context), catalog_(catalog), store_(store) {}
 
   // Starts the saga unless it exists, and sets `*created` if it did. Returns AlreadyExists if the
@@ -55,11 +55,13 @@ class Commands {
   // Applies a command of transitions.h.
   using Edit = std::function<Status(SagaState*)>;
   Task<StatusOr<SagaState>> Change(std::string name, std::string id, User by, Edit edit);
-  // The same without a check of rights.
-  Task<StatusOr<SagaState>> Change(rdf::Term subject, Edit edit);
+  // Applies EraseTexts, without a check of rights.
+  Task<StatusOr<SagaState>> Strip(rdf::Term subject);
 
  private:
-  const Context& context_;
+  Task<StatusOr<SagaState>> Change(rdf::Term subject, Edit edit);
+
+  const FeatureContext& context_;
   Catalog& catalog_;
   SagaStore& store_;
 };

@@ -1,58 +1,23 @@
-// The parts of a node that sagas and triggers use, and what their classes share.
+// What the classes of sagas and triggers share.
 #ifndef QUADRAFT_NODE_SAGA_CONTEXT_H_
 #define QUADRAFT_NODE_SAGA_CONTEXT_H_
 
 #include <algorithm>
 #include <cstdint>
-#include <functional>
 #include <memory>
 
 #include "core/auth/principal.h"
-#include "core/base/ids.h"
-#include "core/base/task.h"
-#include "core/env/env.h"
-#include "sparql/federation/remote_logins.h"
-
-namespace quadraft::node {
-class Access;
-class AuditLog;
-class Changes;
-class ClusterMetadata;
-class LiveSettings;
-class Mutations;
-class Shards;
-}  // namespace quadraft::node
+#include "node/feature/context.h"
 
 namespace quadraft::node::saga {
 
 // How long a read, or a commit without a step's update, may take.
-inline constexpr Duration kRequestTimeout = seconds(10);
+inline constexpr Duration kRequestTimeout = kFeatureStepTimeout;
 inline constexpr Duration kBackoffMin = milliseconds(100);
 inline constexpr Duration kBackoffMax = seconds(60);
 
 // The pointer is null if no login was required.
 using User = std::shared_ptr<const auth::Principal>;
-
-struct Context {
-  Env& env;
-  NodeId self;
-  TaskScope& tasks;
-  Shards& shards;
-  Changes& changes;
-  Mutations& mutations;
-  ClusterMetadata& metadata;
-  LiveSettings& settings;
-  Access& access;
-  sparql::RemoteLogins logins;
-  // This is null if the node keeps no audit log.
-  AuditLog* audit = nullptr;
-  // Makes the node ask its services again which versions they hold.
-  std::function<void()> holds_changed;
-
-  MonotonicTime Now() const { return env.clock().Now(); }
-  WallTime WallNow() const { return env.clock().WallNow(); }
-  MonotonicTime Deadline() const { return Now() + kRequestTimeout; }
-};
 
 // Returns the pause after the given number of failures in a row, which doubles up to `most`.
 inline Duration Backoff(uint32_t failures, Duration most = kBackoffMax) {

@@ -8,7 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "core/rdf/iri.h"
 #include "core/rdf/text.h"
-#include "node/saga/json_value.h"
+#include "node/base/json_value.h"
 #include "sparql/federation/federation.h"
 #include "sparql/parser/parser.h"
 #include "sparql/parser/tokenizer.h"

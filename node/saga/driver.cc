@@ -6,18 +6,11 @@
 #include "node/shard/shards.h"
 
 namespace quadraft::node::saga {
-namespace {
 
-Hash128 InternalDigestOf(const Shard& shard) { return shard.state().internal_content().digest; }
-
-}  // namespace
-
-Driver::Driver(const Context& context, Catalog& catalog, SagaStore& store,
-               std::function<void()> on_leading)
+Driver::Driver(const FeatureContext& context, Catalog& catalog, SagaStore& store)
     : context_(context),
       catalog_(catalog),
       store_(store),
-      on_leading_(std::move(on_leading)),
       commits_(context.env.executor(), kCommitsMax),
       calls_(context.env.executor(), kCallsMax),
       runner_parts_{context,
@@ -28,6 +21,12 @@ Driver::Driver(const Context& context, Catalog& catalog, SagaStore& store,
                     counters_,
                     [this](const rdf::Term& subject) { return MayDrive(subject); }},
       sweeper_(context, catalog, store),
+      job_(context.jobs.Add({.name = "sagas",
+                             .what = "finds the unfinished sagas",
+                             .work = std::bind_front(&Driver::ListWork, this),
+                             .step = std::bind_front(&Driver::Watch, this),
+                             .retry_min = kBackoffMin,
+                             .retry_max = Runner::kRepeatPauseMax})),
       wakeup_(context.env) {}
 
 size_t Driver::stuck() const {
@@ -35,32 +34,26 @@ size_t Driver::stuck() const {
       std::ranges::count_if(sagas_, [](const auto& one) { return one.second.stuck; }));
 }
 
-void Driver::Review() {
-  if (!looping_ && !catalog_.used()) return;
-  review_all_ = true;
-  if (!std::exchange(looping_, true)) context_.tasks.Spawn(Loop());
-  wakeup_.Wake();
+// The job also asks after one of its runs has ended, so this forgets the sagas of that shard.
+std::vector<JobWork> Driver::ListWork() {
+  if (std::erase_if(led_, std::mem_fn(&std::weak_ptr<Led>::expired)) > 0) {
+    std::erase_if(observed_, [](const auto& one) { return one.second.expired(); });
+    // An active runner stops by itself, or goes on if this node still leads the saga's bucket.
+    std::erase_if(sagas_,
+                  [](const auto& one) { return !one.second.active && one.second.shard.expired(); });
+    std::erase_if(queue_, [this](const auto& one) { return !sagas_.contains(one.second); });
+    wakeup_.Wake();
+  }
+  return catalog_.DrivenShards();
 }
 
-Task<void> Driver::Loop() {
+Task<void> Driver::ActivateWhenDue() {
   while (true) {
     const bool may_begin = !queue_.empty() && active_ < kActiveMax;
     const MonotonicTime until = may_begin ? queue_.begin()->first : MonotonicTime::max();
     co_await wakeup_.Until(until);
-    if (overflowed_ && sagas_.size() <= kTrackedMax / 2) {
-      overflowed_ = false;
-      for (const auto& [group, shard] : led_) shard->rescan = true;
-      review_all_ = true;
-    }
-    if (std::exchange(review_all_, false)) {
-      std::erase_if(observed_, [](const auto& one) { return one.second.expired(); });
-      for (const auto& [group, shard] : led_) touched_.insert(group);
-      for (const Shards::Part& part : context_.shards.all()) {
-        Observe(*part.shard);
-        if (part.shard->leads()) touched_.insert(part.shard->group());
-      }
-    }
-    for (const GroupId group : std::exchange(touched_, {})) ReviewShard(group);
+    if (sagas_.size() <= kTrackedMax / 2 && std::exchange(overflowed_, false))
+      std::ranges::for_each(led_, Rescan);
     while (!queue_.empty() && active_ < kActiveMax && queue_.begin()->first <= context_.Now()) {
       const std::string subject = queue_.begin()->second;
       Activate(subject, sagas_.at(subject));
@@ -69,63 +62,21 @@ Task<void> Driver::Loop() {
 }
 
 void Driver::Observe(Shard& shard) {
-  if (!observed_.emplace(shard.group(), shard.Pin()).second) return;
-  shard.OnChange([this, &shard, alive = std::weak_ptr<bool>(alive_)] {
-    if (!alive.expired()) OnApplied(shard);
+  if (!std::exchange(observed_[shard.group()], shard.Pin()).expired()) return;
+  shard.OnChange([this, &shard, alive = std::weak_ptr<bool>(alive_),
+                  seen = shard.state().internal_content().digest]() mutable {
+    if (alive.expired() || !shard.is_local()) return;
+    const Hash128 digest = shard.state().internal_content().digest;
+    if (std::exchange(seen, digest) != digest && shard.leads())
+      job_.Wake(LeaderJobs::KeyOf(shard.group()));
   });
 }
 
-// A new leader applies an entry of its own term, so this also reports elections.
-void Driver::OnApplied(const Shard& shard) {
-  const auto led = led_.find(shard.group());
-  const bool unchanged = led == led_.end() ? !shard.leads() || !catalog_.running()
-                                           : shard.leads() && shard.term() == led->second->term &&
-                                                 InternalDigestOf(shard) == led->second->digest;
-  if (!unchanged && touched_.insert(shard.group()).second) wakeup_.Wake();
-}
-
-void Driver::ReviewShard(GroupId group) {
-  const Shard* const shard = context_.shards.OfGroup(group);
-  const bool leads = shard != nullptr && shard->leads() && shard->holds_data() &&
-                     !shard->retired() && catalog_.running();
-  if (const auto known = led_.find(group);
-      known != led_.end() && (!leads || known->second->term != shard->term()))
-    Forget(group);
-  // The state may lack entries of earlier terms until the leader has applied one of its own.
-  if (!leads || shard->state().applied_term() != shard->term()) return;
-  std::shared_ptr<Led>& led = led_[group];
-  if (led == nullptr) {
-    led = std::make_shared<Led>();
-    led->group = group;
-    led->term = shard->term();
-    led->buckets = shard->buckets();
-    on_leading_();
+void Driver::Rescan(const std::weak_ptr<Led>& shard) {
+  if (const std::shared_ptr<Led> led = shard.lock()) {
+    led->rescan = true;
+    led->run.Wake();
   }
-  const Hash128 digest = InternalDigestOf(*shard);
-  const bool changed = std::exchange(led->digest, digest) != digest;
-  led->is_empty = shard->state().internal_content().quads == 0;
-  if (!changed && (!led->rescan || led->is_empty)) return;
-  led->dirty = true;
-  if (!std::exchange(led->reading, true)) context_.tasks.Spawn(Watch(led));
-}
-
-void Driver::Forget(GroupId group) {
-  led_.erase(group);
-  for (auto it = sagas_.begin(); it != sagas_.end();) {
-    Tracked& saga = it->second;
-    // An active runner stops by itself, or goes on if this node still leads the saga's bucket.
-    if (saga.shard->group != group || saga.active) {
-      ++it;
-      continue;
-    }
-    Schedule(it->first, saga, std::nullopt);
-    it = sagas_.erase(it);
-  }
-}
-
-bool Driver::IsCurrent(const std::shared_ptr<Led>& shard) const {
-  const auto found = led_.find(shard->group);
-  return found != led_.end() && found->second == shard;
 }
 
 // Some partitioners go by the predicate too, so a saga can pass to another shard when it gets
@@ -137,44 +88,42 @@ bool Driver::MayDrive(const rdf::Term& subject) {
   return shards.OfBucket(shards.partitioner().BucketOf(subject, PredicateOf(shelf))).shard->leads();
 }
 
-Task<void> Driver::Watch(std::shared_ptr<Led> shard) {
-  uint32_t failures = 0;
-  while (IsCurrent(shard) && std::exchange(shard->dirty, false)) {
-    const Status read = co_await Read(shard);
-    failures = read.ok() ? 0 : failures + 1;
-    if (!read.ok()) {
-      shard->dirty = true;
-      shard->rescan |= OldestLeft(read).has_value();
-      // A leader that is cut off applies nothing, and so hears of its end in no other way.
-      ReviewShard(shard->group);
-    }
-    const Duration pause = read.ok() ? kReadInterval : Backoff(failures, Runner::kRepeatPauseMax);
-    co_await Sleep(context_.env.executor(), pause);
+Task<StatusOr<Duration>> Driver::Watch(JobRun& run) {
+  Shard& shard = *context_.shards.OfGroup(run.group());
+  auto& led = run.State<std::shared_ptr<Led>>();
+  if (led == nullptr) {
+    led_.push_back(led = std::make_shared<Led>(Led{.run = run}));
+    Observe(shard);
+    if (!std::exchange(looping_, true)) context_.tasks.Spawn(ActivateWhenDue());
   }
-  shard->reading = false;
-  shard->ended.clear();
+  if (std::exchange(led->rescan, false)) led->read_until.reset();
+  if (!led->read_until && shard.state().internal_content().quads == 0) co_return kUntilWoken;
+  led->reading = true;
+  const Status read = co_await Read(led, shard.buckets());
+  led->reading = false;
+  led->ended.clear();
+  led->rescan |= OldestLeft(read).has_value();
+  QR_CO_RETURN_IF_ERROR(read);
+  sweeper_.WakeIfDue(run.key());
+  co_await Sleep(context_.env.executor(), kReadInterval);
+  co_return kUntilWoken;
 }
 
-Task<Status> Driver::Read(std::shared_ptr<Led> shard) {
-  shard->ended.clear();
-  if (std::exchange(shard->rescan, false)) shard->read_until.reset();
+Task<Status> Driver::Read(std::shared_ptr<Led> shard, BucketRange buckets) {
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
-  const std::optional<Timestamp> since = shard->read_until;
-  ChangesRequest request{.since = since.value_or(Timestamp()),
-                         .until = now,
-                         .from_nothing = !since,
-                         .patterns = {PatternOf(Shelf::kOpen), PatternOf(Shelf::kStuck)},
-                         .first_bucket = shard->buckets.begin,
-                         .end_bucket = shard->buckets.end,
-                         .order = since ? ChangeOrder::kNet : ChangeOrder::kAny};
+  ChangesRequest request = StatesOn(kUnfinishedShelves, now, buckets);
+  if (shard->read_until) {
+    request.since = *shard->read_until;
+    request.from_nothing = false;
+    request.order = ChangeOrder::kNet;
+  }
   const std::unique_ptr<ChangeStream> stream = context_.changes.Read(std::move(request));
   while (true) {
     QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> toggles, co_await stream->Next());
-    if (toggles.empty() || !IsCurrent(shard)) break;
+    if (toggles.empty() || !shard->run.goes_on()) break;
     for (Toggle& toggle : toggles) Notice(shard, std::move(toggle), now);
   }
   shard->read_until = now;
-  if (!shard->is_empty) sweeper_.SweepWithin(since ? kEndedKeptFor : Sweeper::kDelay);
   co_return OkStatus();
 }
 
@@ -228,20 +177,15 @@ Task<void> Driver::Drive(std::string subject, std::shared_ptr<Runner> runner) {
   Tracked& saga = sagas_.at(subject);
   saga.active = false;
   if (active_-- == kActiveMax || overflowed_) wakeup_.Wake();
-  if (due && IsCurrent(saga.shard)) {
+  const std::shared_ptr<Led> shard = saga.shard.lock();
+  if (due && shard != nullptr) {
     if (runner->is_behind()) due = context_.Now();
     if (*due != MonotonicTime::max()) Schedule(subject, saga, due);
     co_return;
   }
-  if (runner->has_ended()) {
-    if (saga.shard->reading) saga.shard->ended.insert(subject);
-  } else if (IsCurrent(saga.shard)) {
-    // If this node still leads the shard, or sagas are resumed at once, a scan finds the saga
-    // again.
-    saga.shard->rescan = true;
-    touched_.insert(saga.shard->group);
-    wakeup_.Wake();
-  }
+  // If this node still leads the shard, or sagas are resumed at once, a scan finds the saga again.
+  if (!runner->has_ended()) Rescan(shard);
+  if (runner->has_ended() && shard != nullptr && shard->reading) shard->ended.insert(subject);
   sagas_.erase(subject);
 }
 

@@ -8,7 +8,6 @@
 #define QUADRAFT_NODE_SAGA_DRIVER_H_
 
 #include <cstddef>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -19,10 +18,6 @@
 #include "node/base/wakeup.h"
 #include "node/saga/runner.h"
 #include "node/saga/sweeper.h"
-
-namespace quadraft::node {
-class Shard;
-}
 
 namespace quadraft::node::saga {
 
@@ -39,73 +34,61 @@ class Driver {
   // A leader reads the changes of a shard's sagas at most this often.
   static constexpr Duration kReadInterval = milliseconds(5);
 
-  // `on_leading` is called when this node has begun to lead a shard.
-  Driver(const Context& context, Catalog& catalog, SagaStore& store,
-         std::function<void()> on_leading);
-
-  // The records or the shards have changed. It only takes note.
-  void Review();
+  Driver(const FeatureContext& context, Catalog& catalog, SagaStore& store);
 
   size_t tracked() const { return sagas_.size(); }
   size_t stuck() const;
   const Counters& counters() const { return counters_; }
 
  private:
-  // A shard that this node leads in one term.
+  // A shard that this node leads in one term. Its run owns it.
   struct Led {
-    GroupId group;
-    RaftTerm term;
-    BucketRange buckets;
+    JobRun& run;
     // The driver knows the shard's sagas up to this timestamp. Without it, it must scan.
     std::optional<Timestamp> read_until;
     // The next read is to be a scan.
-    bool rescan = true;
-    // The digest of the replica's internal quads when the last read began.
-    Hash128 digest;
-    bool is_empty = true, dirty = false, reading = false;
+    bool rescan = false;
+    bool reading = false;
     // The subjects whose runners have ended during the present read, which may still show them.
     std::set<std::string> ended;
   };
   struct Tracked {
     std::shared_ptr<Runner> runner;
-    std::shared_ptr<Led> shard;
+    std::weak_ptr<Led> shard;
     bool stuck = false, active = false;
     // When the runner is to go on, if it is in `queue_`.
     std::optional<MonotonicTime> due;
   };
 
-  Task<void> Loop();
+  std::vector<JobWork> ListWork();
   void Observe(Shard& shard);
-  void OnApplied(const Shard& shard);
-  void ReviewShard(GroupId group);
-  void Forget(GroupId group);
-  bool IsCurrent(const std::shared_ptr<Led>& shard) const;
+  static void Rescan(const std::weak_ptr<Led>& shard);
   bool MayDrive(const rdf::Term& subject);
 
-  Task<void> Watch(std::shared_ptr<Led> shard);
-  Task<Status> Read(std::shared_ptr<Led> shard);
+  Task<StatusOr<Duration>> Watch(JobRun& run);
+  Task<Status> Read(std::shared_ptr<Led> shard, BucketRange buckets);
   void Notice(const std::shared_ptr<Led>& shard, Toggle toggle, Timestamp at);
 
+  Task<void> ActivateWhenDue();
   void Schedule(const std::string& subject, Tracked& saga, std::optional<MonotonicTime> due);
   void Activate(const std::string& subject, Tracked& saga);
   Task<void> Drive(std::string subject, std::shared_ptr<Runner> runner);
 
-  const Context& context_;
+  const FeatureContext& context_;
   Catalog& catalog_;
   SagaStore& store_;
-  const std::function<void()> on_leading_;
   Slots commits_, calls_;
   ServiceShares services_{kCallsPerServiceMax};
   Counters counters_;
   const Runner::Parts runner_parts_;
   Sweeper sweeper_;
+  LeaderJob& job_;
 
   Wakeup wakeup_;
-  bool looping_ = false, review_all_ = false, overflowed_ = false;
-  // The shards that call OnApplied. An entry expires when its Shard is freed.
+  bool looping_ = false, overflowed_ = false;
+  // The shards whose writes wake their runs. An entry expires when its Shard is freed.
   std::map<GroupId, std::weak_ptr<const void>> observed_;
-  std::set<GroupId> touched_;
-  std::map<GroupId, std::shared_ptr<Led>> led_;
+  std::vector<std::weak_ptr<Led>> led_;
   // The keys of these two are the IRIs of subjects.
   std::map<std::string, Tracked> sagas_;
   std::set<std::pair<MonotonicTime, std::string>> queue_;

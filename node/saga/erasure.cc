@@ -6,7 +6,6 @@
 
 #include "node/saga/transitions.h"
 #include "node/saga/trigger.h"
-#include "node/shard/shards.h"
 
 namespace quadraft::node::saga {
 namespace {
@@ -30,10 +29,6 @@ std::string CountsByDefinition(const AwaitedSagas& sagas) {
 }  // namespace
 
 Task<Status> Erasure::Run() {
-  Shard& system = context_.shards.system();
-  // A witness has no records, and lets another member prepare its erasure.
-  if (system.formats() < kFormatsWithApplications || system.is_witness()) co_return OkStatus();
-  QR_CO_RETURN_IF_ERROR(co_await system.Freshen(context_.Deadline()));
   if (!catalog_.used()) co_return OkStatus();
   QR_CO_RETURN_IF_ERROR(co_await AdvanceTriggers(
       context_.Now() + std::max(request_.blocked_timeout, kRequestTimeout)));
@@ -70,22 +65,20 @@ Task<Status> Erasure::AdvanceTrigger(std::string name, MonotonicTime until) {
     context_.env.Log(LogLevel::kWarning,
                      StrCat("a forced erasure takes the history of the trigger '", name, "'"));
     record->lost = true;
-    co_return co_await catalog_.WriteTrigger(*std::move(record));
+    co_return co_await catalog_.WriteTrigger(*record);
   }
 }
 
 Task<Status> Erasure::AwaitUnfinished(MonotonicTime until) {
   AwaitedSagas awaited, left;
-  const std::vector<Shelf> unfinished = {Shelf::kOpen, Shelf::kStuck};
   for (bool first = true;; first = false) {
-    SagaStore::Visitor collect = [&](const SagaState& state) {
+    SagaStore::StateVisitor collect = [&](const SagaState& state) {
       if (!state.erased && (first || awaited.contains(state.nonce)))
         left[state.nonce] = {state.name, state.id};
       if (left.size() <= kAwaitedMax) return OkStatus();
       return Aborted("more than ", kAwaitedMax, " sagas are unfinished: wait for them to end");
     };
-    QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
-    QR_CO_RETURN_IF_ERROR(co_await store_.Visit(unfinished, now, std::move(collect)));
+    QR_CO_RETURN_IF_ERROR(co_await store_.VisitStates(kUnfinishedShelves, std::move(collect)));
     awaited = std::exchange(left, {});
     if (awaited.empty()) co_return OkStatus();
     if (context_.Now() >= until) break;
@@ -104,13 +97,9 @@ Task<Status> Erasure::AwaitUnfinished(MonotonicTime until) {
                    StrCat("a forced erasure cancels unfinished sagas (", counted,
                           "); `quadraft saga list --state stuck` shows those whose steps must be "
                           "undone by hand"));
-  const Commands::Edit strip = [](SagaState* state) {
-    EraseTexts(state);
-    return OkStatus();
-  };
   for (const auto& one : awaited) {
     rdf::Term subject = SubjectOf(one.second.first, one.second.second);
-    const StatusOr<SagaState> changed = co_await commands_.Change(std::move(subject), strip);
+    const StatusOr<SagaState> changed = co_await commands_.Strip(std::move(subject));
     QR_CO_RETURN_IF_ERROR(changed.status());
   }
   co_return OkStatus();
@@ -118,8 +107,7 @@ Task<Status> Erasure::AwaitUnfinished(MonotonicTime until) {
 
 Task<Status> Erasure::StripEnded() {
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
-  const std::vector<Shelf> ended = {Shelf::kEnded};
-  const std::unique_ptr<ChangeStream> stream = store_.Scan(ended, now);
+  const std::unique_ptr<ChangeStream> stream = store_.Stream(StatesOn(kEndedShelves, now));
   while (true) {
     QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> toggles, co_await stream->Next());
     if (toggles.empty()) co_return OkStatus();
@@ -136,8 +124,8 @@ Task<Status> Erasure::StripEnded() {
       if (commit.reads.empty() || (commit.reads.size() < kBatchMax && i + 1 < toggles.size()))
         continue;
       commit.snapshot = now;
-      OptimisticCommit batch = std::exchange(commit, {});
-      const StatusOr<Timestamp> replaced = co_await store_.Commit(std::move(batch));
+      const OptimisticCommit batch = std::exchange(commit, {});
+      const StatusOr<Timestamp> replaced = co_await store_.Commit(batch);
       QR_CO_RETURN_IF_ERROR(replaced.status());
     }
   }

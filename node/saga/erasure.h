@@ -30,7 +30,7 @@ class Erasure {
   static constexpr size_t kNamedMax = 5, kBatchMax = 64;
   static constexpr int kAttemptsMax = 5;
 
-  Erasure(const Context& context, Catalog& catalog, SagaStore& store, Commands& commands,
+  Erasure(const FeatureContext& context, Catalog& catalog, SagaStore& store, Commands& commands,
           ErasureRequest request)
       : context_(context),
         catalog_(catalog),
@@ -47,7 +47,7 @@ class Erasure {
   Task<Status> AwaitUnfinished(MonotonicTime until);
   Task<Status> StripEnded();
 
-  const Context& context_;
+  const FeatureContext& context_;
   Catalog& catalog_;
   SagaStore& store_;
   Commands& commands_;

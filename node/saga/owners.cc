@@ -5,7 +5,7 @@
 #include "node/auth/access.h"
 #include "node/auth/owner_name.h"
 #include "node/auth/readable_graphs.h"
-#include "node/saga/fields.h"
+#include "node/base/fields.h"
 
 namespace quadraft::node::saga {
 StatusOr<auth::Principal> OwnerFor(const User& by) {

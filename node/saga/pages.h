@@ -16,8 +16,9 @@ std::string SagaJson(const SagaState& state, bool with_data, bool paused);
 std::string PageJson(const Page& page, const std::vector<DefinitionVersion>& definitions,
                      bool paused);
 // Lists the triggers that `by` owns, or all of them for an operator.
-std::string TriggersJson(const Context& context, Catalog& catalog, const User& by);
-std::string TriggerJson(const TriggerRecord& trigger, const Context& context, Catalog& catalog);
+std::string TriggersJson(const FeatureContext& context, Catalog& catalog, const User& by);
+std::string TriggerJson(const TriggerRecord& trigger, const FeatureContext& context,
+                        Catalog& catalog);
 
 }  // namespace quadraft::node::saga
 

@@ -7,7 +7,8 @@
 #include "core/rdf/portable_labels.h"
 #include "core/rdf/syntax.h"
 #include "core/rdf/text.h"
-#include "node/saga/json_value.h"
+#include "node/base/json_text.h"
+#include "node/base/json_value.h"
 
 namespace quadraft::node::saga {
 namespace {
@@ -50,11 +51,11 @@ StatusOr<Parameter> ParameterOf(const JsonValue& member) {
 // Returns the shortest JSON that TermOfJson reads as the same term.
 std::string JsonOfValue(const std::string& text) {
   const StatusOr<rdf::Term> term = TermOfText(text);
-  if (!term.ok() || !term->is_literal() || !term->language.empty()) return JsonString(text);
-  if (term->datatype.empty()) return JsonString(LooksLikeTerm(term->value) ? text : term->value);
+  if (!term.ok() || !term->is_literal() || !term->language.empty()) return JsonText(text);
+  if (term->datatype.empty()) return JsonText(LooksLikeTerm(term->value) ? text : term->value);
   const StatusOr<JsonValue> bare = ParseJson(term->value, kParameterBytesMax);
-  if (!bare.ok() || bare->text != term->value) return JsonString(text);
-  return TermOfJson(*bare) == term ? term->value : JsonString(text);
+  if (!bare.ok() || bare->text != term->value) return JsonText(text);
+  return TermOfJson(*bare) == term ? term->value : JsonText(text);
 }
 
 }  // namespace
@@ -132,7 +133,7 @@ Parameters ParametersInAnswer(std::string_view body) {
 std::string ParametersJson(std::span<const Parameter> parameters) {
   std::string members;
   for (const Parameter& one : parameters)
-    StrAppend(&members, members.empty() ? "" : ", ", JsonString(one.name), ": ",
+    StrAppend(&members, members.empty() ? "" : ", ", JsonText(one.name), ": ",
               JsonOfValue(one.value));
   return StrCat("{", members, "}");
 }

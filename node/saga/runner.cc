@@ -216,7 +216,7 @@ Task<Status> Runner::Send(size_t step) {
   // A call cannot be taken back, so it must respect every revocation that was acknowledged.
   Status fresh;
   if (!saga_->state.owner.name.empty())
-    fresh = co_await context_.shards.system().Freshen(context_.Deadline());
+    fresh = co_await context_.system.Freshen(context_.Deadline());
   // If anything has changed during the waits, the next turn deals with it.
   if (!fresh.ok() || !parts_.may_drive(subject_) || !CheckMayAct(ActionOf(step)).ok()) {
     parts_.calls.Release();

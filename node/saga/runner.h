@@ -40,7 +40,7 @@ class Runner : public std::enable_shared_from_this<Runner> {
 
   // The references must outlive every runner.
   struct Parts {
-    const Context& context;
+    const FeatureContext& context;
     SagaStore& store;
     // These bound the commits and the calls that the node's runners have under way.
     Slots& commits;
@@ -107,7 +107,7 @@ class Runner : public std::enable_shared_from_this<Runner> {
   bool has_open_copy() const;
 
   const Parts& parts_;
-  const Context& context_;
+  const FeatureContext& context_;
   const rdf::Term subject_;
   std::optional<StoredSaga> saga_;
   std::vector<Attempts> attempts_;

@@ -2,16 +2,11 @@
 
 #include <algorithm>
 #include <map>
-#include <memory>
 #include <utility>
 
 #include "core/base/mutant.h"
-#include "node/feature/context.h"
-#include "node/saga/definition.h"
 #include "node/saga/sagas.h"
-#include "node/saga/state.h"
 #include "node/saga/transitions.h"
-#include "node/txn/changes.h"
 
 namespace quadraft::node {
 namespace {
@@ -58,38 +53,27 @@ bool SagaCopies::IsNamedIn(const std::string& state) const {
 }
 
 Task<StatusOr<SagaCopies::Found>> SagaCopies::Find() {
-  QR_CO_ASSIGN_OR_RETURN(const Timestamp now,
-                         co_await attempt_.context.changes.Now(attempt_.context.Deadline()));
-  ChangesRequest sagas{.until = now, .from_nothing = true, .patterns = {}};
-  for (const saga::Shelf shelf : {saga::Shelf::kOpen, saga::Shelf::kStuck, saga::Shelf::kEnded})
-    sagas.patterns.push_back(saga::PatternOf(shelf));
-  const std::unique_ptr<ChangeStream> stream = attempt_.context.changes.Read(std::move(sagas));
   const rdf::Term ended = saga::PredicateOf(saga::Shelf::kEnded);
   Found found;
-  while (true) {
-    QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> toggles, co_await stream->Next());
-    if (toggles.empty()) co_return found;
-    for (Toggle& toggle : toggles) {
-      if (!IsNamedIn(toggle.quad.object.value)) continue;
-      if (toggle.quad.predicate != ended) {
-        found.unfinished.push_back(std::move(toggle.quad.subject));
-      } else if (found.ended.size() < kEndedMax) {
-        found.ended.push_back(std::move(toggle.quad));
-      }
+  InternalQuads::Visitor collect = [&](const rdf::Quad& quad) {
+    if (!IsNamedIn(quad.object.value)) return OkStatus();
+    if (quad.predicate != ended) {
+      found.unfinished.push_back(quad.subject);
+    } else if (found.ended.size() < kEndedMax) {
+      found.ended.push_back(quad);
     }
-  }
+    return OkStatus();
+  };
+  const InternalQuads quads(attempt_.context);
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await quads.Now());
+  ChangesRequest states = saga::StatesOn(saga::kAllShelves, now);
+  QR_CO_RETURN_IF_ERROR(co_await quads.Visit(std::move(states), std::move(collect)));
+  co_return found;
 }
 
 Task<Status> SagaCopies::Cancel(std::vector<rdf::Term> sagas) {
-  const saga::Commands::Edit strip = [](saga::SagaState* state) {
-    saga::EraseTexts(state);
-    return OkStatus();
-  };
-  for (rdf::Term& subject : sagas) {
-    const StatusOr<saga::SagaState> changed =
-        co_await sagas_.commands().Change(std::move(subject), strip);
-    QR_CO_RETURN_IF_ERROR(changed.status());
-  }
+  for (const auto& one : sagas)
+    QR_CO_RETURN_IF_ERROR((co_await sagas_.commands().Strip(one)).status());
   attempt_.context.env.Log(
       LogLevel::kWarning,
       StrCat(
@@ -110,7 +94,7 @@ Task<Status> SagaCopies::Settle() {
     QR_CO_ASSIGN_OR_RETURN(found, co_await Find());
     const size_t unfinished = found.unfinished.size();
     if (unfinished == 0 || attempt_.force) break;
-    if (attempt_.dry_run || attempt_.context.env.clock().Now() >= attempt_.until) {
+    if (attempt_.dry_run || attempt_.context.Now() >= attempt_.until) {
       co_return Aborted("nothing was erased: ", unfinished,
                         unfinished == 1 ? " unfinished saga names" : " unfinished sagas name",
                         " that IRI (`quadraft saga list --state unfinished`); wait for the end, or "

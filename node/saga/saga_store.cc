@@ -5,14 +5,10 @@
 #include "core/base/mutant.h"
 #include "node/auth/access.h"
 #include "node/auth/owner_name.h"
-#include "node/update/mutations.h"
 #include "node/update/update_dialect.h"
 
 namespace quadraft::node::saga {
 namespace {
-
-// A subject has two quads. The bound leaves room for those of a later program.
-constexpr size_t kQuadsOfSubjectMax = 64;
 
 Status AddEffect(const Effect& effect, const Parameters& parameters, OptimisticCommit* commit) {
   if (effect.require.empty() && effect.update.empty()) return OkStatus();
@@ -42,29 +38,24 @@ void AddNewSaga(const SagaState& state, const ParsedDefinition& parsed, txn::Wri
     writes->inserts.push_back(DefinitionQuad(SubjectOf(state.name, state.id), parsed.text));
 }
 
-Task<StatusOr<std::vector<Toggle>>> SagaStore::ReadSubject(rdf::Term subject, Timestamp at) {
-  ChangesRequest request{
-      .until = at, .from_nothing = true, .patterns = {PatternOfSubject(subject)}};
-  co_return co_await context_.changes.ReadAll(std::move(request), kQuadsOfSubjectMax);
-}
-
 Task<StatusOr<StoredSaga>> SagaStore::Load(rdf::Term subject) {
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await Now());
   co_return co_await LoadAt(std::move(subject), now);
 }
 
 Task<StatusOr<StoredSaga>> SagaStore::LoadAt(rdf::Term subject, Timestamp at) {
-  QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> quads, co_await ReadSubject(std::move(subject), at));
+  QR_CO_ASSIGN_OR_RETURN(std::vector<rdf::Quad> quads,
+                         co_await Read(PatternOfSubject(subject), at, kQuadsOfSubjectMax));
   StoredSaga saga;
   saga.at = at;
   size_t states = 0;
-  for (Toggle& one : quads) {
-    if (IsDefinitionQuad(one.quad)) {
-      QR_CO_ASSIGN_OR_RETURN(saga.parsed, catalog_.Parse(one.quad.object.value));
+  for (rdf::Quad& quad : quads) {
+    if (IsDefinitionQuad(quad)) {
+      QR_CO_ASSIGN_OR_RETURN(saga.parsed, catalog_.Parse(quad.object.value));
       continue;
     }
-    QR_CO_ASSIGN_OR_RETURN(saga.state, DecodeState(one.quad.object.value));
-    saga.quad = std::move(one.quad);
+    QR_CO_ASSIGN_OR_RETURN(saga.state, DecodeState(quad.object.value));
+    saga.quad = std::move(quad);
     ++states;
   }
   if (states == 0)
@@ -76,27 +67,22 @@ Task<StatusOr<StoredSaga>> SagaStore::LoadAt(rdf::Term subject, Timestamp at) {
   co_return saga;
 }
 
-std::unique_ptr<ChangeStream> SagaStore::Scan(const std::vector<Shelf>& shelves, Timestamp at,
-                                              std::optional<BucketRange> buckets) {
-  ChangesRequest request{.until = at, .from_nothing = true, .patterns = {}};
+ChangesRequest StatesOn(std::span<const Shelf> shelves, Timestamp at, BucketRange buckets) {
+  ChangesRequest request = QuadsAt(std::vector<txn::ReadPattern>(), at);
   for (const Shelf shelf : shelves) request.patterns.push_back(PatternOf(shelf));
-  if (buckets) {
-    request.first_bucket = buckets->begin;
-    request.end_bucket = buckets->end;
-  }
-  return context_.changes.Read(std::move(request));
+  request.first_bucket = buckets.begin;
+  request.end_bucket = buckets.end;
+  return request;
 }
 
-Task<Status> SagaStore::Visit(std::vector<Shelf> shelves, Timestamp at, Visitor visit) {
-  const std::unique_ptr<ChangeStream> stream = Scan(shelves, at);
-  while (true) {
-    QR_CO_ASSIGN_OR_RETURN(const std::vector<Toggle> toggles, co_await stream->Next());
-    if (toggles.empty()) co_return OkStatus();
-    for (const Toggle& toggle : toggles) {
-      QR_CO_ASSIGN_OR_RETURN(SagaState state, DecodeState(toggle.quad.object.value));
-      QR_CO_RETURN_IF_ERROR(visit(std::move(state)));
-    }
-  }
+Task<Status> SagaStore::VisitStates(std::span<const Shelf> shelves, StateVisitor visit) {
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await Now());
+  Visitor decode = [&visit](const rdf::Quad& quad) -> Status {
+    QR_ASSIGN_OR_RETURN(SagaState state, DecodeState(quad.object.value));
+    return visit(std::move(state));
+  };
+  ChangesRequest states = StatesOn(shelves, now);
+  co_return co_await Visit(std::move(states), std::move(decode));
 }
 
 std::string SagaStore::NewNonce() {
@@ -128,13 +114,16 @@ Task<Status> SagaStore::Replace(StoredSaga* saga, SagaState next) {
 }
 
 Task<Status> SagaStore::Replace(StoredSaga* saga, SagaState next, Effect effect) {
+  QR_CHECK(next.revision > saga->state.revision) << "a saga would return to an earlier state";
+  QR_CHECK(next.has_ended() || !saga->state.has_ended()) << "an ended saga would go on";
+  const InternalQuads patient(context_, effect.timeout);
   OptimisticCommit commit;
   commit.snapshot = saga->at;
   if (!QR_MUTANT("transition-without-read"))
     commit.reads.push_back(PatternOfSubject(saga->quad.subject));
   QR_CO_RETURN_IF_ERROR(AddEffect(effect, saga->state.parameters, &commit));
   if (!commit.tail.empty() && QR_MUTANT("step-apart-from-state")) {
-    const auto done = co_await Run(RequestFor(commit, catalog_.OwnerOf(next)), effect.timeout);
+    const auto done = co_await patient.Run(RequestFor(commit, catalog_.OwnerOf(next)));
     QR_CO_RETURN_IF_ERROR(done.status());
     commit.tail.clear();
     commit.requirement.Clear();
@@ -144,31 +133,19 @@ Task<Status> SagaStore::Replace(StoredSaga* saga, SagaState next, Effect effect)
   commit.internal_writes.inserts.push_back(quad);
   if (next.has_ended() && saga->parsed != nullptr)
     commit.internal_writes.deletes.push_back(DefinitionQuad(quad.subject, saga->parsed->text));
-  QR_CO_ASSIGN_OR_RETURN(
-      saga->at, co_await Run(RequestFor(commit, catalog_.OwnerOf(next)), effect.timeout, saga));
+  proto::MutationRequest request = RequestFor(commit, catalog_.OwnerOf(next));
+  request.set_wants_graphs(context_.audit != nullptr);
+  QR_CO_ASSIGN_OR_RETURN(const auto response, co_await patient.Run(std::move(request)));
+  saga->at = Timestamp(response.log_index());
+  saga->graphs_read = saga->graphs_written = std::nullopt;
+  if (response.has_graphs_written()) {
+    saga->graphs_read = response.graphs_read();
+    saga->graphs_written = response.graphs_written();
+  }
   if (next.has_ended()) saga->parsed = nullptr;
   saga->quad = std::move(quad);
   saga->state = std::move(next);
   co_return OkStatus();
-}
-
-Task<StatusOr<Timestamp>> SagaStore::Commit(OptimisticCommit commit) {
-  return Run(MutationOf(commit), kRequestTimeout);
-}
-
-Task<StatusOr<Timestamp>> SagaStore::Run(proto::MutationRequest request, Duration timeout,
-                                         StoredSaga* saga) {
-  request.set_wants_graphs(saga != nullptr && context_.audit != nullptr);
-  const MonotonicTime deadline = context_.Now() + timeout;
-  QR_CO_ASSIGN_OR_RETURN(
-      const proto::MutationResponse response,
-      co_await context_.mutations.Run(std::move(request), deadline, kRequestTimeout));
-  if (saga != nullptr) saga->graphs_read = saga->graphs_written = std::nullopt;
-  if (saga != nullptr && response.has_graphs_written()) {
-    saga->graphs_read = response.graphs_read();
-    saga->graphs_written = response.graphs_written();
-  }
-  co_return Timestamp(response.log_index());
 }
 
 }  // namespace quadraft::node::saga

@@ -13,19 +13,23 @@
 #define QUADRAFT_NODE_SAGA_SAGA_STORE_H_
 
 #include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "core/shard/bucket.h"
+#include "node/feature/internal_quads.h"
 #include "node/saga/catalog.h"
-#include "node/saga/context.h"
 #include "node/saga/state.h"
-#include "node/txn/changes.h"
-#include "node/update/optimistic_commit.h"
 
 namespace quadraft::node::saga {
+
+// A subject has two quads. The bound leaves room for those of a later program.
+inline constexpr size_t kQuadsOfSubjectMax = 64;
+
+inline constexpr Shelf kAllShelves[] = {Shelf::kOpen, Shelf::kStuck, Shelf::kEnded};
+inline constexpr Shelf kUnfinishedShelves[] = {Shelf::kOpen, Shelf::kStuck};
+inline constexpr Shelf kEndedShelves[] = {Shelf::kEnded};
 
 struct StoredSaga {
   // The saga had this state at that timestamp.
@@ -48,23 +52,21 @@ struct Effect {
   Duration timeout = kRequestTimeout;
 };
 
-class SagaStore {
- public:
-  SagaStore(const Context& context, Catalog& catalog) : context_(context), catalog_(catalog) {}
+// Returns the request for the states on `shelves` at `at`. Without `buckets` it reads all shards.
+ChangesRequest StatesOn(std::span<const Shelf> shelves, Timestamp at, BucketRange buckets = {0, 0});
 
-  Task<StatusOr<Timestamp>> Now() { return context_.changes.Now(context_.Deadline()); }
-  // Returns the quads of one subject.
-  Task<StatusOr<std::vector<Toggle>>> ReadSubject(rdf::Term subject, Timestamp at);
+class SagaStore : public InternalQuads {
+ public:
+  SagaStore(const FeatureContext& context, Catalog& catalog)
+      : InternalQuads(context, kRequestTimeout), context_(context), catalog_(catalog) {}
+
   // Both return NotFound if there is no such saga.
   Task<StatusOr<StoredSaga>> Load(rdf::Term subject);
   Task<StatusOr<StoredSaga>> LoadAt(rdf::Term subject, Timestamp at);
 
-  // Returns the states on `shelves` at `at`, in any order. Without `buckets` it reads all shards.
-  std::unique_ptr<ChangeStream> Scan(const std::vector<Shelf>& shelves, Timestamp at,
-                                     std::optional<BucketRange> buckets = std::nullopt);
-  // Calls `visit` for each of those states, and stops at the first error.
-  using Visitor = std::function<Status(SagaState state)>;
-  Task<Status> Visit(std::vector<Shelf> shelves, Timestamp at, Visitor visit);
+  // Calls `visit` for each present state on `shelves`, and stops at the first error.
+  using StateVisitor = std::function<Status(SagaState state)>;
+  Task<Status> VisitStates(std::span<const Shelf> shelves, StateVisitor visit);
 
   // Returns the first state of a saga.
   SagaState NewSaga(const DefinitionVersion& defined, std::string id, auth::Principal owner,
@@ -75,17 +77,11 @@ class SagaStore {
   // the saga again, unless the error is final for `effect`. IsChangedRead recognizes a conflict.
   Task<Status> Replace(StoredSaga* saga, SagaState next);
   Task<Status> Replace(StoredSaga* saga, SagaState next, Effect effect);
-  // Commits internal writes without a user. Returns the commit's timestamp.
-  Task<StatusOr<Timestamp>> Commit(OptimisticCommit commit);
 
   auth::Principal OwnerOf(const SagaState& state) const { return catalog_.OwnerOf(state); }
 
  private:
-  // If `saga` is not null, it gets the graphs that the request has used.
-  Task<StatusOr<Timestamp>> Run(proto::MutationRequest request, Duration timeout,
-                                StoredSaga* saga = nullptr);
-
-  const Context& context_;
+  const FeatureContext& context_;
   Catalog& catalog_;
 };
 

@@ -3,33 +3,28 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/base/json_text.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/saga/erasure.h"
 #include "node/shard/shards.h"
-#include "node/txn/changes.h"
 
 namespace quadraft::node {
 
-Sagas::Sagas(saga::Context context, WriteHints& hints)
-    : context_(std::move(context)),
-      triggers_(context_, catalog_, store_, hints),
-      driver_(context_, catalog_, store_, [this] { triggers_.Review(); }) {
+Sagas::Sagas(const FeatureContext& context) : context_(context) {
   context_.metadata.AmendWith(std::bind_front(&saga::Catalog::Disown, &catalog_));
 }
 
-void Sagas::Review() {
+void Sagas::OnRecordsChanged() {
   const bool paused = catalog_.paused();
   if (!std::exchange(was_paused_, paused) && paused) {
     context_.env.Log(LogLevel::kWarning,
                      "sagas and triggers are paused, because the cluster was restored or "
                      "recovered; `quadraft saga resume` lets them go on");
   }
-  driver_.Review();
-  triggers_.Review();
 }
 
 Task<Status> Sagas::PauseUnrecordedSagas() {
-  const Shard& system = context_.shards.system();
+  const Shard& system = context_.system;
   if (system.is_witness() || system.formats() < kFormatsWithApplications || catalog_.used() ||
       !context_.shards.CheckServesData().ok() || searched_epoch_ == catalog_.epoch()) {
     co_return OkStatus();
@@ -37,7 +32,7 @@ Task<Status> Sagas::PauseUnrecordedSagas() {
   std::string epoch = catalog_.epoch();
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
   const std::unique_ptr<ChangeStream> stream =
-      store_.Scan({saga::Shelf::kOpen, saga::Shelf::kStuck, saga::Shelf::kEnded}, now);
+      store_.Stream(saga::StatesOn(saga::kAllShelves, now));
   QR_CO_ASSIGN_OR_RETURN(const std::vector<Toggle> found, co_await stream->Next());
   if (!found.empty()) co_return co_await catalog_.BeginPause();
   searched_epoch_ = std::move(epoch);
@@ -60,6 +55,8 @@ Task<Status> Sagas::CatchUpTriggers(MonotonicTime until, bool force) {
 }
 
 Task<Status> Sagas::Resume(bool scan) {
+  // An id that came later would begin another epoch.
+  if (catalog_.paused()) QR_CO_RETURN_IF_ERROR(co_await EnsureClusterId(context_));
   // The triggers come first, so that they see the inserts of the sagas that go on.
   QR_CO_RETURN_IF_ERROR(co_await triggers_.Resume(scan));
   co_return co_await catalog_.EndPause();
@@ -97,12 +94,11 @@ void Sagas::AddGauges(std::vector<Gauge>* out) const {
 
 void Sagas::AddStatus(JsonObject* status) const {
   if (!catalog_.used()) return;
-  JsonObject sagas;
-  sagas.AddRaw("paused", StrCat(catalog_.paused()));
-  sagas.Add("unfinished", uint64_t{driver_.tracked()});
-  sagas.Add("stuck", uint64_t{driver_.stuck()});
-  sagas.Add("stopped_triggers", uint64_t{StoppedTriggers()});
-  status->AddRaw("sagas", sagas.Text());
+  const Json sagas = {{"paused", catalog_.paused()},
+                      {"unfinished", driver_.tracked()},
+                      {"stuck", driver_.stuck()},
+                      {"stopped_triggers", StoppedTriggers()}};
+  AddMembers(status, {{"sagas", sagas}});
 }
 
 }  // namespace quadraft::node

@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "node/feature/feature.h"
 #include "node/feature/term_holder.h"
 #include "node/saga/catalog.h"
 #include "node/saga/commands.h"
@@ -14,13 +15,14 @@
 
 namespace quadraft::node {
 
+extern const Feature kSagaFeature;
+
 class Sagas : public TermHolder {
  public:
-  Sagas(saga::Context context, WriteHints& hints);
+  explicit Sagas(const FeatureContext& context);
 
-  void Start() override { Review(); }
-  void OnRecordsChanged() override { Review(); }
-  void OnShardsChanged() override { Review(); }
+  void Start() override { OnRecordsChanged(); }
+  void OnRecordsChanged() override;
   std::optional<Timestamp> HeldFrom() override { return triggers_.HeldFrom(); }
   Task<StatusOr<bool>> BeforeCompaction(ErasureRequest request) override;
   Holder holder() const override { return Holder::kSagas; }
@@ -38,7 +40,7 @@ class Sagas : public TermHolder {
   // Ends the pause after a restore or a recovery, as Triggers::Resume describes.
   Task<Status> Resume(bool scan);
 
-  const saga::Context& context() const { return context_; }
+  const FeatureContext& context() const { return context_; }
   saga::Catalog& catalog() { return catalog_; }
   saga::Commands& commands() { return commands_; }
   saga::Triggers& triggers() { return triggers_; }
@@ -46,16 +48,15 @@ class Sagas : public TermHolder {
   bool stopping() const { return stopping_; }
 
  private:
-  void Review();
   size_t StoppedTriggers() const;
 
-  const saga::Context context_;
+  const FeatureContext& context_;
   // The catalog keeps caches, which the const hooks may fill.
   mutable saga::Catalog catalog_{context_};
   saga::SagaStore store_{context_, catalog_};
   saga::Commands commands_{context_, catalog_, store_};
-  saga::Triggers triggers_;
-  saga::Driver driver_;
+  saga::Triggers triggers_{context_, catalog_, store_};
+  saga::Driver driver_{context_, catalog_, store_};
   bool stopping_ = false, was_paused_ = false;
   // The epoch in which PauseUnrecordedSagas has found no saga.
   std::string searched_epoch_;

@@ -7,8 +7,8 @@
 #include "core/base/hash.h"
 #include "core/rdf/internal_graph.h"
 #include "core/rdf/text.h"
+#include "node/base/fields.h"
 #include "node/saga/definition.h"
-#include "node/saga/fields.h"
 
 namespace quadraft::node::saga {
 namespace {

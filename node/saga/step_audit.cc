@@ -4,12 +4,9 @@
 
 namespace quadraft::node::saga {
 
-void AuditFiring(const Context& context, const TriggerRecord& trigger,
+void AuditFiring(const FeatureContext& context, const TriggerRecord& trigger,
                  const audit::GraphSet& graphs, size_t matches) {
-  if (context.audit == nullptr) return;
   audit::Record record;
-  record.time = context.WallNow();
-  record.node = context.self;
   record.by = trigger.owner;
   record.from = "trigger";
   record.method = "FIRE";
@@ -18,10 +15,10 @@ void AuditFiring(const Context& context, const TriggerRecord& trigger,
   record.read = graphs.Text();
   record.rows = matches;
   record.status = 200;
-  context.audit->Write(record);
+  context.Audit(std::move(record));
 }
 
-StepAudit::StepAudit(const Context& context, const SagaState& state, size_t step, bool undo,
+StepAudit::StepAudit(const FeatureContext& context, const SagaState& state, size_t step, bool undo,
                      const Action& action)
     : context_(context) {
   if (context.audit == nullptr) return;

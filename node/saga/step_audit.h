@@ -18,12 +18,12 @@ namespace quadraft::node::saga {
 
 // Records that a trigger has read `matches` quads of `graphs` for its owner. The record has the
 // method FIRE, and the path /triggers/NAME.
-void AuditFiring(const Context& context, const TriggerRecord& trigger,
+void AuditFiring(const FeatureContext& context, const TriggerRecord& trigger,
                  const audit::GraphSet& graphs, size_t matches);
 
 class StepAudit {
  public:
-  StepAudit(const Context& context, const SagaState& state, size_t step, bool undo,
+  StepAudit(const FeatureContext& context, const SagaState& state, size_t step, bool undo,
             const Action& action);
 
   // If nothing may be done without a record, this returns OK once a record says that the action has
@@ -38,7 +38,7 @@ class StepAudit {
   void End(int status, Timestamp committed = {});
 
  private:
-  const Context& context_;
+  const FeatureContext& context_;
   audit::Record record_;
 };
 

@@ -1,12 +1,10 @@
-// Removes the sagas that ended more than a week ago from the shards that this node leads. It has a
-// timer only while it knows of a saga that it will have to remove.
+// Removes the sagas that ended more than a week ago from the shards that this node leads.
 #ifndef QUADRAFT_NODE_SAGA_SWEEPER_H_
 #define QUADRAFT_NODE_SAGA_SWEEPER_H_
 
 #include <cstddef>
-#include <optional>
 
-#include "node/base/wakeup.h"
+#include "node/cluster/leader_job.h"
 #include "node/saga/saga_store.h"
 
 namespace quadraft::node::saga {
@@ -17,27 +15,23 @@ class Sweeper {
  public:
   // A sweep reads all ended sagas, so sweeps are this far apart.
   static constexpr Duration kInterval = seconds(3600);
-  // A new leader waits this long for its first sweep, and so does a sweep that has failed.
+  // A new leader waits this long for its first sweep, and at most this long after a failure.
   static constexpr Duration kDelay = seconds(600);
   static constexpr size_t kBatchMax = 256;
 
-  Sweeper(const Context& context, Catalog& catalog, SagaStore& store)
-      : context_(context), catalog_(catalog), store_(store), wakeup_(context.env) {}
+  Sweeper(const FeatureContext& context, Catalog& catalog, SagaStore& store);
 
-  // Makes sure that a sweep begins within `delay`.
-  void SweepWithin(Duration delay);
+  // The wall clock may have passed the time of a shard's sweep while the timer has not.
+  void WakeIfDue(std::string_view key);
 
  private:
-  Task<void> Loop();
-  // Lowers `*next` to the time at which the first remaining saga expires.
-  Task<Status> Sweep(BucketRange buckets, std::optional<WallTime>* next);
+  // The state of a run is the time of its next sweep.
+  Task<StatusOr<Duration>> Sweep(JobRun& run);
 
-  const Context& context_;
+  const FeatureContext& context_;
   Catalog& catalog_;
   SagaStore& store_;
-  Wakeup wakeup_;
-  std::optional<WallTime> due_;
-  bool looping_ = false;
+  LeaderJob& job_;
 };
 
 }  // namespace quadraft::node::saga

@@ -5,9 +5,8 @@
 
 #include "core/base/check.h"
 #include "core/base/mutant.h"
-#include "node/cluster/live_settings.h"
-#include "node/saga/fields.h"
-#include "node/saga/json_value.h"
+#include "node/base/fields.h"
+#include "node/base/json_value.h"
 #include "node/saga/owners.h"
 #include "node/saga/step_audit.h"
 #include "node/saga/transitions.h"
@@ -72,7 +71,7 @@ bool HasLostHistory(const TriggerRecord& trigger, Catalog& catalog) {
   return trigger.lost || trigger.epoch != catalog.epoch();
 }
 
-Status CheckMayFire(const TriggerRecord& trigger, const Context& context, Catalog& catalog) {
+Status CheckMayFire(const TriggerRecord& trigger, const FeatureContext& context, Catalog& catalog) {
   if (HasLostHistory(trigger, catalog)) {
     return Aborted("it has lost its history, because ",
                    trigger.lost ? "the changes after its cursor are no longer kept"
@@ -89,8 +88,8 @@ Status CheckMayFire(const TriggerRecord& trigger, const Context& context, Catalo
 // The record is read after the cursor, so a cursor with another nonce is always the older one.
 Task<Status> Trigger::Load() {
   QR_CO_ASSIGN_OR_RETURN(read_at_, co_await store_.Now());
-  QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> quads,
-                         co_await store_.ReadSubject(SubjectOfTrigger(name_), read_at_));
+  const txn::ReadPattern cursor = PatternOfSubject(SubjectOfTrigger(name_));
+  QR_CO_ASSIGN_OR_RETURN(auto quads, co_await store_.Read(cursor, read_at_, kQuadsOfSubjectMax));
   QR_CO_RETURN_IF_ERROR(co_await catalog_.Freshen());
   QR_CO_ASSIGN_OR_RETURN(TriggerRecord record, catalog_.FindTrigger(name_));
   if (record.nonce != record_.nonce) position_ = Position();
@@ -99,7 +98,7 @@ Task<Status> Trigger::Load() {
   cursor_quad_.reset();
   dropped_ = false;
   if (quads.empty()) co_return OkStatus();
-  cursor_quad_ = std::move(quads[0].quad);
+  cursor_quad_ = std::move(quads[0]);
   FieldReader in(cursor_quad_->object.value);
   const std::string nonce = in.Text();
   cursor_revision_ = in.Number();
@@ -133,16 +132,13 @@ Task<Status> Trigger::CatchUp(bool renew) {
     co_return lost;
   }
   QR_CO_RETURN_IF_ERROR(status);
-  const Duration interval = std::min<Duration>(
-      kRenewInterval, Duration(seconds(context_.settings.Number("feed-hold"))) / 4);
-  const Duration age = Between(next.renewed, context_.WallNow());
-  if (!renew && !next.scan && age < interval && age > -interval) co_return OkStatus();
+  if (!renew && !next.scan && !catalog_.holds().NeedsRenewal(next.held())) co_return OkStatus();
   next.gap = next.gap && !next.scan;
   next.scan = false;
   next.hold = std::max(next.hold, until);
   QR_CHECK(next.hold <= position_.at) << "a trigger would give up versions that it has not read";
   next.renewed = context_.WallNow();
-  co_return co_await catalog_.WriteTrigger(std::move(next));
+  co_return co_await catalog_.WriteTrigger(next);
 }
 
 Task<Status> Trigger::Follow(Timestamp until) {
@@ -170,8 +166,8 @@ Task<Status> Trigger::ScanMatches() {
   const Timestamp at(position_.at.value() - (inside ? 1 : 0));
   Position after{.at = at, .digest = ""};
   while (true) {
-    ChangesRequest request{.until = at, .from_nothing = true, .patterns = {pattern}};
-    QR_CO_ASSIGN_OR_RETURN(const Window window, co_await Select(std::move(request), after, known));
+    QR_CO_ASSIGN_OR_RETURN(const Window window,
+                           co_await Select(QuadsAt(pattern, at), after, known));
     QR_CO_RETURN_IF_ERROR(co_await Start(window, /*advances=*/false));
     if (!window.has_more()) co_return OkStatus();
     after = window.entries().rbegin()->first;
@@ -181,13 +177,12 @@ Task<Status> Trigger::ScanMatches() {
 Task<StatusOr<std::vector<Hash128>>> Trigger::KnownMatches() {
   std::vector<Hash128> known;
   const std::string prefix = StrCat(name_, "~");
-  SagaStore::Visitor collect = [&](const SagaState& state) {
+  SagaStore::StateVisitor collect = [&](const SagaState& state) {
     if (state.id.starts_with(prefix)) known.push_back(Fingerprint(state.match));
     if (known.size() <= kKnownMatchesMax) return OkStatus();
     return ResourceExhausted("a scan can tell at most ", kKnownMatchesMax, " sagas apart");
   };
-  std::vector<Shelf> all = {Shelf::kOpen, Shelf::kStuck, Shelf::kEnded};
-  QR_CO_RETURN_IF_ERROR(co_await store_.Visit(std::move(all), read_at_, std::move(collect)));
+  QR_CO_RETURN_IF_ERROR(co_await store_.VisitStates(kAllShelves, std::move(collect)));
   std::ranges::sort(known);
   co_return known;
 }
@@ -257,7 +252,7 @@ Task<Status> Trigger::Start(const Window& window, bool advances) {
       OptimisticCommit apart;
       apart.snapshot = read_at_;
       apart.internal_writes = std::exchange(starts, {});
-      const StatusOr<Timestamp> committed = co_await store_.Commit(std::move(apart));
+      const StatusOr<Timestamp> committed = co_await store_.Commit(apart);
       QR_CO_RETURN_IF_ERROR(committed.status());
     }
     QR_CO_RETURN_IF_ERROR(co_await CommitWithCursor(std::move(starts), cursor, false));
@@ -283,7 +278,7 @@ Task<Status> Trigger::CommitWithCursor(txn::WriteSet starts, Position cursor, bo
   commit.internal_writes = std::move(starts);
   if (cursor_quad_) commit.internal_writes.deletes.push_back(*cursor_quad_);
   commit.internal_writes.inserts.push_back(quad);
-  QR_CO_ASSIGN_OR_RETURN(read_at_, co_await store_.Commit(std::move(commit)));
+  QR_CO_ASSIGN_OR_RETURN(read_at_, co_await store_.Commit(commit));
   cursor_quad_ = std::move(quad);
   ++cursor_revision_;
   position_ = std::move(cursor);

@@ -30,7 +30,7 @@ rdf::Term SubjectOfTrigger(std::string_view name);
 // Returns true if the changes after the trigger's cursor are gone, or belong to another epoch.
 bool HasLostHistory(const TriggerRecord& trigger, Catalog& catalog);
 // Returns an error that says why the trigger can start no saga now.
-Status CheckMayFire(const TriggerRecord& trigger, const Context& context, Catalog& catalog);
+Status CheckMayFire(const TriggerRecord& trigger, const FeatureContext& context, Catalog& catalog);
 
 class Trigger {
  public:
@@ -39,10 +39,8 @@ class Trigger {
   static constexpr size_t kBatchMax = 128, kBatchBytesMax = 256u << 10;
   // A scan must know the matches that have a saga, and fails beyond this many.
   static constexpr size_t kKnownMatchesMax = 4'000'000;
-  // The hold advances this often, or four times in `feed-hold` if that is shorter.
-  static constexpr Duration kRenewInterval = seconds(60);
 
-  Trigger(const Context& context, Catalog& catalog, SagaStore& store, std::string name)
+  Trigger(const FeatureContext& context, Catalog& catalog, SagaStore& store, std::string name)
       : context_(context), catalog_(catalog), store_(store), name_(std::move(name)) {}
 
   // Starts the sagas of all inserts that were acknowledged before the call. With `renew` it also
@@ -78,7 +76,7 @@ class Trigger {
   Task<Status> CommitWithCursor(txn::WriteSet starts, Position cursor, bool dropped);
   std::string DigestOf(const rdf::Quad& quad) const;
 
-  const Context& context_;
+  const FeatureContext& context_;
   Catalog& catalog_;
   SagaStore& store_;
   const std::string name_;

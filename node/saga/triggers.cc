@@ -4,79 +4,53 @@
 #include <utility>
 
 #include "node/auth/access.h"
-#include "node/cluster/live_settings.h"
-#include "node/feature/write_hints.h"
 #include "node/saga/owners.h"
 #include "node/shard/shards.h"
 
 namespace quadraft::node::saga {
 
-void Triggers::Review() {
-  if (!catalog_.used()) return;
-  const std::vector<TriggerRecord> triggers = catalog_.Triggers();
-  for (const TriggerRecord& trigger : triggers) {
-    if (IsMine(trigger.name) && running_.insert(trigger.name).second)
-      context_.tasks.Spawn(Run(trigger.name));
-  }
-  if (std::ranges::any_of(triggers, &TriggerRecord::scan)) hints_.Nudge();
-  if (!triggers.empty() && !std::exchange(awaits_expiry_, true))
-    context_.tasks.Spawn(AwaitExpiry());
-  expiry_.Wake();
+Triggers::Triggers(const FeatureContext& context, Catalog& catalog, SagaStore& store)
+    : context_(context), catalog_(catalog), store_(store) {
+  context.jobs.Add({.name = "triggers",
+                    .what = "starts the sagas of triggers",
+                    .work = std::bind_front(&Triggers::ListWork, this),
+                    .step = std::bind_front(&Triggers::Round, this),
+                    .retry_min = kBackoffMin,
+                    .retry_max = kRoundIntervalMax});
 }
 
-bool Triggers::IsMine(const std::string& name) const {
-  const StatusOr<TriggerRecord> trigger = catalog_.FindTrigger(name);
-  if (!catalog_.running() || !trigger.ok() || HasLostHistory(*trigger, catalog_)) return false;
+std::vector<JobWork> Triggers::ListWork() {
+  std::vector<JobWork> work;
+  if (!catalog_.running()) return work;
   const Shards& shards = context_.shards;
-  const uint32_t bucket =
-      shards.partitioner().BucketOf(SubjectOfTrigger(name), InternalIri("cursor"));
-  return shards.OfBucket(bucket).shard->leads();
-}
-
-Task<void> Triggers::Run(std::string name) {
-  Trigger trigger(context_, catalog_, store_, name);
-  uint32_t failures = 0;
-  while (true) {
-    const Duration pause = failures == 0 ? kRoundInterval : Backoff(failures, kRoundIntervalMax);
-    co_await Sleep(context_.env.executor(), pause);
-    if (!IsMine(name)) break;
-    const uint64_t seen = hints_.count(), started = trigger.started();
-    const Status status = co_await trigger.CatchUp(/*renew=*/false);
-    started_ += trigger.started() - started;
-    failures = status.ok() ? 0 : failures + 1;
-    const Duration hold = seconds(context_.settings.Number("feed-hold"));
-    const MonotonicTime latest = context_.Now() + std::min(kRoundIntervalMax, hold / 4);
-    if (status.ok()) co_await hints_.After(seen, latest);
+  for (const TriggerRecord& trigger : catalog_.Triggers()) {
+    if (HasLostHistory(trigger, catalog_)) continue;
+    if (trigger.scan) hints_.Nudge();
+    const uint32_t bucket =
+        shards.partitioner().BucketOf(SubjectOfTrigger(trigger.name), InternalIri("cursor"));
+    work.push_back({trigger.name, shards.OfBucket(bucket).shard->group()});
   }
-  running_.erase(name);
+  return work;
 }
 
-std::optional<WallTime> Triggers::HoldEnd(const TriggerRecord& trigger) const {
-  const WallTime end = Later(trigger.renewed, seconds(context_.settings.Number("feed-hold")));
-  if (HasLostHistory(trigger, catalog_) || end <= context_.WallNow()) return std::nullopt;
-  return end;
+Task<StatusOr<Duration>> Triggers::Round(JobRun& run) {
+  Trigger& trigger = run.State<Trigger>(context_, catalog_, store_, run.key());
+  co_await Sleep(context_.env.executor(), kRoundInterval);
+  const uint64_t seen = hints_.count(), started = trigger.started();
+  const Status status = co_await trigger.CatchUp(/*renew=*/false);
+  started_ += trigger.started() - started;
+  QR_CO_RETURN_IF_ERROR(status);
+  const Duration longest = std::min(kRoundIntervalMax, catalog_.holds().RenewInterval());
+  run.WakeAfter(hints_.After(seen, context_.Now() + longest));
+  co_return kUntilWoken;
 }
 
 std::optional<Timestamp> Triggers::HeldFrom() const {
-  std::optional<Timestamp> oldest;
+  std::vector<HeldCursor> cursors;
   for (const TriggerRecord& trigger : catalog_.Triggers()) {
-    if (HoldEnd(trigger)) oldest = std::min(trigger.hold, oldest.value_or(trigger.hold));
+    if (!HasLostHistory(trigger, catalog_)) cursors.push_back(trigger.held());
   }
-  return oldest;
-}
-
-Task<void> Triggers::AwaitExpiry() {
-  std::optional<WallTime> first;
-  do {
-    const Duration left = first ? Between(context_.WallNow(), *first) : kRoundInterval;
-    co_await expiry_.Until(context_.Now() + left);
-    if (first && *first <= context_.WallNow()) context_.holds_changed();
-    first.reset();
-    for (const TriggerRecord& trigger : catalog_.Triggers()) {
-      if (const auto end = HoldEnd(trigger)) first = std::min(*end, first.value_or(*end));
-    }
-  } while (first);
-  awaits_expiry_ = false;
+  return catalog_.holds().Oldest(cursors);
 }
 
 Task<Status> Triggers::BeginNow(TriggerRecord* trigger) {
@@ -101,17 +75,13 @@ Task<StatusOr<bool>> Triggers::Create(std::string name, std::string json, User b
     co_return AlreadyExists("nothing was done: another trigger has this name; drop it first");
   }
   QR_CO_ASSIGN_OR_RETURN(const DefinitionVersion defined, catalog_.Find(trigger.saga));
-  Parameters given;
-  for (const std::string_view part : kQuadParts) given.push_back({std::string(part), ""});
-  // The default graph has no name.
-  if (trigger.pattern.back() == "default") given.pop_back();
-  const Status needs = CheckNeedsAtStart(defined.parsed->definition, given);
+  const Status needs = CheckNeedsAtStart(defined.parsed->definition, trigger.Given());
   QR_CO_RETURN_IF_ERROR(
       Annotate(needs, "a trigger gives only $subject, $predicate, $object and a named $graph"));
   if (catalog_.Triggers().size() >= kTriggersMax)
     co_return AlreadyExists("the cluster has ", kTriggersMax, " triggers; drop one first");
   QR_CO_RETURN_IF_ERROR(co_await BeginNow(&trigger));
-  QR_CO_RETURN_IF_ERROR(co_await catalog_.WriteTrigger(std::move(trigger)));
+  QR_CO_RETURN_IF_ERROR(co_await catalog_.WriteTrigger(trigger));
   co_return true;
 }
 
@@ -151,7 +121,7 @@ Task<Status> Triggers::ResumeOne(std::string name, bool scan) {
     co_return OkStatus();
   }
   trigger.scan = scan;
-  co_return co_await catalog_.WriteTrigger(std::move(trigger));
+  co_return co_await catalog_.WriteTrigger(trigger);
 }
 
 }  // namespace quadraft::node::saga

@@ -5,16 +5,12 @@
 
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
-#include "node/base/wakeup.h"
+#include "node/cluster/leader_job.h"
+#include "node/feature/write_hints.h"
 #include "node/saga/trigger.h"
-
-namespace quadraft::node {
-class WriteHints;
-}
 
 namespace quadraft::node::saga {
 
@@ -27,11 +23,8 @@ class Triggers {
   // A command that races with the trigger's own commits is tried this often.
   static constexpr int kAttemptsMax = 20;
 
-  Triggers(const Context& context, Catalog& catalog, SagaStore& store, WriteHints& hints)
-      : context_(context), catalog_(catalog), store_(store), hints_(hints), expiry_(context.env) {}
+  Triggers(const FeatureContext& context, Catalog& catalog, SagaStore& store);
 
-  // The records, the shards or their leaders have changed. It only takes note.
-  void Review();
   std::optional<Timestamp> HeldFrom() const;
   uint64_t started() const { return started_; }
 
@@ -44,22 +37,16 @@ class Triggers {
   Task<Status> Resume(bool scan);
 
  private:
-  bool IsMine(const std::string& name) const;
-  // Returns until when the trigger holds versions, or nullopt if it no longer does.
-  std::optional<WallTime> HoldEnd(const TriggerRecord& trigger) const;
-  Task<void> Run(std::string name);
-  Task<void> AwaitExpiry();
+  std::vector<JobWork> ListWork();
+  Task<StatusOr<Duration>> Round(JobRun& run);
   // Makes `trigger` begin at a fresh timestamp.
   Task<Status> BeginNow(TriggerRecord* trigger);
   Task<Status> ResumeOne(std::string name, bool scan);
 
-  const Context& context_;
+  const FeatureContext& context_;
   Catalog& catalog_;
   SagaStore& store_;
-  WriteHints& hints_;
-  std::set<std::string> running_;
-  Wakeup expiry_;
-  bool awaits_expiry_ = false;
+  WriteHints& hints_ = context_.services.Get<WriteHints>();
   uint64_t started_ = 0;
 };
 
