@@ -4,6 +4,7 @@
 
 #include "core/base/mutant.h"
 #include "core/rdf/text.h"
+#include "node/auth/access.h"
 #include "node/auth/owner_name.h"
 #include "node/base/fields.h"
 #include "node/cluster/cluster_metadata.h"
@@ -48,10 +49,11 @@ std::string EncodeTrigger(const TriggerRecord& trigger) {
   return out.encoded();
 }
 
-StatusOr<TriggerRecord> DecodeTrigger(std::string_view name, std::string_view encoded) {
+StatusOr<TriggerRecord> DecodeTrigger(std::string_view key, std::string_view encoded) {
   FieldReader in(encoded);
   TriggerRecord trigger;
-  trigger.name = name;
+  trigger.dataset = rdf::SplitDatasetKey(key).dataset;
+  trigger.name = rdf::SplitDatasetKey(key).name;
   for (std::string* text : {&trigger.saga, &trigger.nonce, &trigger.epoch}) *text = in.Text();
   for (std::string& term : trigger.pattern) term = in.Text();
   trigger.owner = in.User();
@@ -110,28 +112,56 @@ Task<Status> Catalog::EndPause() {
   co_return co_await SetRecord(context_, std::string(kSagaEpochRecord), epoch());
 }
 
-StatusOr<DefinitionVersion> Catalog::Find(std::string_view name) {
+bool Catalog::Exists(std::string_view dataset) const {
+  return context_.access.DatasetNameOf(dataset).ok();
+}
+
+DatasetIds Catalog::Datasets() {
+  std::set<std::string> ids = {std::string()};
+  if (!used() || paused()) {
+    for (const auto& [id, name] : DatasetNamesIn(records())) ids.insert(id);
+  }
+  for (const auto& [key, record] : definitions_.all()) {
+    const std::string_view id = rdf::SplitDatasetKey(key).dataset;
+    if (Exists(id)) ids.emplace(id);
+  }
+  return DatasetIds(ids.begin(), ids.end());
+}
+
+Task<Status> Catalog::Remember(const SagaState& state) {
+  const auto as_deleted = [version = state.version](std::optional<DefinitionRecord>* record) {
+    if (!*record) record->emplace().version = version;
+    return OkStatus();
+  };
+  return definitions_.Change(rdf::KeyInDataset(state.dataset, state.name), as_deleted);
+}
+
+StatusOr<DefinitionVersion> Catalog::Find(std::string_view dataset, std::string_view name) {
   QR_RETURN_IF_ERROR(CheckName("saga", name));
-  QR_ASSIGN_OR_RETURN(const DefinitionRecord* const record, definitions_.Find(name));
+  QR_ASSIGN_OR_RETURN(const DefinitionRecord* const record,
+                      definitions_.Find(rdf::KeyInDataset(dataset, name)));
   if (record == nullptr || record->text.empty())
     return NotFound("no saga is defined as '", name, "'; `quadraft saga define` defines one");
   QR_ASSIGN_OR_RETURN(DefinitionPtr parsed, Parse(record->text));
-  return DefinitionVersion{std::string(name), record->version, std::move(parsed)};
+  return DefinitionVersion{std::string(name), record->version, std::move(parsed),
+                           std::string(dataset)};
 }
 
-std::vector<DefinitionVersion> Catalog::Definitions() const {
+std::vector<DefinitionVersion> Catalog::Definitions(std::optional<std::string_view> dataset) const {
   std::vector<DefinitionVersion> all;
   for (const auto& [key, record] : definitions_.all()) {
-    if (record.ok() && !record->text.empty()) all.push_back({key, record->version, nullptr});
+    const auto [id, name] = rdf::SplitDatasetKey(key);
+    if (record.ok() && !record->text.empty() && dataset.value_or(id) == id && Exists(id))
+      all.push_back({std::string(name), record->version, nullptr, std::string(id)});
   }
   return all;
 }
 
-Task<StatusOr<DefinitionVersion>> Catalog::Define(std::string name, std::string text,
-                                                  bool* created) {
+Task<StatusOr<DefinitionVersion>> Catalog::Define(std::string dataset, std::string name,
+                                                  std::string text, bool* created) {
   QR_CO_RETURN_IF_ERROR(CheckName("saga", name));
   QR_CO_ASSIGN_OR_RETURN(const DefinitionPtr parsed, Parse(rdf::WithoutByteOrderMark(text)));
-  for (const TriggerRecord& trigger : Triggers()) {
+  for (const TriggerRecord& trigger : Triggers(dataset)) {
     if (trigger.saga != name) continue;
     // Each insert would otherwise be used up by a saga that fails.
     const std::string why = StrCat("the trigger '", trigger.name,
@@ -139,26 +169,28 @@ Task<StatusOr<DefinitionVersion>> Catalog::Define(std::string name, std::string 
     QR_CO_RETURN_IF_ERROR(Annotate(CheckNeedsAtStart(parsed->definition, trigger.Given()), why));
   }
   QR_CO_RETURN_IF_ERROR(co_await EnsureClusterId(context_));
+  const std::string key = rdf::KeyInDataset(dataset, name);
   DefinitionRecord record;
   RecordPlan plan = [&]() -> StatusOr<RecordChanges> {
-    QR_ASSIGN_OR_RETURN(const DefinitionRecord* const before, definitions_.Find(name));
+    QR_ASSIGN_OR_RETURN(const DefinitionRecord* const before, definitions_.Find(key));
     record = before == nullptr ? DefinitionRecord() : *before;
     *created = record.text.empty();
     if (*created && Definitions().size() >= kDefinitionsMax)
       return AlreadyExists("the cluster has ", kDefinitionsMax, " definitions; delete one first");
     if (std::exchange(record.text, parsed->text) != parsed->text) ++record.version;
-    RecordChanges changes = {definitions_.Replacing(name, record)};
+    RecordChanges changes = {definitions_.Replacing(key, record)};
     if (!used()) changes.push_back({std::string(kSagaEpochRecord), epoch(), std::nullopt});
     return changes;
   };
   QR_CO_RETURN_IF_ERROR(co_await ChangeRecords(context_, std::move(plan)));
-  co_return DefinitionVersion{name, record.version, parsed};
+  co_return DefinitionVersion{name, record.version, parsed, dataset};
 }
 
-Task<Status> Catalog::Remove(std::string name) {
-  return definitions_.Change(name, [this, name](std::optional<DefinitionRecord>* record) {
-    QR_RETURN_IF_ERROR(Find(name).status());
-    for (const TriggerRecord& trigger : Triggers()) {
+Task<Status> Catalog::Remove(std::string dataset, std::string name) {
+  std::string key = rdf::KeyInDataset(dataset, name);
+  return definitions_.Change(std::move(key), [=, this](std::optional<DefinitionRecord>* record) {
+    QR_RETURN_IF_ERROR(Find(dataset, name).status());
+    for (const TriggerRecord& trigger : Triggers(dataset)) {
       if (trigger.saga != name) continue;
       return AlreadyExists("nothing was done: the trigger '", trigger.name,
                            "' starts this saga; drop it first");
@@ -182,17 +214,20 @@ DefinitionPtr Catalog::Cached(const std::string& digest) const {
   return found == cache_.end() ? nullptr : found->second;
 }
 
-StatusOr<TriggerRecord> Catalog::FindTrigger(std::string_view name) const {
+StatusOr<TriggerRecord> Catalog::FindTrigger(std::string_view dataset,
+                                             std::string_view name) const {
   QR_RETURN_IF_ERROR(CheckName("trigger", name));
-  QR_ASSIGN_OR_RETURN(const TriggerRecord* const trigger, triggers_.Find(name));
-  if (trigger == nullptr) return NotFound("there is no trigger '", name, "'");
+  QR_ASSIGN_OR_RETURN(const TriggerRecord* const trigger,
+                      triggers_.Find(rdf::KeyInDataset(dataset, name)));
+  if (trigger == nullptr || !Exists(dataset)) return NotFound("there is no trigger '", name, "'");
   return *trigger;
 }
 
-std::vector<TriggerRecord> Catalog::Triggers() const {
+std::vector<TriggerRecord> Catalog::Triggers(std::optional<std::string_view> dataset) const {
   std::vector<TriggerRecord> all;
   for (const auto& [key, trigger] : triggers_.all()) {
-    if (trigger.ok()) all.push_back(*trigger);
+    if (trigger.ok() && (!dataset || *dataset == trigger->dataset) && Exists(trigger->dataset))
+      all.push_back(*trigger);
   }
   return all;
 }
@@ -228,7 +263,7 @@ auth::Principal Catalog::OwnerOf(const SagaState& state) const {
 }
 
 txn::RecordChange Catalog::ChangeOf(const TriggerRecord& trigger) const {
-  return {triggers_.NameOf(trigger.name), EncodeTrigger(trigger), trigger.read_as};
+  return {triggers_.NameOf(trigger.key()), EncodeTrigger(trigger), trigger.read_as};
 }
 
 Task<Status> Catalog::WriteTrigger(const TriggerRecord& trigger) {
@@ -236,8 +271,8 @@ Task<Status> Catalog::WriteTrigger(const TriggerRecord& trigger) {
 }
 
 Task<Status> Catalog::RemoveTrigger(const TriggerRecord& trigger) {
-  return context_.metadata.Change({{triggers_.NameOf(trigger.name), std::nullopt, trigger.read_as}},
-                                  context_.Deadline());
+  return context_.metadata.Change(
+      {{triggers_.NameOf(trigger.key()), std::nullopt, trigger.read_as}}, context_.Deadline());
 }
 
 }  // namespace quadraft::node::saga

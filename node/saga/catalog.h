@@ -5,6 +5,8 @@
 //   saga/trigger/NAME      A TriggerRecord.
 //   saga/epoch             The epoch in which sagas may run. A restore or a recovery begins another
 //                          epoch, which pauses them until an operator resumes them.
+//
+// In a further dataset, NAME follows its id and a slash. The pause is that of the whole cluster.
 #ifndef QUADRAFT_NODE_SAGA_CATALOG_H_
 #define QUADRAFT_NODE_SAGA_CATALOG_H_
 
@@ -41,6 +43,7 @@ struct DefinitionVersion {
   uint64_t version = 0;
   // Catalog::Definitions leaves this null.
   DefinitionPtr parsed;
+  std::string dataset = {};
 };
 
 struct TriggerRecord {
@@ -65,7 +68,9 @@ struct TriggerRecord {
   bool scan = false;
   // The fingerprint of the record that this was read from, or that of "" for a new trigger.
   Hash128 read_as = Fingerprint("");
+  std::string dataset = {};
 
+  std::string key() const { return rdf::KeyInDataset(dataset, name); }
   HeldCursor held() const { return {hold, renewed}; }
   // Returns the parameters that its sagas get, without values.
   Parameters Given() const;
@@ -100,13 +105,23 @@ class Catalog {
   Task<Status> BeginPause();
   Task<Status> EndPause();
 
+  bool Exists(std::string_view dataset) const;
+  // Returns `ds` and the datasets that have ever had a definition. No other dataset has sagas,
+  // unless a restore or a recovery has lost records. So until sagas run, this returns all datasets.
+  DatasetIds Datasets();
+  // Makes Datasets go on listing the dataset of a saga, even if its definition was lost.
+  Task<Status> Remember(const SagaState& state);
+
   // Returns NotFound if there is no such definition.
-  StatusOr<DefinitionVersion> Find(std::string_view name);
-  std::vector<DefinitionVersion> Definitions() const;
+  StatusOr<DefinitionVersion> Find(std::string_view dataset, std::string_view name);
+  // Without a dataset, this and Triggers cover all that have not been dropped.
+  std::vector<DefinitionVersion> Definitions(
+      std::optional<std::string_view> dataset = std::nullopt) const;
   // Stores `text` as the next version, unless it is the present one. Sets `*created` if the name
   // had no definition.
-  Task<StatusOr<DefinitionVersion>> Define(std::string name, std::string text, bool* created);
-  Task<Status> Remove(std::string name);
+  Task<StatusOr<DefinitionVersion>> Define(std::string dataset, std::string name, std::string text,
+                                           bool* created);
+  Task<Status> Remove(std::string dataset, std::string name);
 
   StatusOr<DefinitionPtr> Parse(std::string_view text);
   // Returns null unless Parse has seen the text recently.
@@ -119,8 +134,8 @@ class Catalog {
   // Returns a user without an account if the saga's owner has been removed since its start.
   auth::Principal OwnerOf(const SagaState& state) const;
   // Returns NotFound if there is no such trigger.
-  StatusOr<TriggerRecord> FindTrigger(std::string_view name) const;
-  std::vector<TriggerRecord> Triggers() const;
+  StatusOr<TriggerRecord> FindTrigger(std::string_view dataset, std::string_view name) const;
+  std::vector<TriggerRecord> Triggers(std::optional<std::string_view> dataset = std::nullopt) const;
   // Both return Aborted if the record has changed since `trigger` was read.
   Task<Status> WriteTrigger(const TriggerRecord& trigger);
   Task<Status> RemoveTrigger(const TriggerRecord& trigger);

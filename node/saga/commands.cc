@@ -34,32 +34,39 @@ Status CheckSameStart(const SagaState& state, const std::string& digest, bool by
 
 }  // namespace
 
+StatusOr<SagaRef> Commands::RefOf(std::string_view name, std::string_view id, const User& by,
+                                  bool to_start) const {
+  QR_RETURN_IF_ERROR(CheckName("saga", name));
+  QR_RETURN_IF_ERROR(CheckId(id, to_start));
+  QR_ASSIGN_OR_RETURN(std::string dataset, context_.access.DatasetIdOf(by));
+  return SagaRef{std::move(dataset), SubjectOf(name, id).value};
+}
+
 Task<StatusOr<SagaState>> Commands::Start(std::string name, std::string id, std::string json,
                                           User by, bool* created) {
-  QR_CO_RETURN_IF_ERROR(CheckName("saga", name));
-  QR_CO_RETURN_IF_ERROR(CheckId(id, /*to_start=*/true));
+  QR_CO_ASSIGN_OR_RETURN(const SagaRef ref, RefOf(name, id, by, /*to_start=*/true));
   QR_CO_ASSIGN_OR_RETURN(const Parameters parameters, ParseParameters(json));
   QR_CO_ASSIGN_OR_RETURN(const auth::Principal owner, OwnerFor(by));
   const std::string digest = Fingerprint(ParametersJson(parameters)).ToHex();
-  const rdf::Term subject = SubjectOf(name, id);
   Status status;
   for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
     QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
-    StatusOr<StoredSaga> earlier = co_await store_.LoadAt(subject, now);
+    StatusOr<StoredSaga> earlier = co_await store_.LoadAt(ref, now);
     if (earlier.ok()) {
       QR_CO_RETURN_IF_ERROR(
           CheckSameStart(earlier->state, digest, IsOwner(by, catalog_.OwnerOf(earlier->state))));
       co_return std::move(earlier->state);
     }
     if (!absl::IsNotFound(earlier.status())) co_return earlier.status();
-    QR_CO_ASSIGN_OR_RETURN(const DefinitionVersion defined, catalog_.Find(name));
+    QR_CO_ASSIGN_OR_RETURN(const DefinitionVersion defined, catalog_.Find(ref.dataset, name));
     QR_CO_RETURN_IF_ERROR(CheckNeedsAtStart(defined.parsed->definition, parameters));
     QR_CO_RETURN_IF_ERROR(CheckCallsAllowed(context_, defined.parsed->definition));
     SagaState state = store_.NewSaga(defined, id, owner, parameters);
     state.start_digest = digest;
     OptimisticCommit commit;
+    commit.dataset_id = ref.dataset;
     commit.snapshot = now;
-    commit.reads.push_back(PatternOfSubject(subject));
+    commit.reads.push_back(ref.pattern());
     AddNewSaga(state, *defined.parsed, &commit.internal_writes);
     const StatusOr<Timestamp> committed = co_await store_.Commit(commit);
     *created = committed.ok();
@@ -71,9 +78,8 @@ Task<StatusOr<SagaState>> Commands::Start(std::string name, std::string id, std:
 }
 
 Task<StatusOr<SagaState>> Commands::Show(std::string name, std::string id, User by) {
-  QR_CO_RETURN_IF_ERROR(CheckName("saga", name));
-  QR_CO_RETURN_IF_ERROR(CheckId(id, /*to_start=*/false));
-  QR_CO_ASSIGN_OR_RETURN(StoredSaga saga, co_await store_.Load(SubjectOf(name, id)));
+  QR_CO_ASSIGN_OR_RETURN(const SagaRef ref, RefOf(name, id, by));
+  QR_CO_ASSIGN_OR_RETURN(StoredSaga saga, co_await store_.Load(ref));
   if (!IsOwner(by, catalog_.OwnerOf(saga.state)))
     QR_CO_RETURN_IF_ERROR(context_.access.Check(by, auth::kOperate));
   co_return std::move(saga.state);
@@ -81,19 +87,21 @@ Task<StatusOr<SagaState>> Commands::Show(std::string name, std::string id, User 
 
 Task<SagaState> Commands::Await(SagaState state, MonotonicTime until,
                                 std::function<bool()> gives_up) {
-  const rdf::Term subject = SubjectOf(state.name, state.id);
+  const SagaRef ref = SagaRef::Of(state);
   for (Duration pause = kPollPauseMin;
        ShelfOf(state.phase()) == Shelf::kOpen && context_.Now() < until && !gives_up();
        pause = std::min(2 * pause, kPollPauseMax)) {
     co_await Sleep(context_.env.executor(), std::min(pause, until - context_.Now()));
-    StatusOr<StoredSaga> saga = co_await store_.Load(subject);
+    StatusOr<StoredSaga> saga = co_await store_.Load(ref);
     if (saga.ok() && saga->state.nonce == state.nonce) state = std::move(saga->state);
   }
   co_return state;
 }
 
 Task<StatusOr<Page>> Commands::List(ListRequest request, User by) {
-  if (!catalog_.used()) co_return Page();
+  DatasetIds own;
+  QR_CO_ASSIGN_OR_RETURN(own.emplace_back(), context_.access.DatasetIdOf(by));
+  if (!catalog_.used() || std::ranges::count(catalog_.Datasets(), own[0]) == 0) co_return Page();
   if (request.phases.empty())
     request.phases = {Phase::kRunning, Phase::kUndoing, Phase::kStuck, Phase::kDone,
                       Phase::kUndone};
@@ -114,7 +122,7 @@ Task<StatusOr<Page>> Commands::List(ListRequest request, User by) {
     first.Add(std::move(key), std::move(state), /*bytes=*/0);
     return OkStatus();
   };
-  QR_CO_RETURN_IF_ERROR(co_await store_.VisitStates(shelves, std::move(select)));
+  QR_CO_RETURN_IF_ERROR(co_await store_.VisitStates(own, shelves, std::move(select)));
   Page page;
   for (const auto& [key, entry] : first.entries()) page.sagas.push_back(entry.value);
   if (first.has_more()) page.next = first.entries().rbegin()->first;
@@ -122,19 +130,18 @@ Task<StatusOr<Page>> Commands::List(ListRequest request, User by) {
 }
 
 Task<StatusOr<SagaState>> Commands::Change(std::string name, std::string id, User by, Edit edit) {
-  QR_CO_RETURN_IF_ERROR(CheckName("saga", name));
-  QR_CO_RETURN_IF_ERROR(CheckId(id, /*to_start=*/false));
+  QR_CO_ASSIGN_OR_RETURN(const SagaRef ref, RefOf(name, id, by));
   Edit checked = [&](SagaState* state) {
     QR_RETURN_IF_ERROR(CheckMayChange(context_.access, by, catalog_.OwnerOf(*state)));
     return edit(state);
   };
-  co_return co_await Change(SubjectOf(name, id), std::move(checked));
+  co_return co_await Change(ref, std::move(checked));
 }
 
-Task<StatusOr<SagaState>> Commands::Change(rdf::Term subject, Edit edit) {
+Task<StatusOr<SagaState>> Commands::Change(SagaRef ref, Edit edit) {
   Status status;
   for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
-    QR_CO_ASSIGN_OR_RETURN(StoredSaga saga, co_await store_.Load(subject));
+    QR_CO_ASSIGN_OR_RETURN(StoredSaga saga, co_await store_.Load(ref));
     SagaState next = saga.state;
     QR_CO_RETURN_IF_ERROR(edit(&next));
     if (next == saga.state) co_return next;
@@ -146,11 +153,14 @@ Task<StatusOr<SagaState>> Commands::Change(rdf::Term subject, Edit edit) {
   co_return status;
 }
 
-Task<StatusOr<SagaState>> Commands::Strip(rdf::Term subject) {
-  return Change(std::move(subject), [](SagaState* state) {
+Task<Status> Commands::Strip(SagaRef ref) {
+  const Edit strip = [](SagaState* state) {
     EraseTexts(state);
     return OkStatus();
-  });
+  };
+  const StatusOr<SagaState> changed = co_await Change(ref, strip);
+  // The compaction removes all that is left of a dropped dataset.
+  co_return catalog_.Exists(ref.dataset) ? changed.status() : OkStatus();
 }
 
 }  // namespace quadraft::node::saga

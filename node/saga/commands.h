@@ -56,10 +56,13 @@ class Commands {
   using Edit = std::function<Status(SagaState*)>;
   Task<StatusOr<SagaState>> Change(std::string name, std::string id, User by, Edit edit);
   // Applies EraseTexts, without a check of rights.
-  Task<StatusOr<SagaState>> Strip(rdf::Term subject);
+  Task<Status> Strip(SagaRef ref);
 
  private:
-  Task<StatusOr<SagaState>> Change(rdf::Term subject, Edit edit);
+  // Checks the name and the id of a saga in the dataset of `by`.
+  StatusOr<SagaRef> RefOf(std::string_view name, std::string_view id, const User& by,
+                          bool to_start = false) const;
+  Task<StatusOr<SagaState>> Change(SagaRef ref, Edit edit);
 
   const FeatureContext& context_;
   Catalog& catalog_;

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <string>
+#include <vector>
 
 #include "core/auth/principal.h"
 #include "node/feature/context.h"
@@ -16,8 +18,10 @@ inline constexpr Duration kRequestTimeout = kFeatureStepTimeout;
 inline constexpr Duration kBackoffMin = milliseconds(100);
 inline constexpr Duration kBackoffMax = seconds(60);
 
-// The pointer is null if no login was required.
+// The pointer is null in `ds` if no login was required.
 using User = std::shared_ptr<const auth::Principal>;
+// This room names a dataset by its id, which is empty for `ds`.
+using DatasetIds = std::vector<std::string>;
 
 // Returns the pause after the given number of failures in a row, which doubles up to `most`.
 inline Duration Backoff(uint32_t failures, Duration most = kBackoffMax) {

@@ -19,7 +19,7 @@ Driver::Driver(const FeatureContext& context, Catalog& catalog, SagaStore& store
                     calls_,
                     services_,
                     counters_,
-                    [this](const rdf::Term& subject) { return MayDrive(subject); }},
+                    [this](const SagaRef& ref) { return MayDrive(ref); }},
       sweeper_(context, catalog, store),
       job_(context.jobs.Add({.name = "sagas",
                              .what = "finds the unfinished sagas",
@@ -36,11 +36,17 @@ size_t Driver::stuck() const {
 
 // The job also asks after one of its runs has ended, so this forgets the sagas of that shard.
 std::vector<JobWork> Driver::ListWork() {
-  if (std::erase_if(led_, std::mem_fn(&std::weak_ptr<Led>::expired)) > 0) {
+  const DatasetIds datasets = catalog_.running() ? catalog_.Datasets() : DatasetIds();
+  const bool changed = std::exchange(datasets_, datasets) != datasets;
+  // A shard may get a dataset's first saga before this node has heard of its definition.
+  if (changed) std::ranges::for_each(led_, Rescan);
+  if (std::erase_if(led_, [](const auto& led) { return led.expired(); }) > 0 || changed) {
     std::erase_if(observed_, [](const auto& one) { return one.second.expired(); });
     // An active runner stops by itself, or goes on if this node still leads the saga's bucket.
-    std::erase_if(sagas_,
-                  [](const auto& one) { return !one.second.active && one.second.shard.expired(); });
+    std::erase_if(sagas_, [this](const auto& one) {
+      return !one.second.active &&
+             (one.second.shard.expired() || !catalog_.Exists(one.first.dataset));
+    });
     std::erase_if(queue_, [this](const auto& one) { return !sagas_.contains(one.second); });
     wakeup_.Wake();
   }
@@ -55,8 +61,8 @@ Task<void> Driver::ActivateWhenDue() {
     if (sagas_.size() <= kTrackedMax / 2 && std::exchange(overflowed_, false))
       std::ranges::for_each(led_, Rescan);
     while (!queue_.empty() && active_ < kActiveMax && queue_.begin()->first <= context_.Now()) {
-      const std::string subject = queue_.begin()->second;
-      Activate(subject, sagas_.at(subject));
+      const SagaRef ref = queue_.begin()->second;
+      Activate(ref, sagas_.at(ref));
     }
   }
 }
@@ -81,11 +87,13 @@ void Driver::Rescan(const std::weak_ptr<Led>& shard) {
 
 // Some partitioners go by the predicate too, so a saga can pass to another shard when it gets
 // stuck.
-bool Driver::MayDrive(const rdf::Term& subject) {
-  if (!catalog_.running()) return false;
+bool Driver::MayDrive(const SagaRef& ref) {
+  if (!catalog_.running() || !catalog_.Exists(ref.dataset)) return false;
   const Shards& shards = context_.shards;
-  const Shelf shelf = sagas_.at(subject.value).stuck ? Shelf::kStuck : Shelf::kOpen;
-  return shards.OfBucket(shards.partitioner().BucketOf(subject, PredicateOf(shelf))).shard->leads();
+  const Shelf shelf = sagas_.at(ref).stuck ? Shelf::kStuck : Shelf::kOpen;
+  const uint32_t bucket =
+      shards.partitioner().BucketOf(rdf::Term::Iri(ref.subject), PredicateOf(shelf));
+  return shards.OfBucket(bucket).shard->leads();
 }
 
 Task<StatusOr<Duration>> Driver::Watch(JobRun& run) {
@@ -111,7 +119,8 @@ Task<StatusOr<Duration>> Driver::Watch(JobRun& run) {
 
 Task<Status> Driver::Read(std::shared_ptr<Led> shard, BucketRange buckets) {
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
-  ChangesRequest request = StatesOn(kUnfinishedShelves, now, buckets);
+  ChangesRequest request = StatesOn(datasets_, kUnfinishedShelves, now, buckets);
+  if (!shard->run.goes_on()) co_return OkStatus();
   if (shard->read_until) {
     request.since = *shard->read_until;
     request.from_nothing = false;
@@ -128,19 +137,19 @@ Task<Status> Driver::Read(std::shared_ptr<Led> shard, BucketRange buckets) {
 }
 
 void Driver::Notice(const std::shared_ptr<Led>& shard, Toggle toggle, Timestamp at) {
-  const std::string subject = toggle.quad.subject.value;
-  auto found = sagas_.find(subject);
+  const SagaRef ref = SagaRef::Of(toggle.quad);
+  auto found = sagas_.find(ref);
   const bool is_new = found == sagas_.end();
-  if (is_new && (!toggle.added || shard->ended.contains(subject))) return;
+  if (is_new && (!toggle.added || shard->ended.contains(ref))) return;
   if (is_new && sagas_.size() >= kTrackedMax) {
     overflowed_ = true;
     return;
   }
-  StatusOr<SagaState> state = DecodeState(toggle.quad.object.value);
+  StatusOr<SagaState> state = StateIn(toggle.quad);
   if (!state.ok()) return context_.env.Log(LogLevel::kError, Message(state.status()));
   if (is_new) {
-    found = sagas_.emplace(subject, Tracked()).first;
-    found->second.runner = std::make_shared<Runner>(runner_parts_, toggle.quad.subject);
+    found = sagas_.emplace(ref, Tracked()).first;
+    found->second.runner = std::make_shared<Runner>(runner_parts_, ref);
   }
   Tracked& saga = found->second;
   if (toggle.added) {
@@ -152,41 +161,41 @@ void Driver::Notice(const std::shared_ptr<Led>& shard, Toggle toggle, Timestamp 
   DefinitionPtr parsed = catalog_.Cached(state->definition_digest);
   if (toggle.added && parsed != nullptr && active_ < kActiveMax) {
     saga.runner->Offer({at, *std::move(state), std::move(toggle.quad), std::move(parsed)});
-    return Activate(subject, saga);
+    return Activate(ref, saga);
   }
-  Schedule(subject, saga, std::min(context_.Now(), saga.due.value_or(context_.Now())));
+  Schedule(ref, saga, std::min(context_.Now(), saga.due.value_or(context_.Now())));
 }
 
-void Driver::Schedule(const std::string& subject, Tracked& saga, std::optional<MonotonicTime> due) {
-  if (saga.due) queue_.erase({*saga.due, subject});
+void Driver::Schedule(const SagaRef& ref, Tracked& saga, std::optional<MonotonicTime> due) {
+  if (saga.due) queue_.erase({*saga.due, ref});
   saga.due = due;
   if (!due) return;
-  queue_.emplace(*due, subject);
+  queue_.emplace(*due, ref);
   wakeup_.Wake();
 }
 
-void Driver::Activate(const std::string& subject, Tracked& saga) {
-  Schedule(subject, saga, std::nullopt);
+void Driver::Activate(const SagaRef& ref, Tracked& saga) {
+  Schedule(ref, saga, std::nullopt);
   saga.active = true;
   ++active_;
-  context_.tasks.Spawn(Drive(subject, saga.runner));
+  context_.tasks.Spawn(Drive(ref, saga.runner));
 }
 
-Task<void> Driver::Drive(std::string subject, std::shared_ptr<Runner> runner) {
+Task<void> Driver::Drive(SagaRef ref, std::shared_ptr<Runner> runner) {
   std::optional<MonotonicTime> due = co_await runner->Run();
-  Tracked& saga = sagas_.at(subject);
+  Tracked& saga = sagas_.at(ref);
   saga.active = false;
   if (active_-- == kActiveMax || overflowed_) wakeup_.Wake();
   const std::shared_ptr<Led> shard = saga.shard.lock();
   if (due && shard != nullptr) {
     if (runner->is_behind()) due = context_.Now();
-    if (*due != MonotonicTime::max()) Schedule(subject, saga, due);
+    if (*due != MonotonicTime::max()) Schedule(ref, saga, due);
     co_return;
   }
   // If this node still leads the shard, or sagas are resumed at once, a scan finds the saga again.
   if (!runner->has_ended()) Rescan(shard);
-  if (runner->has_ended() && shard != nullptr && shard->reading) shard->ended.insert(subject);
-  sagas_.erase(subject);
+  if (runner->has_ended() && shard != nullptr && shard->reading) shard->ended.insert(ref);
+  sagas_.erase(ref);
 }
 
 }  // namespace quadraft::node::saga

@@ -49,8 +49,8 @@ class Driver {
     // The next read is to be a scan.
     bool rescan = false;
     bool reading = false;
-    // The subjects whose runners have ended during the present read, which may still show them.
-    std::set<std::string> ended;
+    // The sagas whose runners have ended during the present read, which may still show them.
+    std::set<SagaRef> ended;
   };
   struct Tracked {
     std::shared_ptr<Runner> runner;
@@ -63,16 +63,16 @@ class Driver {
   std::vector<JobWork> ListWork();
   void Observe(Shard& shard);
   static void Rescan(const std::weak_ptr<Led>& shard);
-  bool MayDrive(const rdf::Term& subject);
+  bool MayDrive(const SagaRef& ref);
 
   Task<StatusOr<Duration>> Watch(JobRun& run);
   Task<Status> Read(std::shared_ptr<Led> shard, BucketRange buckets);
   void Notice(const std::shared_ptr<Led>& shard, Toggle toggle, Timestamp at);
 
   Task<void> ActivateWhenDue();
-  void Schedule(const std::string& subject, Tracked& saga, std::optional<MonotonicTime> due);
-  void Activate(const std::string& subject, Tracked& saga);
-  Task<void> Drive(std::string subject, std::shared_ptr<Runner> runner);
+  void Schedule(const SagaRef& ref, Tracked& saga, std::optional<MonotonicTime> due);
+  void Activate(const SagaRef& ref, Tracked& saga);
+  Task<void> Drive(SagaRef ref, std::shared_ptr<Runner> runner);
 
   const FeatureContext& context_;
   Catalog& catalog_;
@@ -89,9 +89,10 @@ class Driver {
   // The shards whose writes wake their runs. An entry expires when its Shard is freed.
   std::map<GroupId, std::weak_ptr<const void>> observed_;
   std::vector<std::weak_ptr<Led>> led_;
-  // The keys of these two are the IRIs of subjects.
-  std::map<std::string, Tracked> sagas_;
-  std::set<std::pair<MonotonicTime, std::string>> queue_;
+  // The datasets whose sagas the runs read.
+  DatasetIds datasets_;
+  std::map<SagaRef, Tracked> sagas_;
+  std::set<std::pair<MonotonicTime, SagaRef>> queue_;
   size_t active_ = 0;
   // The shards outlive the driver, and so do their observers.
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

@@ -4,14 +4,15 @@
 #include <map>
 #include <utility>
 
+#include "node/saga/owners.h"
 #include "node/saga/transitions.h"
 #include "node/saga/trigger.h"
 
 namespace quadraft::node::saga {
 namespace {
 
-// This maps the nonce of each saga to its name and its id.
-using AwaitedSagas = std::map<std::string, std::pair<std::string, std::string>>;
+// This maps the nonce of each saga to the words for its definition, and to the saga.
+using AwaitedSagas = std::map<std::string, std::pair<std::string, SagaRef>>;
 
 // The text goes into the node's log, so it has no id, which the erasure is about to remove.
 std::string CountsByDefinition(const AwaitedSagas& sagas) {
@@ -21,7 +22,7 @@ std::string CountsByDefinition(const AwaitedSagas& sagas) {
   size_t named = 0;
   for (const auto& [name, count] : counts) {
     if (named++ == Erasure::kNamedMax) return StrCat(text, ", ...; ", sagas.size(), " in all");
-    StrAppend(&text, text.empty() ? "" : ", ", count, " of '", name, "'");
+    StrAppend(&text, text.empty() ? "" : ", ", count, " of ", name);
   }
   return text;
 }
@@ -31,7 +32,7 @@ std::string CountsByDefinition(const AwaitedSagas& sagas) {
 Task<Status> Erasure::Run() {
   if (!catalog_.used()) co_return OkStatus();
   QR_CO_RETURN_IF_ERROR(co_await AdvanceTriggers(
-      context_.Now() + std::max(request_.blocked_timeout, kRequestTimeout)));
+      catalog_.Datasets(), context_.Now() + std::max(request_.blocked_timeout, kRequestTimeout)));
   if (request_.blocked_timeout == Duration(0)) co_return OkStatus();
   QR_CO_RETURN_IF_ERROR(co_await AwaitUnfinished(context_.Now() + request_.blocked_timeout));
   Status stripped = co_await StripEnded();
@@ -40,30 +41,32 @@ Task<Status> Erasure::Run() {
   co_return stripped;
 }
 
-Task<Status> Erasure::AdvanceTriggers(MonotonicTime until) {
+Task<Status> Erasure::AdvanceTriggers(DatasetIds datasets, MonotonicTime until) {
   const std::vector<TriggerRecord> triggers = catalog_.Triggers();
-  for (const TriggerRecord& trigger : triggers)
-    QR_CO_RETURN_IF_ERROR(co_await AdvanceTrigger(trigger.name, until));
+  for (const TriggerRecord& trigger : triggers) {
+    if (std::ranges::count(datasets, trigger.dataset) > 0)
+      QR_CO_RETURN_IF_ERROR(co_await AdvanceTrigger(trigger, until));
+  }
   co_return OkStatus();
 }
 
 // This node runs the trigger beside the node that usually does.
-Task<Status> Erasure::AdvanceTrigger(std::string name, MonotonicTime until) {
-  Trigger trigger(context_, catalog_, store_, name);
+Task<Status> Erasure::AdvanceTrigger(const TriggerRecord& listed, MonotonicTime until) {
+  Trigger trigger(context_, catalog_, store_, listed.key());
   while (true) {
     const Status status = co_await trigger.CatchUp(/*renew=*/true);
-    StatusOr<TriggerRecord> record = catalog_.FindTrigger(name);
+    StatusOr<TriggerRecord> record = catalog_.FindTrigger(listed.dataset, listed.name);
     if (status.ok() || !record.ok() || HasLostHistory(*record, catalog_)) co_return OkStatus();
     if (context_.Now() < until) {
       co_await Sleep(context_.env.executor(), kPollInterval);
       continue;
     }
     if (!request_.force) {
-      co_return Aborted("the trigger '", name, "' has not caught up (", status.message(),
+      co_return Aborted(trigger.Title(), " has not caught up (", status.message(),
                         "): mend or drop it, or use --force, after which it has lost its history");
     }
     context_.env.Log(LogLevel::kWarning,
-                     StrCat("a forced erasure takes the history of the trigger '", name, "'"));
+                     StrCat("a forced erasure takes the history of ", trigger.Title()));
     record->lost = true;
     co_return co_await catalog_.WriteTrigger(*record);
   }
@@ -73,12 +76,17 @@ Task<Status> Erasure::AwaitUnfinished(MonotonicTime until) {
   AwaitedSagas awaited, left;
   for (bool first = true;; first = false) {
     SagaStore::StateVisitor collect = [&](const SagaState& state) {
-      if (!state.erased && (first || awaited.contains(state.nonce)))
-        left[state.nonce] = {state.name, state.id};
+      if (!state.erased && (first || awaited.contains(state.nonce))) {
+        std::string words =
+            StrCat("'", state.name, state.dataset.empty() ? "'" : "' in the dataset ",
+                   FurtherDatasetName(context_.access, state.dataset));
+        left[state.nonce] = {std::move(words), SagaRef::Of(state)};
+      }
       if (left.size() <= kAwaitedMax) return OkStatus();
       return Aborted("more than ", kAwaitedMax, " sagas are unfinished: wait for them to end");
     };
-    QR_CO_RETURN_IF_ERROR(co_await store_.VisitStates(kUnfinishedShelves, std::move(collect)));
+    QR_CO_RETURN_IF_ERROR(
+        co_await store_.VisitStates(catalog_.Datasets(), kUnfinishedShelves, std::move(collect)));
     awaited = std::exchange(left, {});
     if (awaited.empty()) co_return OkStatus();
     if (context_.Now() >= until) break;
@@ -97,27 +105,25 @@ Task<Status> Erasure::AwaitUnfinished(MonotonicTime until) {
                    StrCat("a forced erasure cancels unfinished sagas (", counted,
                           "); `quadraft saga list --state stuck` shows those whose steps must be "
                           "undone by hand"));
-  for (const auto& one : awaited) {
-    rdf::Term subject = SubjectOf(one.second.first, one.second.second);
-    const StatusOr<SagaState> changed = co_await commands_.Strip(std::move(subject));
-    QR_CO_RETURN_IF_ERROR(changed.status());
-  }
+  for (const auto& one : awaited)
+    QR_CO_RETURN_IF_ERROR(co_await commands_.Strip(one.second.second));
   co_return OkStatus();
 }
 
 Task<Status> Erasure::StripEnded() {
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
-  const std::unique_ptr<ChangeStream> stream = store_.Stream(StatesOn(kEndedShelves, now));
+  const std::unique_ptr<ChangeStream> stream =
+      store_.Stream(StatesOn(catalog_.Datasets(), kEndedShelves, now));
   while (true) {
     QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> toggles, co_await stream->Next());
     if (toggles.empty()) co_return OkStatus();
     OptimisticCommit commit;
     for (size_t i = 0; i < toggles.size(); ++i) {
-      QR_CO_ASSIGN_OR_RETURN(SagaState state, DecodeState(toggles[i].quad.object.value));
+      QR_CO_ASSIGN_OR_RETURN(SagaState state, StateIn(toggles[i].quad));
       if (!state.erased) {
         EraseTexts(&state);
         Advance(nullptr, context_.WallNow(), &state);
-        commit.reads.push_back(PatternOfSubject(toggles[i].quad.subject));
+        commit.reads.push_back(SagaRef::Of(toggles[i].quad).pattern());
         commit.internal_writes.deletes.push_back(std::move(toggles[i].quad));
         commit.internal_writes.inserts.push_back(StateQuad(state));
       }

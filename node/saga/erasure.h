@@ -40,10 +40,10 @@ class Erasure {
 
   Task<Status> Run();
   // Takes only the first step.
-  Task<Status> AdvanceTriggers(MonotonicTime until);
+  Task<Status> AdvanceTriggers(DatasetIds datasets, MonotonicTime until);
 
  private:
-  Task<Status> AdvanceTrigger(std::string name, MonotonicTime until);
+  Task<Status> AdvanceTrigger(const TriggerRecord& listed, MonotonicTime until);
   Task<Status> AwaitUnfinished(MonotonicTime until);
   Task<Status> StripEnded();
 

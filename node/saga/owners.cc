@@ -1,15 +1,12 @@
 #include "node/saga/owners.h"
 
-#include "core/rdf/dataset_graph.h"
 #include "core/rdf/text.h"
-#include "node/auth/access.h"
 #include "node/auth/owner_name.h"
-#include "node/auth/readable_graphs.h"
 #include "node/base/fields.h"
 
 namespace quadraft::node::saga {
 StatusOr<auth::Principal> OwnerFor(const User& by) {
-  if (by == nullptr) return auth::Principal();
+  if (!HasLogin(by)) return auth::Principal();
   FieldWriter stored;
   stored.User(*by);
   if (!rdf::CheckUtf8(stored.encoded()).ok())
@@ -17,11 +14,12 @@ StatusOr<auth::Principal> OwnerFor(const User& by) {
   // A saga keeps its purpose, but outlives the browser login that has started it.
   auth::Principal owner = *by;
   owner.session.clear();
+  owner.dataset.clear();
   return owner;
 }
 
 bool IsOwner(const User& by, const auth::Principal& owner) {
-  return by == nullptr || (!owner.name.empty() && OwnerNameOf(by.get()) == OwnerNameOf(&owner));
+  return !HasLogin(by) || (!owner.name.empty() && OwnerNameOf(by.get()) == OwnerNameOf(&owner));
 }
 
 bool IsOperator(Access& access, const User& by) { return access.Check(by, auth::kOperate).ok(); }
@@ -31,19 +29,26 @@ Status CheckMayChange(Access& access, const User& by, const auth::Principal& own
   return access.Check(by, IsOwner(by, owner) ? auth::kWriteData : auth::kOperate);
 }
 
-Status CheckOwnerRight(Access& access, const auth::Principal& owner, auth::Right right) {
+StatusOr<RequestScope> ScopeOfOwner(Access& access, const auth::Principal& owner,
+                                    std::string_view dataset) {
+  return RequestScope::OfOwner(access, std::make_shared<const auth::Principal>(owner), dataset);
+}
+
+Status CheckOwnerRight(Access& access, const auth::Principal& owner, auth::Right right,
+                       std::string_view dataset) {
+  QR_ASSIGN_OR_RETURN(const RequestScope scope, ScopeOfOwner(access, owner, dataset));
   if (owner.name.empty()) {
     if (!access.required()) return OkStatus();
     return absl::PermissionDeniedError("it has no owner, and the cluster now requires a login");
   }
-  const Access::RightsPtr rights = access.RightsOf(owner);
-  return rights->May(right) ? OkStatus() : Refusal(owner, *rights, right);
+  // The usual refusal would say that there is no such dataset.
+  if (scope.rights()->lacks_dataset)
+    return absl::PermissionDeniedError(StrCat(owner.name, " has no right in this dataset"));
+  return access.Check(scope.by(), right);
 }
 
-bool OwnerMayRead(Access& access, const auth::Principal& owner, const rdf::Term& graph) {
-  if (!rdf::DatasetOfGraph(graph).empty()) return false;
-  if (owner.name.empty()) return !access.required();
-  return MayReadGraph(access.RightsOf(owner).get(), graph);
+std::string FurtherDatasetName(Access& access, std::string_view dataset) {
+  return dataset.empty() ? std::string() : access.DatasetNameOf(dataset).value_or("(dropped)");
 }
 
 }  // namespace quadraft::node::saga

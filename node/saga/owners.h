@@ -6,11 +6,14 @@
 #include "core/auth/principal.h"
 #include "core/auth/roles.h"
 #include "core/base/status.h"
-#include "core/rdf/term.h"
+#include "node/auth/request_scope.h"
 #include "node/saga/context.h"
 
 namespace quadraft::node::saga {
 
+inline bool HasLogin(const User& by) {
+  return by != nullptr && by->proof != auth::kOpenAccessProof;
+}
 // Returns InvalidArgument if the user's name or groups cannot be stored in a literal.
 StatusOr<auth::Principal> OwnerFor(const User& by);
 // Returns true if `by` is the owner, by whichever login, or if no login was required.
@@ -19,9 +22,14 @@ bool IsOperator(Access& access, const User& by);
 // Returns PermissionDenied unless `by` is an operator, or is the owner and may write.
 Status CheckMayChange(Access& access, const User& by, const auth::Principal& owner);
 
-// These two judge by the rights that the owner has now.
-Status CheckOwnerRight(Access& access, const auth::Principal& owner, auth::Right right);
-bool OwnerMayRead(Access& access, const auth::Principal& owner, const rdf::Term& graph);
+// Both have the rights that the owner has now, and return NotFound if the dataset has been dropped.
+StatusOr<RequestScope> ScopeOfOwner(Access& access, const auth::Principal& owner,
+                                    std::string_view dataset);
+Status CheckOwnerRight(Access& access, const auth::Principal& owner, auth::Right right,
+                       std::string_view dataset);
+
+// Returns the name of a further dataset, and an empty one for `ds`.
+std::string FurtherDatasetName(Access& access, std::string_view dataset);
 
 }  // namespace quadraft::node::saga
 

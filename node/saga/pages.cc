@@ -83,9 +83,10 @@ std::string TriggerJson(const TriggerRecord& trigger, const FeatureContext& cont
   return JsonText(out);
 }
 
-std::string TriggersJson(const FeatureContext& context, Catalog& catalog, const User& by) {
+std::string TriggersJson(const FeatureContext& context, Catalog& catalog, const User& by,
+                         std::string_view dataset) {
   Json triggers = Json::array();
-  for (const TriggerRecord& trigger : catalog.Triggers()) {
+  for (const TriggerRecord& trigger : catalog.Triggers(dataset)) {
     if (IsOwner(by, trigger.owner) || IsOperator(context.access, by))
       triggers.push_back(RawJson(TriggerJson(trigger, context, catalog)));
   }

@@ -16,7 +16,8 @@ std::string SagaJson(const SagaState& state, bool with_data, bool paused);
 std::string PageJson(const Page& page, const std::vector<DefinitionVersion>& definitions,
                      bool paused);
 // Lists the triggers that `by` owns, or all of them for an operator.
-std::string TriggersJson(const FeatureContext& context, Catalog& catalog, const User& by);
+std::string TriggersJson(const FeatureContext& context, Catalog& catalog, const User& by,
+                         std::string_view dataset);
 std::string TriggerJson(const TriggerRecord& trigger, const FeatureContext& context,
                         Catalog& catalog);
 

@@ -29,8 +29,8 @@ bool IsStepError(const Status& status) {
 
 }  // namespace
 
-Runner::Runner(const Parts& parts, rdf::Term subject)
-    : parts_(parts), context_(parts.context), subject_(std::move(subject)), wakeup_(context_.env) {}
+Runner::Runner(const Parts& parts, SagaRef ref)
+    : parts_(parts), context_(parts.context), ref_(std::move(ref)), wakeup_(context_.env) {}
 
 void Runner::Notice(uint64_t revision) {
   noticed_ = std::max(noticed_, revision);
@@ -38,7 +38,7 @@ void Runner::Notice(uint64_t revision) {
 }
 
 Task<std::optional<MonotonicTime>> Runner::Run() {
-  while (parts_.may_drive(subject_)) {
+  while (parts_.may_drive(ref_)) {
     const StatusOr<bool> worked = co_await Turn();
     if (ended_) break;
     if (worked.ok()) {
@@ -66,7 +66,7 @@ Task<std::optional<MonotonicTime>> Runner::Run() {
 
 Task<Status> Runner::Reload() {
   const uint64_t noticed = noticed_;
-  StatusOr<StoredSaga> loaded = co_await parts_.store.Load(subject_);
+  StatusOr<StoredSaga> loaded = co_await parts_.store.Load(ref_);
   ended_ = absl::IsNotFound(loaded.status());
   QR_CO_RETURN_IF_ERROR(loaded.status());
   saga_ = *std::move(loaded);
@@ -122,8 +122,8 @@ Status Runner::CheckMayAct(const Action& action) const {
   QR_RETURN_IF_ERROR(CheckNeeds(action, saga_->state.parameters));
   // The commit of an update checks the rights itself.
   if (action.kind != Action::Kind::kCall) return OkStatus();
-  QR_RETURN_IF_ERROR(
-      CheckOwnerRight(context_.access, parts_.store.OwnerOf(saga_->state), auth::kWriteData));
+  QR_RETURN_IF_ERROR(CheckOwnerRight(context_.access, parts_.store.OwnerOf(saga_->state),
+                                     auth::kWriteData, ref_.dataset));
   return AllowedUrl(context_, action.text).status();
 }
 
@@ -213,12 +213,12 @@ Task<Status> Runner::Send(size_t step) {
   StepAudit audit(context_, saga_->state, step, undo, ActionOf(step));
   QR_CO_RETURN_IF_ERROR(co_await audit.Begin());
   co_await parts_.calls.Acquire();
-  // A call cannot be taken back, so it must respect every revocation that was acknowledged.
+  // A call cannot be taken back, so it must respect every acknowledged revocation or drop.
   Status fresh;
-  if (!saga_->state.owner.name.empty())
+  if (!saga_->state.owner.name.empty() || !ref_.dataset.empty())
     fresh = co_await context_.system.Freshen(context_.Deadline());
   // If anything has changed during the waits, the next turn deals with it.
-  if (!fresh.ok() || !parts_.may_drive(subject_) || !CheckMayAct(ActionOf(step)).ok()) {
+  if (!fresh.ok() || !parts_.may_drive(ref_) || !CheckMayAct(ActionOf(step)).ok()) {
     parts_.calls.Release();
     co_return fresh;
   }
@@ -227,6 +227,9 @@ Task<Status> Runner::Send(size_t step) {
   const Duration patience = kFirstCopyTimeout * (int64_t{1} << std::min(failures, 16u));
   const Duration timeout = std::clamp(TimeLeft(step), kCopyTimeoutMin, patience);
   http::Request request = RequestOfCall(saga_->state, step, undo);
+  if (!ref_.dataset.empty())
+    request.headers.emplace_back("quadraft-saga-dataset",
+                                 FurtherDatasetName(context_.access, ref_.dataset));
   if (failures > 0 && QR_MUTANT("key-changes-on-retry"))
     StrAppend(&request.headers.front().second, ".", failures);
   attempts_[step].copy = std::make_shared<Copy>(Copy{std::nullopt, std::move(ticket)});

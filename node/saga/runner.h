@@ -47,10 +47,10 @@ class Runner : public std::enable_shared_from_this<Runner> {
     Slots& calls;
     ServiceShares& services;
     Counters& counters;
-    // Returns true while this node is to drive the saga with that subject.
-    std::function<bool(const rdf::Term&)> may_drive;
+    // Returns true while this node is to drive that saga.
+    std::function<bool(const SagaRef&)> may_drive;
   };
-  Runner(const Parts& parts, rdf::Term subject);
+  Runner(const Parts& parts, SagaRef ref);
 
   // Spares the next Run its first read.
   void Offer(StoredSaga saga) { saga_ = std::move(saga); }
@@ -108,7 +108,7 @@ class Runner : public std::enable_shared_from_this<Runner> {
 
   const Parts& parts_;
   const FeatureContext& context_;
-  const rdf::Term subject_;
+  const SagaRef ref_;
   std::optional<StoredSaga> saga_;
   std::vector<Attempts> attempts_;
   uint64_t noticed_ = 0, seen_ = 0;

@@ -8,18 +8,26 @@
 #include "node/saga/saga_copies.h"
 #include "node/saga/sagas.h"
 #include "node/saga/transitions.h"
+#include "node/shard/shards.h"
 
 namespace quadraft::node {
 namespace {
 
 constexpr uint64_t kSagaWaitSecondsMax = 300;
+// An earlier program would take the records of a further dataset for those of `ds`.
+constexpr uint32_t kFormatsWithSagasInDatasets = 17;
 
 HttpAnswer WithFreshSagas(const Call& call, OperationFunction function) {
   Sagas& sagas = call.Get<Sagas>();
   QR_CO_RETURN_IF_ERROR(co_await sagas.catalog().Freshen());
   // This node may have admitted the request before it had heard that logins are required.
-  if (call.by() == nullptr && call.node.access.required())
+  if (!saga::HasLogin(call.by()) && call.node.access.required())
     co_return Unavailable("nothing was done: the cluster now requires a login; send one");
+  if (call.notes().changes && !call.dataset().empty()) {
+    QR_CO_RETURN_IF_ERROR(CheckApplicationFormats(call.node.system.formats(),
+                                                  "sagas in other datasets than ds",
+                                                  kFormatsWithSagasInDatasets));
+  }
   const Status searched = co_await sagas.PauseUnrecordedSagas();
   // A request that only reads is still answered while a shard is lost.
   if (call.notes().changes) QR_CO_RETURN_IF_ERROR(searched);
@@ -27,6 +35,7 @@ HttpAnswer WithFreshSagas(const Call& call, OperationFunction function) {
 }
 
 HttpAnswer GetSagas(const Call& call) {
+  QR_CO_ASSIGN_OR_RETURN(const std::string dataset, call.DatasetId());
   saga::ListRequest list{.name = call.Text("name"),
                          .after = call.Text("after"),
                          .limit = call.Number("limit", saga::kPageDefault)};
@@ -43,24 +52,28 @@ HttpAnswer GetSagas(const Call& call) {
   Sagas& sagas = call.Get<Sagas>();
   QR_CO_ASSIGN_OR_RETURN(const saga::Page page, co_await sagas.commands().List(list, call.by()));
   saga::Catalog& catalog = sagas.catalog();
-  co_return JsonTextResponse(saga::PageJson(page, catalog.Definitions(), catalog.paused()));
+  co_return JsonTextResponse(saga::PageJson(page, catalog.Definitions(dataset), catalog.paused()));
 }
 
 HttpAnswer GetSagaDefinition(const Call& call) {
-  QR_CO_ASSIGN_OR_RETURN(const auto defined, call.Get<Sagas>().catalog().Find(call.segment()));
+  QR_CO_ASSIGN_OR_RETURN(const std::string dataset, call.DatasetId());
+  QR_CO_ASSIGN_OR_RETURN(const auto defined,
+                         call.Get<Sagas>().catalog().Find(dataset, call.segment()));
   co_return JsonTextResponse(saga::DefinitionJson(defined));
 }
 
 HttpAnswer PutSagaDefinition(const Call& call) {
+  QR_CO_ASSIGN_OR_RETURN(const std::string dataset, call.DatasetId());
   saga::Catalog& catalog = call.Get<Sagas>().catalog();
   bool created = false;
-  QR_CO_ASSIGN_OR_RETURN(const auto defined,
-                         co_await catalog.Define(call.segment(), call.request.body, &created));
+  QR_CO_ASSIGN_OR_RETURN(const auto defined, co_await catalog.Define(dataset, call.segment(),
+                                                                     call.request.body, &created));
   co_return JsonTextResponse(saga::DefinitionJson(defined), created ? 201 : 200);
 }
 
 HttpAnswer DeleteSagaDefinition(const Call& call) {
-  co_return NoContent(co_await call.Get<Sagas>().catalog().Remove(call.segment()));
+  QR_CO_ASSIGN_OR_RETURN(const std::string dataset, call.DatasetId());
+  co_return NoContent(co_await call.Get<Sagas>().catalog().Remove(dataset, call.segment()));
 }
 
 // Answers with the saga that `command` returns, after the request's `wait`.
@@ -73,7 +86,7 @@ HttpAnswer AnswerWithSaga(const Call& call, Task<StatusOr<saga::SagaState>> comm
   // A token of the owner with a lower role must not see more than that role. The parameters of a
   // trigger's saga come from the dataset, so they need the very rights of the owner.
   const bool own = saga::IsOwner(call.by(), sagas.catalog().OwnerOf(state)) &&
-                   (call.by() == nullptr || call.by()->limit == state.owner.limit ||
+                   (!saga::HasLogin(call.by()) || call.by()->limit == state.owner.limit ||
                     (state.match.empty() && call.Check(auth::kReadOrWrite).ok()));
   co_return JsonTextResponse(
       saga::SagaJson(state, own || call.MayReadAll(), sagas.catalog().paused()));
@@ -100,7 +113,7 @@ HttpAnswer EditSaga(const Call& call, const saga::Commands::Edit& edit) {
 
 HttpAnswer PostSagaCancel(const Call& call) {
   const std::string reason =
-      call.by() == nullptr ? "it was cancelled" : StrCat(call.by()->name, " cancelled it");
+      !saga::HasLogin(call.by()) ? "it was cancelled" : StrCat(call.by()->name, " cancelled it");
   return EditSaga(call, std::bind_front(saga::CancelSaga, reason));
 }
 
@@ -115,8 +128,10 @@ HttpAnswer PostSagaSkip(const Call& call) {
 }
 
 HttpAnswer GetTriggers(const Call& call) {
+  QR_CO_ASSIGN_OR_RETURN(const std::string dataset, call.DatasetId());
   Sagas& sagas = call.Get<Sagas>();
-  co_return JsonTextResponse(saga::TriggersJson(sagas.context(), sagas.catalog(), call.by()));
+  co_return JsonTextResponse(
+      saga::TriggersJson(sagas.context(), sagas.catalog(), call.by(), dataset));
 }
 
 HttpAnswer PostSagasResume(const Call& call) {
@@ -125,11 +140,12 @@ HttpAnswer PostSagasResume(const Call& call) {
 }
 
 HttpAnswer PutTrigger(const Call& call) {
+  QR_CO_ASSIGN_OR_RETURN(const std::string dataset, call.DatasetId());
   Sagas& sagas = call.Get<Sagas>();
   const std::string& name = call.segment();
   QR_CO_ASSIGN_OR_RETURN(const bool created,
                          co_await sagas.triggers().Create(name, call.request.body, call.by()));
-  QR_CO_ASSIGN_OR_RETURN(const auto trigger, sagas.catalog().FindTrigger(name));
+  QR_CO_ASSIGN_OR_RETURN(const auto trigger, sagas.catalog().FindTrigger(dataset, name));
   co_return JsonTextResponse(saga::TriggerJson(trigger, sagas.context(), sagas.catalog()),
                              created ? 201 : 200);
 }
@@ -156,7 +172,7 @@ constexpr Path kSagaPaths[] = {
     Path("/sagas/resume", auth::kOperate,
          "Lets sagas and triggers go on after a restore or a recovery.",
          {OnPost(PostSagasResume).With("scan.saga").Returns("Triggers 400 @commit")
-              .Audited(kAuditAsChange)}),
+              .Audited(kAuditAsChange)}).In(DatasetScope::kCluster),
     Path("/sagas/NAME", auth::kWriteData, auth::kAdmin, "Keeps the definition of a saga.",
          {OnGet(GetSagaDefinition, "Returns the present version of a definition.")
               .Returns("SagaDefinition 400 404 412"),
@@ -277,7 +293,7 @@ ApiPart SagaApi() {
           .responses = kSagaResponses,
           .schemas = kSagaSchemas,
           .placeholders = kSagaPlaceholders,
-          .scope = DatasetScope::kFirst,
+          .scope = DatasetScope::kOne,
           .manual = "sagas.md",
           .rules = &kSagaRules,
           .audit = kAuditShowsNoQuads,

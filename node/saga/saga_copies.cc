@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "node/saga/owners.h"
 #include "node/saga/sagas.h"
 #include "node/saga/transitions.h"
 
@@ -14,7 +15,7 @@ namespace {
 // Does what a forced compaction does to the saga. `definition` is null if the saga has ended.
 Status StripRestoredSaga(const rdf::Quad& quad, const rdf::Quad* definition,
                          txn::WriteSet* writes) {
-  QR_ASSIGN_OR_RETURN(saga::SagaState state, saga::DecodeState(quad.object.value));
+  QR_ASSIGN_OR_RETURN(saga::SagaState state, saga::StateIn(quad));
   if (state.erased) return OkStatus();
   std::optional<saga::Definition> steps;
   if (definition != nullptr) {
@@ -58,7 +59,8 @@ Task<StatusOr<SagaCopies::Found>> SagaCopies::Find() {
   InternalQuads::Visitor collect = [&](const rdf::Quad& quad) {
     if (!IsNamedIn(quad.object.value)) return OkStatus();
     if (quad.predicate != ended) {
-      found.unfinished.push_back(quad.subject);
+      if (sagas_.catalog().Exists(rdf::SplitInternalGraph(quad.graph).dataset))
+        found.unfinished.push_back(saga::SagaRef::Of(quad));
     } else if (found.ended.size() < kEndedMax) {
       found.ended.push_back(quad);
     }
@@ -66,14 +68,13 @@ Task<StatusOr<SagaCopies::Found>> SagaCopies::Find() {
   };
   const InternalQuads quads(attempt_.context);
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await quads.Now());
-  ChangesRequest states = saga::StatesOn(saga::kAllShelves, now);
+  ChangesRequest states = saga::StatesOn(attempt_.datasets, saga::kAllShelves, now);
   QR_CO_RETURN_IF_ERROR(co_await quads.Visit(std::move(states), std::move(collect)));
   co_return found;
 }
 
-Task<Status> SagaCopies::Cancel(std::vector<rdf::Term> sagas) {
-  for (const auto& one : sagas)
-    QR_CO_RETURN_IF_ERROR((co_await sagas_.commands().Strip(one)).status());
+Task<Status> SagaCopies::Cancel(std::vector<saga::SagaRef> sagas) {
+  for (const auto& one : sagas) QR_CO_RETURN_IF_ERROR(co_await sagas_.commands().Strip(one));
   attempt_.context.env.Log(
       LogLevel::kWarning,
       StrCat(
@@ -88,16 +89,21 @@ Task<Status> SagaCopies::Settle() {
   Found found;
   while (true) {
     if (!attempt_.dry_run && !QR_MUTANT("trigger-revives-erased")) {
-      const Status caught_up = co_await sagas_.CatchUpTriggers(attempt_.until, attempt_.force);
+      const Status caught_up =
+          co_await sagas_.CatchUpTriggers(attempt_.datasets, attempt_.until, attempt_.force);
       QR_CO_RETURN_IF_ERROR(Annotate(caught_up, "nothing was erased"));
     }
     QR_CO_ASSIGN_OR_RETURN(found, co_await Find());
     const size_t unfinished = found.unfinished.size();
     if (unfinished == 0 || attempt_.force) break;
     if (attempt_.dry_run || attempt_.context.Now() >= attempt_.until) {
+      const std::string dataset =
+          saga::FurtherDatasetName(attempt_.context.access, found.unfinished.front().dataset);
       co_return Aborted("nothing was erased: ", unfinished,
                         unfinished == 1 ? " unfinished saga names" : " unfinished sagas name",
-                        " that IRI (`quadraft saga list --state unfinished`); wait for the end, or "
+                        " that IRI (`quadraft saga list --state unfinished",
+                        dataset.empty() ? "" : " --dataset ", dataset,
+                        "`); wait for the end, or "
                         "erase it with --force, which cancels them");
     }
     co_await Sleep(attempt_.context.env.executor(), kPollInterval);
@@ -105,7 +111,7 @@ Task<Status> SagaCopies::Settle() {
   if (!attempt_.dry_run && !found.unfinished.empty() && !QR_MUTANT("forced-erasure-spares-saga"))
     QR_CO_RETURN_IF_ERROR(co_await Cancel(std::move(found.unfinished)));
   for (rdf::Quad& quad : found.ended) {
-    attempt_.commit.reads.push_back(saga::PatternOfSubject(quad.subject));
+    attempt_.commit.reads.push_back(saga::SagaRef::Of(quad).pattern());
     attempt_.commit.internal_writes.deletes.push_back(std::move(quad));
   }
   attempt_.sagas += found.ended.size();
@@ -113,20 +119,20 @@ Task<Status> SagaCopies::Settle() {
 }
 
 Task<Status> Sagas::AddToErasure(ErasureAttempt& attempt) {
-  if (std::ranges::count(attempt.datasets, "") == 0) co_return OkStatus();
+  if (attempt.datasets.empty()) co_return OkStatus();
   SagaCopies copies(*this, attempt);
   co_return co_await copies.Settle();
 }
 
 // An unfinished saga that names no erased IRI keeps its parameters, which it still needs.
 Task<Status> EraseFromRestoredSagas(RestoredDataset& dataset) {
-  if (!dataset.compacts || !dataset.id.empty()) co_return OkStatus();
+  if (!dataset.compacts) co_return OkStatus();
   std::vector<rdf::Quad> quads;
   const RestoredDataset::Visitor keep = [&quads](rdf::Quad quad) {
     quads.push_back(std::move(quad));
     return OkStatus();
   };
-  QR_CO_RETURN_IF_ERROR(co_await dataset.visit(saga::SagaGraph(), keep));
+  QR_CO_RETURN_IF_ERROR(co_await dataset.visit(saga::SagaGraph(dataset.id), keep));
   std::map<rdf::Term, const rdf::Quad*> definitions;
   for (const rdf::Quad& quad : quads) {
     if (saga::IsDefinitionQuad(quad)) definitions[quad.subject] = &quad;

@@ -14,6 +14,7 @@
 
 #include "core/privacy/selection.h"
 #include "node/feature/term_holder.h"
+#include "node/saga/state.h"
 
 namespace quadraft::node {
 
@@ -33,13 +34,13 @@ class SagaCopies {
 
  private:
   struct Found {
-    std::vector<rdf::Term> unfinished;
+    std::vector<saga::SagaRef> unfinished;
     std::vector<rdf::Quad> ended;
   };
 
   bool IsNamedIn(const std::string& state) const;
   Task<StatusOr<Found>> Find();
-  Task<Status> Cancel(std::vector<rdf::Term> sagas);
+  Task<Status> Cancel(std::vector<saga::SagaRef> sagas);
 
   Sagas& sagas_;
   ErasureAttempt& attempt_;

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "core/base/mutant.h"
-#include "node/auth/access.h"
 #include "node/auth/owner_name.h"
+#include "node/saga/owners.h"
 #include "node/update/update_dialect.h"
 
 namespace quadraft::node::saga {
@@ -23,11 +23,9 @@ Status AddEffect(const Effect& effect, const Parameters& parameters, OptimisticC
   return OkStatus();
 }
 
-proto::MutationRequest RequestFor(const OptimisticCommit& commit, const auth::Principal& owner) {
-  proto::MutationRequest request = MutationOf(commit);
+proto::MutationRequest RequestFor(const OptimisticCommit& commit, const RequestScope& owner) {
   const bool needs_rights = !commit.tail.empty() || !commit.requirement.update().empty();
-  if (needs_rights && !owner.name.empty()) EncodeBy(owner, "saga", request.mutable_by());
-  return request;
+  return needs_rights ? MutationIn(owner, commit, "saga") : MutationOf(commit);
 }
 
 }  // namespace
@@ -35,17 +33,18 @@ proto::MutationRequest RequestFor(const OptimisticCommit& commit, const auth::Pr
 void AddNewSaga(const SagaState& state, const ParsedDefinition& parsed, txn::WriteSet* writes) {
   writes->inserts.push_back(StateQuad(state));
   if (!state.has_ended())
-    writes->inserts.push_back(DefinitionQuad(SubjectOf(state.name, state.id), parsed.text));
+    writes->inserts.push_back(
+        DefinitionQuad(SubjectOf(state.name, state.id), parsed.text, state.dataset));
 }
 
-Task<StatusOr<StoredSaga>> SagaStore::Load(rdf::Term subject) {
+Task<StatusOr<StoredSaga>> SagaStore::Load(SagaRef ref) {
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await Now());
-  co_return co_await LoadAt(std::move(subject), now);
+  co_return co_await LoadAt(std::move(ref), now);
 }
 
-Task<StatusOr<StoredSaga>> SagaStore::LoadAt(rdf::Term subject, Timestamp at) {
+Task<StatusOr<StoredSaga>> SagaStore::LoadAt(SagaRef ref, Timestamp at) {
   QR_CO_ASSIGN_OR_RETURN(std::vector<rdf::Quad> quads,
-                         co_await Read(PatternOfSubject(subject), at, kQuadsOfSubjectMax));
+                         co_await Read(ref.pattern(), at, kQuadsOfSubjectMax));
   StoredSaga saga;
   saga.at = at;
   size_t states = 0;
@@ -54,7 +53,7 @@ Task<StatusOr<StoredSaga>> SagaStore::LoadAt(rdf::Term subject, Timestamp at) {
       QR_CO_ASSIGN_OR_RETURN(saga.parsed, catalog_.Parse(quad.object.value));
       continue;
     }
-    QR_CO_ASSIGN_OR_RETURN(saga.state, DecodeState(quad.object.value));
+    QR_CO_ASSIGN_OR_RETURN(saga.state, StateIn(quad));
     saga.quad = std::move(quad);
     ++states;
   }
@@ -67,21 +66,25 @@ Task<StatusOr<StoredSaga>> SagaStore::LoadAt(rdf::Term subject, Timestamp at) {
   co_return saga;
 }
 
-ChangesRequest StatesOn(std::span<const Shelf> shelves, Timestamp at, BucketRange buckets) {
+ChangesRequest StatesOn(const DatasetIds& datasets, std::span<const Shelf> shelves, Timestamp at,
+                        BucketRange buckets) {
   ChangesRequest request = QuadsAt(std::vector<txn::ReadPattern>(), at);
-  for (const Shelf shelf : shelves) request.patterns.push_back(PatternOf(shelf));
+  for (const std::string& dataset : datasets) {
+    for (const Shelf shelf : shelves) request.patterns.push_back(PatternOf(shelf, dataset));
+  }
   request.first_bucket = buckets.begin;
   request.end_bucket = buckets.end;
   return request;
 }
 
-Task<Status> SagaStore::VisitStates(std::span<const Shelf> shelves, StateVisitor visit) {
+Task<Status> SagaStore::VisitStates(DatasetIds datasets, std::span<const Shelf> shelves,
+                                    StateVisitor visit) {
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await Now());
   Visitor decode = [&visit](const rdf::Quad& quad) -> Status {
-    QR_ASSIGN_OR_RETURN(SagaState state, DecodeState(quad.object.value));
+    QR_ASSIGN_OR_RETURN(SagaState state, StateIn(quad));
     return visit(std::move(state));
   };
-  ChangesRequest states = StatesOn(shelves, now);
+  ChangesRequest states = StatesOn(datasets, shelves, now);
   co_return co_await Visit(std::move(states), std::move(decode));
 }
 
@@ -95,6 +98,7 @@ std::string SagaStore::NewNonce() {
 SagaState SagaStore::NewSaga(const DefinitionVersion& defined, std::string id,
                              auth::Principal owner, Parameters parameters) {
   SagaState state;
+  state.dataset = defined.dataset;
   state.name = defined.name;
   state.id = std::move(id);
   state.version = defined.version;
@@ -117,13 +121,16 @@ Task<Status> SagaStore::Replace(StoredSaga* saga, SagaState next, Effect effect)
   QR_CHECK(next.revision > saga->state.revision) << "a saga would return to an earlier state";
   QR_CHECK(next.has_ended() || !saga->state.has_ended()) << "an ended saga would go on";
   const InternalQuads patient(context_, effect.timeout);
+  QR_CO_ASSIGN_OR_RETURN(const RequestScope owner,
+                         ScopeOfOwner(context_.access, OwnerOf(next), next.dataset));
   OptimisticCommit commit;
+  commit.dataset_id = next.dataset;
   commit.snapshot = saga->at;
   if (!QR_MUTANT("transition-without-read"))
-    commit.reads.push_back(PatternOfSubject(saga->quad.subject));
+    commit.reads.push_back(SagaRef::Of(saga->quad).pattern());
   QR_CO_RETURN_IF_ERROR(AddEffect(effect, saga->state.parameters, &commit));
   if (!commit.tail.empty() && QR_MUTANT("step-apart-from-state")) {
-    const auto done = co_await patient.Run(RequestFor(commit, catalog_.OwnerOf(next)));
+    const auto done = co_await patient.Run(RequestFor(commit, owner));
     QR_CO_RETURN_IF_ERROR(done.status());
     commit.tail.clear();
     commit.requirement.Clear();
@@ -132,8 +139,9 @@ Task<Status> SagaStore::Replace(StoredSaga* saga, SagaState next, Effect effect)
   commit.internal_writes.deletes.push_back(saga->quad);
   commit.internal_writes.inserts.push_back(quad);
   if (next.has_ended() && saga->parsed != nullptr)
-    commit.internal_writes.deletes.push_back(DefinitionQuad(quad.subject, saga->parsed->text));
-  proto::MutationRequest request = RequestFor(commit, catalog_.OwnerOf(next));
+    commit.internal_writes.deletes.push_back(
+        DefinitionQuad(quad.subject, saga->parsed->text, next.dataset));
+  proto::MutationRequest request = RequestFor(commit, owner);
   request.set_wants_graphs(context_.audit != nullptr);
   QR_CO_ASSIGN_OR_RETURN(const auto response, co_await patient.Run(std::move(request)));
   saga->at = Timestamp(response.log_index());

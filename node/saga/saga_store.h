@@ -1,6 +1,6 @@
 // Reads and writes the quads of sagas, on any node.
 //
-//   QR_CO_ASSIGN_OR_RETURN(StoredSaga saga, co_await store.Load(SubjectOf(name, id)));
+//   QR_CO_ASSIGN_OR_RETURN(StoredSaga saga, co_await store.Load(ref));
 //   SagaState next = saga.state;
 //   ...                                          // The functions of transitions.h.
 //   Advance(saga.steps(), now, &next);
@@ -53,7 +53,8 @@ struct Effect {
 };
 
 // Returns the request for the states on `shelves` at `at`. Without `buckets` it reads all shards.
-ChangesRequest StatesOn(std::span<const Shelf> shelves, Timestamp at, BucketRange buckets = {0, 0});
+ChangesRequest StatesOn(const DatasetIds& datasets, std::span<const Shelf> shelves, Timestamp at,
+                        BucketRange buckets = {0, 0});
 
 class SagaStore : public InternalQuads {
  public:
@@ -61,12 +62,12 @@ class SagaStore : public InternalQuads {
       : InternalQuads(context, kRequestTimeout), context_(context), catalog_(catalog) {}
 
   // Both return NotFound if there is no such saga.
-  Task<StatusOr<StoredSaga>> Load(rdf::Term subject);
-  Task<StatusOr<StoredSaga>> LoadAt(rdf::Term subject, Timestamp at);
+  Task<StatusOr<StoredSaga>> Load(SagaRef ref);
+  Task<StatusOr<StoredSaga>> LoadAt(SagaRef ref, Timestamp at);
 
   // Calls `visit` for each present state on `shelves`, and stops at the first error.
   using StateVisitor = std::function<Status(SagaState state)>;
-  Task<Status> VisitStates(std::span<const Shelf> shelves, StateVisitor visit);
+  Task<Status> VisitStates(DatasetIds datasets, std::span<const Shelf> shelves, StateVisitor visit);
 
   // Returns the first state of a saga.
   SagaState NewSaga(const DefinitionVersion& defined, std::string id, auth::Principal owner,

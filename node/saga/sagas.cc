@@ -32,7 +32,7 @@ Task<Status> Sagas::PauseUnrecordedSagas() {
   std::string epoch = catalog_.epoch();
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
   const std::unique_ptr<ChangeStream> stream =
-      store_.Stream(saga::StatesOn(saga::kAllShelves, now));
+      store_.Stream(saga::StatesOn(catalog_.Datasets(), saga::kAllShelves, now));
   QR_CO_ASSIGN_OR_RETURN(const std::vector<Toggle> found, co_await stream->Next());
   if (!found.empty()) co_return co_await catalog_.BeginPause();
   searched_epoch_ = std::move(epoch);
@@ -47,16 +47,31 @@ Task<StatusOr<bool>> Sagas::BeforeCompaction(ErasureRequest request) {
   co_return false;
 }
 
-Task<Status> Sagas::CatchUpTriggers(MonotonicTime until, bool force) {
+Task<Status> Sagas::CatchUpTriggers(saga::DatasetIds datasets, MonotonicTime until, bool force) {
   ErasureRequest request;
   request.force = force;
   saga::Erasure erasure(context_, catalog_, store_, commands_, request);
-  co_return co_await erasure.AdvanceTriggers(until);
+  co_return co_await erasure.AdvanceTriggers(std::move(datasets), until);
+}
+
+Task<Status> Sagas::RememberDatasets() {
+  saga::DatasetIds unknown = catalog_.Datasets();
+  std::erase(unknown, std::string());
+  for (const auto& defined : catalog_.Definitions()) std::erase(unknown, defined.dataset);
+  std::map<std::string, saga::SagaState> examples;
+  saga::SagaStore::StateVisitor note = [&examples](const saga::SagaState& state) {
+    examples.try_emplace(state.dataset, state);
+    return OkStatus();
+  };
+  QR_CO_RETURN_IF_ERROR(co_await store_.VisitStates(unknown, saga::kAllShelves, std::move(note)));
+  for (const auto& one : examples) QR_CO_RETURN_IF_ERROR(co_await catalog_.Remember(one.second));
+  co_return OkStatus();
 }
 
 Task<Status> Sagas::Resume(bool scan) {
   // An id that came later would begin another epoch.
   if (catalog_.paused()) QR_CO_RETURN_IF_ERROR(co_await EnsureClusterId(context_));
+  if (catalog_.paused()) QR_CO_RETURN_IF_ERROR(co_await RememberDatasets());
   // The triggers come first, so that they see the inserts of the sagas that go on.
   QR_CO_RETURN_IF_ERROR(co_await triggers_.Resume(scan));
   co_return co_await catalog_.EndPause();

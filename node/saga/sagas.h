@@ -34,9 +34,9 @@ class Sagas : public TermHolder {
   // A restore to a moment has the quads of that moment, but older cluster metadata. If the first
   // saga was defined in between, no record says that there are sagas. This finds and pauses them.
   Task<Status> PauseUnrecordedSagas();
-  // Lets every trigger start the sagas of all inserts so far. A trigger that has not done so by
-  // `until` makes this return Aborted, or with `force` loses its history.
-  Task<Status> CatchUpTriggers(MonotonicTime until, bool force);
+  // Lets the triggers of `datasets` start the sagas of all inserts so far. One that has not done so
+  // by `until` makes this return Aborted, or with `force` loses its history.
+  Task<Status> CatchUpTriggers(saga::DatasetIds datasets, MonotonicTime until, bool force);
   // Ends the pause after a restore or a recovery, as Triggers::Resume describes.
   Task<Status> Resume(bool scan);
 
@@ -48,6 +48,8 @@ class Sagas : public TermHolder {
   bool stopping() const { return stopping_; }
 
  private:
+  // Finds the further datasets that have sagas, but whose records of definitions were lost.
+  Task<Status> RememberDatasets();
   size_t StoppedTriggers() const;
 
   const FeatureContext& context_;

@@ -5,7 +5,7 @@
 
 #include "absl/strings/ascii.h"
 #include "core/base/hash.h"
-#include "core/rdf/internal_graph.h"
+#include "core/rdf/dataset_state.h"
 #include "core/rdf/text.h"
 #include "node/base/fields.h"
 #include "node/saga/definition.h"
@@ -103,6 +103,16 @@ StatusOr<SagaState> DecodeState(std::string_view encoded) {
   return state;
 }
 
+StatusOr<SagaState> StateIn(const rdf::Quad& quad) {
+  QR_ASSIGN_OR_RETURN(SagaState state, DecodeState(quad.object.value));
+  state.dataset = rdf::SplitInternalGraph(quad.graph).dataset;
+  return state;
+}
+
+SagaRef SagaRef::Of(const rdf::Quad& quad) {
+  return {std::string(rdf::SplitInternalGraph(quad.graph).dataset), quad.subject.value};
+}
+
 Status CheckId(std::string_view id, bool to_start) {
   const auto fits = [to_start](char c) {
     return absl::ascii_isalnum(c) || std::string_view("-_.:@").find(c) != std::string_view::npos ||
@@ -130,7 +140,7 @@ rdf::Term InternalIri(std::string_view name) {
   return rdf::Term::Iri(StrCat(rdf::kInternalPrefix, name));
 }
 
-rdf::Term SagaGraph() { return rdf::InternalGraph("sagas"); }
+rdf::Term SagaGraph(std::string_view dataset) { return rdf::InternalGraphIn(dataset, "sagas"); }
 
 // The digest comes first, so that a partitioner that goes by a subject's beginning can spread
 // sagas.
@@ -142,21 +152,22 @@ rdf::Term PredicateOf(Shelf shelf) { return InternalIri(kShelfNames[static_cast<
 
 rdf::Quad StateQuad(const SagaState& state) {
   return {SubjectOf(state.name, state.id), PredicateOf(ShelfOf(state.phase())),
-          rdf::Term::Literal(EncodeState(state)), SagaGraph()};
+          rdf::Term::Literal(EncodeState(state)), SagaGraph(state.dataset)};
 }
 
-rdf::Quad DefinitionQuad(const rdf::Term& subject, std::string_view text) {
-  return {subject, InternalIri("definition"), rdf::Term::Literal(text), SagaGraph()};
+rdf::Quad DefinitionQuad(const rdf::Term& subject, std::string_view text,
+                         std::string_view dataset) {
+  return {subject, InternalIri("definition"), rdf::Term::Literal(text), SagaGraph(dataset)};
 }
 
 bool IsDefinitionQuad(const rdf::Quad& quad) { return quad.predicate == InternalIri("definition"); }
 
-txn::ReadPattern PatternOfSubject(const rdf::Term& subject) {
-  return {.subject = subject, .graph = SagaGraph()};
+txn::ReadPattern PatternOfSubject(const rdf::Term& subject, std::string_view dataset) {
+  return {.subject = subject, .graph = SagaGraph(dataset)};
 }
 
-txn::ReadPattern PatternOf(Shelf shelf) {
-  return {.predicate = PredicateOf(shelf), .graph = SagaGraph()};
+txn::ReadPattern PatternOf(Shelf shelf, std::string_view dataset) {
+  return {.predicate = PredicateOf(shelf), .graph = SagaGraph(dataset)};
 }
 
 }  // namespace quadraft::node::saga

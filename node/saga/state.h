@@ -3,7 +3,7 @@
 // A saga is one subject of an internal graph. One quad holds its whole state as a literal, and its
 // predicate says whether the saga is open, stuck or ended, so that a scan for unfinished sagas
 // passes over no ended one. Until the saga ends, a second quad holds the text of its definition.
-// The dictionary stores that text once for all sagas of the version.
+// The dictionary stores that text once for all sagas of the version. Each dataset has its own graph.
 #ifndef QUADRAFT_NODE_SAGA_STATE_H_
 #define QUADRAFT_NODE_SAGA_STATE_H_
 
@@ -87,6 +87,8 @@ struct SagaState {
   std::vector<StepState> steps;
   // How many accounts of the owner's name had been removed at the start (Catalog::OwnerOf).
   uint64_t owner_generation = 0;
+  // The id of the saga's dataset. It is not encoded, because the graph's name has it.
+  std::string dataset = {};
 
   Phase phase() const;
   bool has_ended() const { return phase() == Phase::kDone || phase() == Phase::kUndone; }
@@ -99,6 +101,8 @@ std::optional<Phase> PhaseNamed(std::string_view name);
 std::string EncodeState(const SagaState& state);
 // Returns DataLoss if `encoded` is malformed.
 StatusOr<SagaState> DecodeState(std::string_view encoded);
+// Reverses StateQuad.
+StatusOr<SagaState> StateIn(const rdf::Quad& quad);
 
 // Checks an id by which a client names a saga. Ids with a tilde are those of triggers and erasures,
 // so a client can name such a saga but cannot start one.
@@ -112,14 +116,27 @@ Shelf ShelfOf(Phase phase);
 
 // Returns the IRI `name` below the prefix of internal graphs.
 rdf::Term InternalIri(std::string_view name);
-rdf::Term SagaGraph();
+rdf::Term SagaGraph(std::string_view dataset = {});
 rdf::Term SubjectOf(std::string_view name, std::string_view id);
 rdf::Term PredicateOf(Shelf shelf);
 rdf::Quad StateQuad(const SagaState& state);
-rdf::Quad DefinitionQuad(const rdf::Term& subject, std::string_view text);
+rdf::Quad DefinitionQuad(const rdf::Term& subject, std::string_view text,
+                         std::string_view dataset = {});
 bool IsDefinitionQuad(const rdf::Quad& quad);
-txn::ReadPattern PatternOfSubject(const rdf::Term& subject);
-txn::ReadPattern PatternOf(Shelf shelf);
+txn::ReadPattern PatternOfSubject(const rdf::Term& subject, std::string_view dataset = {});
+txn::ReadPattern PatternOf(Shelf shelf, std::string_view dataset = {});
+
+// Names a saga, or the cursor of a trigger, in the whole cluster.
+struct SagaRef {
+  std::string dataset, subject;
+
+  static SagaRef Of(const rdf::Quad& quad);
+  static SagaRef Of(const SagaState& state) {
+    return {state.dataset, SubjectOf(state.name, state.id).value};
+  }
+  txn::ReadPattern pattern() const { return PatternOfSubject(rdf::Term::Iri(subject), dataset); }
+  friend auto operator<=>(const SagaRef&, const SagaRef&) = default;
+};
 
 }  // namespace quadraft::node::saga
 

@@ -1,6 +1,7 @@
 #include "node/saga/step_audit.h"
 
 #include "node/audit/audit_log.h"
+#include "node/saga/owners.h"
 
 namespace quadraft::node::saga {
 
@@ -8,6 +9,7 @@ void AuditFiring(const FeatureContext& context, const TriggerRecord& trigger,
                  const audit::GraphSet& graphs, size_t matches) {
   audit::Record record;
   record.by = trigger.owner;
+  record.by.dataset = FurtherDatasetName(context.access, trigger.dataset);
   record.from = "trigger";
   record.method = "FIRE";
   record.path = StrCat("/triggers/", trigger.name);
@@ -26,6 +28,7 @@ StepAudit::StepAudit(const FeatureContext& context, const SagaState& state, size
   record_.time = context.WallNow();
   record_.node = context.self;
   record_.by = state.owner;
+  record_.by.dataset = FurtherDatasetName(context.access, state.dataset);
   record_.from = "saga";
   record_.method = undo ? "UNDO" : "DO";
   record_.path = StrCat("/sagas/", state.name, "/", state.id, "/", state.steps[step].name);

@@ -35,7 +35,7 @@ Task<StatusOr<Duration>> Sweeper::Sweep(JobRun& run) {
   InternalQuads::Deletion deletion{.part_quads = kBatchMax};
   Status readable;
   deletion.only = [&](const rdf::Quad& quad) {
-    const StatusOr<SagaState> state = DecodeState(quad.object.value);
+    const StatusOr<SagaState> state = StateIn(quad);
     readable.Update(state.status());
     const WallTime expires = state.ok() ? Later(state->changed, kEndedKeptFor) : next;
     if (expires > now) next = std::min(next, expires);
@@ -46,7 +46,8 @@ Task<StatusOr<Duration>> Sweeper::Sweep(JobRun& run) {
       shard.state().internal_content().quads > 0) {
     const BucketRange buckets = shard.buckets();
     QR_CO_ASSIGN_OR_RETURN(deletion.commit.snapshot, co_await store_.Now());
-    ChangesRequest ended = StatesOn(kEndedShelves, deletion.commit.snapshot, buckets);
+    ChangesRequest ended =
+        StatesOn(catalog_.Datasets(), kEndedShelves, deletion.commit.snapshot, buckets);
     QR_CO_RETURN_IF_ERROR(co_await store_.DeleteInParts(std::move(ended), std::move(deletion)));
     QR_CO_RETURN_IF_ERROR(readable);
   }

@@ -35,6 +35,7 @@ StatusOr<txn::ReadPattern> PatternOfTrigger(const TriggerRecord& trigger) {
     QR_RETURN_IF_ERROR(Annotate(term.status(), StrCat("\"", kQuadParts[part], "\"")));
     *parts[part] = *std::move(term);
   }
+  if (pattern.graph) pattern.graph = rdf::StoredGraph(trigger.dataset, *pattern.graph);
   return pattern;
 }
 
@@ -79,19 +80,25 @@ Status CheckMayFire(const TriggerRecord& trigger, const FeatureContext& context,
                    "; run `quadraft saga resume`, with --scan to catch up on the present matches");
   }
   if (catalog.paused()) return Aborted("sagas are paused; run `quadraft saga resume`");
-  if (const auto defined = catalog.Find(trigger.saga); !defined.ok())
+  if (const auto defined = catalog.Find(trigger.dataset, trigger.saga); !defined.ok())
     return Aborted(defined.status().message());
-  QR_RETURN_IF_ERROR(CheckOwnerRight(context.access, trigger.owner, auth::kReadData));
-  return CheckOwnerRight(context.access, trigger.owner, auth::kWriteData);
+  QR_RETURN_IF_ERROR(
+      CheckOwnerRight(context.access, trigger.owner, auth::kReadData, trigger.dataset));
+  return CheckOwnerRight(context.access, trigger.owner, auth::kWriteData, trigger.dataset);
+}
+
+std::string Trigger::Title() const {
+  return StrCat("the trigger '", name_, dataset_.empty() ? "'" : "' in the dataset ",
+                FurtherDatasetName(context_.access, dataset_));
 }
 
 // The record is read after the cursor, so a cursor with another nonce is always the older one.
 Task<Status> Trigger::Load() {
   QR_CO_ASSIGN_OR_RETURN(read_at_, co_await store_.Now());
-  const txn::ReadPattern cursor = PatternOfSubject(SubjectOfTrigger(name_));
+  const txn::ReadPattern cursor = PatternOfSubject(SubjectOfTrigger(name_), dataset_);
   QR_CO_ASSIGN_OR_RETURN(auto quads, co_await store_.Read(cursor, read_at_, kQuadsOfSubjectMax));
   QR_CO_RETURN_IF_ERROR(co_await catalog_.Freshen());
-  QR_CO_ASSIGN_OR_RETURN(TriggerRecord record, catalog_.FindTrigger(name_));
+  QR_CO_ASSIGN_OR_RETURN(TriggerRecord record, catalog_.FindTrigger(dataset_, name_));
   if (record.nonce != record_.nonce) position_ = Position();
   record_ = std::move(record);
   position_ = std::max(position_, Position{.at = record_.hold});
@@ -127,8 +134,7 @@ Task<Status> Trigger::CatchUp(bool renew) {
     next.lost = true;
     QR_CO_RETURN_IF_ERROR(co_await catalog_.WriteTrigger(next));
     const Status lost = CheckMayFire(next, context_, catalog_);
-    context_.env.Log(LogLevel::kWarning,
-                     StrCat("the trigger '", name_, "' has stopped: ", lost.message()));
+    context_.env.Log(LogLevel::kWarning, StrCat(Title(), " has stopped: ", lost.message()));
     co_return lost;
   }
   QR_CO_RETURN_IF_ERROR(status);
@@ -182,7 +188,8 @@ Task<StatusOr<std::vector<Hash128>>> Trigger::KnownMatches() {
     if (known.size() <= kKnownMatchesMax) return OkStatus();
     return ResourceExhausted("a scan can tell at most ", kKnownMatchesMax, " sagas apart");
   };
-  QR_CO_RETURN_IF_ERROR(co_await store_.VisitStates(kAllShelves, std::move(collect)));
+  const DatasetIds own(1, dataset_);
+  QR_CO_RETURN_IF_ERROR(co_await store_.VisitStates(own, kAllShelves, std::move(collect)));
   std::ranges::sort(known);
   co_return known;
 }
@@ -200,14 +207,16 @@ Task<StatusOr<Trigger::Window>> Trigger::Select(ChangesRequest request, Position
     // An owner who has just lost all rights must stop the trigger, and not make it skip matches.
     QR_CO_RETURN_IF_ERROR(CheckMayFire(record_, context_, catalog_));
     if (toggles.empty()) co_return window;
-    for (Toggle& toggle : toggles) {
-      if (!toggle.added || !OwnerMayRead(context_.access, record_.owner, toggle.quad.graph))
-        continue;
-      Position position{toggle.at, DigestOf(toggle.quad)};
+    QR_CO_ASSIGN_OR_RETURN(const RequestScope owner,
+                           ScopeOfOwner(context_.access, record_.owner, dataset_));
+    for (const Toggle& toggle : toggles) {
+      rdf::Quad renamed;
+      const rdf::Quad* const match = toggle.added ? owner.Shown(toggle.quad, &renamed) : nullptr;
+      if (match == nullptr) continue;
+      Position position{toggle.at, DigestOf(*match)};
       if (position <= after || std::ranges::binary_search(known, Fingerprint(position.digest)))
         continue;
-      const size_t bytes = BytesOfMatch(toggle.quad);
-      window.Add(std::move(position), std::move(toggle.quad), bytes);
+      window.Add(std::move(position), *match, BytesOfMatch(*match));
     }
   }
 }
@@ -236,7 +245,7 @@ Task<Status> Trigger::Start(const Window& window, bool advances) {
   const auto& matches = window.entries();
   for (auto match = matches.begin(); match != matches.end();) {
     QR_CO_RETURN_IF_ERROR(CheckMayFire(record_, context_, catalog_));
-    QR_CO_ASSIGN_OR_RETURN(const DefinitionVersion defined, catalog_.Find(record_.saga));
+    QR_CO_ASSIGN_OR_RETURN(const DefinitionVersion defined, catalog_.Find(dataset_, record_.saga));
     txn::WriteSet starts;
     Position cursor = position_;
     size_t count = 0;
@@ -271,10 +280,11 @@ Task<Status> Trigger::CommitWithCursor(txn::WriteSet starts, Position cursor, bo
   out.Text(cursor.digest);
   out.Number(dropped ? 1 : 0);
   rdf::Quad quad{SubjectOfTrigger(name_), InternalIri("cursor"), rdf::Term::Literal(out.encoded()),
-                 SagaGraph()};
+                 SagaGraph(dataset_)};
   OptimisticCommit commit;
+  commit.dataset_id = dataset_;
   commit.snapshot = read_at_;
-  commit.reads.push_back(PatternOfSubject(quad.subject));
+  commit.reads.push_back(PatternOfSubject(quad.subject, dataset_));
   commit.internal_writes = std::move(starts);
   if (cursor_quad_) commit.internal_writes.deletes.push_back(*cursor_quad_);
   commit.internal_writes.inserts.push_back(quad);

@@ -40,8 +40,13 @@ class Trigger {
   // A scan must know the matches that have a saga, and fails beyond this many.
   static constexpr size_t kKnownMatchesMax = 4'000'000;
 
-  Trigger(const FeatureContext& context, Catalog& catalog, SagaStore& store, std::string name)
-      : context_(context), catalog_(catalog), store_(store), name_(std::move(name)) {}
+  // `key` is that of the trigger's record.
+  Trigger(const FeatureContext& context, Catalog& catalog, SagaStore& store, std::string_view key)
+      : context_(context),
+        catalog_(catalog),
+        store_(store),
+        dataset_(rdf::SplitDatasetKey(key).dataset),
+        name_(rdf::SplitDatasetKey(key).name) {}
 
   // Starts the sagas of all inserts that were acknowledged before the call. With `renew` it also
   // advances the hold past them. It returns NotFound if the trigger has been dropped, and notes in
@@ -50,6 +55,8 @@ class Trigger {
   // Removes the trigger. No saga is started once this has returned OK.
   Task<Status> Drop();
 
+  // Returns the words by which messages name the trigger.
+  std::string Title() const;
   uint64_t started() const { return started_; }
 
  private:
@@ -79,7 +86,7 @@ class Trigger {
   const FeatureContext& context_;
   Catalog& catalog_;
   SagaStore& store_;
-  const std::string name_;
+  const std::string dataset_, name_;
   TriggerRecord record_;
   // The cursor's quad, if there is one, as it was at `read_at_`.
   std::optional<rdf::Quad> cursor_quad_;

@@ -28,7 +28,7 @@ std::vector<JobWork> Triggers::ListWork() {
     if (trigger.scan) hints_.Nudge();
     const uint32_t bucket =
         shards.partitioner().BucketOf(SubjectOfTrigger(trigger.name), InternalIri("cursor"));
-    work.push_back({trigger.name, shards.OfBucket(bucket).shard->group()});
+    work.push_back({trigger.key(), shards.OfBucket(bucket).shard->group()});
   }
   return work;
 }
@@ -66,15 +66,18 @@ Task<StatusOr<bool>> Triggers::Create(std::string name, std::string json, User b
   QR_CO_RETURN_IF_ERROR(CheckName("trigger", name));
   QR_CO_ASSIGN_OR_RETURN(TriggerRecord trigger, ParseTrigger(json));
   trigger.name = name;
+  QR_CO_ASSIGN_OR_RETURN(trigger.dataset, context_.access.DatasetIdOf(by));
   QR_CO_ASSIGN_OR_RETURN(trigger.owner, OwnerFor(by));
   QR_CO_RETURN_IF_ERROR(context_.access.Check(by, auth::kReadData));
-  if (const StatusOr<TriggerRecord> other = catalog_.FindTrigger(name); other.ok()) {
+  if (const StatusOr<TriggerRecord> other = catalog_.FindTrigger(trigger.dataset, name);
+      other.ok()) {
     if (other->saga == trigger.saga && other->pattern == trigger.pattern &&
         IsOwner(by, other->owner))
       co_return false;
     co_return AlreadyExists("nothing was done: another trigger has this name; drop it first");
   }
-  QR_CO_ASSIGN_OR_RETURN(const DefinitionVersion defined, catalog_.Find(trigger.saga));
+  QR_CO_ASSIGN_OR_RETURN(const DefinitionVersion defined,
+                         catalog_.Find(trigger.dataset, trigger.saga));
   const Status needs = CheckNeedsAtStart(defined.parsed->definition, trigger.Given());
   QR_CO_RETURN_IF_ERROR(
       Annotate(needs, "a trigger gives only $subject, $predicate, $object and a named $graph"));
@@ -86,14 +89,15 @@ Task<StatusOr<bool>> Triggers::Create(std::string name, std::string json, User b
 }
 
 Task<Status> Triggers::Drop(std::string name, User by) {
+  QR_CO_ASSIGN_OR_RETURN(const std::string dataset, context_.access.DatasetIdOf(by));
   Status status;
   for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
-    const StatusOr<TriggerRecord> record = catalog_.FindTrigger(name);
+    const StatusOr<TriggerRecord> record = catalog_.FindTrigger(dataset, name);
     // The node that runs the trigger completes a drop that it sees.
     if (attempt > 0 && absl::IsNotFound(record.status())) co_return OkStatus();
     QR_CO_RETURN_IF_ERROR(record.status());
     QR_CO_RETURN_IF_ERROR(CheckMayChange(context_.access, by, record->owner));
-    Trigger trigger(context_, catalog_, store_, name);
+    Trigger trigger(context_, catalog_, store_, record->key());
     status = co_await trigger.Drop();
     if (!absl::IsAborted(status) && !IsChangedRead(status) && !absl::IsNotFound(status)) break;
   }
@@ -103,17 +107,17 @@ Task<Status> Triggers::Drop(std::string name, User by) {
 Task<Status> Triggers::Resume(bool scan) {
   const std::vector<TriggerRecord> triggers = catalog_.Triggers();
   for (const TriggerRecord& trigger : triggers) {
-    Status status = co_await ResumeOne(trigger.name, scan);
+    Status status = co_await ResumeOne(trigger.dataset, trigger.name, scan);
     for (int attempt = 1; attempt < kAttemptsMax && absl::IsAborted(status); ++attempt)
-      status = co_await ResumeOne(trigger.name, scan);
+      status = co_await ResumeOne(trigger.dataset, trigger.name, scan);
     if (!absl::IsNotFound(status)) QR_CO_RETURN_IF_ERROR(status);
   }
   co_return OkStatus();
 }
 
-Task<Status> Triggers::ResumeOne(std::string name, bool scan) {
+Task<Status> Triggers::ResumeOne(std::string dataset, std::string name, bool scan) {
   QR_CO_RETURN_IF_ERROR(co_await catalog_.Freshen());
-  QR_CO_ASSIGN_OR_RETURN(TriggerRecord trigger, catalog_.FindTrigger(name));
+  QR_CO_ASSIGN_OR_RETURN(TriggerRecord trigger, catalog_.FindTrigger(dataset, name));
   if (HasLostHistory(trigger, catalog_)) {
     QR_CO_RETURN_IF_ERROR(co_await BeginNow(&trigger));
     trigger.gap = true;

@@ -41,7 +41,7 @@ class Triggers {
   Task<StatusOr<Duration>> Round(JobRun& run);
   // Makes `trigger` begin at a fresh timestamp.
   Task<Status> BeginNow(TriggerRecord* trigger);
-  Task<Status> ResumeOne(std::string name, bool scan);
+  Task<Status> ResumeOne(std::string dataset, std::string name, bool scan);
 
   const FeatureContext& context_;
   Catalog& catalog_;

@@ -32,7 +32,7 @@ class SagaBed {
   static constexpr int kHold = 0;
 
   struct Call {
-    std::string path, key, undoes, body, authorization;
+    std::string path, key, undoes, body, authorization, dataset;
   };
 
   static void AllowShop(NodeId, NodeOptions* options) {
@@ -178,7 +178,7 @@ class SagaBed {
       return std::string(http::Find(request.headers, name));
     };
     calls.push_back({request.path, header("idempotency-key"), header("quadraft-undoes"),
-                     request.body, header("authorization")});
+                     request.body, header("authorization"), header("quadraft-saga-dataset")});
     const int status = answers.contains(request.path) ? answers[request.path] : 200;
     if (status == kHold) return held_.push_back(std::move(writer));
     writer.Respond({.status = status, .body = bodies[request.path]}).IgnoreError();

@@ -58,7 +58,8 @@ def check_creation(cluster):
         expect([one["ds.name"] for one in cluster.get(node, "/$/datasets")["datasets"]], ["/ds", "/books", "/films"])
     require("films" in cluster.text(1, "GET", "/repositories", headers={"Accept": "text/csv"}), "films is not listed")
     expect(cluster.call(1, "GET", "/books/data", headers={"Quadraft-Dataset": "films"}).status, 400)
-    expect(cluster.call(1, "GET", "/sagas", headers={"Quadraft-Dataset": "films"}).status, 400)
+    expect(cluster.call(1, "GET", "/sagas", headers={"Quadraft-Dataset": "films"}).status, 200)
+    expect(cluster.call(1, "POST", "/sagas/resume", headers={"Quadraft-Dataset": "films"}).status, 400)
 
 
 def check_endpoint_paths(cluster):

@@ -74,6 +74,7 @@ constexpr DatasetRule kDatasetRules[] = {
     {"patch", Reach::kChosen},
     {"query", Reach::kChosen},
     {"revoke", Reach::kArgument},
+    {"saga", Reach::kCluster, "resume", "this resumes the sagas and triggers of all datasets"},
     {"saga", Reach::kChosen},
     {"status", Reach::kNone},
     {"tasks", Reach::kNone},

@@ -42,7 +42,7 @@ addEventListener("hashchange", () => {
 });
 
 // The other paths concern the whole cluster or only the first dataset.
-const inDataset = /^\/(sparql|update|store|ds|transactions|changes|feeds|diff|expiry|indexes|ledgers|merges|whoami|repositories\/ds)([/?]|$)/;
+const inDataset = /^\/(sparql|update|store|ds|transactions|changes|feeds|sagas|triggers|diff|expiry|indexes|ledgers|merges|whoami|repositories\/ds)([/?]|$)/;
 
 export function datasetHeaders(path: string): Record<string, string> {
   return dataset.value !== firstDataset && inDataset.test(path) ? { "quadraft-dataset": dataset.value } : {};

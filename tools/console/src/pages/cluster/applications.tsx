@@ -1,5 +1,5 @@
-// Lists the open transactions, the named feeds with their lag, the stuck sagas and the triggers of
-// the whole cluster. A user who is not an operator sees only their own.
+// Lists the cluster's open transactions, and the selected dataset's named feeds, stuck sagas and
+// triggers. A user who is not an operator sees only their own.
 import type * as api from "../../api/types";
 import { count, duration } from "../../ui/format";
 import { PolledSection } from "./polled_section";
