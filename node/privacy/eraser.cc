@@ -88,7 +88,7 @@ struct Eraser::Round {
 Task<StatusOr<privacy::Selected>> Eraser::Select(std::string iri, std::function<bool()> given_up,
                                                  Timestamp* at, privacy::DatasetLimit limit) {
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen("the export of a subject"));
-  ClusterQuads source(store_.context(), std::move(given_up), {}, std::move(limit));
+  ClusterQuads source(store_.context(), std::move(given_up), {}, limit);
   privacy::Selected selected;
   std::function<Task<Status>(Timestamp)> select = [&](Timestamp now) -> Task<Status> {
     *at = now;

@@ -194,7 +194,7 @@ class RestoreEraser {
                               .unfinished = terms.unfinished,
                               .ever = ever,
                               .selected = terms.selected,
-                              .compacts = own_.clean.size() < own_.list.size(),
+                              .compacts = !later_.empty() || own_.clean.size() < own_.list.size(),
                               .visit = nullptr};
       dataset.visit = [&](rdf::Term graph, RestoredDataset::Visitor visit) {
         return quads_.VisitInternalQuads(std::move(graph), std::move(visit),

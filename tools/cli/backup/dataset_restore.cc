@@ -109,8 +109,7 @@ class DatasetFiller {
           StrCat("graph=", http::PercentEncode(rule.graph),
                  "&after=", std::max<int64_t>(left / seconds(1), 0) + 1, "&erase=", rule.erase);
       const std::string what = StrCat("PUT /expiry?", query, " has failed");
-      http::Request request = RequestTo("PUT", "/expiry");
-      request.query = std::move(query);
+      http::Request request = RequestTo("PUT", "/expiry", std::move(query));
       const auto answer = co_await FetchBody(client_, std::move(request), timeout_);
       if (!answer.ok()) result_->refused.push_back(Annotate(answer.status(), what));
       result_->expiry_rules += answer.ok() ? 1 : 0;
