@@ -189,8 +189,11 @@ StatusOr<std::string> ChosenDataset(const CLI::App& command, std::string_view va
                              command.get_name(), "`; give --dataset ", named.name,
                              ", or unset the variable if you mean all datasets");
     case Reach::kCluster:
-      if (const DatasetRule* const other = RuleWithFlag(command); other != nullptr && has_flag)
-        return InvalidArgument("--dataset goes with ", other->command, " ", other->form, " only");
+      if (const DatasetRule* const other = RuleWithFlag(command); other != nullptr && has_flag) {
+        if (!other->form.empty())
+          return InvalidArgument("--dataset goes with ", other->command, " ", other->form, " only");
+        QR_RETURN_IF_ERROR(CheckUnlimited(command, named));
+      }
       QR_RETURN_IF_ERROR(CheckUnlimited(command, path));
       break;
     case Reach::kNone:
