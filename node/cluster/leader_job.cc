@@ -122,16 +122,36 @@ void LeaderJob::NoteFailure(JobRun& run, const Status& failure) {
   last_failed_ = env.clock().WallNow();
   const MonotonicTime now = env.clock().Now();
   if (run.failures_++ == 0) run.failing_since_ = now;
+  run.failed_at_ = now;
   if (now < std::max(run.failing_since_ + LeaderJobs::kLogAfter, run.next_log_)) return;
   run.next_log_ = now + LeaderJobs::kLogInterval;
+  // The key and the message may have users' terms, which no erasure would remove from the log.
   env.Log(LogLevel::kWarning,
-          StrCat("the job that ", definition_.what, " fails", run.key().empty() ? "" : " for ",
-                 run.key(), ": ", run.error_));
+          StrCat("the job that ", what(), " fails with ", absl::StatusCodeToString(failure.code()),
+                 "; `quadraft tasks --jobs` shows the error"));
 }
 
-bool LeaderJob::IsStalled(const JobRun& run) const {
-  return run.failures_ > 0 && run.goes_on() &&
-         jobs_.env_.clock().Now() - run.failing_since_ >= definition_.stalls_after;
+void LeaderJob::AddReport(proto::NodeReport* report) const {
+  if (runs_.empty() && failures_ == 0) return;
+  proto::JobReport& out = *report->add_jobs();
+  // The run that has failed for the longest time matters more than the latest failure of another.
+  const JobRun* worst = nullptr;
+  for (const auto& [key, run] : runs_) {
+    if (!run.goes_on()) continue;
+    out.set_runs(out.runs() + 1);
+    if (run.failures_ == 0) continue;
+    out.set_failing(out.failing() + 1);
+    if (run.failed_at_ - run.failing_since_ >= definition_.stalls_after)
+      out.set_stalled(out.stalled() + 1);
+    if (worst == nullptr || run.failing_since_ < worst->failing_since_) worst = &run;
+  }
+  out.set_name(std::string(name()));
+  out.set_what(std::string(what()));
+  out.set_failures(failures_);
+  out.set_failed(last_failed_.unix_us / 1'000'000);
+  constexpr size_t kBytes = LeaderJobs::kReportedBytesMax;
+  out.set_key((worst == nullptr ? last_key_ : worst->key()).substr(0, kBytes));
+  out.set_error((worst == nullptr ? last_error_ : worst->error_).substr(0, kBytes));
 }
 
 LeaderJob& LeaderJobs::Add(LeaderJob::Definition definition) {
@@ -214,8 +234,22 @@ void LeaderJobs::ForgetErased() {
   }
 }
 
-void LeaderJobs::AddGauges(std::vector<Gauge>* out) const {}
+void LeaderJobs::AddGauges(std::vector<Gauge>* out) const {
+  proto::NodeReport report;
+  AddTasks(&report);
+  double stalled = 0, failures = 0;
+  for (const proto::JobReport& job : report.jobs()) {
+    stalled += job.stalled() > 0 ? 1 : 0;
+    failures += static_cast<double>(job.failures());
+  }
+  out->push_back(GaugeOf("quadraft_job_failures_total",
+                         "Steps of background jobs that have failed on this node.", failures));
+  out->push_back(
+      GaugeOf("quadraft_jobs_stalled", "Background jobs that keep failing on this node.", stalled));
+}
 
-void LeaderJobs::AddTasks(proto::NodeReport* report) const {}
+void LeaderJobs::AddTasks(proto::NodeReport* report) const {
+  for (const LeaderJob& job : jobs_) job.AddReport(report);
+}
 
 }  // namespace quadraft::node

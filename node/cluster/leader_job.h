@@ -87,7 +87,7 @@ class JobRun {
   bool listed_ = true;
   uint32_t failures_ = 0;
   std::string error_;
-  MonotonicTime failing_since_, next_log_;
+  MonotonicTime failing_since_, failed_at_, next_log_;
   std::shared_ptr<void> state_;
 };
 
@@ -124,6 +124,7 @@ class LeaderJob {
   void Wake(std::string_view key);
 
   std::string_view name() const { return definition_.name; }
+  std::string_view what() const { return definition_.what; }
   // The results are valid until the caller's next wait. Find returns null unless the run goes on.
   const Runs& runs() const { return runs_; }
   const JobRun* Find(std::string_view key = {}) const;
@@ -136,7 +137,7 @@ class LeaderJob {
   bool Continues(JobRun& run);
   Task<void> Run(JobRun& run);
   void NoteFailure(JobRun& run, const Status& failure);
-  bool IsStalled(const JobRun& run) const;
+  void AddReport(proto::NodeReport* report) const;
 
   LeaderJobs& jobs_;
   const Definition definition_;
@@ -153,6 +154,9 @@ class LeaderJobs : public Service {
   // Failures are usual during an election, so a run logs them only once they have lasted longer,
   // and then once in each interval.
   static constexpr Duration kLogAfter = seconds(3), kLogInterval = seconds(600);
+  // The nodes of a large cluster send their reports every second, so these hold only so much of a
+  // key or an error.
+  static constexpr size_t kReportedBytesMax = 1024;
 
   // The references outlive this object, and the tasks are destroyed before it.
   LeaderJobs(Env& env, TaskScope& tasks, Shards& shards)

@@ -165,7 +165,14 @@ HttpAnswer ShowCluster(const Call& call) {
 }
 
 HttpAnswer ListTasks(const Call& call) {
-  co_return JsonTextResponse(co_await call.Get<Front>().cluster_view.Tasks());
+  const Front& node = call.Get<Front>();
+  JobsShown jobs;
+  if (call.Text("jobs") == "all") jobs.which = JobsShown::Which::kAll;
+  if (call.Text("jobs") == "failing") jobs.which = JobsShown::Which::kFailing;
+  // A witness keeps no accounts, so it would take every user for a reader of all graphs.
+  jobs.with_errors =
+      !node.storage.is_witness() && call.MayReadAll() && call.Check(auth::kOperate).ok();
+  co_return JsonTextResponse(co_await node.cluster_view.Tasks(jobs));
 }
 
 HttpAnswer ShowMetrics(const Call& call) {

@@ -114,6 +114,7 @@ constexpr Parameter kParameters[] = {
     {"seconds", "query", "integer",
      "How far back the samples go, in seconds from 1 to 86400. The default is 3600.", false, 1,
      kHistoryKept / seconds(1)},
+    {"jobs", "query", "'all'|'failing'", "Adds these background jobs, with their last errors."},
     {"names", "query", "string", "The metrics to return, separated by commas. The default is all."},
     {"add", "query", "string[]", "Adds a learner, given as `NODE` or `NODE@HOST:PORT`."},
     {"witness", "query", "string[]", "Adds a witness, given as `NODE` or `NODE@HOST:PORT`."},

@@ -155,7 +155,16 @@ constexpr Schema kSchemas[] = {
     {"Certificate", "A certificate of a node. It expires at `ends`, in Unix seconds.",
      "name:string ends:integer"},
     {"Tasks", "The long tasks of the cluster. `unknown` lists the nodes that did not report.",
-     "tasks:Task[] unknown?:integer[]"},
+     "tasks:Task[] unknown?:integer[] jobs?:Job[]"},
+    {"Job",
+     "A background job on one node, with a run for each ledger, shard or the like. `failures` "
+     "counts "
+     "since the node started, and `failed` is the Unix second of the last. `key` names the run "
+     "that "
+     "had the `error`. Only an operator who may read all graphs sees these two.",
+     "name:string what:string state:'idle'|'active'|'failing'|'stalled' node?:integer "
+     "runs?:integer "
+     "failures?:integer failed?:integer key?:string error?:string"},
     {"Task",
      "A long task. `done` and `total` count in `unit`, and `started` is in Unix seconds. A change "
      "of the members has an `id`.",

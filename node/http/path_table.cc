@@ -122,7 +122,7 @@ constexpr Path kPaths[] = {
     Path("/cluster", kSee, "Returns the state of every node, even without a quorum.",
          {OnGet(ShowCluster).Returns("Cluster").See("operations.md")}),
     Path("/tasks", kSee, "Lists the long tasks of all nodes, such as backups and snapshots.",
-         {OnGet(ListTasks).Returns("Tasks")}),
+         {OnGet(ListTasks).With("jobs").Under(kIgnoresUnknown).Returns("Tasks 400")}),
     Path("/metrics", kSee, "Returns this node's metrics in the text format of Prometheus.",
          {OnGet(ShowMetrics).Returns("Text").See("metrics.md")}),
     Path("/metrics/history", kSee, "Returns samples of this node's metrics from the last day.",

@@ -283,17 +283,20 @@ std::string ClusterView::ClusterJson(const Round& round, bool reads_all) const {
   return page.Text();
 }
 
-std::string ClusterView::TasksJson(const Round& round) const {
+std::string ClusterView::TasksJson(const Round& round, JobsShown jobs) const {
   Json rows, unknown;
+  std::map<NodeId, const proto::NodeReport*> reports;
   if (round.verdict.restoring) rows.push_back(RawJson(LongTaskJson(parts_.id, RestoreTask())));
   for (const auto& [node, answer] : round.answers) {
     if (!answer.report) unknown.push_back(node);
     if (!answer.report) continue;
+    reports[node] = &*answer.report;
     for (const proto::LongTask& task : answer.report->tasks())
       rows.push_back(RawJson(LongTaskJson(node, task)));
   }
   Json out = {{"tasks", JsonLines(rows)}};
   if (!unknown.empty()) out["unknown"] = unknown;
+  if (jobs.which != JobsShown::Which::kNone) out["jobs"] = JobRows(parts_.jobs, reports, jobs);
   return JsonText(out);
 }
 
@@ -302,9 +305,9 @@ Task<std::string> ClusterView::JsonFor(PrincipalPtr by) {
   co_return ClusterJson(*round, parts_.access.CheckReadsAll(by).ok());
 }
 
-Task<std::string> ClusterView::Tasks() {
+Task<std::string> ClusterView::Tasks(JobsShown jobs) {
   const RoundPtr round = co_await Poll();
-  co_return TasksJson(*round);
+  co_return TasksJson(*round, jobs);
 }
 
 }  // namespace quadraft::node

@@ -24,6 +24,7 @@
 #include "net/http/server.h"
 #include "node/base/signal.h"
 #include "node/monitor/health_survey.h"
+#include "node/monitor/job_rows.h"
 #include "node/monitor/stop_check.h"
 #include "node/monitor/verdict.h"
 #include "node/monitor/watched_parts.h"
@@ -40,7 +41,7 @@ class ClusterView {
   explicit ClusterView(WatchedParts parts);
 
   // Returns the body of GET /tasks.
-  Task<std::string> Tasks();
+  Task<std::string> Tasks(JobsShown jobs);
   // Returns the body of GET /cluster as that user gets it.
   Task<std::string> JsonFor(PrincipalPtr by);
   proto::NodeReport Report() const;
@@ -78,7 +79,7 @@ class ClusterView {
   std::string Silence(NodeId node, const RoundPtr& round);
 
   std::string ClusterJson(const Round& round, bool reads_all) const;
-  std::string TasksJson(const Round& round) const;
+  std::string TasksJson(const Round& round, JobsShown jobs) const;
 
   const WatchedParts parts_;
   HealthSurvey survey_{parts_};

@@ -95,8 +95,15 @@ void AddOperationsCommands(CLI::App* app, const AddCommonOptions& common, Comman
   const auto events = add("events", PrintEvents, "Show what has happened in the cluster");
   AddNumberFlag(events.first, events.second, "limit", "How many events to show (default: 100)");
   AddBeforeFlag(events.first, events.second);
-  add("tasks", PrintTasks,
-      "Show the long tasks of all nodes, such as backups, moves and changes of the members");
+  const auto tasks =
+      add("tasks", PrintTasks,
+          "Show the long tasks of all nodes, such as backups, moves and changes of the members");
+  const CLI::Option* const all =
+      tasks.first->add_flag("--jobs", "List all background jobs, and not only those that fail");
+  // Programs that read the JSON get jobs only if they ask for them.
+  tasks.first->callback([all, command = tasks.second] {
+    if (*all || command->output == "table") command->AddParameter("jobs", *all ? "all" : "failing");
+  });
 }
 
 }  // namespace quadraft::cli

@@ -142,6 +142,16 @@ void PrintTasks(const nlohmann::json& page) {
   }
   PrintTable(std::cout, rows);
   if (any_cancellable) std::cout << "`quadraft member cancel ID` restores the earlier members.\n";
+  if (ArrayAt(page, "jobs").empty()) return;
+  rows = {{"JOB", "STATE", "NODE", "WHAT", "FAILED", "FOR", "LAST ERROR"}};
+  for (const nlohmann::json& job : ArrayAt(page, "jobs")) {
+    const auto failed_ms = static_cast<int64_t>(1000 * NumberAt(job, "failed"));
+    rows.push_back({TextAt(job, "name"), TextAt(job, "state"), TextAt(job, "node"),
+                    TextAt(job, "what"), failed_ms == 0 ? "-" : TimeText(failed_ms),
+                    TextAt(job, "key"), TextAt(job, "error")});
+  }
+  std::cout << "\n";
+  PrintTable(std::cout, rows);
 }
 
 }  // namespace quadraft::cli
