@@ -1,4 +1,4 @@
-// All paths that a node serves, with the pieces that describe them. Its users hold it as a constant.
+// All paths that a node serves, with the pieces that describe them. It never changes.
 #ifndef QUADRAFT_NODE_API_API_TABLE_H_
 #define QUADRAFT_NODE_API_API_TABLE_H_
 

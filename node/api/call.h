@@ -1,5 +1,5 @@
 // What the function of an operation gets. The router has checked the login, the right, the dataset,
-// the placeholders and the parameters. It sends the response or the error that the function returns.
+// the placeholders and the parameters. It sends the function's response or error.
 //
 //   HttpAnswer ShowNote(const Call& call) {
 //     QR_CO_ASSIGN_OR_RETURN(const Note note, co_await call.Get<Notes>().Find(call.segment()));

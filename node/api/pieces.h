@@ -30,7 +30,7 @@ using OperationFunction = HttpAnswer (*)(const Call& call);
 enum AuditBits : uint8_t {
   // The log records it even if it records only changes.
   kAuditAsChange = 1,
-  // The request may name data that is erased later, so the record has nothing that the client wrote.
+  // The request may name data that is erased later, so the record omits what the client wrote.
   kAuditWithoutRequest = 2,
   // The record names the graphs that the user could read if the operation needs a right on data.
   // These two make the exceptions.

@@ -1,4 +1,4 @@
-// A small tree for the JSON that clients and services send to a node. Unlike the library's own tree,
+// A small tree for the JSON that clients and services send. Unlike the library's own tree,
 // it keeps the digits of numbers and the order of members, refuses a repeated member, and has a
 // bounded depth.
 #ifndef QUADRAFT_NODE_BASE_JSON_VALUE_H_

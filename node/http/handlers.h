@@ -1,4 +1,4 @@
-// The functions that the rows of path_table.cc name, grouped by the files that define them. Queries,
+// The functions that the rows of path_table.cc name, grouped by their source files. Queries,
 // updates and graphs stream their answers, and have handler classes instead.
 #ifndef QUADRAFT_NODE_HTTP_HANDLERS_H_
 #define QUADRAFT_NODE_HTTP_HANDLERS_H_

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "core/env/random.h"
-#include "node/saga/json_value.h"
+#include "node/base/json_value.h"
 #include "node/saga/trigger.h"
 
 namespace quadraft::node::saga {

@@ -15,7 +15,7 @@
 #include <utility>
 
 #include "core/privacy/erasure_list.h"
-#include "node/saga/json_value.h"
+#include "node/base/json_value.h"
 #include "node/testing/sim_cluster.h"
 
 namespace quadraft::node {
@@ -86,9 +86,8 @@ class PrivacyBed {
 
   // Returns a string, a number or a boolean of a JSON answer as text, or "" if there is none.
   static std::string Field(const http::Response& response, std::string_view name) {
-    const saga::JsonValue json =
-        saga::ParseJson(response.body, SIZE_MAX).value_or(saga::JsonValue());
-    const saga::JsonValue* const member = json.Find(name);
+    const JsonValue json = ParseJson(response.body, SIZE_MAX).value_or(JsonValue());
+    const JsonValue* const member = json.Find(name);
     return member == nullptr ? std::string() : member->text;
   }
 

@@ -19,7 +19,8 @@
 #include <vector>
 
 #include "net/http/server.h"
-#include "node/saga/json_value.h"
+#include "node/base/json.h"
+#include "node/base/json_value.h"
 #include "node/saga/state.h"
 #include "node/testing/sim_cluster.h"
 
@@ -88,7 +89,7 @@ class SagaBed {
         .value_or(http::Response{.status = 0});
   }
   int Define(std::string_view name, const std::vector<std::string>& steps) {
-    return Ask("PUT", StrCat("/sagas/", name), StrCat(R"({"steps": )", saga::JsonArray(steps), "}"))
+    return Ask("PUT", StrCat("/sagas/", name), StrCat(R"({"steps": )", JsonRows(steps, ", "), "}"))
         .status;
   }
   // `saga` is NAME/ID.
@@ -102,18 +103,18 @@ class SagaBed {
   std::string Await(std::string_view saga, int wait_s = 20) {
     const http::Response response = Ask("GET", StrCat("/sagas/", saga, "?wait=", wait_s));
     if (response.status != 200) return StrCat(response.status, " ", response.body);
-    const saga::JsonValue json = Parse(response);
+    const JsonValue json = Parse(response);
     std::string text = StrCat(*json.TextOf("state"), ":");
-    for (const saga::JsonValue& step : json.Find("steps")->children)
+    for (const JsonValue& step : json.Find("steps")->children)
       StrAppend(&text, " ", *step.TextOf("name"), "=", *step.TextOf("state"));
     return text;
   }
   // Returns the ids on one page of the list.
   std::vector<std::string> Ids(std::string_view query) {
-    const saga::JsonValue page = Parse(Ask("GET", StrCat("/sagas?", query)));
+    const JsonValue page = Parse(Ask("GET", StrCat("/sagas?", query)));
     std::vector<std::string> ids;
-    if (const saga::JsonValue* const sagas = page.Find("sagas")) {
-      for (const saga::JsonValue& one : sagas->children) ids.push_back(*one.TextOf("id"));
+    if (const JsonValue* const sagas = page.Find("sagas")) {
+      for (const JsonValue& one : sagas->children) ids.push_back(*one.TextOf("id"));
     }
     return ids;
   }
@@ -160,8 +161,8 @@ class SagaBed {
     world.RunFor(microseconds(1));
   }
 
-  static saga::JsonValue Parse(const http::Response& response) {
-    return saga::ParseJson(response.body, SIZE_MAX).value_or(saga::JsonValue());
+  static JsonValue Parse(const http::Response& response) {
+    return ParseJson(response.body, SIZE_MAX).value_or(JsonValue());
   }
 
   // The node that gets the requests, and their headers.
