@@ -47,7 +47,7 @@ Task<Status> CheckReadsUnchanged(Changes& changes, const Clock& clock,
                                  const OptimisticCommit& commit, Timestamp until,
                                  Access::RightsPtr rights, MonotonicTime deadline);
 
-// Returns true if `change`, which must be an optimistic commit, was made for a dataset that has been
+// Returns true if `change`, which must be an optimistic commit, is for a dataset that has been
 // dropped since. `scope` is what its user has now, and `records` are those of the system group.
 bool HasLostItsDataset(const Change& change, const RequestScope& scope,
                        const txn::RecordTable& records);
