@@ -186,7 +186,9 @@ TEST_F(StateKindsTest, ADropRemovesExactlyTheStateOfTheDataset) {
       EXPECT_EQ(backup.contents.quads.contains(QuadOf(row)), row.owner == StateKind::kCluster)
           << row.name;
     } else if (row.owner == StateKind::kDataset) {
-      EXPECT_EQ(context().records().Find(RecordOf(row)), nullptr) << row.name;
+      // A record that names graphs stays for an hour, to lead the sweeper to late writes.
+      EXPECT_EQ(context().records().Find(RecordOf(row)) != nullptr, row.name == "merge/graph/")
+          << row.name;
     }
   }
 }
