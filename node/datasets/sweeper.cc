@@ -124,13 +124,12 @@ Task<StatusOr<bool>> DatasetSweeper::RemoveGraphs(std::vector<rdf::Term> graphs,
     found = true;
     return run == nullptr || run->goes_on() ? OkStatus() : Unavailable("another node leads by now");
   };
-  while (!graphs.empty()) {
-    std::vector<txn::ReadPattern> some;
-    for (; !graphs.empty() && some.size() < kGraphsPerRead; graphs.pop_back())
-      some.push_back({.graph = std::move(graphs.back())});
-    QR_CO_ASSIGN_OR_RETURN(const Timestamp at, co_await quads_.Now());
-    QR_CO_RETURN_IF_ERROR(co_await quads_.DeleteInParts(QuadsAt(std::move(some), at), deletion));
-  }
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp at, co_await quads_.Now());
+  std::vector<ChangesRequest> reads;
+  reads.reserve(graphs.size());
+  for (rdf::Term& graph : graphs)
+    reads.push_back(QuadsAt(txn::ReadPattern{.graph = std::move(graph)}, at));
+  QR_CO_RETURN_IF_ERROR(co_await quads_.DeleteInParts(std::move(reads), std::move(deletion)));
   co_return found;
 }
 

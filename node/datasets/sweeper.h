@@ -24,7 +24,7 @@ class DatasetSweeper {
   static constexpr Duration kPauseMin = seconds(1), kPauseMax = seconds(900);
   // One transaction deletes at most so many quads, and one entry so many records.
   static constexpr size_t kQuadsPerCommit = 10'000, kRecordsPerChange = 256;
-  static constexpr size_t kGraphsPerListing = 4096, kGraphsPerRead = 256;
+  static constexpr size_t kGraphsPerListing = 4096;
   static constexpr Duration kStepTimeout = seconds(120);
 
   explicit DatasetSweeper(const FeatureContext& context);

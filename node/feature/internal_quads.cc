@@ -107,8 +107,12 @@ Task<StatusOr<proto::MutationResponse>> InternalQuads::Run(proto::MutationReques
 }
 
 Task<Status> InternalQuads::DeleteInParts(ChangesRequest request, Deletion deletion) const {
+  return DeleteInParts(std::vector<ChangesRequest>{std::move(request)}, std::move(deletion));
+}
+
+Task<Status> InternalQuads::DeleteInParts(std::vector<ChangesRequest> requests,
+                                          Deletion deletion) const {
   QR_CHECK(deletion.part_quads > 0);
-  HeldStream stream(context_, std::move(request));
   OptimisticCommit part = deletion.commit;
   size_t quads = 0, bytes = 0;
   const auto commit = [&]() -> Task<Status> {
@@ -120,9 +124,7 @@ Task<Status> InternalQuads::DeleteInParts(ChangesRequest request, Deletion delet
     quads = bytes = 0;
     co_return OkStatus();
   };
-  while (true) {
-    QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> batch, co_await stream.Next());
-    if (batch.empty()) co_return co_await commit();
+  const BatchVisitor collect = [&](std::vector<Toggle> batch) -> Task<StatusOr<bool>> {
     for (Toggle& toggle : batch) {
       if (deletion.only && !deletion.only(toggle.quad)) continue;
       bytes += toggle.quad.subject.value.size() + toggle.quad.object.value.size();
@@ -132,7 +134,15 @@ Task<Status> InternalQuads::DeleteInParts(ChangesRequest request, Deletion delet
       if (++quads == deletion.part_quads || bytes >= kDeletedPartBytes)
         QR_CO_RETURN_IF_ERROR(co_await commit());
     }
+    co_return true;
+  };
+  const MonotonicTime hold_from = context_.Now() + kHoldAfter;
+  for (ChangesRequest& request : requests) {
+    // Many short reads need the hold as much as one long read.
+    if (context_.Now() >= hold_from) (co_await context_.holds.Hold(request.until)).IgnoreError();
+    QR_CO_RETURN_IF_ERROR((co_await VisitBatches(std::move(request), collect)).status());
   }
+  co_return co_await commit();
 }
 
 }  // namespace quadraft::node

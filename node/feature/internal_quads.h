@@ -82,6 +82,8 @@ class InternalQuads {
   };
   // Deletes the quads of `request`, be they internal or not. An error may leave some of them.
   Task<Status> DeleteInParts(ChangesRequest request, Deletion deletion) const;
+  // Reads the requests in turn, and lets them share parts. Only a single pattern uses an index.
+  Task<Status> DeleteInParts(std::vector<ChangesRequest> requests, Deletion deletion) const;
 
  private:
   const FeatureContext& context_;
