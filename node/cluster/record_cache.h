@@ -26,7 +26,7 @@ namespace quadraft::node {
 template <typename T>
 class RecordCache {
  public:
-  // The result must depend on nothing but the arguments, since only changed records are decoded.
+  // Only a changed record is decoded again, so the result must not depend on other records.
   using Decode = std::function<StatusOr<T>(std::string_view key, std::string_view value)>;
   using Entries = std::map<std::string, StatusOr<T>, std::less<>>;
 

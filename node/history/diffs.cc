@@ -104,7 +104,7 @@ HttpAnswer Diffs::Serve(const Call& call) {
   } else if (!status.ok()) {
     RespondError(writer, status, AcceptOf(call.request));
   }
-  co_return http::Response();
+  co_return Streamed();
 }
 
 StatusOr<Diffs::End> Diffs::EndAt(const Running& diff, const sparql::Moment& moment,

@@ -48,8 +48,7 @@ constexpr Path kIndexPaths[] = {
               .Returns("Indexes 400 403")})
         .AlsoNeeds({auth::kReadData | auth::kOperate, "read or operate"}),
     Path("/indexes/NAME", auth::kAdmin, "Creates or drops an index.",
-         {OnPut(CreateIndex,
-                "Creates an index, which the nodes then build in the background.")
+         {OnPut(CreateIndex, "Creates an index, which the nodes then build in the background.")
               .With("dry-run.change timeout.index").Takes("NewIndex").Under(kNewIndexRules)
               .Returns("IndexExists IndexCreated 400 422 @commit"),
           OnDelete(DropIndex, "Drops an index.").With("dry-run.change")

@@ -237,10 +237,8 @@ HttpAnswer Cosign(const Call& call) {
 constexpr Path kLedgerPaths[] = {
     Path("/ledgers", auth::kSee, "Lists the ledgers.", {OnGet(List).Returns("Ledgers 400 412")}),
     Path("/ledgers/NAME", auth::kSee, auth::kAdmin, "Describes, creates or drops a ledger.",
-         {OnGet(Show,
-                "Describes a ledger, with its public key.").Returns("Ledger 400 404 412"),
-          OnPut(Create,
-                "Creates a ledger, whose first leaf has the present quads of its graphs.")
+         {OnGet(Show, "Describes a ledger, with its public key.").Returns("Ledger 400 404 412"),
+          OnPut(Create, "Creates a ledger, whose first leaf has the present quads of its graphs.")
               .Takes("LedgerScope").Returns("Ledger LedgerCreated 400 @commit"),
           OnDelete(Drop, "Drops a ledger with its key, its trees and its salts.")
               .Returns("Done LedgerDropping 400 404 @commit")}),
@@ -256,8 +254,7 @@ constexpr Path kLedgerPaths[] = {
          {OnGet(ProveLeaf, "Proves a leaf to a caller who may read all graphs.")
               .With("leaf.ledger @checkpoint").Returns("Text 400 404 412")
               .Audited(kAuditWithoutRequest),
-          OnPost(ProveQuad,
-                 "Proves that a quad came or went, to a caller who may read its graph.")
+          OnPost(ProveQuad, "Proves that a quad came or went, to a caller who may read its graph.")
               .With("at.ledger @checkpoint").Takes("ProvedQuad").Returns("Text 400 404 410 412")
               .Audited(kAuditWithoutRequest)}),
     Path("/ledgers/NAME/cosigned", auth::kOperate,

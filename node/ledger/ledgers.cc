@@ -152,8 +152,8 @@ Task<Status> Ledgers::KeepCosigned(std::string key, ledger::PublicKey cosigner, 
   if (cosigner.name() == own.name())
     co_return InvalidArgument("a ledger cannot be its own cosigner");
   std::vector<ledger::Signature> signatures;
-  for (const ledger::PublicKey* key : {&own, &std::as_const(cosigner)}) {
-    StatusOr<ledger::Signature> signature = key->SignatureIn(note);
+  for (const ledger::PublicKey* signer : {&own, &std::as_const(cosigner)}) {
+    StatusOr<ledger::Signature> signature = signer->SignatureIn(note);
     if (!signature.ok()) co_return sparql::UnprocessableContent(Message(signature.status()));
     signatures.push_back(*std::move(signature));
   }

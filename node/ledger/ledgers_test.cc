@@ -1,10 +1,11 @@
 // Tests ledgers on simulated clusters of every kind.
+#include "node/ledger/ledgers.h"
+
 #include <gtest/gtest.h>
 
 #include <memory>
 #include <string>
 
-#include "node/ledger/records.h"
 #include "node/testing/ledger_bed.h"
 #include "store/testing/file_search.h"
 
@@ -256,6 +257,24 @@ TEST_F(LedgersTest, ADroppedDatasetTakesItsLedgersAlong) {
   EXPECT_EQ(cluster_.node(NodeId{1})->state().records().SummaryOf(kLedgerRecords).count, 0u);
   ASSERT_EQ(shop.Create(), 201);
   EXPECT_EQ(shop.Leaves(), "state:0");
+}
+
+TEST_F(LedgersTest, ARestartDoesNotProlongTheHoldOfAStalledLedger) {
+  ASSERT_EQ(bed_.Create(), 201);
+  ASSERT_EQ(bed_.Ask("PUT", "/settings/feed-hold", "40").status, 200);
+  const NodeId leader = cluster_.leader().value(), other{leader == NodeId{1} ? 2u : 1u};
+  cluster_.node(leader)->services().Get<FeatureContext>().jobs.FailSteps(Unavailable("stalled"));
+  const auto holds_after = [&](Duration time) {
+    cluster_.world().RunFor(time);
+    return cluster_.node(other)->services().Get<Ledgers>().HeldFrom().has_value();
+  };
+  EXPECT_TRUE(holds_after(seconds(30)));
+  EXPECT_FALSE(holds_after(seconds(15)));
+  cluster_.process(other).Crash();
+  cluster_.process(other).Start();
+  // The ledger gets only a quarter of `feed-hold` in which to renew.
+  EXPECT_TRUE(holds_after(seconds(5)));
+  EXPECT_FALSE(holds_after(seconds(10)));
 }
 
 TEST_F(LedgersTest, AnUnreadableRecordIsReportedUntilItIsDropped) {
