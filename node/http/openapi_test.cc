@@ -565,6 +565,7 @@ class OpenApiTest : public testing::Test {
                                "/status",
                                "/cluster",
                                "/tasks",
+                               "/tasks?jobs=all",
                                "/metrics",
                                "/log",
                                "/alerts",

@@ -36,6 +36,7 @@ must_print 0 'in service' node undrain 3
 must_print 0 'All nodes use 45 as query-timeout' config set query-timeout 45 --dry-run
 must_print 0 '^query-timeout +60' config show
 eventually prints 0 'dry-run=true.n45' audit export --data "$folder/data1"
+must_print 0 '^expiry +idle' tasks --jobs
 if [ -n "$elastic" ]; then
   must_print 0 'a new shard gets the buckets' shard split 1 --dry-run
   must_print 1 'elastic cluster changes its members by moves' member cancel 1

@@ -24,6 +24,8 @@ struct PageCommand {
   std::string output = "table";
   // The flags of the command add their parameters to this.
   std::string query = {};
+  // A table asks for this if no flag is given. Programs that read JSON get only what they ask for.
+  std::string query_of_table = {};
 
   void AddParameter(std::string_view key, const std::string& value) {
     StrAppend(&query, query.empty() ? "" : "&", key, "=", value);
@@ -32,8 +34,9 @@ struct PageCommand {
 
 Task<int> ShowPage(Env& env, std::vector<std::string> endpoints, const PageCommand& command) {
   PlacementClient client(env, std::move(endpoints), command.common);
-  const StatusOr<nlohmann::json> page =
-      co_await client.Send("GET", "/" + command.name, command.query);
+  const bool is_plain_table = command.output == "table" && command.query.empty();
+  const std::string& query = is_plain_table ? command.query_of_table : command.query;
+  const StatusOr<nlohmann::json> page = co_await client.Send("GET", "/" + command.name, query);
   if (!page.ok()) co_return ComplainOfRead(page.status());
   if (!PrintsJson(command.output, *page)) {
     command.print(*page);
@@ -98,12 +101,10 @@ void AddOperationsCommands(CLI::App* app, const AddCommonOptions& common, Comman
   const auto tasks =
       add("tasks", PrintTasks,
           "Show the long tasks of all nodes, such as backups, moves and changes of the members");
-  const CLI::Option* const all =
-      tasks.first->add_flag("--jobs", "List all background jobs, and not only those that fail");
-  // Programs that read the JSON get jobs only if they ask for them.
-  tasks.first->callback([all, command = tasks.second] {
-    if (*all || command->output == "table") command->AddParameter("jobs", *all ? "all" : "failing");
-  });
+  tasks.second->query_of_table = "jobs=failing";
+  tasks.first->add_flag_callback(
+      "--jobs", [command = tasks.second] { command->query = "jobs=all"; },
+      "List all background jobs, and not only those that fail");
 }
 
 }  // namespace quadraft::cli

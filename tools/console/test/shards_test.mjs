@@ -51,13 +51,15 @@ test("a backup is shown with how far it is", async () => {
   await page.getByText("None is under way.").waitFor({ timeout: 15_000 });
 });
 
-test("a task that knows only what remains says that", async () => {
+test("a task that knows only what remains says that, and a stalled job shows its error", async () => {
   const page = await open("#/query", { at, width: 360, height: 740, dark: true });
   // As node/monitor/long_tasks.cc has it. A real merge is that far behind only while millions of quads are loaded.
   const tasks = [{ kind: "merge", node: 1, what: "merges what was written", total: 2_500_000, unit: "rows" }];
-  await page.route("**/tasks", (route) => route.fulfill({ json: { tasks } }));
+  const jobs = [{ name: "expiry", what: "drops expired graphs", state: "stalled", node: 1, failed: 1, error: `<b>${"long".repeat(40)}` }];
+  await page.route("**/tasks*", (route) => route.fulfill({ json: { tasks, jobs } }));
   await page.goto(`${at}#/cluster`);
   await page.getByText("2,500,000 rows to go", { exact: true }).waitFor();
+  await page.getByText(jobs[0].error).waitFor();
   assert.equal(await page.evaluate(() => document.getElementById("main").scrollWidth), 360);
   await shot(page, "cluster-shards-phone");
   await accessible(page);
