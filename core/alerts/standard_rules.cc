@@ -245,6 +245,11 @@ constexpr StandardRule kAlerts[] = {
      "Its writes to those graphs reach no other site. Run quadraft merge status to see why, and "
      "then quadraft merge rejoin.",
      "merging.md"},
+    {"QuadraftJobStalled", "sum by (job) (quadraft_jobs_stalled) > 0", "5m", "warning",
+     "{{ $value }} background jobs keep failing",
+     "Their work, such as the expiry of graphs, is not done. Run quadraft tasks to see each job's "
+     "error. Usually a disk is full, or a shard has no leader.",
+     "operate/monitoring.md#events-and-tasks"},
     {"QuadraftRulesFail", "max by (job) (quadraft_alert_rules_failing) > 0", "5m", "warning",
      "{{ $value }} of the alerting rules cannot be evaluated",
      "The problems that these rules watch for go unnoticed. Run quadraft alerts list to see which "

@@ -16,7 +16,7 @@ struct CauseRow {
   Finding (*find)(const ClusterSigns&);
 };
 // The rows are in the order of Cause.
-constexpr std::array<CauseRow, 17> kCauses = {{{"silent-node", FindSilentNodes},
+constexpr std::array<CauseRow, 18> kCauses = {{{"silent-node", FindSilentNodes},
                                                {"full-disk", FindFullDisks},
                                                {"cut-link", FindCutLinks},
                                                {"slow-disk", FindSlowDisks},
@@ -32,7 +32,8 @@ constexpr std::array<CauseRow, 17> kCauses = {{{"silent-node", FindSilentNodes},
                                                {"slow-requests", FindSlowRequests},
                                                {"failing-master-key", FindFailingMasterKeys},
                                                {"too-few-voters", FindTooFewVoters},
-                                               {"degraded", FindDegradation}}};
+                                               {"degraded", FindDegradation},
+                                               {"stalled-job", FindStalledJobs}}};
 
 void LimitEvidence(std::vector<std::string>* evidence) {
   if (evidence->size() <= kEvidenceMax) return;

@@ -19,8 +19,8 @@ namespace quadraft::diagnosis {
 
 // A cause can explain the later ones, so findings are listed in this order. Those from
 // kUnavailable to kSlowRequests are symptoms, which are named by themselves only when no cause is
-// known. The next two are dangers, which have no symptom until a node stops. The last one is
-// a symptom again.
+// known. The next two are dangers, which have no symptom until a node stops. kDegraded is a
+// symptom again. A stalled job is always named, because it may have a cause of its own.
 enum class Cause : uint8_t {
   kSilentNode,
   kFullDisk,
@@ -39,6 +39,7 @@ enum class Cause : uint8_t {
   kFailingMasterKey,
   kTooFewVoters,
   kDegraded,
+  kStalledJob,
 };
 // Returns the name by which programs know a cause, such as "slow-disk".
 std::string_view NameOf(Cause cause);

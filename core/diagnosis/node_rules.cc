@@ -221,6 +221,21 @@ Finding FindSlowRequests(const ClusterSigns& signs) {
   return finding;
 }
 
+// All operators share one diagnosis, so it leaves out the errors, which may have users' terms.
+Finding FindStalledJobs(const ClusterSigns& signs) {
+  Finding finding;
+  for (const auto& [node, own] : signs.nodes) {
+    if (!own.stalled_jobs().empty()) finding.nodes.push_back(node);
+    for (const std::string& what : own.stalled_jobs())
+      finding.evidence.push_back(
+          StrCat("The job that ", what, " keeps failing on node ", node, "."));
+  }
+  finding.what = StrCat("Background jobs are stalled on ", NodesText(finding.nodes), ".");
+  finding.advice = "Remove the cause that the job's error names. The job then goes on by itself.";
+  finding.command = "quadraft tasks";
+  return finding;
+}
+
 Finding FindFailingMasterKeys(const ClusterSigns& signs) {
   Finding finding;
   for (const auto& [node, error] : signs.failing_master_keys) {

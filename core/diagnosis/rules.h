@@ -27,6 +27,7 @@ Finding FindSurges(const ClusterSigns& signs);
 Finding FindElections(const ClusterSigns& signs);
 Finding FindErrors(const ClusterSigns& signs);
 Finding FindSlowRequests(const ClusterSigns& signs);
+Finding FindStalledJobs(const ClusterSigns& signs);
 Finding FindFailingMasterKeys(const ClusterSigns& signs);
 
 }  // namespace quadraft::diagnosis

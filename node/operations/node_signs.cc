@@ -11,6 +11,7 @@
 #include "core/diagnosis/baseline.h"
 #include "core/env/executor.h"
 #include "node/base/detours.h"
+#include "node/cluster/leader_job.h"
 
 namespace quadraft::node {
 namespace {
@@ -168,6 +169,11 @@ void NodeSigns::AddPresentState(proto::NodeSigns* signs) const {
     query.set_ms(static_cast<uint64_t>(longest.worked / milliseconds(1)));
     query.set_memory_bytes(longest.memory_bytes);
     query.set_user(longest.user);
+  }
+  proto::NodeReport report;
+  context_.jobs.AddTasks(&report);
+  for (const proto::JobReport& job : report.jobs()) {
+    if (job.stalled() > 0) signs->add_stalled_jobs(job.what());
   }
   for (const auto& [shard, samples] : shards_) {
     const std::optional<proto::Sign> sign = diagnosis::SignOf(samples.rates);

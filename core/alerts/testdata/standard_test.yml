@@ -289,6 +289,7 @@ tests:
     input_series:
       - {series: 'quadraft_feed_hold_used_ratio{job="quadraft",instance="a"}', values: '0+0.05x20'}
       - {series: 'quadraft_sagas_stuck{job="quadraft",instance="a"}', values: '0x4 2x15'}
+      - {series: 'quadraft_jobs_stalled{job="quadraft",instance="a"}', values: '0x4 1x15'}
       - {series: 'quadraft_ledgers_stalled{job="quadraft",instance="a"}', values: '0x4 1x15'}
       - {series: 'quadraft_merge_graphs_stopped{job="quadraft",instance="a"}', values: '0x4 1x15'}
     promql_expr_test:
@@ -297,6 +298,7 @@ tests:
         eval_time: 15m
         exp_samples:
           - {labels: '{alertname="QuadraftFeedBehind"}', value: 1}
+          - {labels: '{alertname="QuadraftJobStalled"}', value: 1}
           - {labels: '{alertname="QuadraftLedgerStalled"}', value: 1}
           - {labels: '{alertname="QuadraftMergeStopped"}', value: 1}
           - {labels: '{alertname="QuadraftSagaStuck"}', value: 1}
