@@ -7,6 +7,7 @@
 #include "node/feature/feature.h"
 #include "node/feature/placement_terms.h"
 #include "node/feature/write_hints.h"
+#include "node/feed/feeds.h"
 #include "node/history/history.h"
 #include "node/http/feed_handler.h"
 #include "node/indexes/indexes.h"
@@ -20,6 +21,16 @@
 #include "node/saga/sagas.h"
 
 namespace quadraft::node {
+
+std::vector<const Feature*> ProductFeaturesAnd(std::span<const Feature* const> further) {
+  // A feature may use the services of those before it while it is installed.
+  std::vector all = {&kHistoryFeature, &kInteractiveFeature, &kFeedFeature,
+                     &kSagaFeature,    &kLedgerFeature,      &kKeysFeature,
+                     &kPrivacyFeature, &kComplianceFeature,  &kOperationsFeature,
+                     &kIndexFeature,   &kDatasetsFeature,    &kMergeFeature};
+  all.insert(all.end(), further.begin(), further.end());
+  return all;
+}
 
 void Node::InstallFeatures() {
   context_ = std::make_unique<FeatureContext>(
@@ -63,33 +74,9 @@ void Node::InstallFeatures() {
   services_.Lend(*http_);
   if (sealed_env_ != nullptr) services_.Lend(*sealed_env_);
 
-  const auto install = [this](const Feature& feature) { feature.install(*context_); };
-  install(kHistoryFeature);
-
-  install(kInteractiveFeature);
-
-  install(kFeedFeature);
+  for (const Feature* feature : ProductFeaturesAnd(options_.further_features))
+    feature->install(*context_);
   ConnectFeeds(*context_);
-
-  install(kSagaFeature);
-
-  install(kLedgerFeature);
-
-  install(kKeysFeature);
-
-  install(kPrivacyFeature);
-
-  install(kComplianceFeature);
-
-  install(kOperationsFeature);
-
-  install(kIndexFeature);
-
-  install(kDatasetsFeature);
-
-  install(kMergeFeature);
-
-  for (const Feature* feature : options_.further_features) install(*feature);
 }
 
 }  // namespace quadraft::node

@@ -141,10 +141,6 @@ class Node {
   void MakeChanges();
   void InstallFeatures();
   // Each of these makes a service and its handler, in a file of its own such as node_feeds.cc.
-  template <typename T, typename... Arguments>
-  T* AddService(Arguments&&... arguments) {
-    return &services_.Add<T>(std::forward<Arguments>(arguments)...);
-  }
   std::optional<Timestamp> HeldFrom();
   Task<StatusOr<bool>> BeforeErasure(ErasureRequest request);
   Task<void> AgreeOnShards();

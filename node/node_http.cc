@@ -88,7 +88,7 @@ void Node::MakeRoutes() {
   http_->OnBrokenBody(std::bind_front(&TransactionHandler::NoteBrokenBody,
                                       &services_.Add<TransactionHandler>(*context_)));
   if (!storage_->is_witness()) {
-    AddService<RecordVersions>(
+    services_.Add<RecordVersions>(
         RecordVersions::Parts{shards_->system(), *metadata_, *oracle_, *backups_});
     ConfigureStates();
   }

@@ -4,6 +4,7 @@
 #define QUADRAFT_NODE_FEATURE_FEATURE_H_
 
 #include <span>
+#include <vector>
 
 #include "core/base/task.h"
 #include "node/cluster/state_kinds.h"
@@ -26,6 +27,9 @@ struct Feature {
   // Returns the feature's paths with their description (node/api/path.h).
   ApiPart (*api)() = nullptr;
 };
+
+// Returns all features in the order of their installation. node/features.cc defines this.
+std::vector<const Feature*> ProductFeaturesAnd(std::span<const Feature* const> further);
 
 }  // namespace quadraft::node
 

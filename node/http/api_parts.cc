@@ -12,7 +12,7 @@ std::vector<ApiPart> ApiPartsWith(std::span<const Feature* const> further) {
                                        TransactionApi, FeedApi,    SagaApi,       LedgerApi,
                                        KeysApi,        PrivacyApi, ComplianceApi, OperationsApi,
                                        IndexApi,       MergeApi,   ValidationApi, DatasetApi};
-  for (const Feature* feature : further) {
+  for (const Feature* feature : ProductFeaturesAnd(further)) {
     if (feature->api != nullptr && std::ranges::count(makers, feature->api) == 0)
       makers.push_back(feature->api);
   }

@@ -16,12 +16,9 @@
 #include "node/base/service.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/cluster/dataset_records.h"
-#include "node/feed/named_feeds.h"
-#include "node/ledger/ledger_copies.h"
-#include "node/privacy/plain_quads.h"
+#include "node/feature/term_holder.h"
 #include "node/privacy/stored_forms.h"
 #include "node/restore/restored_quads.h"
-#include "node/saga/saga_copies.h"
 #include "store/backup/view_snapshot.h"
 
 namespace quadraft::node {
@@ -208,11 +205,9 @@ class RestoreEraser {
   }
 
   Task<Status> EraseFromFeatures(RestoredDataset& dataset) {
-    std::vector hooks = {EraseFromRestoredFeeds, EraseFromRestoredSagas, EraseFromRestoredLedgers,
-                         EraseFromRestoredPlainQuads};
-    for (const Feature* feature : options_.further_features)
-      hooks.push_back(feature->erase_from_restored);
-    for (const auto erase : hooks) {
+    const std::vector<const Feature*> features = ProductFeaturesAnd(options_.further_features);
+    for (const Feature* feature : features) {
+      const auto erase = feature->erase_from_restored;
       if (erase != nullptr) QR_CO_RETURN_IF_ERROR(co_await erase(dataset));
       QR_CO_RETURN_IF_ERROR(co_await Apply(&dataset));
     }
