@@ -32,11 +32,11 @@ Task<StatusOr<Cursor>> TryPresentCursor(const FeatureContext& context, Monotonic
 }  // namespace
 
 Task<StatusOr<Cursor>> PresentCursor(const FeatureContext& context) {
-  const MonotonicTime deadline = parts.Now() + kFeedTimestampTimeout;
+  const MonotonicTime deadline = context.Now() + kFeedTimestampTimeout;
   while (true) {
     const StatusOr<Cursor> cursor = co_await TryPresentCursor(context, deadline);
     if (cursor.ok()) co_return cursor;
-    if (parts.Now() + kFeedTimestampRetry >= deadline)
+    if (context.Now() + kFeedTimestampRetry >= deadline)
       co_return Unavailable("this node gets no fresh timestamp: ", cursor.status().message());
     co_await Sleep(context.env.executor(), kFeedTimestampRetry);
   }
@@ -46,7 +46,7 @@ Task<StatusOr<Cursor>> PresentCursorForRequest(const FeatureContext& context) {
   Shard& system = context.system;
   if (system.is_witness())
     co_return Unavailable("this node is a witness, which has no data; ask another node");
-  const Status fresh = co_await system.Freshen(parts.Now() + kFeedTimestampTimeout);
+  const Status fresh = co_await system.Freshen(context.Now() + kFeedTimestampTimeout);
   if (!fresh.ok()) co_return Unavailable("this node cannot catch up: ", fresh.message());
   QR_CO_RETURN_IF_ERROR(CheckApplicationFormats(system.formats(), "feeds and live queries"));
   co_return co_await PresentCursor(context);

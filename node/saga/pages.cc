@@ -65,7 +65,7 @@ std::string TriggerJson(const TriggerRecord& trigger, const FeatureContext& cont
                         Catalog& catalog) {
   Json out = {{"name", trigger.name}, {"saga", trigger.saga}};
   for (size_t part = 0; part < kQuadParts.size(); ++part) {
-    if (!trigger.pattern[part].empty()) out[kQuadParts[part]] = trigger.pattern[part];
+    if (!trigger.pattern[part].empty()) out[std::string(kQuadParts[part])] = trigger.pattern[part];
   }
   if (!trigger.owner.name.empty()) out["user"] = trigger.owner.name;
   Status fires = CheckMayFire(trigger, context, catalog);

@@ -3,7 +3,7 @@
 // A saga is one subject of an internal graph. One quad holds its whole state as a literal, and its
 // predicate says whether the saga is open, stuck or ended, so that a scan for unfinished sagas
 // passes over no ended one. Until the saga ends, a second quad holds the text of its definition.
-// The dictionary stores that text once for all sagas of the version. Each dataset has its own graph.
+// The dictionary stores that text once for all sagas of the version. Each dataset has one graph.
 #ifndef QUADRAFT_NODE_SAGA_STATE_H_
 #define QUADRAFT_NODE_SAGA_STATE_H_
 
