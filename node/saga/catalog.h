@@ -136,6 +136,8 @@ class Catalog {
   // Returns NotFound if there is no such trigger.
   StatusOr<TriggerRecord> FindTrigger(std::string_view dataset, std::string_view name) const;
   std::vector<TriggerRecord> Triggers(std::optional<std::string_view> dataset = std::nullopt) const;
+  // This also has the records that cannot be decoded.
+  const RecordCache<TriggerRecord>::Entries& trigger_records() const { return triggers_.all(); }
   // Both return Aborted if the record has changed since `trigger` was read.
   Task<Status> WriteTrigger(const TriggerRecord& trigger);
   Task<Status> RemoveTrigger(const TriggerRecord& trigger);

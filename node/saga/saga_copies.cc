@@ -59,8 +59,7 @@ Task<StatusOr<SagaCopies::Found>> SagaCopies::Find() {
   InternalQuads::Visitor collect = [&](const rdf::Quad& quad) {
     if (!IsNamedIn(quad.object.value)) return OkStatus();
     if (quad.predicate != ended) {
-      if (sagas_.catalog().Exists(rdf::SplitInternalGraph(quad.graph).dataset))
-        found.unfinished.push_back(saga::SagaRef::Of(quad));
+      found.unfinished.push_back(saga::SagaRef::Of(quad));
     } else if (found.ended.size() < kEndedMax) {
       found.ended.push_back(quad);
     }
@@ -68,7 +67,10 @@ Task<StatusOr<SagaCopies::Found>> SagaCopies::Find() {
   };
   const InternalQuads quads(attempt_.context);
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await quads.Now());
-  ChangesRequest states = saga::StatesOn(attempt_.datasets, saga::kAllShelves, now);
+  const std::set<std::string> covered(attempt_.datasets.begin(), attempt_.datasets.end());
+  saga::DatasetIds datasets = sagas_.catalog().Datasets();
+  std::erase_if(datasets, [&covered](const std::string& id) { return !covered.contains(id); });
+  ChangesRequest states = saga::StatesOn(datasets, saga::kAllShelves, now);
   QR_CO_RETURN_IF_ERROR(co_await quads.Visit(std::move(states), std::move(collect)));
   co_return found;
 }

@@ -22,6 +22,10 @@ Triggers::Triggers(const FeatureContext& context, Catalog& catalog, SagaStore& s
 std::vector<JobWork> Triggers::ListWork() {
   std::vector<JobWork> work;
   if (!catalog_.running()) return work;
+  // The job then shows why such a trigger does not run.
+  for (const auto& [key, record] : catalog_.trigger_records()) {
+    if (!record.ok()) work.push_back({key});
+  }
   const Shards& shards = context_.shards;
   for (const TriggerRecord& trigger : catalog_.Triggers()) {
     if (HasLostHistory(trigger, catalog_)) continue;
