@@ -1,5 +1,5 @@
 // Runs the background work that belongs to the leader of a group, after CockroachDB's baseQueue.
-// A job lists its work and supplies one step. The runner owns leadership, the pauses after failures,
+// A job lists its work and supplies one step. The runner owns leadership, the backoff,
 // the log, the last error, the job's row in /tasks, and the gauge behind the alert JobStalled.
 //
 //   job_(jobs.Add({.name = "ledgers", .what = "appends to ledgers",
