@@ -113,12 +113,13 @@ Task<Status> LedgerSweeper::PurgeUnrecorded() {
       ids[head.id] = rdf::SplitInternalGraph(quad.graph).dataset;
     return OkStatus();
   };
-  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.quads().Now());
-  std::vector<txn::ReadPattern> heads;
-  for (const auto& [dataset, name] : DatasetNamesIn(store_.context().records()))
-    heads.emplace_back(PatternOfHeads()).graph = LedgerGraphIn(dataset);
-  QR_CO_RETURN_IF_ERROR(
-      co_await store_.quads().Visit(QuadsAt(std::move(heads), now), std::move(note)));
+  // One read with a pattern for each dataset could use no index.
+  for (const auto& [dataset, name] : DatasetNamesIn(store_.context().records())) {
+    txn::ReadPattern heads = PatternOfHeads();
+    heads.graph = LedgerGraphIn(dataset);
+    QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.quads().Now());
+    QR_CO_RETURN_IF_ERROR(co_await store_.quads().Visit(QuadsAt(heads, now), note));
+  }
   if (ids.empty()) co_return OkStatus();
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen());
   QR_CO_ASSIGN_OR_RETURN(const std::vector<LedgerRecord> recorded, store_.catalog().List());
@@ -127,7 +128,9 @@ Task<Status> LedgerSweeper::PurgeUnrecorded() {
     LedgerRecord record;
     record.id = id;
     record.dataset = dataset;
-    QR_CO_RETURN_IF_ERROR(co_await Purge(std::move(record)));
+    const Status purged = co_await Purge(std::move(record));
+    // The dataset may have been dropped meanwhile, and its sweeper then deletes these quads.
+    if (!absl::IsNotFound(purged)) QR_CO_RETURN_IF_ERROR(purged);
   }
   co_return OkStatus();
 }
