@@ -209,12 +209,15 @@ Task<StatusOr<Duration>> Expiry::Look(JobRun& run) {
   Duration pause = kLookInterval;
   if (wants_compaction_ && clock.Now() >= compact_from_) pause = kRetryPause;
   if (watch.reread_at) pause = std::min(pause, *watch.reread_at - clock.Now());
-  overdue_ = 0;
-  if (watch.rules.empty())
+  if (watch.rules.empty()) {
+    overdue_ = 0;
     co_return watch.reread_at || wants_compaction_ || awaits_consent_ ? pause : kUntilWoken;
+  }
   QR_CO_ASSIGN_OR_RETURN(AgreedTime now, co_await AskClocks());
   if (QR_MUTANT("one-clock-expires-graph")) now.reached = clock.WallNow();
   Status failure;
+  // The gauge keeps its value while the leader tries again.
+  uint64_t overdue = 0;
   for (const ExpiryRule& rule : watch.rules) {
     if (rule.due > now.reached) {
       const int64_t left_us = rule.due.unix_us - now.reached.unix_us;
@@ -226,9 +229,10 @@ Task<StatusOr<Duration>> Expiry::Look(JobRun& run) {
     pause = Duration(0);
     // NotFound means that the rule has changed, which the next look sees.
     if (expired.ok() || absl::IsNotFound(expired)) continue;
-    ++overdue_;
+    ++overdue;
     failure = expired;
   }
+  overdue_ = overdue;
   QR_CO_RETURN_IF_ERROR(failure);
   co_return std::max(pause, kExpiryPauseMin);
 }
