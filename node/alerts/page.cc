@@ -8,6 +8,7 @@
 #include "core/alerts/number_text.h"
 #include "core/promql/parser.h"
 #include "node/base/small_json.h"
+#include "node/cluster/node_calls.h"
 #include "sparql/protocol/protocol.h"
 
 namespace quadraft::alerts {
@@ -181,10 +182,8 @@ std::string AlertsPage::OwnList() {
 Task<std::string> AlertsPage::List() {
   const NodeId evaluator = engine_.evaluator().value_or(parts_.self);
   if (evaluator != parts_.self) {
-    Callback<StatusOr<std::string>> asked([&](auto done) {
-      parts_.rpc.Call(evaluator, node::RpcMethod::kAlertList, {}, kListTimeout, std::move(done));
-    });
-    StatusOr<std::string> list = co_await asked;
+    StatusOr<std::string> list = co_await node::CallNode(
+        parts_.rpc, evaluator, node::RpcMethod::kAlertList, "", kListTimeout);
     if (list.ok()) co_return *std::move(list);
   }
   co_return OwnList();

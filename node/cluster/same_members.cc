@@ -5,6 +5,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/sim_points.h"
+#include "node/cluster/node_calls.h"
 
 namespace quadraft::node {
 namespace {
@@ -105,9 +106,7 @@ Task<bool> SameMembers::AllHaveFollowed(LogIndex index) {
   PutVarint(&request, index.value());
   bool told = false, older = false;
   for (const NodeId voter : model.voters()) {
-    const auto answer = co_await Callback<StatusOr<std::string>>([&](auto done) {
-      rpc_.Call(voter, RpcMethod::kSameMembers, request, kInterval, std::move(done));
-    });
+    const auto answer = co_await CallNode(rpc_, voter, RpcMethod::kSameMembers, request, kInterval);
     if (answer.ok() && *answer == kGroupsFollowed) co_return true;
     told |= answer.ok();
     older |= absl::IsUnimplemented(answer.status());

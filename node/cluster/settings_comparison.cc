@@ -6,6 +6,7 @@
 #include "core/base/bytes.h"
 #include "core/base/hash.h"
 #include "node/base/json_text.h"
+#include "node/cluster/node_calls.h"
 
 namespace quadraft::node {
 namespace {
@@ -67,9 +68,8 @@ Task<void> SettingsComparison::AskMembers() {
     bool all = !members.empty();
     for (const NodeId node : members) {
       if (answered.contains(node)) continue;
-      const auto theirs = co_await Callback<StatusOr<std::string>>([&](auto done) {
-        rpc_.Call(node, RpcMethod::kSettings, Encode(own_), kAskTimeout, std::move(done));
-      });
+      const auto theirs =
+          co_await CallNode(rpc_, node, RpcMethod::kSettings, Encode(own_), kAskTimeout);
       if (theirs.ok()) OnSettings(node, *theirs);
       if (theirs.ok() || absl::IsUnimplemented(theirs.status())) {
         answered.insert(node);

@@ -22,45 +22,47 @@ KeysReport::State StateOf(const seal::Keyring& keyring) {
 
 }  // namespace
 
-FolderKeeper::FolderKeeper(Parts parts) : parts_(std::move(parts)), woken_(parts_.env) {
-  if (parts_.folder != nullptr) sweep_.emplace(parts_.env, *parts_.folder, &parts_.throttle);
+FolderKeeper::FolderKeeper(const FeatureContext& context, seal::SealedFolder* folder,
+                           KeyPolicy& policy)
+    : context_(context), folder_(folder), policy_(policy), woken_(context_.env) {
+  if (folder_ != nullptr) sweep_.emplace(context_.env, *folder_, &context.replicas.throttle());
 }
 
 bool FolderKeeper::seals() const {
-  return has_keyring() && parts_.folder->keyring()->phase != seal::Phase::kUnsealing;
+  return has_keyring() && folder_->keyring()->phase != seal::Phase::kUnsealing;
 }
 
 bool FolderKeeper::Differs(const KeysPolicy& policy) const {
   if (!seals()) return policy.mode() == KeysPolicy::ON && policy.finalized();
   if (policy.mode() == KeysPolicy::OFF) return true;
-  const seal::Keyring& keyring = *parts_.folder->keyring();
+  const seal::Keyring& keyring = *folder_->keyring();
   return policy.rotation() > keyring.rotation && keyring.data_keys.size() < kKeysInSweepMax;
 }
 
 Duration FolderKeeper::KeyTimeLeft() const {
-  const int64_t now_s = parts_.env.clock().WallNow().unix_us / 1'000'000;
-  const int64_t left_s = static_cast<int64_t>(parts_.folder->rotation_due_s()) - now_s;
+  const int64_t now_s = context_.WallNow().unix_us / 1'000'000;
+  const int64_t left_s = static_cast<int64_t>(folder_->rotation_due_s()) - now_s;
   // A key that was drawn while the clock was far ahead would otherwise never be rotated.
   const bool of_future = left_s > 2 * static_cast<int64_t>(seal::kKeyLifetimeSeconds);
   return seconds(of_future ? 0 : std::max<int64_t>(left_s, 0));
 }
 
 void FolderKeeper::Wake() {
-  const bool has_work = parts_.policy.outdated() || IsBusy();
+  const bool has_work = policy_.outdated() || IsBusy();
   if (running_) {
     if (has_work) woken_.Notify();
   } else if (has_work || has_keyring()) {
     running_ = true;
-    parts_.tasks.Spawn(Run());
+    context_.tasks.Spawn(Run());
   }
 }
 
 Task<void> FolderKeeper::Run() {
-  Env& env = parts_.env;
+  Env& env = context_.env;
   co_await Sleep(env.executor(), Duration(0));
   Duration delay(0);
   while (true) {
-    if (!parts_.policy.outdated() && !IsBusy()) {
+    if (!policy_.outdated() && !IsBusy()) {
       busy_since_.reset();
       problem_ = OkStatus();
       if (!seals()) break;
@@ -79,9 +81,20 @@ Task<void> FolderKeeper::Run() {
   running_ = false;
 }
 
+void FolderKeeper::NoteChange(const std::string& sentence) {
+  context_.env.Log(LogLevel::kInfo, sentence);
+  audit::Record record;
+  record.method = "ROTATE";
+  record.path = "/keys";
+  record.right = "keys";
+  record.text = sentence;
+  record.status = 200;
+  context_.Audit(std::move(record));
+}
+
 void FolderKeeper::NoteResult(const Status& result) {
   if (!result.ok() && result != problem_) {
-    parts_.env.Log(
+    context_.env.Log(
         LogLevel::kWarning,
         StrCat("a change of the encryption waits and will be tried again: ", Message(result)));
   }
@@ -90,7 +103,7 @@ void FolderKeeper::NoteResult(const Status& result) {
 
 Task<Status> FolderKeeper::Step() {
   Status followed;
-  if (parts_.policy.outdated() || Differs(parts_.policy.Hint())) followed = co_await FollowPolicy();
+  if (policy_.outdated() || Differs(policy_.Hint())) followed = co_await FollowPolicy();
   if (RotationIsDue()) {
     std::string reason = "The data key has reached its age of 90 days";
     followed.Update(co_await Rotate(0, std::move(reason)));
@@ -101,27 +114,27 @@ Task<Status> FolderKeeper::Step() {
 }
 
 Task<Status> FolderKeeper::FollowPolicy() {
-  QR_CO_ASSIGN_OR_RETURN(const KeysPolicy policy, co_await parts_.policy.Confirm());
+  QR_CO_ASSIGN_OR_RETURN(const KeysPolicy policy, co_await policy_.Confirm());
   if (!Differs(policy)) co_return OkStatus();
-  if (parts_.folder == nullptr) {
+  if (folder_ == nullptr) {
     const Status refusal = FailedPrecondition(
         "its cluster is encrypted, and it has no master key: start it with --master-key");
-    parts_.on_fatal(refusal);
+    context_.on_fatal(refusal);
     co_return refusal;
   }
   if (policy.mode() != KeysPolicy::OFF) {
     std::string reason = seals() ? "A rotation was requested" : "Encryption was turned on";
     co_return co_await Rotate(policy.rotation(), std::move(reason));
   }
-  QR_CO_RETURN_IF_ERROR(parts_.folder->BeginUnsealing());
-  parts_.on_change("Encryption was turned off, so the node decrypts its folder.");
+  QR_CO_RETURN_IF_ERROR(folder_->BeginUnsealing());
+  NoteChange("Encryption was turned off, so the node decrypts its folder.");
   co_return OkStatus();
 }
 
 Task<Status> FolderKeeper::Rotate(uint64_t rotation, std::string reason) {
-  QR_CO_RETURN_IF_ERROR(co_await parts_.folder->Rotate(rotation));
-  parts_.on_change(StrCat(reason, ", so the node now writes with data key ",
-                          seal::KeyIdText(parts_.folder->disk().current_key()), "."));
+  QR_CO_RETURN_IF_ERROR(co_await folder_->Rotate(rotation));
+  NoteChange(StrCat(reason, ", so the node now writes with data key ",
+                    seal::KeyIdText(folder_->disk().current_key()), "."));
   co_return OkStatus();
 }
 
@@ -131,11 +144,11 @@ Task<Status> FolderKeeper::SweepOnce() {
   if (sweep_->copied_files() != files) problem_ = OkStatus();
   if (!swept.ok() || needs_sweep()) co_return swept;
   if (has_keyring()) {
-    parts_.on_change(StrCat("All files are encrypted with data key ",
-                            seal::KeyIdText(parts_.folder->disk().current_key()),
-                            ", and the keyring has no other."));
+    NoteChange(StrCat("All files are encrypted with data key ",
+                      seal::KeyIdText(folder_->disk().current_key()),
+                      ", and the keyring has no other."));
   } else {
-    parts_.on_change("All files are decrypted, and the keyring is deleted.");
+    NoteChange("All files are decrypted, and the keyring is deleted.");
   }
   co_return OkStatus();
 }
@@ -144,15 +157,15 @@ KeysReport FolderKeeper::Report() const {
   KeysReport report;
   report.set_busy(IsBusy());
   if (report.busy()) {
-    MonotonicTime progress = busy_since_.value_or(parts_.env.clock().Now());
+    MonotonicTime progress = busy_since_.value_or(context_.Now());
     if (sweep_) progress = std::max(progress, sweep_->progress_at());
-    report.set_stalled(parts_.env.clock().Now() - progress >= kStalledAfter);
+    report.set_stalled(context_.Now() - progress >= kStalledAfter);
     report.set_problem(Message(problem_));
   }
-  if (parts_.folder == nullptr) return report;
-  report.set_master(parts_.folder->master().Name());
+  if (folder_ == nullptr) return report;
+  report.set_master(folder_->master().Name());
   if (!has_keyring()) return report;
-  const seal::Keyring& keyring = *parts_.folder->keyring();
+  const seal::Keyring& keyring = *folder_->keyring();
   report.set_state(StateOf(keyring));
   report.set_master(keyring.wrapped.master);
   report.set_former_master(keyring.former_master);

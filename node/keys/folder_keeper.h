@@ -8,13 +8,9 @@
 
 #include <chrono>
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 
-#include "core/base/status.h"
-#include "core/base/task.h"
-#include "core/env/env.h"
 #include "core/proto/keys.pb.h"
 #include "core/replica/throttle.h"
 #include "node/base/signal.h"
@@ -29,20 +25,9 @@ class FolderKeeper {
   // Work that has made no progress for this long counts as stalled.
   static constexpr Duration kStalledAfter = std::chrono::minutes(10);
 
-  // The references outlive this object, and `tasks` are destroyed before it.
-  struct Parts {
-    Env& env;
-    TaskScope& tasks;
-    // This is null if the node has no master key.
-    seal::SealedFolder* folder = nullptr;
-    KeyPolicy& policy;
-    replica::Throttle& throttle;
-    // Receives one sentence for each change of the keys.
-    std::function<void(const std::string&)> on_change;
-    // Stops a node without a master key, once its cluster is known to be encrypted.
-    std::function<void(const Status&)> on_fatal;
-  };
-  explicit FolderKeeper(Parts parts);
+  // `folder` is null if the node has no master key. Such a node stops once its cluster is known to
+  // be encrypted.
+  FolderKeeper(const FeatureContext& context, seal::SealedFolder* folder, KeyPolicy& policy);
 
   // Looks for work. It only takes note, so it may be called while an entry is applied.
   void Wake();
@@ -51,23 +36,26 @@ class FolderKeeper {
   uint64_t copied_bytes() const { return sweep_ ? sweep_->copied_bytes() : 0; }
 
  private:
-  bool has_keyring() const { return parts_.folder != nullptr && parts_.folder->keyring(); }
+  bool has_keyring() const { return folder_ != nullptr && folder_->keyring(); }
   bool seals() const;
-  bool needs_sweep() const { return has_keyring() && parts_.folder->needs_sweep(); }
+  bool needs_sweep() const { return has_keyring() && folder_->needs_sweep(); }
   bool Differs(const proto::KeysPolicy& policy) const;
   // Returns how long the newest key may still be used. It requires seals().
   Duration KeyTimeLeft() const;
   bool RotationIsDue() const { return seals() && KeyTimeLeft() == Duration(0); }
-  bool IsBusy() const { return needs_sweep() || RotationIsDue() || Differs(parts_.policy.Hint()); }
+  bool IsBusy() const { return needs_sweep() || RotationIsDue() || Differs(policy_.Hint()); }
 
   Task<void> Run();
   Task<Status> Step();
   Task<Status> FollowPolicy();
   Task<Status> Rotate(uint64_t rotation, std::string reason);
   Task<Status> SweepOnce();
+  void NoteChange(const std::string& sentence);
   void NoteResult(const Status& result);
 
-  const Parts parts_;
+  const FeatureContext& context_;
+  seal::SealedFolder* const folder_;
+  KeyPolicy& policy_;
   std::optional<seal::Sweep> sweep_;
   Signal woken_;
   bool running_ = false;

@@ -58,13 +58,7 @@ Keys::Keys(const FeatureContext& context, seal::SealedFolder* folder)
       folder_(folder),
       env_(context.env),
       policy_(context),
-      keeper_({.env = env_,
-               .tasks = context.tasks,
-               .folder = folder,
-               .policy = policy_,
-               .throttle = context.replicas.throttle(),
-               .on_change = [this](const std::string& sentence) { NoteChange(sentence); },
-               .on_fatal = context.on_fatal}),
+      keeper_(context, folder, policy_),
       watch_(env_, folder) {
   context_.rpc.Handle(RpcMethod::kKeys,
                       [this](NodeId, std::string_view request, RpcEndpoint::Reply reply) {
@@ -124,17 +118,6 @@ KeysReport Keys::OwnReport() const {
     if (report.problem().empty()) report.set_problem(Message(obstacle_));
   }
   return report;
-}
-
-void Keys::NoteChange(const std::string& sentence) {
-  env_.Log(LogLevel::kInfo, sentence);
-  audit::Record record;
-  record.method = "ROTATE";
-  record.path = "/keys";
-  record.right = "keys";
-  record.text = sentence;
-  record.status = 200;
-  context_.Audit(std::move(record));
 }
 
 Task<StatusOr<std::string>> Keys::Answer(KeysRequest::Kind kind) {

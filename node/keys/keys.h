@@ -56,7 +56,6 @@ class Keys : public Service {
   Task<void> SetForCluster();
   proto::KeysReport OwnReport() const;
   std::vector<NodeId> Members() const;
-  void NoteChange(const std::string& sentence);
 
   const FeatureContext& context_;
   seal::SealedFolder* const folder_;

@@ -236,7 +236,7 @@ Task<StatusOr<std::string>> Charts::Page(ChartRequest request) {
   co_await RunOffloaded(context_.env.executor(), std::move(work));
   co_return JsonText({{"step_s", step * kChartSampleSeconds},
                       {"end", end},
-                      {"unknown", UnknownNodesJson(*replies)},
+                      {"unknown", UnknownNodeRows(*replies)},
                       {"series", std::move(*series)}});
 }
 

@@ -73,7 +73,7 @@ Task<StatusOr<std::string>> Doctor::Examine() {
   co_return JsonText({{"findings", JsonLines(diagnosis::Diagnose(signs), FindingJson)},
                       {"nodes", signs.nodes.size()},
                       {"learned_s", learned_s},
-                      {"unknown", UnknownNodesJson(replies)}});
+                      {"unknown", UnknownNodeRows(replies)}});
 }
 
 }  // namespace quadraft::node

@@ -152,7 +152,7 @@ Task<StatusOr<std::string>> Events::Page(uint32_t limit, int64_t before_unix_ms)
           [](const auto& entry) { return entry.second.ok() && entry.second->omitted() > 0; });
   Json out = {{"events", JsonLines(rows)}};
   if (has_more) out["next_before"] = oldest;
-  out["unknown"] = UnknownNodesJson(replies);
+  out["unknown"] = UnknownNodeRows(replies);
   co_return JsonText(out);
 }
 

@@ -166,7 +166,7 @@ std::string ForecastJson(const MemberCalls::Replies& replies, const ForecastClus
   out["nodes"] = JsonLines(nodes);
   out["sizes"] = JsonLines(sizes);
   out["idle"] = JsonLines(idle);
-  out["unknown"] = UnknownNodesJson(replies);
+  out["unknown"] = UnknownNodeRows(replies);
   return JsonText(out);
 }
 

@@ -99,7 +99,7 @@ Task<StatusOr<MemberCalls::Replies>> MemberCalls::AskAll(Request request, Durati
   co_return replies;
 }
 
-Json UnknownNodesJson(const MemberCalls::Replies& replies) {
+Json UnknownNodeRows(const MemberCalls::Replies& replies) {
   Json rows = Json::array();
   for (const auto& [node, reply] : replies) {
     if (!reply.ok()) rows.push_back({{"node", node}, {"error", Message(reply.status())}});

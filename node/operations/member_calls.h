@@ -60,8 +60,11 @@ class MemberCalls {
   size_t surveys_ = 0;
 };
 
-// Returns the JSON array of the schema UnknownNode, for the replies that are errors.
-Json UnknownNodesJson(const MemberCalls::Replies& replies);
+// These return the array of the schema UnknownNode, for the replies that are errors.
+Json UnknownNodeRows(const MemberCalls::Replies& replies);
+inline std::string UnknownNodesJson(const MemberCalls::Replies& replies) {
+  return JsonText(UnknownNodeRows(replies));
+}
 // Returns a number with at most `digits` significant digits, or null if it is not finite.
 std::string JsonNumber(double number, int digits = 6);
 

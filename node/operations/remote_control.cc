@@ -75,7 +75,7 @@ Task<StatusOr<std::string>> RemoteControl::ListQueries(MemberCalls::Request::Kin
     rows.push_back(RawJson(all[i]->json()));
   co_return JsonText({{"queries", JsonLines(rows)},
                       {"omitted", omitted + all.size() - rows.size()},
-                      {"unknown", UnknownNodesJson(replies)}});
+                      {"unknown", UnknownNodeRows(replies)}});
 }
 
 MemberCalls::Reply RemoteControl::Drain(const MemberCalls::Request& request) const {
