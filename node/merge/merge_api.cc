@@ -149,7 +149,7 @@ HttpAnswer CreateGraph(const Call& call) {
   QR_CO_ASSIGN_OR_RETURN(const DatasetCommand command, AdmitCommand(call, "create", auth::kRead));
   QR_CO_ASSIGN_OR_RETURN(const auto policies, merge::Policies::Make(command.last, command.sum));
   QR_CO_ASSIGN_OR_RETURN(const bool created,
-                         co_await call.Get<Merges>().Create(command.name, policies));
+                         co_await call.Get<Merges>().lifecycle().Create(command.name, policies));
   co_return co_await DescribeGraph(call, command.name, created);
 }
 

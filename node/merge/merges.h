@@ -22,14 +22,10 @@ class Merges : public TermHolder {
 
   explicit Merges(const FeatureContext& context) : context_(context) {}
 
-  const FeatureContext& context() const { return context_; }
+  Lifecycle& lifecycle() { return lifecycle_; }
   Site& site() { return site_; }
 
   Task<StatusOr<GraphFacts>> Describe(GraphPtr graph, bool with_digest);
-  // Returns false if the graph exists with equal policies.
-  Task<StatusOr<bool>> Create(MergeableName name, merge::Policies policies) {
-    return lifecycle_.Create(name, std::move(policies));
-  }
   // Creates the graph with the peer's policies if it is missing, and adds or changes the peer.
   Task<Status> Join(MergeableName name, proto::MergePeer peer);
   // An empty IRI or URL stands for all. A graph that a restore has paused resumes.

@@ -164,7 +164,7 @@ void Peers::ForgetFormerPeers() {
 
 Task<StatusOr<Duration>> Peers::SyncByTimer(JobRun& run) {
   // The peer's interval also holds after a failure, when the runner comes back sooner.
-  MonotonicTime& due = run.State<MonotonicTime>();
+  MonotonicTime& due = run.State<MonotonicTime>(context_.Now() + kTick);
   while (run.goes_on() && context_.Now() < due)
     co_await Sleep(context_.env.executor(), std::min<Duration>(kRetryPause, due - context_.Now()));
   const GraphPtr graph = GraphsOf(context_).Find(run.key().substr(0, run.key().find(' ')));
@@ -182,7 +182,8 @@ Task<StatusOr<Duration>> Peers::SyncByTimer(JobRun& run) {
 }
 
 Task<StatusOr<Duration>> Peers::Settle(JobRun& run) {
-  if (!context_.shards.CheckServesData().ok()) co_return kTick;
+  co_await Sleep(context_.env.executor(), kTick);
+  if (!run.goes_on() || !context_.shards.CheckServesData().ok()) co_return Duration(0);
   MergeableGraphs& graphs = GraphsOf(context_);
   if (graphs.Damaged().contains(run.key())) co_return graphs.Damaged().at(run.key());
   const GraphPtr graph = graphs.Find(run.key());

@@ -33,7 +33,8 @@ struct RoundReport {
 
 class Peers {
  public:
-  // The jobs look this often whether a restore has ended.
+  // The jobs begin this late, so that the command which has caused their work can do and report it.
+  // They also look this often whether a restore has ended.
   static constexpr Duration kTick = milliseconds(100);
   // After a failure, the next timed round or step of settling waits at least this long.
   static constexpr Duration kRetryPause = seconds(1);

@@ -26,8 +26,7 @@ Task<StatusOr<SharedErasures::Summary>> ReadErasureSummary(const SiteStore& stor
 Task<StatusOr<std::map<Hash128, privacy::Erasure>>> ReadEntries(
     const SiteStore& store, std::vector<txn::ReadPattern> patterns, Timestamp at) {
   std::map<Hash128, privacy::Erasure> entries;
-  ChangesRequest request{.until = at, .from_nothing = true};
-  request.patterns = std::move(patterns);
+  ChangesRequest request = QuadsAt(std::move(patterns), at);
   QR_CO_ASSIGN_OR_RETURN(const auto toggles, co_await store.context().changes.ReadAll(
                                                  std::move(request), kErasuresMax));
   for (const Toggle& toggle : toggles) {
@@ -176,8 +175,8 @@ Task<SiteErasures::Answer> SiteErasures::Add(const SiteStore& store,
 Task<StatusOr<bool>> SiteErasures::ArePerformed(const SiteStore& store,
                                                 const proto::MergeErasures& summary, Timestamp at) {
   if (summary.count() == 0) co_return true;
-  ChangesRequest request{.until = at, .from_nothing = true};
-  request.patterns.front() = SharedErasures(store.graph()->name).PatternOfEntries(/*pending=*/true);
+  const SharedErasures shared(store.graph()->name);
+  ChangesRequest request = QuadsAt(shared.PatternOfEntries(/*pending=*/true), at);
   QR_CO_ASSIGN_OR_RETURN(const auto none, co_await store.ReadFew(std::move(request), 0));
   if (none) co_return true;
   const std::shared_ptr<Work> work = Begin(store.graph());
