@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "node/cluster/node_calls.h"
 #include "node/shard/shards.h"
 
 namespace quadraft::node {
@@ -105,10 +106,8 @@ void WriteHints::AskPeers() {
 Task<void> WriteHints::Ask(NodeId node) {
   Peer& peer = peers_[node];
   do {
-    const auto call = [&](Callback<StatusOr<std::string>>::Done done) {
-      rpc_.Call(node, RpcMethod::kFeed, peer.version, kRequestLife + seconds(2), std::move(done));
-    };
-    StatusOr<std::string> version = co_await Callback<StatusOr<std::string>>(call);
+    StatusOr<std::string> version =
+        co_await CallNode(rpc_, node, RpcMethod::kFeed, peer.version, kRequestLife + seconds(2));
     if (!version.ok()) {
       co_await Sleep(env_.executor(), kRetryDelay);
     } else if (*version != peer.version) {

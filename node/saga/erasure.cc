@@ -29,29 +29,31 @@ std::string CountsByDefinition(const AwaitedSagas& sagas) {
 
 }  // namespace
 
-Task<Status> Erasure::Run() {
+Task<Status> Erasure::BeforeCompaction(ErasureRequest request) {
   if (!catalog_.used()) co_return OkStatus();
   QR_CO_RETURN_IF_ERROR(co_await AdvanceTriggers(
-      catalog_.Datasets(), context_.Now() + std::max(request_.blocked_timeout, kRequestTimeout)));
-  if (request_.blocked_timeout == Duration(0)) co_return OkStatus();
-  QR_CO_RETURN_IF_ERROR(co_await AwaitUnfinished(context_.Now() + request_.blocked_timeout));
+      catalog_.Datasets(), context_.Now() + std::max(request.blocked_timeout, kRequestTimeout),
+      request.force));
+  if (request.blocked_timeout == Duration(0)) co_return OkStatus();
+  QR_CO_RETURN_IF_ERROR(
+      co_await AwaitUnfinished(context_.Now() + request.blocked_timeout, request.force));
   Status stripped = co_await StripEnded();
   for (int attempt = 1; attempt < kAttemptsMax && IsChangedRead(stripped); ++attempt)
     stripped = co_await StripEnded();
   co_return stripped;
 }
 
-Task<Status> Erasure::AdvanceTriggers(DatasetIds datasets, MonotonicTime until) {
+Task<Status> Erasure::AdvanceTriggers(DatasetIds datasets, MonotonicTime until, bool force) {
   const std::vector<TriggerRecord> triggers = catalog_.Triggers();
   for (const TriggerRecord& trigger : triggers) {
     if (std::ranges::count(datasets, trigger.dataset) > 0)
-      QR_CO_RETURN_IF_ERROR(co_await AdvanceTrigger(trigger, until));
+      QR_CO_RETURN_IF_ERROR(co_await AdvanceTrigger(trigger, until, force));
   }
   co_return OkStatus();
 }
 
 // This node runs the trigger beside the node that usually does.
-Task<Status> Erasure::AdvanceTrigger(const TriggerRecord& listed, MonotonicTime until) {
+Task<Status> Erasure::AdvanceTrigger(const TriggerRecord& listed, MonotonicTime until, bool force) {
   Trigger trigger(context_, catalog_, store_, listed.key());
   while (true) {
     const Status status = co_await trigger.CatchUp(/*renew=*/true);
@@ -61,7 +63,7 @@ Task<Status> Erasure::AdvanceTrigger(const TriggerRecord& listed, MonotonicTime 
       co_await Sleep(context_.env.executor(), kPollInterval);
       continue;
     }
-    if (!request_.force) {
+    if (!force) {
       co_return Aborted(trigger.Title(), " has not caught up (", status.message(),
                         "): mend or drop it, or use --force, after which it has lost its history");
     }
@@ -72,7 +74,7 @@ Task<Status> Erasure::AdvanceTrigger(const TriggerRecord& listed, MonotonicTime 
   }
 }
 
-Task<Status> Erasure::AwaitUnfinished(MonotonicTime until) {
+Task<Status> Erasure::AwaitUnfinished(MonotonicTime until, bool force) {
   AwaitedSagas awaited, left;
   for (bool first = true;; first = false) {
     SagaStore::StateVisitor collect = [&](const SagaState& state) {
@@ -93,7 +95,7 @@ Task<Status> Erasure::AwaitUnfinished(MonotonicTime until) {
     co_await Sleep(context_.env.executor(), kPollInterval);
   }
   const std::string counted = CountsByDefinition(awaited);
-  if (!request_.force) {
+  if (!force) {
     co_return Aborted(
         "unfinished sagas still need their parameters (", counted,
         "; `quadraft saga list --state unfinished` shows them): ",

@@ -1,4 +1,4 @@
-// What sagas do before an erasure. The erasure does not know which texts were deleted, and any saga
+// What sagas do in an erasure. Its compaction does not know which texts were deleted, and any saga
 // may have a copy of one. So it removes the parameters, the id and the error messages of every saga
 // that exists when it begins:
 //
@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-#include "node/base/service.h"
+#include "node/feature/term_holder.h"
 #include "node/saga/commands.h"
 
 namespace quadraft::node::saga {
@@ -29,30 +29,32 @@ class Erasure {
   // The most definitions that an error names, and the most sagas that one transaction strips.
   static constexpr size_t kNamedMax = 5, kBatchMax = 64;
   static constexpr int kAttemptsMax = 5;
+  // A transaction deletes at most this many ended sagas. The compaction strips any further ones.
+  static constexpr size_t kEndedMax = 100'000;
 
-  Erasure(const FeatureContext& context, Catalog& catalog, SagaStore& store, Commands& commands,
-          ErasureRequest request)
-      : context_(context),
-        catalog_(catalog),
-        store_(store),
-        commands_(commands),
-        request_(request) {}
+  Erasure(const FeatureContext& context, Catalog& catalog, SagaStore& store, Commands& commands)
+      : context_(context), catalog_(catalog), store_(store), commands_(commands) {}
 
-  Task<Status> Run();
-  // Takes only the first step.
-  Task<Status> AdvanceTriggers(DatasetIds datasets, MonotonicTime until);
+  // Adds the deletion of the ended sagas that name an erased term (saga_copies.cc). Returns Aborted
+  // if a trigger or a saga is in the way. With `force`, such sagas are cancelled at once.
+  Task<Status> AddTo(ErasureAttempt& attempt);
+  Task<Status> BeforeCompaction(ErasureRequest request);
 
  private:
-  Task<Status> AdvanceTrigger(const TriggerRecord& listed, MonotonicTime until);
-  Task<Status> AwaitUnfinished(MonotonicTime until);
+  // Lets the triggers of `datasets` start the sagas of all inserts so far. One that has not done so
+  // by `until` makes this return Aborted, or with `force` loses its history.
+  Task<Status> AdvanceTriggers(DatasetIds datasets, MonotonicTime until, bool force);
+  Task<Status> AdvanceTrigger(const TriggerRecord& listed, MonotonicTime until, bool force);
+  Task<Status> AwaitUnfinished(MonotonicTime until, bool force);
   Task<Status> StripEnded();
 
   const FeatureContext& context_;
   Catalog& catalog_;
   SagaStore& store_;
   Commands& commands_;
-  const ErasureRequest request_;
 };
+
+Task<Status> EraseFromRestoredSagas(RestoredDataset& dataset);
 
 }  // namespace quadraft::node::saga
 

@@ -26,7 +26,7 @@ Status CheckMayChange(Access& access, const User& by, const auth::Principal& own
 StatusOr<RequestScope> ScopeOfOwner(Access& access, const auth::Principal& owner,
                                     std::string_view dataset);
 Status CheckOwnerRight(Access& access, const auth::Principal& owner, auth::Right right,
-                       std::string_view dataset);
+                       std::string_view dataset = {});
 
 // Returns the name of a further dataset, and an empty one for `ds`.
 std::string FurtherDatasetName(Access& access, std::string_view dataset);

@@ -5,7 +5,6 @@
 #include "node/auth/access.h"
 #include "node/saga/owners.h"
 #include "node/saga/pages.h"
-#include "node/saga/saga_copies.h"
 #include "node/saga/sagas.h"
 #include "node/saga/transitions.h"
 #include "node/shard/shards.h"
@@ -302,7 +301,7 @@ ApiPart SagaApi() {
 
 constinit const Feature kSagaFeature = {
     .install = [](const FeatureContext& context) { context.services.Add<Sagas>(context); },
-    .erase_from_restored = EraseFromRestoredSagas,
+    .erase_from_restored = saga::EraseFromRestoredSagas,
     .api = SagaApi};
 
 }  // namespace quadraft::node

@@ -5,7 +5,6 @@
 
 #include "node/base/json_text.h"
 #include "node/cluster/cluster_metadata.h"
-#include "node/saga/erasure.h"
 #include "node/shard/shards.h"
 
 namespace quadraft::node {
@@ -41,17 +40,9 @@ Task<Status> Sagas::PauseUnrecordedSagas() {
 
 Task<StatusOr<bool>> Sagas::BeforeCompaction(ErasureRequest request) {
   QR_CO_RETURN_IF_ERROR(co_await PauseUnrecordedSagas());
-  saga::Erasure erasure(context_, catalog_, store_, commands_, request);
-  QR_CO_RETURN_IF_ERROR(co_await erasure.Run());
+  QR_CO_RETURN_IF_ERROR(co_await erasure_.BeforeCompaction(request));
   // The erasure has read the whole cluster at a fresh timestamp, so it need not begin again.
   co_return false;
-}
-
-Task<Status> Sagas::CatchUpTriggers(saga::DatasetIds datasets, MonotonicTime until, bool force) {
-  ErasureRequest request;
-  request.force = force;
-  saga::Erasure erasure(context_, catalog_, store_, commands_, request);
-  co_return co_await erasure.AdvanceTriggers(std::move(datasets), until);
 }
 
 Task<Status> Sagas::RememberDatasets() {

@@ -7,10 +7,9 @@
 #include <vector>
 
 #include "node/feature/feature.h"
-#include "node/feature/term_holder.h"
 #include "node/saga/catalog.h"
-#include "node/saga/commands.h"
 #include "node/saga/driver.h"
+#include "node/saga/erasure.h"
 #include "node/saga/triggers.h"
 
 namespace quadraft::node {
@@ -26,7 +25,7 @@ class Sagas : public TermHolder {
   std::optional<Timestamp> HeldFrom() override { return triggers_.HeldFrom(); }
   Task<StatusOr<bool>> BeforeCompaction(ErasureRequest request) override;
   Holder holder() const override { return Holder::kSagas; }
-  Task<Status> AddToErasure(ErasureAttempt& attempt) override;
+  Task<Status> AddToErasure(ErasureAttempt& attempt) override { return erasure_.AddTo(attempt); }
   void EndStreams() override { stopping_ = true; }
   void AddGauges(std::vector<Gauge>* out) const override;
   void AddStatus(JsonObject* status) const override;
@@ -34,9 +33,6 @@ class Sagas : public TermHolder {
   // A restore to a moment has the quads of that moment, but older cluster metadata. If the first
   // saga was defined in between, no record says that there are sagas. This finds and pauses them.
   Task<Status> PauseUnrecordedSagas();
-  // Lets the triggers of `datasets` start the sagas of all inserts so far. One that has not done so
-  // by `until` makes this return Aborted, or with `force` loses its history.
-  Task<Status> CatchUpTriggers(saga::DatasetIds datasets, MonotonicTime until, bool force);
   // Ends the pause after a restore or a recovery, as Triggers::Resume describes.
   Task<Status> Resume(bool scan);
 
@@ -59,6 +55,7 @@ class Sagas : public TermHolder {
   saga::Commands commands_{context_, catalog_, store_};
   saga::Triggers triggers_{context_, catalog_, store_};
   saga::Driver driver_{context_, catalog_, store_};
+  saga::Erasure erasure_{context_, catalog_, store_, commands_};
   bool stopping_ = false, was_paused_ = false;
   // The epoch in which PauseUnrecordedSagas has found no saga.
   std::string searched_epoch_;
