@@ -54,6 +54,8 @@ TEST(RoutesTest, MalformedQueryStringDoesNotTurnADryRunIntoTheChange) {
     EXPECT_EQ(cluster.Call(kNode, {.method = "POST", .path = "/drain", .query = query})->status,
               400);
   }
+  const http::Request escaped{.method = "PUT", .path = "/settings/%68istory", .body = "77"};
+  EXPECT_EQ(cluster.Call(kNode, escaped)->status, 404);
   EXPECT_EQ(get("/settings") + get("/drain"), before);
 }
 
