@@ -9,7 +9,6 @@
 #include "node/feature/write_hints.h"
 #include "node/feed/feeds.h"
 #include "node/history/history.h"
-#include "node/http/feed_handler.h"
 #include "node/indexes/indexes.h"
 #include "node/interactive/feature.h"
 #include "node/keys/keys.h"
@@ -76,7 +75,6 @@ void Node::InstallFeatures() {
 
   for (const Feature* feature : ProductFeaturesAnd(options_.further_features))
     feature->install(*context_);
-  ConnectFeeds(*context_);
 }
 
 }  // namespace quadraft::node

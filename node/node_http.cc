@@ -6,6 +6,7 @@
 #include "node/base/detours.h"
 #include "node/cluster/members.h"
 #include "node/http/api_parts.h"
+#include "node/http/feed_handler.h"
 #include "node/http/graph_store_handler.h"
 #include "node/http/handlers.h"
 #include "node/http/prefixes.h"
@@ -81,10 +82,10 @@ void Node::MakeRoutes() {
       further.empty() ? ProductApi() : services_.Add<ApiTable>(ApiPartsWith(further));
   const Dispatcher& dispatcher = services_.Add<Dispatcher>(
       Dispatcher{env_, tasks_, services_, api, system, *access_, options_.leader_timeout});
-  AddDataHandlers();
   InstallFeatures();
   cluster_view_->stop_check().Consult(services_.Get<Keys>());
   AddOperatorHandlers();
+  AddDataHandlers();
   http_->OnBrokenBody(std::bind_front(&TransactionHandler::NoteBrokenBody,
                                       &services_.Add<TransactionHandler>(*context_)));
   if (!storage_->is_witness()) {
@@ -107,61 +108,33 @@ void Node::MakeRoutes() {
 }
 
 void Node::AddDataHandlers() {
-  const bool audited = audit_ != nullptr;
+  const Front& front = services_.Get<Front>();
   const SystemGraph system_graph(
       {.env = env_,
        .shards = *shards_,
        .replicas = *replicas_,
        .resources = resources_,
        .cluster_page = [this](PrincipalPtr by) { return cluster_view_->JsonFor(std::move(by)); },
-       .shards_page = [this] { return AllShardsJson(services_.Get<Front>()); },
+       .shards_page = [&front] { return AllShardsJson(front); },
        .nodes_page = [this] { return placement_->NodesJson(); },
        .has_mergeable_graphs = [this] { return mutations_->evaluation().dots().HasGraphs(); },
        .conflict_triples =
            [this](PrincipalPtr by, MonotonicTime deadline) {
              return services_.Get<merging::Merges>().ConflictTriples(std::move(by), deadline);
            }});
-  auto& queries = services_.Add<QueryHandler>({.env = env_,
-                                               .tasks = tasks_,
-                                               .settings = *live_settings_,
-                                               .access = *access_,
-                                               .queries = *queries_,
-                                               .audited = audited,
-                                               .system_graph = system_graph});
-  auto& updates = services_.Add<UpdateHandler>({.env = env_,
-                                                .tasks = tasks_,
-                                                .settings = *live_settings_,
-                                                .metrics = metrics_,
-                                                .system = shards_->system(),
-                                                .access = *access_,
-                                                .authorizer = *authorizer_,
-                                                .queries = *queries_,
-                                                .mutations = *mutations_,
-
-                                                .leader_timeout = options_.leader_timeout,
-                                                .audited = audited});
-  services_.Add<SparqlHandler>({.tasks = tasks_,
-                                .settings = *live_settings_,
-                                .access = *access_,
-                                .remote = *remote_,
-                                .server = *http_,
-                                .queries = queries,
-                                .updates = updates});
-  services_.Add<GraphStoreHandler>({.env = env_,
-                                    .tasks = tasks_,
-                                    .settings = *live_settings_,
-                                    .system = shards_->system(),
-                                    .access = *access_,
-                                    .queries = *queries_,
-                                    .mutations = *mutations_,
-                                    .query_handler = queries,
-                                    .update_handler = updates});
+  services_.Add<QueryHandler>(front, system_graph);
+  services_.Add<UpdateHandler>(front);
+  services_.Add<SparqlHandler>(front);
+  services_.Add<GraphStoreHandler>(front);
+  ConnectFeeds(*context_);
 }
 
 void Node::AddOperatorHandlers() {
   services_.Add<Front>(Front{*context_,
                              lifecycle_,
                              metrics_,
+                             *authorizer_,
+                             *remote_,
                              *accounts_,
                              *roles_,
                              *browser_login_,

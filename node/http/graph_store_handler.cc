@@ -168,8 +168,8 @@ void GraphStoreHandler::StoreAs(http::Request request, const sparql::GraphStoreR
     if (is_named_by_url) decoded->graph = rdf::Term::Iri(sparql::RequestUrl(request));
   }
   if (decoded->method == Method::kGet || decoded->method == Method::kHead) {
-    http::Headers common = CommonHeaders(request, parts_.settings.Now().cors_origins);
-    return parts_.tasks.Spawn(StoreRead(*std::move(decoded), std::move(common), std::move(writer)));
+    http::Headers common = CommonHeaders(request, node_.settings.Now().cors_origins);
+    return node_.tasks.Spawn(StoreRead(*std::move(decoded), std::move(common), std::move(writer)));
   }
   auto scope = BlankScope(request);
   if (!scope.ok()) return RespondError(writer, scope.status(), accept);
@@ -183,11 +183,11 @@ void GraphStoreHandler::StoreAs(http::Request request, const sparql::GraphStoreR
           InvalidArgument("a new graph is named after the request's Host, which is missing"),
           accept);
     decoded->graph =
-        rdf::Term::Iri(NewGraphName(store, *session, parts_.mutations.FreshBlankPrefix()));
+        rdf::Term::Iri(NewGraphName(store, *session, node_.mutations.FreshBlankPrefix()));
   }
   if (*session) (*session)->set_fingerprint(RequestFingerprint(*decoded, *scope, request.body));
-  parts_.tasks.Spawn(StoreWrite(*std::move(decoded), *std::move(scope), std::move(request.body),
-                                *std::move(session), std::move(writer)));
+  node_.tasks.Spawn(StoreWrite(*std::move(decoded), *std::move(scope), std::move(request.body),
+                               *std::move(session), std::move(writer)));
 }
 
 Task<void> GraphStoreHandler::StoreRead(sparql::GraphStoreRequest request, http::Headers common,
@@ -198,16 +198,16 @@ Task<void> GraphStoreHandler::StoreRead(sparql::GraphStoreRequest request, http:
     RespondError(writer, query.ok() ? format.status() : query.status(), request.accept);
     co_return;
   }
-  QueryRequest run = parts_.query_handler.NewQuery(format->format, request.options);
+  QueryRequest run = queries_.NewQuery(format->format, request.options);
   run.vendor = request.rules.vendor;
   // The tag and the answer are of one moment.
   run.by = std::move(request.by);
   Queries::DatasetUse<TaggedContent> with_tag = [&](DatasetView content) {
-    return WithTag(parts_.queries, std::move(content), Subject(request), run.deadline);
+    return WithTag(node_.queries, std::move(content), Subject(request), run.deadline);
   };
   std::vector<txn::ReadPattern> graphs(1);
   graphs.front().graph = Subject(request);
-  auto read = co_await ReadAndUseIn<TaggedContent>(TransactionOf(writer), parts_.queries,
+  auto read = co_await ReadAndUseIn<TaggedContent>(TransactionOf(writer), node_.queries,
                                                    std::move(graphs), run.freshness, run.deadline,
                                                    run.by, /*opens_all=*/true, std::move(with_tag));
   if (!read.ok()) {
@@ -235,23 +235,23 @@ Task<void> GraphStoreHandler::StoreRead(sparql::GraphStoreRequest request, http:
   run.accept = std::move(request.accept);
   run.text =
       request.whole_dataset ? "GET /store" : StrCat("GET /store of <", request.graph.value, ">");
-  co_await parts_.queries.Serve(*std::move(query), std::move(run), std::move(writer));
+  co_await node_.queries.Serve(*std::move(query), std::move(run), std::move(writer));
 }
 
 // An update deletes only what its user may read, so a PUT to a hidden graph would add to it.
 Task<Status> GraphStoreHandler::CheckMayReplace(rdf::Term graph, PrincipalPtr by,
                                                 MonotonicTime deadline) {
   const auto check = [&] {
-    const Access::RightsPtr rights = parts_.access.RightsOf(*by);
+    const Access::RightsPtr rights = node_.access.RightsOf(*by);
     return rights->graphs.Judge(auth::kRead, graph.value).allowed
                ? OkStatus()
                : GraphRefusal(rights->graphs, auth::kRead, graph.value);
   };
   if (check().ok()) co_return OkStatus();
   // This node may not have applied the latest grants. A witness has none, and cannot judge.
-  const Status fresh = co_await parts_.system.Freshen(deadline);
+  const Status fresh = co_await node_.system.Freshen(deadline);
   if (!fresh.ok())
-    co_return parts_.system.is_witness() ? OkStatus() : Annotate(fresh, "nothing was done");
+    co_return node_.system.is_witness() ? OkStatus() : Annotate(fresh, "nothing was done");
   co_return check();
 }
 
@@ -261,7 +261,7 @@ Task<void> GraphStoreHandler::StoreWrite(sparql::GraphStoreRequest request, std:
                                          std::optional<proto::SessionRequest> session,
                                          http::ResponseWriter writer) {
   const UpdateTime time =
-      parts_.update_handler.TimeOf(request.options, body.size(), request.method != Method::kPost);
+      updates_.TimeOf(request.options, body.size(), request.method != Method::kPost);
   proto::MutationRequest mutation;
   if (session) *mutation.mutable_session() = *session;
   if (request.by != nullptr) EncodeBy(*request.by, request.client, mutation.mutable_by());
@@ -281,15 +281,14 @@ Task<void> GraphStoreHandler::StoreWrite(sparql::GraphStoreRequest request, std:
     auto work = std::make_shared<Work>();
     work->request = request;
     work->blank_prefix =
-        blank_scope.empty() ? parts_.mutations.FreshBlankPrefix() : StrCat("s", blank_scope, "x");
+        blank_scope.empty() ? node_.mutations.FreshBlankPrefix() : StrCat("s", blank_scope, "x");
     work->body = std::move(body);
-    Closure parse = [work,
-                     limits = BodyLimits(parts_.env.clock(), parts_.settings, time.deadline)] {
+    Closure parse = [work, limits = BodyLimits(node_.env.clock(), node_.settings, time.deadline)] {
       work->parsed = work->request.write_set
                          ? AcceptWriteSet(std::move(work->body), work->blank_prefix)
                          : ParseBody(work->request, work->blank_prefix, work->body, limits);
     };
-    co_await RunOffloaded(parts_.env.executor(), std::move(parse));
+    co_await RunOffloaded(node_.env.executor(), std::move(parse));
     if (!work->parsed.ok()) {
       RespondError(writer, sparql::AsMalformedData(request.rules.vendor, work->parsed.status()),
                    request.accept);
@@ -299,7 +298,7 @@ Task<void> GraphStoreHandler::StoreWrite(sparql::GraphStoreRequest request, std:
     if (request.new_graph && work->parsed->empty) success = {.status = 204};
     if (request.method == Method::kPut) success.put_quads = work->parsed->quads;
     // Beside other datasets, the tag of a whole dataset does not follow from its own quads.
-    const bool knows_tag = !request.whole_dataset || !parts_.access.has_datasets();
+    const bool knows_tag = !request.whole_dataset || !node_.access.has_datasets();
     if (knows_tag && !work->parsed->tag.empty()) success.etag = EntityTag(work->parsed->tag, "");
     mutation.set_write_set(std::move(work->parsed->write_set));
   }
@@ -307,9 +306,9 @@ Task<void> GraphStoreHandler::StoreWrite(sparql::GraphStoreRequest request, std:
   // a graph at the same time may both get 201; If-None-Match lets only one of them through.
   if (request.method == Method::kPost && request.graph.is_iri() && !request.new_graph &&
       request.rules.vendor != sparql::Vendor::kRdf4j && TransactionOf(writer) == nullptr) {
-    const MonotonicTime until = std::min(time.deadline, parts_.env.clock().Now() + kGraphLookMax);
+    const MonotonicTime until = std::min(time.deadline, node_.env.clock().Now() + kGraphLookMax);
     success.graph_was_missing =
-        co_await LookForMissingGraph(parts_.queries, request.graph, request.by, until);
+        co_await LookForMissingGraph(node_.queries, request.graph, request.by, until);
   }
   if (request.method == Method::kPut && !request.whole_dataset && request.by != nullptr) {
     const Status replaces = co_await CheckMayReplace(request.graph, request.by, time.deadline);
@@ -319,8 +318,8 @@ Task<void> GraphStoreHandler::StoreWrite(sparql::GraphStoreRequest request, std:
       co_return;
     }
   }
-  co_await parts_.update_handler.Mutate(std::move(mutation), time, request.accept,
-                                        std::move(success), std::move(writer));
+  co_await updates_.Mutate(std::move(mutation), time, request.accept, std::move(success),
+                           std::move(writer));
 }
 
 }  // namespace quadraft::node

@@ -5,9 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "core/base/task.h"
-#include "core/env/env.h"
-#include "net/http/server.h"
+#include "node/http/handlers.h"
 #include "node/http/query_handler.h"
 #include "node/http/update_handler.h"
 
@@ -15,18 +13,7 @@ namespace quadraft::node {
 
 class GraphStoreHandler {
  public:
-  struct Parts {
-    Env& env;
-    TaskScope& tasks;
-    LiveSettings& settings;
-    Shard& system;
-    Access& access;
-    Queries& queries;
-    Mutations& mutations;
-    QueryHandler& query_handler;
-    UpdateHandler& update_handler;
-  };
-  explicit GraphStoreHandler(Parts parts) : parts_(parts) {}
+  explicit GraphStoreHandler(const Front& node) : node_(node) {}
 
   void Store(http::Request request, http::ResponseWriter writer);
   // As Store, for a request that came by another store's path.
@@ -42,7 +29,9 @@ class GraphStoreHandler {
                         std::string body, std::optional<proto::SessionRequest> session,
                         http::ResponseWriter writer);
 
-  const Parts parts_;
+  const Front& node_;
+  QueryHandler& queries_ = node_.services.Get<QueryHandler>();
+  UpdateHandler& updates_ = node_.services.Get<UpdateHandler>();
 };
 
 }  // namespace quadraft::node

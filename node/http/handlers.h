@@ -16,10 +16,12 @@
 
 namespace quadraft::node {
 
-// The parts of a node that these functions use beyond those of a feature.
+// The parts of a node that these functions and classes use beyond those of a feature.
 struct Front : FeatureContext {
   const Lifecycle& lifecycle;
   Metrics& metrics;
+  class Authorizer& authorizer;
+  class Remote& remote;
   class Accounts& accounts;
   class RoleLimits& roles;
   class BrowserLogin& browser_login;

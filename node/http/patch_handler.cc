@@ -64,8 +64,8 @@ HttpAnswer PatchGraphs(const Call& call) {
   const auto body = std::make_shared<PatchBody>();
   body->text = std::move(request.body);
   body->fingerprint = Fingerprint64(StrCat("patch if ", FingerprintOf(conditions)));
-  Closure read = [body,
-                  limits = BodyLimits(call.node.env.clock(), updates.settings(), time.deadline)] {
+  Closure read = [body, limits = BodyLimits(call.node.env.clock(), call.Get<Front>().settings,
+                                            time.deadline)] {
     body->status = sparql::AsOwnLimit(body->Read(limits));
   };
   co_await RunOffloaded(call.node.env.executor(), std::move(read));

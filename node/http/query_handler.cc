@@ -20,7 +20,7 @@ namespace quadraft::node {
 QueryRequest QueryHandler::NewQuery(sparql::ResultFormat format,
                                     const sparql::RequestOptions& options) const {
   return {.format = format,
-          .deadline = DeadlineOf(parts_.env.clock(), options, parts_.settings.Now().query_timeout),
+          .deadline = DeadlineOf(node_.env.clock(), options, node_.settings.Now().query_timeout),
           .freshness = Freshness::Of(options),
           .coding = options.coding};
 }
@@ -28,14 +28,14 @@ QueryRequest QueryHandler::NewQuery(sparql::ResultFormat format,
 void QueryHandler::Query(sparql::ProtocolRequest request, std::string base, bool head_only,
                          http::ResponseWriter writer) {
   TraceText(writer, "query", request.text);
-  auto reading = std::make_shared<QueryReading>(parts_.settings, parts_.access, lookups_, &request,
+  auto reading = std::make_shared<QueryReading>(node_.settings, node_.access, lookups_, &request,
                                                 std::move(base));
   if (request.text.size() > UpdateText::kLongBytes)
-    return parts_.tasks.Spawn(
+    return node_.tasks.Spawn(
         LongQuery(std::move(request), head_only, std::move(writer), std::move(reading)));
-  const MonotonicTime began = parts_.env.clock().Now();
+  const MonotonicTime began = node_.env.clock().Now();
   StatusOr<sparql::Query> query = reading->Parse(request.text);
-  parts_.queries.metrics().SecondsOf(QueryPhase::kParse).Observe(parts_.env.clock().Now() - began);
+  node_.queries.metrics().SecondsOf(QueryPhase::kParse).Observe(node_.env.clock().Now() - began);
   if (!query.ok()) return RespondError(writer, query.status(), request.accept);
   Answer(*std::move(query), std::move(request), head_only, std::move(writer), /*preamble=*/{},
          std::move(reading));
@@ -44,13 +44,13 @@ void QueryHandler::Query(sparql::ProtocolRequest request, std::string base, bool
 Task<void> QueryHandler::LongQuery(sparql::ProtocolRequest request, bool head_only,
                                    http::ResponseWriter writer,
                                    std::shared_ptr<QueryReading> reading) {
-  const Clock& clock = parts_.env.clock();
+  const Clock& clock = node_.env.clock();
   const MonotonicTime began = clock.Now();
   const MonotonicTime deadline =
-      DeadlineOf(clock, request.options, parts_.settings.Now().query_timeout);
+      DeadlineOf(clock, request.options, node_.settings.Now().query_timeout);
   StatusOr<sparql::Query> query =
-      co_await reading->ParseOnWorker(parts_.env, request.text, deadline);
-  parts_.queries.metrics().SecondsOf(QueryPhase::kParse).Observe(clock.Now() - began);
+      co_await reading->ParseOnWorker(node_.env, request.text, deadline);
+  node_.queries.metrics().SecondsOf(QueryPhase::kParse).Observe(clock.Now() - began);
   if (!query.ok()) co_return RespondError(writer, query.status(), request.accept);
   DeductFromTimeout(clock.Now() - began, &request.options);
   Answer(*std::move(query), std::move(request), head_only, std::move(writer), /*preamble=*/{},
@@ -60,7 +60,7 @@ Task<void> QueryHandler::LongQuery(sparql::ProtocolRequest request, bool head_on
 void QueryHandler::Answer(sparql::Query query, sparql::ProtocolRequest request, bool head_only,
                           http::ResponseWriter writer, std::string preamble,
                           std::shared_ptr<QueryReading> reading) {
-  if (parts_.audited) writer.notes().graphs = GraphsIn(query);
+  if (node_.audit != nullptr) writer.notes().graphs = GraphsIn(query);
   const auto format = sparql::NegotiateFormat(query.form, request.accept);
   // What cannot be a live query gets another type if the client accepts one.
   const bool may_be_live = query.form == sparql::QueryForm::kSelect && !request.options.explain &&
@@ -98,26 +98,26 @@ void QueryHandler::Answer(sparql::Query query, sparql::ProtocolRequest request, 
   if (sparql::MediaTypeOf(sparql::ContentType(format->format)) != format->media_type)
     run.content_type = format->media_type;
   if ((run.by == nullptr || run.by->dataset.empty()) && SystemGraph::Concerns(query))
-    return parts_.tasks.Spawn(
+    return node_.tasks.Spawn(
         ServeAboutCluster(std::move(query), std::move(run), std::move(writer)));
   run.reading = std::move(reading);
-  parts_.tasks.Spawn(parts_.queries.Serve(std::move(query), std::move(run), std::move(writer)));
+  node_.tasks.Spawn(node_.queries.Serve(std::move(query), std::move(run), std::move(writer)));
 }
 
 Task<void> QueryHandler::ServeAboutCluster(sparql::Query query, QueryRequest request,
                                            http::ResponseWriter writer) {
   const auto shared = std::make_shared<sparql::Query>(std::move(query));
-  const Status prepared = co_await parts_.system_graph.Prepare(shared, &request);
+  const Status prepared = co_await system_graph_.Prepare(shared, &request);
   if (!prepared.ok()) co_return RespondError(writer, prepared, request.accept);
-  co_await parts_.queries.Serve(std::move(*shared), std::move(request), std::move(writer));
+  co_await node_.queries.Serve(std::move(*shared), std::move(request), std::move(writer));
 }
 
 HttpAnswer ListRunningQueries(const Call& call) {
-  co_return JsonTextResponse(call.Get<QueryHandler>().queries().Json(call.MayReadAll()));
+  co_return JsonTextResponse(call.Get<Front>().queries.Json(call.MayReadAll()));
 }
 
 HttpAnswer ListSlowQueries(const Call& call) {
-  co_return JsonTextResponse(call.Get<QueryHandler>().queries().slow().Json(call.MayReadAll()));
+  co_return JsonTextResponse(call.Get<Front>().queries.slow().Json(call.MayReadAll()));
 }
 
 HttpAnswer CancelQuery(const Call& call) {
@@ -125,7 +125,7 @@ HttpAnswer CancelQuery(const Call& call) {
   uint64_t id = 0;
   const auto parsed = std::from_chars(text.data(), text.data() + text.size(), id);
   if (parsed.ec != std::errc() || parsed.ptr != text.data() + text.size() ||
-      !call.Get<QueryHandler>().queries().Cancel(id))
+      !call.Get<Front>().queries.Cancel(id))
     co_return NotFound("no query ", text, " is running on this node; GET /queries lists them");
   co_return NoContent();
 }

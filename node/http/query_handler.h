@@ -6,12 +6,9 @@
 #include <functional>
 #include <string>
 
-#include "core/base/task.h"
-#include "core/env/env.h"
-#include "net/http/server.h"
-#include "node/api/pieces.h"
 #include "node/auth/access.h"
 #include "node/cluster/live_settings.h"
+#include "node/http/handlers.h"
 #include "node/http/system_graph.h"
 #include "node/query/queries.h"
 #include "sparql/parser/lookup_cache.h"
@@ -21,17 +18,8 @@ namespace quadraft::node {
 
 class QueryHandler {
  public:
-  struct Parts {
-    Env& env;
-    TaskScope& tasks;
-    LiveSettings& settings;
-    Access& access;
-    Queries& queries;
-    // Whether the audit log wants the graphs that a query names.
-    bool audited = false;
-    SystemGraph system_graph;
-  };
-  explicit QueryHandler(Parts parts) : parts_(std::move(parts)) {}
+  QueryHandler(const Front& node, SystemGraph system_graph)
+      : node_(node), system_graph_(std::move(system_graph)) {}
 
   // Parses the request's text, in which relative IRIs are resolved against `base`, and answers it.
   void Query(sparql::ProtocolRequest request, std::string base, bool head_only,
@@ -48,16 +36,14 @@ class QueryHandler {
   using LiveQueries = std::function<void(sparql::Query, QueryRequest, http::ResponseWriter)>;
   void ServeLiveQueriesWith(LiveQueries serve) { live_ = std::move(serve); }
 
-  LiveSettings& settings() { return parts_.settings; }
-  Queries& queries() { return parts_.queries; }
-
  private:
   Task<void> LongQuery(sparql::ProtocolRequest request, bool head_only, http::ResponseWriter writer,
                        std::shared_ptr<QueryReading> reading);
   Task<void> ServeAboutCluster(sparql::Query query, QueryRequest request,
                                http::ResponseWriter writer);
 
-  const Parts parts_;
+  const Front& node_;
+  const SystemGraph system_graph_;
   LiveQueries live_;
   sparql::LookupCache lookups_;
 };

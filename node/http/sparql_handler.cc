@@ -37,11 +37,10 @@ void SparqlHandler::SparqlAs(http::Request request, sparql::Dialect dialect,
   if (!decoded.ok()) return RespondError(writer, decoded.status(), AcceptOf(request));
   decoded->dialect = std::move(dialect);
   if (decoded->kind == sparql::ProtocolRequest::Kind::kQuery) {
-    return parts_.queries.Query(*std::move(decoded), sparql::RequestUrl(request),
-                                request.method == "HEAD", std::move(writer));
+    return queries_.Query(*std::move(decoded), sparql::RequestUrl(request),
+                          request.method == "HEAD", std::move(writer));
   }
-  parts_.tasks.Spawn(
-      parts_.updates.Update(*std::move(decoded), std::move(request), std::move(writer)));
+  node_.tasks.Spawn(updates_.Update(*std::move(decoded), std::move(request), std::move(writer)));
 }
 
 void SparqlHandler::Describe(const http::Request& request, const sparql::Dialect& dialect,
@@ -59,12 +58,12 @@ void SparqlHandler::Describe(const http::Request& request, const sparql::Dialect
   if (!out.ok()) return RespondError(writer, out.status(), accept);
   (*out)->Begin({});
   for (const rdf::Quad& quad : sparql::DescribeService(
-           {.endpoint = url.empty() ? StrCat(http::UrlOf(parts_.server.address()), path) : url,
-            .federates = parts_.remote.federates(),
-            .loads = parts_.remote.loads(),
+           {.endpoint = url.empty() ? StrCat(http::UrlOf(server_.address()), path) : url,
+            .federates = node_.remote.federates(),
+            .loads = node_.remote.loads(),
             .union_default_graph = dialect.union_default_graph ||
-                                   parts_.settings.Now().union_default_graph,
-            .entailment = RegimeOf({}, parts_.settings, parts_.access, request.by)})) {
+                                   node_.settings.Now().union_default_graph,
+            .entailment = RegimeOf({}, node_.settings, node_.access, request.by)})) {
     (*out)->Triple(quad).IgnoreError();  // Every syntax has these.
   }
   (*out)->End();

@@ -2,9 +2,7 @@
 #ifndef QUADRAFT_NODE_HTTP_SPARQL_HANDLER_H_
 #define QUADRAFT_NODE_HTTP_SPARQL_HANDLER_H_
 
-#include "core/base/task.h"
-#include "core/env/env.h"
-#include "net/http/server.h"
+#include "node/http/handlers.h"
 #include "node/http/query_handler.h"
 #include "node/http/update_handler.h"
 #include "node/query/remote.h"
@@ -13,16 +11,7 @@ namespace quadraft::node {
 
 class SparqlHandler {
  public:
-  struct Parts {
-    TaskScope& tasks;
-    LiveSettings& settings;
-    Access& access;
-    Remote& remote;
-    const http::HttpServer& server;
-    QueryHandler& queries;
-    UpdateHandler& updates;
-  };
-  explicit SparqlHandler(Parts parts) : parts_(parts) {}
+  explicit SparqlHandler(const Front& node) : node_(node) {}
 
   void Sparql(http::Request request, http::ResponseWriter writer);
   // As Sparql, for a request that came by another store's path.
@@ -32,7 +21,10 @@ class SparqlHandler {
   void Describe(const http::Request& request, const sparql::Dialect& dialect,
                 http::ResponseWriter writer);
 
-  const Parts parts_;
+  const Front& node_;
+  const http::HttpServer& server_ = node_.services.Get<http::HttpServer>();
+  QueryHandler& queries_ = node_.services.Get<QueryHandler>();
+  UpdateHandler& updates_ = node_.services.Get<UpdateHandler>();
 };
 
 }  // namespace quadraft::node

@@ -110,17 +110,17 @@ Task<void> AddToTransaction(std::shared_ptr<TransactionScope> transaction,
 
 UpdateTime UpdateHandler::TimeOf(const sparql::RequestOptions& options, size_t bytes,
                                  bool evaluated) const {
-  const Duration timeout = parts_.leader_timeout;
+  const Duration timeout = node_.leader_timeout;
   const Duration work =
-      evaluated ? std::max(parts_.settings.Now().update_timeout, timeout) : timeout;
-  return {DeadlineOf(parts_.env.clock(), options, work + microseconds(bytes)),
+      evaluated ? std::max(node_.settings.Now().update_timeout, timeout) : timeout;
+  return {DeadlineOf(node_.env.clock(), options, work + microseconds(bytes)),
           options.timeout_ms ? Duration(milliseconds(*options.timeout_ms)) : timeout,
           options.timeout_ms.has_value()};
 }
 
 Task<void> UpdateHandler::Update(sparql::ProtocolRequest decoded, http::Request request,
                                  http::ResponseWriter writer) {
-  if (const Status allowed = co_await parts_.authorizer.MayDo(auth::kWriteData, request.by);
+  if (const Status allowed = co_await node_.authorizer.MayDo(auth::kWriteData, request.by);
       !allowed.ok()) {
     RespondError(writer, allowed, AcceptOf(request));
     co_return;
@@ -131,23 +131,23 @@ Task<void> UpdateHandler::Update(sparql::ProtocolRequest decoded, http::Request 
   const uint32_t left_open = (decoded.options.entailment ? 0 : kDefaultRegime) |
                              (decoded.dialect.union_default_graph ? 0 : kDefaultUnion);
   text->defaults =
-      ApplyDefaults(left_open, parts_.settings, parts_.access, request.by, &decoded.dialect);
+      ApplyDefaults(left_open, node_.settings, node_.access, request.by, &decoded.dialect);
   text->request = std::move(decoded);
   text->url = sparql::RequestUrl(request);
-  text->blank_prefix = parts_.mutations.FreshBlankPrefix();
-  text->view = parts_.system.state().LatestView();
-  text->now = parts_.env.clock().WallNow();
-  text->wants_graphs = parts_.audited;
+  text->blank_prefix = node_.mutations.FreshBlankPrefix();
+  text->view = node_.system.state().LatestView();
+  text->now = node_.env.clock().WallNow();
+  text->wants_graphs = node_.audit != nullptr;
   if (text->request.text.size() <= UpdateText::kLongBytes) {
     text->Read();
   } else {
-    const Clock& clock = parts_.env.clock();
+    const Clock& clock = node_.env.clock();
     const MonotonicTime began = clock.Now();
     const UpdateTime time =
         TimeOf(text->request.options, text->request.text.size(), /*evaluated=*/true);
-    text->limits = BodyLimits(clock, parts_.settings, time.deadline);
+    text->limits = BodyLimits(clock, node_.settings, time.deadline);
     Closure read = [text] { text->Read(); };
-    co_await RunOffloaded(parts_.env.executor(), std::move(read));
+    co_await RunOffloaded(node_.env.executor(), std::move(read));
     DeductFromTimeout(clock.Now() - began, &text->request.options);
   }
   Submit(*text, request, std::move(writer));
@@ -162,7 +162,8 @@ void UpdateHandler::Submit(UpdateText& text, const http::Request& request,
     return RespondError(writer, sparql::AsMalformedQuery(text.request.dialect.vendor, text.status),
                         accept);
   // Until the outcome says more, an update that names no graph may write any.
-  if (parts_.audited && text.graphs.empty()) writer.notes().written = audit::GraphSet::kUnknown;
+  if (node_.audit != nullptr && text.graphs.empty())
+    writer.notes().written = audit::GraphSet::kUnknown;
   writer.notes().graphs = std::move(text.graphs);
   auto session = DecodeSessionHeaders(request.headers);
   if (!session.ok()) return RespondError(writer, session.status(), accept);
@@ -176,21 +177,21 @@ void UpdateHandler::Submit(UpdateText& text, const http::Request& request,
   if (request.by != nullptr) EncodeBy(*request.by, request.client, mutation.mutable_by());
   MoveInto(text, &mutation);
   if (!text.request.options.dry_run) {
-    return parts_.tasks.Spawn(
+    return node_.tasks.Spawn(
         Mutate(std::move(mutation), time, std::move(accept), Success(), std::move(writer)));
   }
-  const bool warns = parts_.settings.Now().union_default_graph && text.matches_only_default_graph;
-  parts_.tasks.Spawn(Preview(std::move(mutation), request.by, time.deadline, std::move(accept),
-                             warns ? kUnionWarning : std::string_view(), std::move(writer)));
+  const bool warns = node_.settings.Now().union_default_graph && text.matches_only_default_graph;
+  node_.tasks.Spawn(Preview(std::move(mutation), request.by, time.deadline, std::move(accept),
+                            warns ? kUnionWarning : std::string_view(), std::move(writer)));
 }
 
 Task<void> UpdateHandler::Preview(proto::MutationRequest request, PrincipalPtr by,
                                   MonotonicTime deadline, std::string accept,
                                   std::string_view warning, http::ResponseWriter writer) {
-  parts_.metrics.dry_runs_total.Add();
-  const bool counted = co_await MayLearnCounts(parts_.env.executor(), parts_.access, &request);
+  node_.metrics.dry_runs_total.Add();
+  const bool counted = co_await MayLearnCounts(node_.env.executor(), node_.access, &request);
   const auto tried =
-      co_await DryRun(parts_.env.executor(), parts_.mutations.evaluation(), parts_.queries,
+      co_await DryRun(node_.env.executor(), node_.mutations.evaluation(), node_.queries,
                       std::move(request), std::move(by), deadline, TransactionOf(writer));
   if (!tried.ok()) {
     http::Response refusal = ErrorResponse(tried.status(), accept);
@@ -220,10 +221,10 @@ Task<void> UpdateHandler::Mutate(proto::MutationRequest request, UpdateTime time
                                         success, accept, writer);
   }
   PassOn(TraceOf(writer), &request);
-  request.set_wants_graphs(parts_.audited || writer.notes().audited);
-  const MonotonicTime start = parts_.env.clock().Now();
-  parts_.metrics.updates_total.Add();
-  const bool counted = co_await MayLearnCounts(parts_.env.executor(), parts_.access, &request);
+  request.set_wants_graphs(node_.audit != nullptr || writer.notes().audited);
+  const MonotonicTime start = node_.env.clock().Now();
+  node_.metrics.updates_total.Add();
+  const bool counted = co_await MayLearnCounts(node_.env.executor(), node_.access, &request);
   if (!counted) success.put_quads.reset();  // 201 would say that none of the quads was there.
   // The text is empty for plain data, which is not listed among the slow queries.
   std::string text = request.update().substr(0, SlowQueries::kTextReadMax);
@@ -231,10 +232,10 @@ Task<void> UpdateHandler::Mutate(proto::MutationRequest request, UpdateTime time
   bool answered = false;
   TimerId timer;
   const absl::Cleanup cancel = [this, &timer] {
-    if (timer != TimerId()) parts_.env.executor().Cancel(timer);
+    if (timer != TimerId()) node_.env.executor().Cancel(timer);
   };
   if (time.set_by_client) {
-    timer = parts_.env.executor().RunAfter(time.deadline + kOpenCommitGrace - start, [&] {
+    timer = node_.env.executor().RunAfter(time.deadline + kOpenCommitGrace - start, [&] {
       answered = true;
       const Status open = DeadlineExceeded(
           "the outcome is unknown: the update was not committed within `timeout`, and may still "
@@ -243,26 +244,26 @@ Task<void> UpdateHandler::Mutate(proto::MutationRequest request, UpdateTime time
     });
   }
   const auto response =
-      co_await parts_.mutations.Run(std::move(request), time.deadline, time.leader_timeout, gone);
-  NoteDuration(parts_.env.clock().Now() - start, response, text);
+      co_await node_.mutations.Run(std::move(request), time.deadline, time.leader_timeout, gone);
+  NoteDuration(node_.env.clock().Now() - start, response, text);
   if (success.on_outcome) success.on_outcome(response, counted);
   if (!answered) Respond(response, success, counted, accept, writer);
 }
 
 void UpdateHandler::NoteDuration(Duration took, const StatusOr<proto::MutationResponse>& response,
                                  const std::string& text) {
-  parts_.metrics.update_seconds.Observe(took);
-  if (text.empty() || took < parts_.settings.Now().slow_query) return;
+  node_.metrics.update_seconds.Observe(took);
+  if (text.empty() || took < node_.settings.Now().slow_query) return;
   const Status failed = response.ok() ? SessionError(*response) : response.status();
   const uint64_t rows = response.ok() ? response->inserted() + response->deleted() : 0;
-  parts_.queries.slow().Note(
+  node_.queries.slow().Note(
       {.took = took, .rows = rows, .outcome = SlowQueries::OutcomeOf(failed), .text = text});
 }
 
 void UpdateHandler::Respond(const StatusOr<proto::MutationResponse>& response,
                             const Success& success, bool counted, std::string_view accept,
                             http::ResponseWriter& writer) {
-  Metrics& metrics = parts_.metrics;
+  Metrics& metrics = node_.metrics;
   const std::string_view outcome = OutcomeOf(response);
   metrics.OutcomesOf(outcome).Add();
   http::Response answer;
@@ -289,13 +290,13 @@ void UpdateHandler::Respond(const StatusOr<proto::MutationResponse>& response,
 
 HttpAnswer UpdateHandler::ChangeSession(const Call& call, proto::SessionRequest session) {
   const bool registers = session.kind() == proto::SessionRequest::REGISTER;
-  const Duration timeout = std::min(parts_.settings.Now().update_timeout, parts_.leader_timeout);
+  const Duration timeout = std::min(node_.settings.Now().update_timeout, node_.leader_timeout);
   proto::MutationRequest request;
   *request.mutable_session() = std::move(session);
   if (call.by() != nullptr) EncodeBy(*call.by(), call.request.client, request.mutable_by());
   QR_CO_ASSIGN_OR_RETURN(
       const proto::MutationResponse response,
-      co_await parts_.mutations.Run(std::move(request), call.Now() + timeout, timeout));
+      co_await node_.mutations.Run(std::move(request), call.Now() + timeout, timeout));
   QR_CO_RETURN_IF_ERROR(SessionError(response));
   co_return registers ? JsonTextResponse(SessionJson(response), 201) : NoContent();
 }

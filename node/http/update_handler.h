@@ -6,13 +6,10 @@
 #include <string>
 #include <string_view>
 
-#include "core/base/task.h"
-#include "core/env/env.h"
-#include "net/http/server.h"
-#include "node/api/pieces.h"
 #include "node/base/metrics.h"
 #include "node/http/authorizer.h"
 #include "node/http/graph_store.h"
+#include "node/http/handlers.h"
 #include "node/query/queries.h"
 #include "node/update/mutations.h"
 #include "node/update/update_text.h"
@@ -30,22 +27,7 @@ struct UpdateTime {
 
 class UpdateHandler {
  public:
-  struct Parts {
-    Env& env;
-    TaskScope& tasks;
-    LiveSettings& settings;
-    Metrics& metrics;
-    Shard& system;
-    Access& access;
-    Authorizer& authorizer;
-    Queries& queries;
-    Mutations& mutations;
-    // How long a request waits for a leader.
-    Duration leader_timeout;
-    // Whether the audit log wants the graphs that an update names.
-    bool audited = false;
-  };
-  explicit UpdateHandler(Parts parts) : parts_(parts) {}
+  explicit UpdateHandler(const Front& node) : node_(node) {}
 
   // Runs a SPARQL update, or its dry run.
   Task<void> Update(sparql::ProtocolRequest decoded, http::Request request,
@@ -68,15 +50,13 @@ class UpdateHandler {
   // Opens or closes a session.
   HttpAnswer ChangeSession(const Call& call, proto::SessionRequest session);
 
-  LiveSettings& settings() { return parts_.settings; }
-
  private:
   // Runs the update whose text has been read, or responds with the error in it.
   void Submit(UpdateText& text, const http::Request& request, http::ResponseWriter writer);
   void NoteDuration(Duration took, const StatusOr<proto::MutationResponse>& response,
                     const std::string& text);
 
-  const Parts parts_;
+  const Front& node_;
 };
 
 HttpAnswer OpenUpdateSession(const Call& call);

@@ -141,15 +141,16 @@ void AddWarnings(std::span<const std::string> warnings, http::Headers* headers) 
 
 HttpAnswer ValidateGraph(const Call& call) {
   http::Request& request = call.request;
+  LiveSettings& settings = call.Get<Front>().settings;
   QueryHandler& queries = call.Get<QueryHandler>();
   UseRegisteredTypes(&request.headers);
   QR_CO_ASSIGN_OR_RETURN(ValidationRequest asked, DecodeValidation(request));
   const auto shapes = std::make_shared<StatusOr<ShapesPtr>>();
   const sparql::QueryLimits limits{
       .clock = &call.node.env.clock(),
-      .deadline = DeadlineOf(call.node.env.clock(), asked.query.options,
-                             queries.settings().Now().query_timeout),
-      .memory_bytes_max = queries.settings().Now().query_memory_bytes_max};
+      .deadline =
+          DeadlineOf(call.node.env.clock(), asked.query.options, settings.Now().query_timeout),
+      .memory_bytes_max = settings.Now().query_memory_bytes_max};
   Closure read = [shapes, limits, syntax = asked.syntax, base = sparql::RequestUrl(request),
                   body = std::move(request.body)] {
     *shapes = ReadShapesDocument(syntax, base, body, limits);
@@ -159,12 +160,12 @@ HttpAnswer ValidateGraph(const Call& call) {
 
   http::ResponseWriter writer = call.TakeWriter();
   if (!(**shapes)->warnings.empty()) {
-    http::Headers headers = CommonHeaders(request, queries.settings().Now().cors_origins);
+    http::Headers headers = CommonHeaders(request, settings.Now().cors_origins);
     AddWarnings((**shapes)->warnings, &headers);
     writer.AlsoSend(std::move(headers));
   }
-  const bool merges_all = asked.query.options.union_default_graph.value_or(
-      queries.settings().Now().union_default_graph);
+  const bool merges_all =
+      asked.query.options.union_default_graph.value_or(settings.Now().union_default_graph);
   if (!asked.names_graph && merges_all) {
     asked.options.dataset.union_default_graph = true;
   } else if (!asked.names_graph) {
