@@ -14,8 +14,8 @@ namespace {
 // Returns the chosen dataset or "refused", followed by "!" if there is a warning.
 std::string ChoiceOf(const std::string& line, std::string_view variable = "") {
   CLI::App app;
-  for (const char* const name : {"query", "status", "saga", "erase"}) app.add_subcommand(name);
-  for (const char* const name : {"audit", "backup", "transaction"})
+  for (const char* const name : {"query", "status", "erase"}) app.add_subcommand(name);
+  for (const char* const name : {"audit", "backup", "saga", "transaction"})
     app.add_subcommand(name)->add_option("verb");
   app.add_subcommand("grant")->add_option("--dataset");
   app.add_subcommand("user")->add_option("--role");
@@ -58,6 +58,12 @@ TEST(DatasetFlagTest, SagasWorkInTheChosenDataset) {
   EXPECT_EQ(ChoiceOf("saga", "books"), "books");
   EXPECT_EQ(ChoiceOf("saga -e http://h:1/books"), "books");
   EXPECT_EQ(ChoiceOf("saga"), "");
+}
+
+TEST(DatasetFlagTest, ResumingSagasCannotBeLimited) {
+  EXPECT_EQ(ChoiceOf("saga resume --dataset books"), "refused");
+  EXPECT_EQ(ChoiceOf("saga resume -e http://h:1/books"), "refused");
+  EXPECT_EQ(ChoiceOf("saga resume", "books"), "!");
 }
 
 TEST(DatasetFlagTest, PathOfEndpointSelectsDataset) {
