@@ -25,4 +25,3 @@ enter_namespaces() { # THE_TEST'S_ARGUMENT...
   mount -t tmpfs tmpfs /run
   ip link set lo up
 }
-

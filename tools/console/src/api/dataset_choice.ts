@@ -41,7 +41,7 @@ addEventListener("hashchange", () => {
   if (name && name !== dataset.value) chooseDataset(name);
 });
 
-// The other paths concern the whole cluster or only the first dataset.
+// The other paths concern the whole cluster.
 const inDataset = /^\/(sparql|update|store|ds|transactions|changes|feeds|sagas|triggers|diff|expiry|indexes|ledgers|merges|whoami|repositories\/ds)([/?]|$)/;
 
 export function datasetHeaders(path: string): Record<string, string> {
