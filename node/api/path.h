@@ -48,8 +48,6 @@ enum class DatasetScope : uint8_t {
   kIgnored,
   // It works in that dataset.
   kOne,
-  // Only `ds` has this feature, so it refuses any other dataset.
-  kFirst,
   // It copies or erases the quads of all datasets, and refuses the name of one.
   kAll,
   // It covers all datasets unless one is named. Its handler gets the parameter `dataset`.

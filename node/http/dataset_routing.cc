@@ -85,10 +85,6 @@ Status NormalizeDatasetHeader(const Path& path, http::Request* request) {
     case DatasetScope::kOne:
       if (is_first) break;
       return OkStatus();
-    case DatasetScope::kFirst:
-      if (is_first) break;
-      return InvalidArgument("nothing was done: only the dataset ds has /", feature,
-                             "; leave out Quadraft-Dataset");
     case DatasetScope::kAll:
       return InvalidArgument("nothing was done: /", feature,
                              " covers all datasets, and Quadraft-Dataset names one; leave that "

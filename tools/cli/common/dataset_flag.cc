@@ -24,6 +24,8 @@ enum class Reach {
   kNone,
   // It acts on the whole cluster. It ignores the variable, and refuses a path other than ds.
   kCluster,
+  // It is the same, but refuses the variable too, because its effects cannot be taken back.
+  kAll,
 };
 
 struct DatasetRule {
@@ -74,7 +76,7 @@ constexpr DatasetRule kDatasetRules[] = {
     {"patch", Reach::kChosen},
     {"query", Reach::kChosen},
     {"revoke", Reach::kArgument},
-    {"saga", Reach::kCluster, "resume", "this resumes the sagas and triggers of all datasets"},
+    {"saga", Reach::kAll, "resume"},
     {"saga", Reach::kChosen},
     {"status", Reach::kNone},
     {"tasks", Reach::kNone},
@@ -188,6 +190,9 @@ StatusOr<std::string> ChosenDataset(const CLI::App& command, std::string_view va
       return InvalidArgument(kDatasetVariable, " does not limit this form of `quadraft ",
                              command.get_name(), "`; give --dataset ", named.name,
                              ", or unset the variable if you mean all datasets");
+    case Reach::kAll:
+      QR_RETURN_IF_ERROR(CheckUnlimited(command, named));
+      [[fallthrough]];
     case Reach::kCluster:
       if (const DatasetRule* const other = RuleWithFlag(command); other != nullptr && has_flag) {
         if (!other->form.empty())

@@ -63,7 +63,7 @@ TEST(DatasetFlagTest, SagasWorkInTheChosenDataset) {
 TEST(DatasetFlagTest, ResumingSagasCannotBeLimited) {
   EXPECT_EQ(ChoiceOf("saga resume --dataset books"), "refused");
   EXPECT_EQ(ChoiceOf("saga resume -e http://h:1/books"), "refused");
-  EXPECT_EQ(ChoiceOf("saga resume", "books"), "!");
+  EXPECT_EQ(ChoiceOf("saga resume", "books"), "refused");
 }
 
 TEST(DatasetFlagTest, PathOfEndpointSelectsDataset) {
