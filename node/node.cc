@@ -26,6 +26,7 @@
 #include "node/feature/context.h"
 #include "node/feature/feature.h"
 #include "node/http/handlers.h"
+#include "node/http/prefixes.h"
 #include "node/http/routes.h"
 #include "node/keys/keys.h"
 #include "node/keys/sealed_env.h"
