@@ -94,8 +94,9 @@ TEST_F(OptimisticCommitTest, StaysOutOfTheSuccessorOfItsDataset) {
   // A user's commit names the dataset, and that name now leads to the successor.
   const RequestScope before(AllRightsIn(commit.dataset_id), InDataset(nullptr, "b"));
   const auto request = std::make_shared<const proto::MutationRequest>(MutationIn(before, {}));
-  const PreparedCommit prepared{.commit = OptimisticCommitOf(*request).value()};
-  const Change change{.request = request, .optimistic = std::make_shared<PreparedCommit>(prepared)};
+  const auto prepared = std::make_shared<PreparedCommit>();
+  prepared->commit = OptimisticCommitOf(*request).value();
+  const Change change{.request = request, .optimistic = prepared};
   EXPECT_FALSE(HasLostItsDataset(change, before, records));
   const RequestScope now = RequestScope::OfCluster(FindDataset(records, "b").value().id);
   EXPECT_TRUE(HasLostItsDataset(change, now, records));
