@@ -135,7 +135,7 @@ TEST_F(NewFeatureTest, ErasureReachesTheClusterAndAnOlderBackup) {
 TEST_F(NewFeatureTest, IsDescribedWatchedAndAudited) {
   EXPECT_TRUE(Says(bed_.Ask("GET", "/openapi.json"), 200, "/notes/{name}"));
   EXPECT_TRUE(Says(bed_.Ask("GET", "/notes/a?unknown=1"), 400));
-  EXPECT_TRUE(Says(bed_.Ask("GET", "/tasks"), 200, "files notes"));
+  EXPECT_TRUE(Says(bed_.Ask("GET", "/tasks?jobs=all"), 200, "files notes"));
   const auto files = store::SearchFiles(cluster_.process(bed_.node).disk(), "/notes/b").value();
   ASSERT_FALSE(files.empty());
   EXPECT_TRUE(files[0].path.starts_with("audit/")) << files[0].path;
