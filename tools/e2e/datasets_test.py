@@ -227,6 +227,7 @@ def check_restore_to_a_moment(stack, program):
         must(cluster, name, f"INSERT DATA {{ :a :title '{name} one' GRAPH :g {{ :b :title '{name} two' }} }}")
     cluster.cli("ledger", "create", "books", "--all-graphs")
     cluster.text(1, "GET", "/ledgers/books/checkpoint")
+    cluster.cli("ledger", "create", "books", "--all-graphs", "--dataset", "brief")
     cluster.cli("merge", "create", "urn:quadraft:merge:notes")
     cluster.cli("merge", "create", "urn:quadraft:merge:notes", "--dataset", "hr")
     cluster.cli("dataset", "create", "empty")
@@ -248,8 +249,48 @@ def check_restore_to_a_moment(stack, program):
     expect(rows(restored, "ds"), [])
     expect(update(restored, "hr", "INSERT DATA { :a :title 'more' }").status, 409)
     restored.text(1, "GET", "/ledgers/books/checkpoint")
+    restored.text(1, "POST", "/brief/ledgers/books/proof", '<urn:e:a> <urn:e:title> "brief one" .')
     for name in ("ds", "hr"):
         must(restored, name, "INSERT DATA { GRAPH <urn:quadraft:merge:notes> { :a :p 1 } }")
+
+
+def check_ledgers(stack, program):
+    cluster, restored = Cluster(stack, program, 1).found(1), Cluster(stack, program, 1)
+    quad, proof = "<urn:e:a> <urn:e:p> 1 <urn:e:g>", cluster.folder / "proof"
+
+    def ledger(one, *words):
+        return one.cli("ledger", *words, "--dataset", "shop")
+
+    cluster.cli("dataset", "create", "shop")
+    cluster.cli("ledger", "create", "books", "--all-graphs")
+    ledger(cluster, "create", "books", "--all-graphs")
+    key = ledger(cluster, "key", "books")
+    written = json.loads(must(cluster, "shop", "INSERT DATA { GRAPH :g { :a :p 1 } }").text)["log_index"]
+    expect(cluster.try_cli("ledger", "prove", "books", quad).returncode, 1)
+    ledger(cluster, "prove", quad)
+    backups = str(cluster.folder / "backups")
+    cluster.cli("backup", "create", backups)
+    restored.run("backup", "restore", backups, "--data", str(restored.data(1)))
+    restored.found(1)
+    ledger(cluster, "cosign", "books", "--peer", restored.endpoints(), "--introduce")
+    for one, flags in ((cluster, ("--cosigner", "any")), (restored, ())):
+        proof.write_text(ledger(one, "prove", "books", quad, *flags) + "\n")
+        one.run("ledger", "verify", str(proof), quad, "--key", key)
+
+    cluster.cli("dataset", "drop", "shop", "--yes")
+    cluster.run("backup", "restore", backups, "--dataset", "shop", "--into", cluster.endpoints())
+    expect(cluster.get(1, "/shop/ledgers"), {"ledgers": []})
+    for path in ("sparql?query=ASK%7B%7D&at=", "store?all&at=", "diff?from=", "changes?since="):
+        expect(cluster.call(1, "GET", f"/shop/{path}{written}").status, 410)
+
+    restored.add_users(root="admin", reader="reader", auditor="none", clerk="none")
+    restored.cli("grant", "auditor", "read", "--all", "--dataset", "shop")
+    restored.cli("grant", "clerk", "read", "--graph", "urn:e:other", "--dataset", "shop")
+    restored.cli("config", "set", "auth", "required")
+    for user, statuses in (("auditor", [200, 200, 200]), ("clerk", [200, 403, 403]), ("reader", [404, 404, 404])):
+        restored.login = f"{user}:{PASSWORD}"
+        asked = (("GET", "checkpoint", ""), ("GET", "leaves", ""), ("POST", "proof", quad + " ."))
+        expect([restored.call(1, method, f"/shop/ledgers/books/{page}", body).status for method, page, body in asked], statuses)
 
 
 def check_restore_of_first_dataset(cluster):
@@ -343,6 +384,8 @@ def check_rights(cluster):
 def main():
     with contextlib.ExitStack() as stack:
         check_restore_to_a_moment(stack, sys.argv[1])
+    with contextlib.ExitStack() as stack:
+        check_ledgers(stack, sys.argv[1])
     for size, flags in ((1, ()), (3, ("--shards", "4", "--replicas", "1"))):
         with running(sys.argv[1], size, *flags) as cluster:
             cluster.finalize()
