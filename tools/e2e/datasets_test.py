@@ -293,6 +293,44 @@ def check_ledgers(stack, program):
         expect([restored.call(1, method, f"/shop/ledgers/books/{page}", body).status for method, page, body in asked], statuses)
 
 
+def check_sagas(stack, program):
+    def await_shipped(one, dataset, *subjects):
+        query = "SELECT ?s { ?s :shipped ?o } ORDER BY ?s"
+        one.wait_for(f"{subjects} are shipped", lambda: rows(one, dataset, query) == [f"urn:e:{s}" for s in subjects])
+
+    cluster, restored = Cluster(stack, program, 1).found(1, "--audit", "changes"), Cluster(stack, program, 1)
+    cluster.finalize()
+    cluster.cli("dataset", "create", "shop")
+    steps = cluster.folder / "ship.json"
+    steps.write_text(json.dumps({"steps": [{"name": "a", "do": {"update": "INSERT { $subject <urn:e:shipped> [] } WHERE {}"}}]}))
+    for name in ("ds", "shop"):
+        cluster.cli("saga", "define", "ship", str(steps), "--dataset", name)
+        cluster.cli("saga", "start", "ship", "1", json.dumps({"subject": f"<urn:e:{name}>"}), "--wait", "30", "--dataset", name)
+        cluster.cli("trigger", "create", "orders", "--saga", "ship", "--predicate", "urn:e:ordered", "--dataset", name)
+    must(cluster, "shop", "INSERT DATA { :a :ordered 1 }")
+    await_shipped(cluster, "shop", "a", "shop")
+    await_shipped(cluster, "ds", "ds")
+    logged = [json.loads(line) for file in (cluster.data(1) / "audit").glob("*.jsonl") for line in file.read_text().splitlines()]
+    expect([one.get("dataset") for one in logged if one.get("path") == "/sagas/ship/1/a"], [None, "shop"])
+    backups = str(cluster.folder / "backups")
+    cluster.cli("backup", "create", backups)
+    cluster.cli("erase", "--subject", "urn:e:shop", "--dataset", "shop", "--no-compact")
+    cluster.cli("backup", "create", backups)
+
+    # A copy in the same cluster would not be paused, so it gets no sagas and no triggers.
+    cluster.run("backup", "restore", backups, "--dataset", "shop", "--as", "copy", "--into", cluster.endpoints())
+    expect((cluster.get(1, "/copy/sagas")["sagas"], cluster.get(1, "/copy/triggers")["triggers"]), ([], []))
+
+    restored.run("backup", "restore", backups, "--number", "1", "--data", str(restored.data(1)))
+    restored.found(1).finalize()
+    expect([restored.call(1, "GET", f"/{name}/sagas/ship/1").status for name in ("ds", "shop")], [200, 404])
+    must(restored, "shop", "INSERT DATA { :b :ordered 1 }")
+    require("lost" in restored.cli("trigger", "list", "--dataset", "shop"), "a restored trigger runs")
+    expect(restored.try_cli("saga", "resume", "--dataset", "shop").returncode, 2)
+    restored.cli("saga", "resume", "--scan")
+    await_shipped(restored, "shop", "a", "b")
+
+
 def check_restore_of_first_dataset(cluster):
     cluster.cli("merge", "create", "urn:quadraft:merge:stock")
     must(cluster, "ds", "INSERT DATA { GRAPH <urn:quadraft:merge:stock> { :nail :stock 7 } }")
@@ -386,6 +424,8 @@ def main():
         check_restore_to_a_moment(stack, sys.argv[1])
     with contextlib.ExitStack() as stack:
         check_ledgers(stack, sys.argv[1])
+    with contextlib.ExitStack() as stack:
+        check_sagas(stack, sys.argv[1])
     for size, flags in ((1, ()), (3, ("--shards", "4", "--replicas", "1"))):
         with running(sys.argv[1], size, *flags) as cluster:
             cluster.finalize()
