@@ -104,6 +104,8 @@ TEST(WitnessOfDatasets, ForwardsWritesUntilLoginsAreRequired) {
   PrivacyBed voter(&cluster), witness(&cluster);
   witness.node = NodeId{3};
   ASSERT_TRUE(Says(voter.Ask("POST", "/members?witness=3@h3:7000"), 200));
+  // The leader changes no record until the new member has told its version.
+  cluster.world().RunFor(seconds(2));
   ASSERT_TRUE(Says(voter.Ask("POST", "/$/datasets?dbName=books"), 200));
   const std::string one = InsertionOf(":a :p 1");
   EXPECT_TRUE(Says(UpdateInDataset(witness, "books", one), 200, "\"inserted\": 1"));
