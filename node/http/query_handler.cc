@@ -97,7 +97,7 @@ void QueryHandler::Answer(sparql::Query query, sparql::ProtocolRequest request, 
   run.estimate = request.options.estimate;
   if (sparql::MediaTypeOf(sparql::ContentType(format->format)) != format->media_type)
     run.content_type = format->media_type;
-  if ((run.by == nullptr || run.by->dataset.empty()) && SystemGraph::Concerns(query))
+  if (SystemGraph::Concerns(query))
     return node_.tasks.Spawn(
         ServeAboutCluster(std::move(query), std::move(run), std::move(writer)));
   run.reading = std::move(reading);

@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "node/http/settings_page.h"
 #include "node/query/system_graph_name.h"
+#include "node/update/mergeable_graphs.h"
 #include "sparql/algebra/walk.h"
 #include "sparql/federation/virtual_graph.h"
 
@@ -130,6 +131,14 @@ struct SystemGraphJob {
   Status status;
 };
 
+// In any other dataset, the name of the graph of conflicts is an ordinary one.
+bool DatasetHasMergeableGraphs(const Shards& shards, Access& access, const PrincipalPtr& by) {
+  const StatusOr<std::string> id = access.DatasetIdOf(by);
+  MergeableGraphs graphs(shards.system().state().records());
+  const auto is_in_it = [&id](const auto& one) { return one.second->name.dataset == *id; };
+  return id.ok() && std::ranges::any_of(graphs.All(), is_in_it);
+}
+
 }  // namespace
 
 bool SystemGraph::Concerns(const sparql::Query& query) {
@@ -186,10 +195,13 @@ Task<Status> SystemGraph::Prepare(std::shared_ptr<sparql::Query> query,
                                   QueryRequest* request) const {
   if (parts_.shards.awaits_directory())
     co_return Unavailable("this node does not know yet where the shards lie; retry");
-  request->places = Places();
   if (parts_.has_mergeable_graphs != nullptr && parts_.has_mergeable_graphs() &&
-      sparql::NamesGraph(query->pattern.get(), query->dataset, kConflictsGraph))
+      sparql::NamesGraph(query->pattern.get(), query->dataset, kConflictsGraph) &&
+      DatasetHasMergeableGraphs(parts_.shards, *parts_.resources.access, request->by))
     QR_CO_RETURN_IF_ERROR(co_await AnswerConflicts(query, request));
+  // Only `ds` describes the cluster.
+  if (request->by != nullptr && !request->by->dataset.empty()) co_return OkStatus();
+  request->places = Places();
   if (!sparql::NamesGraph(query->pattern.get(), query->dataset, kSystemGraph)) co_return OkStatus();
   Access& access = *parts_.resources.access;
   const PrincipalPtr by = request->by;

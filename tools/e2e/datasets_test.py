@@ -383,6 +383,24 @@ def check_drop(cluster):
     expect([cluster.wait_for("an answer", lambda: rows(cluster, name)) for name in ("ds", "books")], [titles("ds"), titles("books")])
 
 
+def check_merging(cluster):
+    """Two datasets of one cluster are two sites."""
+    graph = "urn:quadraft:merge:parts"
+    total = f"SELECT ?n {{ GRAPH <{graph}> {{ :nail :stock ?n }} }}"
+    for name in ("hub", "ship"):
+        cluster.cli("dataset", "create", name)
+        cluster.cli("merge", "create", graph, "--sum", "urn:e:stock", "--dataset", name)
+        must(cluster, name, f"INSERT DATA {{ GRAPH <{graph}> {{ :nail :stock 2 }} }}")
+    cluster.cli("merge", "join", graph, "--peer", cluster.endpoints().split(",")[0] + "/hub", "--dataset", "ship")
+    expect([rows(cluster, name, total) for name in ("hub", "ship", "ds")], [["4"], ["4"], []])
+    cluster.cli("merge", "rejoin", graph, "--discard", "--dataset", "ship")
+    expect(rows(cluster, "ship", total), ["4"])
+    cluster.cli("merge", "leave", graph, "--dataset", "ship")
+    expect([rows(cluster, name, total) for name in ("hub", "ship")], [["4"], []])
+    for name in ("hub", "ship"):
+        cluster.cli("dataset", "drop", name, "--yes")
+
+
 def check_graphdb_client(cluster):
     modules = pathlib.Path(os.environ.get("QUADRAFT_SERVERS", "")) / "../share/npm-clients/node_modules"
     if not (modules / "graphdb").is_dir():
@@ -432,6 +450,7 @@ def main():
             for check in (check_creation, check_isolation, check_endpoint_paths, check_history_and_feeds, check_sessions_and_transactions, check_own_schemas):
                 check(cluster)
             check_joint_dry_run(cluster)
+            check_merging(cluster)
             check_erasure_and_backups(cluster.stack, cluster)
             for check in (check_drop, check_graphdb_client, check_restore_of_first_dataset, check_descriptions, check_reserved_names, check_rights):
                 check(cluster)
