@@ -6,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "core/base/check.h"
 #include "core/rdf/text.h"
 #include "sparql/protocol/form.h"
@@ -49,19 +50,31 @@ Status ParameterRefusal(std::string_view text, std::span<const Parameter> declar
        {"{known}", known.empty() ? "none" : known}}));
 }
 
+// Returns the form without its unknown fields, which may be malformed or too many.
+std::string OnlyDeclared(std::string_view form, std::span<const Parameter> declared) {
+  std::string kept;
+  for (const absl::string_view field : absl::StrSplit(Absl(form), '&', absl::SkipEmpty())) {
+    const std::string name =
+        http::PercentDecode(Std(field).substr(0, field.find('='))).value_or("");
+    if (std::ranges::count(declared, name, &Parameter::name) > 0) StrAppend(&kept, Std(field), "&");
+  }
+  return kept;
+}
+
 }  // namespace
 
 StatusOr<Arguments> Arguments::Decode(std::string_view form, std::span<const Parameter> declared,
                                       const ParameterRules& rules) {
   Arguments given;
-  if (!rules.decodes || (declared.empty() && rules.unknown.empty())) return given;
+  if (!rules.decodes) return given;
+  std::string known;
+  if (rules.unknown.empty()) form = known = OnlyDeclared(form, declared);
   StatusOr<http::FormFields> fields =
       rules.strict ? sparql::DecodeForm(form) : http::ParseForm(form);
   if (!fields.ok())
     return rules.malformed.empty() ? fields.status() : ParameterRefusal(rules.malformed, declared);
   for (auto& [name, value] : *fields) {
     const auto parameter = std::ranges::find(declared, name, &Parameter::name);
-    if (parameter == declared.end() && rules.unknown.empty()) continue;
     if (parameter == declared.end()) return ParameterRefusal(rules.unknown, declared, name, value);
     if (!rules.repeated.empty() && !parameter->type.ends_with("[]") && given.Has(name))
       return ParameterRefusal(rules.repeated, declared, name, value);

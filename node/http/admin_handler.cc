@@ -39,8 +39,7 @@ Status CheckSettingFits(const Front& node, std::string_view name, const txn::Rec
 
 HttpAnswer ChangeSetting(const Call& call, std::optional<std::string_view> value) {
   const Front& node = call.Get<Front>();
-  // The name is not decoded, because audit reports find changes of settings by their paths.
-  const std::string name = call.request.path.substr(call.request.path.rfind('/') + 1);
+  const std::string& name = call.segment();
   if (name == "auth" && value && value->starts_with("required") && !node.access.HasAdmin())
     co_return FailedPrecondition(kNoAdmin);
   QR_CO_ASSIGN_OR_RETURN(const txn::RecordChange change, SettingChange(name, value));

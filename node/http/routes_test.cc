@@ -50,7 +50,7 @@ TEST(RoutesTest, MalformedQueryStringDoesNotTurnADryRunIntoTheChange) {
   for (const std::string& query : {std::string("dry-run=true&x=%zz"), crowded}) {
     const http::Request set{
         .method = "PUT", .path = "/settings/history", .query = query, .body = "77"};
-    EXPECT_EQ(cluster.Call(kNode, set)->status / 100, 4);
+    EXPECT_TRUE(cluster.Call(kNode, set)->body.starts_with("{\"dry_run\": true"));
     EXPECT_EQ(cluster.Call(kNode, {.method = "POST", .path = "/drain", .query = query})->status,
               400);
   }
