@@ -263,8 +263,12 @@ TEST_F(LedgersTest, ARestartDoesNotProlongTheHoldOfAStalledLedger) {
   ASSERT_EQ(bed_.Create(), 201);
   ASSERT_EQ(bed_.Ask("PUT", "/settings/feed-hold", "40").status, 200);
   const NodeId leader = cluster_.leader().value(), other{leader == NodeId{1} ? 2u : 1u};
-  cluster_.node(leader)->services().Get<FeatureContext>().jobs.FailSteps(Unavailable("stalled"));
   const auto holds_after = [&](Duration time) {
+    // With several shards the leadership moves, and any leader would renew the hold.
+    for (const NodeId id : cluster_.all_nodes()) {
+      QR_CHECK(cluster_.world().RunUntilTrue([&] { return cluster_.node(id) != nullptr; }, time));
+      cluster_.node(id)->services().Get<FeatureContext>().jobs.FailSteps(Unavailable("stalled"));
+    }
     cluster_.world().RunFor(time);
     return cluster_.node(other)->services().Get<Ledgers>().HeldFrom().has_value();
   };
