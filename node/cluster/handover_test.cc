@@ -38,6 +38,8 @@ TEST(HandoverTest, WhatALeaderHasUnderWayIsDoneBeforeItEnds) {
     cluster.process(leader).Start();
   }
   ASSERT_TRUE(cluster.WaitForLeader());
+  // The last round may have restarted node 1, which does not listen yet.
+  cluster.world().RunFor(milliseconds(500));
   EXPECT_EQ(cluster.Select(NodeId{1}, "SELECT (COUNT(*) AS ?n) { ?s ?p ?o }"), StrCat(sent, "\n"));
 }
 

@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "node/alerts/config.h"
+#include "node/cluster/leader_job.h"
 #include "node/testing/sim_cluster.h"
 
 namespace quadraft::node {
@@ -248,6 +249,8 @@ void MetricsPageTest::Elections() {
       cluster.process(leader).Crash();
       cluster.world().RunUntilTrue([&] { return answers == 2; }, seconds(20));
       TakePages();
+      // Both answers may come before the election, whose winner a restarted voter would make wait for forgotten leases.
+      ASSERT_TRUE(cluster.WaitForLeader());
       cluster.process(leader).Start();
     } else {
       cluster.node(leader)->replicas().TransferLeadership(kSystemGroup, other).IgnoreError();
@@ -257,6 +260,7 @@ void MetricsPageTest::Elections() {
   }
   // A majority is gone: reads fail, writes find no leader, and the leader steps down over its pending proposals.
   const NodeId leader = *cluster.leader();
+  cluster.node(leader)->jobs().FailSteps(Unavailable("the test counts this failure"));
   for (const NodeId node : kNodes) {
     if (node != leader) cluster.process(node).Crash();
   }
