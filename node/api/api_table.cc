@@ -17,12 +17,6 @@ constexpr std::string_view kRest = "...";
 constexpr std::string_view kMethods[] = {"GET",     "HEAD",  "POST",  "PUT",    "DELETE",
                                          "OPTIONS", "PATCH", "TRACE", "CONNECT"};
 
-// Released programs do not decode the placeholders that follow these segments. Audit reports rely
-// on that, since they find the changes of a setting by its path.
-constexpr std::string_view kVerbatimAfter[] = {
-    "changes",      "datasets", "feeds",    "logins",   "moves",  "nodes",    "queries",
-    "repositories", "roles",    "sessions", "settings", "shards", "silences", "test"};
-
 // With the escapes undone that nobody needs: of letters, digits and "-._~".
 std::string WithoutNeedlessEscapes(std::string_view text) {
   std::string out;
@@ -143,11 +137,11 @@ StatusOr<std::vector<std::string>> ApiTable::PlaceholdersIn(const Path& row,
   std::vector<std::string> texts;
   for (size_t i = 1; i < expected.size(); ++i) {
     if (!IsPlaceholder(expected[i])) continue;
+    const openapi::Placeholder* const known = FindPiece(placeholders, expected[i - 1]);
     texts.emplace_back(found[i]);
-    if (std::ranges::count(kVerbatimAfter, expected[i - 1]) == 0) {
+    if (known == nullptr || known->decoded) {
       QR_ASSIGN_OR_RETURN(texts.back(), http::PercentDecode(found[i]));
     }
-    const openapi::Placeholder* const known = FindPiece(placeholders, expected[i - 1]);
     if (known != nullptr && known->check != nullptr) QR_RETURN_IF_ERROR(known->check(texts.back()));
   }
   return texts;

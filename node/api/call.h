@@ -62,7 +62,7 @@ class Call : public Arguments {
   Status Check(auth::Right right) const;
   bool MayReadAll() const;
 
-  // Returns the decoded text of one of the path's placeholders.
+  // Returns one of the path's placeholders, which is decoded unless it is openapi::Verbatim.
   const std::string& segment(size_t index = 0) const;
   // Returns it as a positive number. An error calls it `what`.
   StatusOr<uint64_t> SegmentNumber(std::string_view what, size_t index = 0) const;

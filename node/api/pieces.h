@@ -154,9 +154,15 @@ struct Group {
 // The meaning of the placeholder that follows the path segment `name`.
 struct Placeholder {
   std::string_view name, description;
-  // If this is set, it judges the decoded segment before an OperationFunction is called.
+  // If this is set, it judges the segment before an OperationFunction is called.
   Status (*check)(std::string_view text) = nullptr;
+  bool decoded = true;
 };
+// Released programs leave the escapes in such a placeholder. Audit reports rely on that, since they
+// find the changes of a setting by its path.
+constexpr Placeholder Verbatim(std::string_view name, std::string_view description) {
+  return {name, description, nullptr, false};
+}
 
 }  // namespace quadraft::node::openapi
 

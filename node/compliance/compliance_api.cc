@@ -137,7 +137,7 @@ constexpr openapi::Schema kComplianceSchemas[] = {
 };
 
 constexpr openapi::Placeholder kCompliancePlaceholders[] = {
-    {"logins", "The id of the login, as `GET /logins` lists it."}};
+    openapi::Verbatim("logins", "The id of the login, as `GET /logins` lists it.")};
 
 }  // namespace
 

@@ -151,7 +151,8 @@ constexpr openapi::Schema kFeedSchemas[] = {
      "subj?:any[] pred?:any[] obj?:any[] graph?:any[]"},
 };
 
-constexpr openapi::Placeholder kFeedPlaceholders[] = {{"feeds", "The name of the feed."}};
+constexpr openapi::Placeholder kFeedPlaceholders[] = {
+    openapi::Verbatim("feeds", "The name of the feed.")};
 
 }  // namespace
 

@@ -227,7 +227,8 @@ constexpr openapi::Schema kDatasetSchemas[] = {
     {"GraphDbParameter", "A parameter with its value.", "name:string label:string value:string"},
 };
 
-constexpr openapi::Placeholder kDatasetPlaceholders[] = {{"datasets", "The name of the dataset."}};
+constexpr openapi::Placeholder kDatasetPlaceholders[] = {
+    openapi::Verbatim("datasets", "The name of the dataset.")};
 
 }  // namespace
 

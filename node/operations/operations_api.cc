@@ -207,7 +207,7 @@ constexpr openapi::Schema kOperationsSchemas[] = {
 // clang-format on
 
 constexpr openapi::Placeholder kOperationsPlaceholders[] = {
-    {"changes", "The id of the change, as `GET /tasks` lists it."},
+    openapi::Verbatim("changes", "The id of the change, as `GET /tasks` lists it."),
 };
 
 }  // namespace
