@@ -118,9 +118,10 @@ StatusOr<Diffs::End> Diffs::EndAt(const Running& diff, const sparql::Moment& mom
     return NotReached(end.at, now);
   }
   const Timestamp start = HistoryStartIn(context_.records());
+  // The error names the later of the two bounds.
+  QR_RETURN_IF_ERROR(CheckDatasetExisted(context_.records(), diff.scope.dataset_id(),
+                                         std::max(end.at, start), moment.time));
   if (end.at < start) return HistoryGone(end.at, start);
-  QR_RETURN_IF_ERROR(
-      CheckDatasetExisted(context_.records(), diff.scope.dataset_id(), end.at, moment.time));
   return end;
 }
 

@@ -189,6 +189,16 @@ TEST_F(HistoryTest, HistoryOutlastsCompactionsAndRestartsAndThenEnds) {
   EXPECT_EQ(client_.Objects(kReader, StrCat("at=", oldest - 1)), "410");
 }
 
+TEST_F(HistoryTest, ErrorNamesTheCreationOfADatasetThatIsYoungerThanTheHistory) {
+  const uint64_t first = Set(1);
+  Set(2);
+  Compact("erase=true");
+  ASSERT_EQ(client_.Send(kReader, "POST", "/$/datasets", "dbName=shop").status, 200);
+  const http::Response gone = client_.Send(kReader, "GET", "/shop/store", StrCat("all&at=", first));
+  EXPECT_EQ(gone.status, 410);
+  EXPECT_NE(gone.body.find("the dataset was created after"), std::string::npos) << gone.body;
+}
+
 TEST_F(HistoryTest, ClockThatJumpsAheadDoesNotEndTheHistory) {
   const uint64_t first = Set(1);
   Run(seconds(3));

@@ -14,6 +14,7 @@
 #include "node/query/query_step.h"
 #include "node/query/read_set.h"
 #include "node/query/transaction_scope.h"
+#include "node/txn/changes.h"
 #include "node/txn/marks.h"
 #include "sparql/algebra/clone.h"
 #include "sparql/algebra/lookup.h"
@@ -238,6 +239,11 @@ Task<StatusOr<DatasetView>> Queries::ReadFor(PrincipalPtr by, Freshness freshnes
   const bool local = freshness.consistency == sparql::Consistency::kLocal;
   auto snapshot = co_await snapshots_.Take(request(std::move(read_set)));
   if (absl::IsCancelled(snapshot.status())) QR_CO_RETURN_IF_ERROR(sparql::CheckInterrupted(limits));
+  if (const auto oldest = by == nullptr ? std::nullopt : OldestLeft(snapshot.status())) {
+    // The error must not recommend a timestamp from before the creation of the dataset.
+    const std::string id = resources_.access->DatasetIdOf(by).value_or("");
+    QR_CO_RETURN_IF_ERROR(CheckDatasetExisted(snapshots_.records(), id, *oldest, freshness.at_time));
+  }
   if (!snapshot.ok() && (local || !snapshots_.has_data())) co_return snapshot.status();
   if (!snapshot.ok()) co_return NotFreshEnough(freshness, snapshot.status());
   if (!local && env_.clock().Now() >= limits.deadline) co_return DeadlineExceeded("the query's time was over before it could begin");

@@ -76,8 +76,7 @@ Status CheckDatasetExisted(const txn::RecordTable& records, std::string_view dat
   const Mark start = DatasetStartIn(records, dataset_id);
   if (at >= start.at || (time && *time >= start.time)) return OkStatus();
   return sparql::WithAdvice(
-      sparql::Gone(
-          StrCat("the dataset was created after that moment; its oldest timestamp is ", start.at)),
+      sparql::Gone(StrCat("the dataset was created after that moment, at timestamp ", start.at)),
       "Ask for a later moment. Only a backup has the data of a dropped dataset.");
 }
 
