@@ -123,6 +123,21 @@ TEST(FeatureJobs, OnlyAnOperatorWhoReadsAllSeesAnError) {
   }
 }
 
+TEST(FeatureJobs, AKeyNamesItsDataset) {
+  OperationsCluster cluster({.nodes = 1, .shards = 1, .replicas = 0});
+  MergeBed bed(&cluster), peer = AddLoneSite(cluster, NodeId{51});
+  ASSERT_TRUE(Says(bed.Ask("POST", "/$/datasets?dbName=b"), 200));
+  bed.headers = {{"quadraft-dataset", "b"}};
+  ASSERT_TRUE(Says(bed.Ask("PUT", "/ledgers/books", R"({"graph_prefixes": ["urn:books"]})"), 201));
+  ASSERT_EQ(peer.Create(), 201);
+  ASSERT_EQ(bed.Join(peer, R"(, "every_seconds": 1)"), 200);
+  FailJobsWith(cluster, Unavailable("broken"));
+  cluster.Run(seconds(3));
+  const http::Response page = bed.Ask("GET", "/tasks?jobs=failing");
+  EXPECT_TRUE(Says(page, 200, R"("books in dataset b")"));
+  EXPECT_TRUE(Says(page, 200, StrCat("\"", kStock, " with ")));
+}
+
 // Notes the beginning of a step by the number of steps in its run, and its end by a dot.
 Task<StatusOr<Duration>> TracedJobStep(Env& env, JobRun& run, std::string* trace) {
   StrAppend(trace, ++run.State<int>());

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "core/proto/rpc.pb.h"
+#include "core/rdf/dataset_state.h"
+#include "node/cluster/dataset_records.h"
 
 namespace quadraft::node {
 namespace {
@@ -11,6 +13,18 @@ namespace {
 Task<void> WakeRunAfter(Task<void> event, Wakeup wakeup) {
   co_await std::move(event);
   wakeup.Wake();
+}
+
+// A key may begin with the name of a record or a graph as it is stored, with its dataset's id.
+// Operators know a dataset only by its name.
+std::string ShownJobKey(const std::string& key, const txn::RecordTable& records) {
+  const rdf::Term graph = rdf::Term::Iri(key), own = rdf::OwnGraphName(graph);
+  rdf::NameInDataset split{rdf::DatasetOfGraph(graph), own.value};
+  if (split.dataset.empty()) split = rdf::SplitDatasetKey(key);
+  if (split.dataset.empty()) return key;
+  const std::map<std::string, std::string> names = DatasetNamesIn(records);
+  const auto name = names.find(std::string(split.dataset));
+  return name == names.end() ? key : StrCat(split.name, " in dataset ", name->second);
 }
 
 }  // namespace
@@ -150,7 +164,8 @@ void LeaderJob::AddReport(proto::NodeReport* report) const {
   out.set_failures(failures_);
   out.set_failed(last_failed_.unix_us / 1'000'000);
   constexpr size_t kBytes = LeaderJobs::kReportedBytesMax;
-  out.set_key((worst == nullptr ? last_key_ : worst->key()).substr(0, kBytes));
+  const std::string& key = worst == nullptr ? last_key_ : worst->key();
+  out.set_key(ShownJobKey(key, jobs_.shards_.system().state().records()).substr(0, kBytes));
   out.set_error((worst == nullptr ? last_error_ : worst->error_).substr(0, kBytes));
 }
 

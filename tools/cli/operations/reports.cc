@@ -143,7 +143,7 @@ void PrintTasks(const nlohmann::json& page) {
   PrintTable(std::cout, rows);
   if (any_cancellable) std::cout << "`quadraft member cancel ID` restores the earlier members.\n";
   if (ArrayAt(page, "jobs").empty()) return;
-  rows = {{"JOB", "STATE", "NODE", "WHAT", "FAILED", "FOR", "LAST ERROR"}};
+  rows = {{"JOB", "STATE", "NODE", "WHAT", "FAILED AT", "OBJECT", "LAST ERROR"}};
   for (const nlohmann::json& job : ArrayAt(page, "jobs")) {
     const auto failed_ms = static_cast<int64_t>(1000 * NumberAt(job, "failed"));
     rows.push_back({TextAt(job, "name"), TextAt(job, "state"), TextAt(job, "node"),
