@@ -230,7 +230,10 @@ Task<StatusOr<Duration>> Expiry::Look(JobRun& run) {
     // NotFound means that the rule has changed, which the next look sees.
     if (expired.ok() || absl::IsNotFound(expired)) continue;
     ++overdue;
-    failure = expired;
+    if (!failure.ok()) continue;
+    // The runner logs no text of an error, and forgets it at an erasure.
+    failure = Annotate(expired, StrCat("the graph <", rule.graph, "> of the dataset ",
+                                       DatasetNamesIn(store_.records())[rule.dataset]));
   }
   overdue_ = overdue;
   QR_CO_RETURN_IF_ERROR(failure);

@@ -267,6 +267,8 @@ TEST_F(PrivacyTest, AnUnfinishedSagaHoldsUpTheErasureOfAnExpiredGraphButNotItsDr
   const std::string status =
       cluster_->Call(*cluster_->leader(), {.method = "GET", .path = "/status"})->body;
   EXPECT_NE(status.find(R"("overdue_graphs": 1)"), std::string::npos) << status;
+  const std::string tasks = bed_->Ask("GET", "/tasks?jobs=all").body;
+  EXPECT_NE(tasks.find("<urn:g> of the dataset ds"), std::string::npos) << tasks;
   sagas.Release(200);
   cluster_->world().RunFor(seconds(12));
   EXPECT_EQ(bed_->List().size(), 1u);
