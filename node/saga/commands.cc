@@ -126,7 +126,25 @@ Task<StatusOr<Page>> Commands::List(ListRequest request, User by) {
   Page page;
   for (const auto& [key, entry] : first.entries()) page.sagas.push_back(entry.value);
   if (first.has_more()) page.next = first.entries().rbegin()->first;
+  if (sees_all && request.after.empty() && catalog_.paused()) {
+    QR_CO_ASSIGN_OR_RETURN(page.other_datasets, co_await OtherDatasetsWithWork(own[0]));
+  }
   co_return page;
+}
+
+Task<StatusOr<std::set<std::string>>> Commands::OtherDatasetsWithWork(std::string own) {
+  std::set<std::string> names;
+  const auto note = [&](const auto& work) {
+    const StatusOr<std::string> name = context_.access.DatasetNameOf(work.dataset);
+    if (name.ok() && work.dataset != own) names.insert(*name);
+    return OkStatus();
+  };
+  for (const TriggerRecord& trigger : catalog_.Triggers()) QR_CO_RETURN_IF_ERROR(note(trigger));
+  DatasetIds others = catalog_.Datasets();
+  std::erase(others, own);
+  const SagaStore::StateVisitor visit = note;
+  QR_CO_RETURN_IF_ERROR(co_await store_.VisitStates(others, kUnfinishedShelves, visit));
+  co_return names;
 }
 
 Task<StatusOr<SagaState>> Commands::Change(std::string name, std::string id, User by, Edit edit) {

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,9 @@ struct Page {
   std::vector<SagaState> sagas;
   // The value of `after` for the next page, or empty after the last.
   std::string next;
+  // Resuming affects all datasets. So during a pause, an operator's first page names the others
+  // that have unfinished sagas or triggers.
+  std::set<std::string> other_datasets = {};
 };
 
 class Commands {
@@ -59,6 +63,7 @@ class Commands {
   Task<Status> Strip(SagaRef ref);
 
  private:
+  Task<StatusOr<std::set<std::string>>> OtherDatasetsWithWork(std::string own);
   // Checks the name and the id of a saga in the dataset of `by`.
   StatusOr<SagaRef> RefOf(std::string_view name, std::string_view id, const User& by,
                           bool to_start = false) const;

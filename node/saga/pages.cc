@@ -58,6 +58,7 @@ std::string PageJson(const Page& page, const std::vector<DefinitionVersion>& def
               {"definitions", JsonList(definitions, defined)},
               {"sagas", JsonList(page.sagas, SagaSummary)}};
   if (!page.next.empty()) out["next"] = page.next;
+  if (!page.other_datasets.empty()) out["other_datasets"] = page.other_datasets;
   return JsonText(out);
 }
 

@@ -263,8 +263,11 @@ constexpr openapi::Schema kSagaSchemas[] = {
     {"SagaStepState", "The state of a step. `key` is the Idempotency-Key of its call.",
      "name:string state:'waiting'|'calling'|'done'|'failed'|'unknown'|'stuck'|'undone'|'skipped' "
      "key?:string undo_failures?:integer error?:string"},
-    {"SagaList", "The definitions and a page of sagas. The last page has no `next`.",
-     "paused:boolean definitions:SagaDefinition[] sagas:Saga[] next?:string"},
+    {"SagaList",
+     "The definitions and a page of sagas. The last page has no `next`. During a pause, an "
+     "operator also sees which other datasets have unfinished sagas or triggers.",
+     "paused:boolean definitions:SagaDefinition[] sagas:Saga[] next?:string "
+     "other_datasets?:string[]"},
     {"NewTrigger",
      "A trigger. The parts of its pattern are terms as in N-Triples, and `graph` may be `default`.",
      "saga:string subject?:string predicate?:string object?:string graph?:string"},

@@ -155,6 +155,8 @@ TEST_F(SagaDatasetsTest, ResumingFindsASagaWhoseDefinitionARecoveryHasLost) {
   EXPECT_EQ(bed_->Await("order/1", 10), "running: a=calling");
   EXPECT_EQ(bed_->Ask("POST", "/sagas/resume").status, 400);
   Enter("ds");
+  EXPECT_NE(bed_->Ask("GET", "/sagas").body.find(R"("other_datasets": ["books"])"),
+            std::string::npos);
   ASSERT_EQ(bed_->Ask("POST", "/sagas/resume").status, 200);
   Enter("books");
   EXPECT_EQ(bed_->Await("order/1"), "done: a=done");

@@ -326,6 +326,7 @@ def check_sagas(stack, program):
     expect([restored.call(1, "GET", f"/{name}/sagas/ship/1").status for name in ("ds", "shop")], [200, 404])
     must(restored, "shop", "INSERT DATA { :b :ordered 1 }")
     require("lost" in restored.cli("trigger", "list", "--dataset", "shop"), "a restored trigger runs")
+    require('--dataset "shop"' in restored.cli("saga", "list"), "the list hides what a resume would start")
     expect(restored.try_cli("saga", "resume", "--dataset", "shop").returncode, 2)
     restored.cli("saga", "resume", "--scan")
     await_shipped(restored, "shop", "a", "b")

@@ -131,6 +131,11 @@ Task<StatusOr<int>> ListSagas(CommandClient& client, const SagaOptions& options)
         std::cout << " " << ValueAt(defined, "name");
       std::cout << "\n";
     }
+    for (const nlohmann::json& name : ArrayAt(page, "other_datasets")) {
+      std::cerr << "warning: resuming also affects the sagas or triggers of another dataset; "
+                   "review them with --dataset "
+                << name.dump() << "\n";
+    }
     const nlohmann::json& sagas = ArrayAt(page, "sagas");
     if (as_json) {
       for (const auto& saga : sagas) std::cout << (count++ == 0 ? "\n  " : ",\n  ") << saga.dump();
