@@ -134,7 +134,9 @@ TEST(WitnessOfDatasets, ForwardsWritesUntilLoginsAreRequired) {
       .Propose(txn::EncodeRecordChanges({{"setting/auth", required}}), [](const auto&) {});
   cluster.world().RunFor(seconds(3));
   ASSERT_TRUE(Says(UpdateInDataset(voter, "books", one), 401));
+  const Duration asked = cluster.world().now();
   EXPECT_TRUE(Says(UpdateInDataset(witness, "books", one), 503, "ask another node"));
+  EXPECT_LT(cluster.world().now() - asked, seconds(1));
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/strip.h"
 #include "core/base/mutant.h"
 #include "node/auth/write_rights.h"
@@ -63,6 +64,11 @@ std::string CauseOf(const Status& attempt) {
   absl::ConsumeSuffix(&cause, "; retry");
   absl::ConsumeSuffix(&cause, "; the outcome is unknown");
   return std::string(cause);
+}
+
+// A witness cannot sign the name of a dataset. Another node can help then, but no further attempt.
+bool LacksSignatureOfWitness(const Status& attempt, const Shards& shards) {
+  return absl::IsPermissionDenied(attempt) && shards.system().is_witness() && absl::StrContains(attempt.message(), "has signed");
 }
 
 // The last attempt of an update that keeps losing fails at whichever step the deadline finds it in,
@@ -153,6 +159,10 @@ Task<Mutations::Response> Mutations::RunAlone(PendingUpdate update, Duration lea
     const uint64_t reroutes = parts_.shards.reroutes();
     Response response = co_await Dispatch(update);
     if (auto lost = LostToOthers(update, response.status(), Now())) co_return Answer(*std::move(lost), unknown);
+    if (!response.ok() && LacksSignatureOfWitness(response.status(), parts_.shards)) {
+      co_return Answer(Unavailable("nothing was done: this node is a witness, and the leader requires a login or runs an older program; "
+                                   "ask another node"), unknown);
+    }
     const bool open = InSession(*update.request) && absl::IsDeadlineExceeded(response.status());
     const bool blindly = !response.ok() && !parts_.shards.system().leads() && QR_MUTANT("forward-retried-blindly");
     if (!open && !blindly && !absl::IsUnavailable(response.status())) co_return Answer(std::move(response), unknown);

@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "core/base/bytes.h"
 #include "core/base/mutant.h"
 #include "node/auth/request_signer.h"
@@ -149,12 +148,6 @@ Task<StatusOr<proto::MutationResponse>> UpdateForwarding::Forward(const PendingU
       co_await calls_.Call(shard, leader, MethodFor(*request, update.route), std::move(bytes), left,
                            timeout, LeaderCalls::IfRetired::kAwaitAnswer);
   span.End(answer.status());
-  if (is_unsigned && absl::IsPermissionDenied(answer.status()) &&
-      absl::StrContains(answer.status().message(), "has signed")) {
-    co_return Unavailable(
-        "this node is a witness, and the leader requires a login or runs an older program; ask "
-        "another node");
-  }
   if (absl::IsUnimplemented(answer.status()) && request->has_condition()) {
     co_return Annotate(
         answer.status(),
