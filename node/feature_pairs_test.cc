@@ -86,6 +86,13 @@ TEST_F(FeaturePairsTest, EveryOperationStaysInTheNamedDatasetOrRefusesIt) {
             "/repositories/ID /rest/repositories /rest/repositories/ID /whoami/code");
 }
 
+TEST_F(FeaturePairsTest, RefusalInATransactionNamesThePathInItsDataset) {
+  Create("b");
+  bed_.headers = {{"quadraft-transaction", "any"}};
+  EXPECT_TRUE(Says(bed_.Ask("PUT", "/repositories/b/namespaces/a", "urn:a"), 400,
+                   "PUT /repositories/b/namespaces/a cannot be part"));
+}
+
 TEST_F(FeaturePairsTest, ASettingLetsAStoredPredicateSearch) {
   constexpr std::string_view kSearch = "<http://jena.apache.org/text#query> 'fox'";
   ASSERT_EQ(bed_.Insert(StrCat(":story :title 'a fox' . :saved ", kSearch)), 200);

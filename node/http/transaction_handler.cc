@@ -9,6 +9,7 @@
 #include "node/auth/owner_name.h"
 #include "node/base/errors.h"
 #include "node/http/cors.h"
+#include "node/http/dataset_routing.h"
 #include "node/http/rdf4j.h"
 #include "node/http/rdf4j_transactions.h"
 #include "node/http/transaction_requests.h"
@@ -110,7 +111,7 @@ void TransactionHandler::Serve(const Path& path, http::Request request,
   writer.notes().scope = std::make_shared<http::RequestScope>();
   if (!IgnoresTransactionHeader(path, request.method)) {
     const Status refusal =
-        InvalidArgument("nothing was done: ", request.method, " ", request.path,
+        InvalidArgument("nothing was done: ", request.method, " ", PathInDataset(request),
                         " cannot be part of a transaction; leave out Quadraft-Transaction");
     return RespondError(writer, refusal, AcceptOf(request));
   }
