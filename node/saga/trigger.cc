@@ -211,7 +211,10 @@ Task<StatusOr<Trigger::Window>> Trigger::Select(ChangesRequest request, Position
                            ScopeOfOwner(context_.access, record_.owner, dataset_));
     for (const Toggle& toggle : toggles) {
       rdf::Quad renamed;
-      const rdf::Quad* const match = toggle.added ? owner.Shown(toggle.quad, &renamed) : nullptr;
+      const rdf::Quad* match = toggle.added ? owner.Shown(toggle.quad, &renamed) : nullptr;
+      if (toggle.added && rdf::DatasetOfGraph(toggle.quad.graph) != dataset_ &&
+          QR_MUTANT("trigger-crosses-datasets"))
+        match = &toggle.quad;
       if (match == nullptr) continue;
       Position position{toggle.at, DigestOf(*match)};
       if (position <= after || std::ranges::binary_search(known, Fingerprint(position.digest)))
