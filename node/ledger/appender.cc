@@ -122,6 +122,10 @@ Task<Status> LedgerAppender::Append(ChangesRequest request) {
     QR_CO_RETURN_IF_ERROR(toggles.status());
     if (toggles->empty()) break;
     for (Toggle& toggle : *toggles) {
+      if (QR_MUTANT("ledger-crosses-datasets")) {
+        const rdf::Term own = rdf::OwnGraphName(toggle.quad.graph);
+        toggle.quad.graph = rdf::StoredGraph(view_.record.dataset, own);
+      }
       if (!view_.record.CoversStored(toggle.quad.graph)) continue;
       // An auditor knows a graph only by the name that it has in its dataset.
       if (!view_.record.dataset.empty()) toggle.quad.graph = rdf::OwnGraphName(toggle.quad.graph);
