@@ -3,7 +3,6 @@
 #include <iterator>
 #include <utility>
 
-#include "core/base/bytes.h"
 #include "core/base/sim_points.h"
 #include "core/rdf/internal_graph.h"
 #include "node/auth/readable_graphs.h"
@@ -367,10 +366,18 @@ Task<StatusOr<Evaluated>> UpdateEvaluation::Evaluate(ChangePtr change, DatasetVi
 
 std::string UpdateEvaluation::FreshBlankPrefix() {
   // 128 random bits in a shape that N-Triples allows as the start of a label.
-  std::string bytes;
-  PutFixed<uint64_t>(&bytes, blank_random_.Next());
-  PutFixed<uint64_t>(&bytes, blank_random_.Next());
-  return StrCat("b", HexEncode(bytes), "x");
+  // Every update needs one, so the digits are written in place.
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  std::string prefix(2 + 4 * sizeof(uint64_t), 'x');
+  char* out = prefix.data();
+  *out++ = 'b';
+  for (uint64_t bits : {blank_random_.Next(), blank_random_.Next()}) {
+    for (size_t i = 0; i < sizeof(bits); ++i, bits >>= 8) {
+      *out++ = kDigits[(bits >> 4) & 15];
+      *out++ = kDigits[bits & 15];
+    }
+  }
+  return prefix;
 }
 
 sparql::QueryLimits UpdateEvaluation::Limits(MonotonicTime deadline) {
