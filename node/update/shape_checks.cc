@@ -313,7 +313,7 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Judge(StagedWrite& write, JobPtr 
   const auto sees_all = [&] { return !is_local && attempt.Sees(WholeDataset()); };
   const bool stores_first_shapes = job->changes_schema && job->known->schema->sources.empty();
   if (stores_first_shapes && update.route != UpdateRoute::kSystemShard &&
-      (!update.shapes.listed || job->known->unlisted)) {
+      (!update.shapes.listed || job->known->unlisted) && !QR_MUTANT("shaped-dataset-not-listed")) {
     QR_CO_RETURN_IF_ERROR(co_await ListAsShaped(parts_, job->cache->dataset_id(), job->deadline));
     update.shapes.listed = true;
     co_return AskForMore(write, WholeDataset());
