@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "node/auth/access.h"
 #include "node/shard/shards.h"
 
 namespace quadraft::node::saga {
@@ -27,6 +28,10 @@ Driver::Driver(const FeatureContext& context, Catalog& catalog, SagaStore& store
                              .step = std::bind_front(&Driver::Watch, this),
                              .retry_min = kBackoffMin,
                              .retry_max = Runner::kRepeatPauseMax})),
+      steps_job_(context.jobs.Add({.name = "saga-steps",
+                                   .what = "advances sagas",
+                                   .work = [this] { return catalog_.DrivenShards(); },
+                                   .step = std::bind_front(&Driver::ReportTrouble, this)})),
       wakeup_(context.env) {}
 
 size_t Driver::stuck() const {
@@ -51,6 +56,20 @@ std::vector<JobWork> Driver::ListWork() {
     wakeup_.Wake();
   }
   return catalog_.DrivenShards();
+}
+
+Task<StatusOr<Duration>> Driver::ReportTrouble(JobRun& run) {
+  for (const auto& [ref, saga] : sagas_) {
+    if (saga.runner->trouble().ok()) continue;
+    const std::shared_ptr<Led> shard = saga.shard.lock();
+    const StatusOr<std::string> dataset = context_.access.DatasetNameOf(ref.dataset);
+    if (shard == nullptr || shard->run.group() != run.group() || !dataset.ok()) continue;
+    // A subject ends with the name of its definition.
+    const std::string name = ref.subject.substr(ref.subject.rfind(':') + 1);
+    co_return Annotate(saga.runner->trouble(),
+                       StrCat("a saga '", name, "' in the dataset ", *dataset, " cannot advance"));
+  }
+  co_return kUntilWoken;
 }
 
 Task<void> Driver::ActivateWhenDue() {
@@ -188,6 +207,7 @@ Task<void> Driver::Drive(SagaRef ref, std::shared_ptr<Runner> runner) {
   if (active_-- == kActiveMax || overflowed_) wakeup_.Wake();
   const std::shared_ptr<Led> shard = saga.shard.lock();
   if (due && shard != nullptr) {
+    if (!runner->trouble().ok()) steps_job_.Wake(shard->run.key());
     if (runner->is_behind()) due = context_.Now();
     if (*due != MonotonicTime::max()) Schedule(ref, saga, due);
     co_return;

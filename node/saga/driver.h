@@ -69,6 +69,7 @@ class Driver {
   Task<Status> Read(std::shared_ptr<Led> shard, BucketRange buckets);
   void Notice(const std::shared_ptr<Led>& shard, Toggle toggle, Timestamp at);
 
+  Task<StatusOr<Duration>> ReportTrouble(JobRun& run);
   Task<void> ActivateWhenDue();
   void Schedule(const SagaRef& ref, Tracked& saga, std::optional<MonotonicTime> due);
   void Activate(const SagaRef& ref, Tracked& saga);
@@ -83,6 +84,8 @@ class Driver {
   const Runner::Parts runner_parts_;
   Sweeper sweeper_;
   LeaderJob& job_;
+  // This fails in place of `job_`, whose pauses would delay the other sagas of the shard.
+  LeaderJob& steps_job_;
 
   Wakeup wakeup_;
   bool looping_ = false, overflowed_ = false;

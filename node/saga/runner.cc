@@ -42,11 +42,13 @@ Task<std::optional<MonotonicTime>> Runner::Run() {
     const StatusOr<bool> worked = co_await Turn();
     if (ended_) break;
     if (worked.ok()) {
+      trouble_ = OkStatus();
       if (*worked) continue;
     } else {
       saga_.reset();
       if (IsChangedRead(worked.status())) continue;
       due_ = context_.Now() + Backoff(++troubles_, kRepeatPauseMax);
+      if (troubles_ >= kTroublesUntilLogged) trouble_ = worked.status();
       if (troubles_ == kTroublesUntilLogged) {
         context_.env.Log(LogLevel::kWarning, StrCat("a saga cannot advance and keeps trying: ",
                                                     worked.status().message()));

@@ -64,6 +64,8 @@ class Runner : public std::enable_shared_from_this<Runner> {
   // memory.
   Task<std::optional<MonotonicTime>> Run();
   bool has_ended() const { return ended_; }
+  // Returns the last error while the cluster keeps the saga from advancing, and otherwise OK.
+  const Status& trouble() const { return trouble_; }
 
  private:
   // One copy of a call. It has no result while it is under way.
@@ -115,6 +117,7 @@ class Runner : public std::enable_shared_from_this<Runner> {
   bool ended_ = false;
   // How many turns in a row have failed for a reason that lies in the cluster.
   uint32_t troubles_ = 0;
+  Status trouble_;
   // The earliest time at which the last turn found work.
   MonotonicTime due_;
   Wakeup wakeup_;

@@ -162,6 +162,27 @@ TEST_F(SagaDatasetsTest, ResumingFindsASagaWhoseDefinitionARecoveryHasLost) {
   EXPECT_EQ(bed_->Await("order/1"), "done: a=done");
 }
 
+TEST_F(SagaDatasetsTest, TasksNameASagaThatAFullDiskHoldsUp) {
+  Begin();
+  CreateBooks();
+  bed_->answers["/a"] = SagaBed::kHold;
+  ASSERT_EQ(
+      bed_->Define("order", {SagaBed::CallStep("a"), SagaBed::MarkStep("b", R"("after": ["a"])")}),
+      201);
+  ASSERT_EQ(bed_->Start("order/1"), 201);
+  for (const NodeId id : cluster_->all_nodes()) {
+    sim::SimDisk& disk = cluster_->process(id).disk();
+    disk.set_capacity_bytes(disk.used_bytes() + kReserveBytesMax + (32u << 20));
+  }
+  cluster_->world().RunFor(seconds(3));
+  bed_->answers.clear();
+  bed_->Release(200);
+  cluster_->world().RunFor(seconds(30));
+  Enter("ds");
+  const std::string tasks = bed_->Ask("GET", "/tasks?jobs=all").body;
+  EXPECT_NE(tasks.find("a saga 'order' in the dataset books cannot"), std::string::npos) << tasks;
+}
+
 TEST_F(SagaDatasetsTest, OnlyDsHasSagasUntilTheUpgradeIsFinalized) {
   Begin([](NodeId, NodeOptions* options) {
     options->replica.wire_version = kFormatsWithApplications;
