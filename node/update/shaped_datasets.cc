@@ -26,7 +26,7 @@ bool AreShapesSurveyed(const txn::RecordTable& records, Hash128 lineage) {
 
 StatusOr<bool> HasShapesGraph(const store::ReadView& store, std::string_view dataset_id) {
   const rdf::Term root = rdf::StoredGraph(dataset_id, rdf::Term::Iri(sparql::shacl::kShapesRoot));
-  const Status scan = sparql::shacl::ForEachQuad(
+  Status scan = sparql::shacl::ForEachQuad(
       store, {.graph = root}, [](const rdf::Quad&) { return AlreadyExists("one quad is enough"); });
   if (scan.ok() || absl::IsAlreadyExists(scan)) return !scan.ok();
   return scan;

@@ -97,8 +97,7 @@ class OneDatasetView : public ReadView {
     if (!names_->renames()) return ScanAcrossGraphs(*spec);
     if (PermutationColumns(spec->permutation)[0] != Position::kGraph) {
       return InFullBatches(
-          RenameLastColumn(ScanAcrossGraphs(*spec), 4 - spec->prefix.size(), names_),
-          *spec);
+          RenameLastColumn(ScanAcrossGraphs(*spec), 4 - spec->prefix.size(), names_), *spec);
     }
     auto lister = ScanAcrossGraphs({.permutation = spec->permutation, .first_rows = 1});
     return InFullBatches(RenameFirstColumn(std::move(lister), *store_, *spec, names_), *spec);

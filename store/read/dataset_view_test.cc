@@ -1,3 +1,5 @@
+#include "store/read/dataset_view.h"
+
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -7,7 +9,6 @@
 #include <vector>
 
 #include "core/rdf/dataset_graph.h"
-#include "store/read/dataset_view.h"
 #include "store/read/forwarding_view.h"
 #include "store/read/restricted_view.h"
 #include "store/read/term_id.h"
@@ -64,7 +65,7 @@ class DatasetViewTest : public GraphStateTest {
   }
 
   std::shared_ptr<const ReadView> ViewOf(std::string_view dataset,
- std::shared_ptr<const ReadView> store = nullptr) const {
+                                         std::shared_ptr<const ReadView> store = nullptr) const {
     auth::GraphRights rights({auth::Grant{.actions = auth::kRead}});
     rights.ConfineTo(std::string(dataset));
     return Restrict(store ? store : state->LatestView(), auth::GraphRights(rights.ForShards()));
