@@ -42,17 +42,38 @@ audit::Record RecordOfExpiry(const ExpiryRule& rule, const std::string& dataset,
   return record;
 }
 
+// The compaction is watched by a run of its own, whose failures delay no rule.
+std::vector<JobWork> ExpiryWork(bool has_rules, bool wants_compaction) {
+  std::vector<JobWork> work;
+  if (has_rules) work.push_back({""});
+  if (wants_compaction) work.push_back({"compaction"});
+  return work;
+}
+
+Task<StatusOr<Duration>> WatchCompaction(Compaction& compaction) {
+  QR_CO_ASSIGN_OR_RETURN(const proto::CompactionReport last, co_await compaction.Report());
+  if (!last.erase() || last.state() != proto::COMPACTION_FAILED) co_return Expiry::kRetryPause;
+  co_return FailedPrecondition(
+      "erased data is still on the nodes, because its compaction has failed: ", last.error(),
+      "; the leader repeats it within an hour, or run `quadraft compact --erase`");
+}
+
 }  // namespace
 
 Expiry::Expiry(PrivacyStore& store, Eraser& eraser)
     : store_(store),
       eraser_(eraser),
-      job_(store.context().jobs.Add({.name = "expiry",
-                                     .what = "drops expired graphs",
-                                     .wanted = [this] { return !announced_.empty(); },
-                                     .step = [this](JobRun& run) { return Look(run); },
-                                     .retry_min = seconds(1),
-                                     .retry_max = kRetryPause})) {
+      job_(store.context().jobs.Add(
+          {.name = "expiry",
+           .what = "drops expired graphs",
+           .work = [this] { return ExpiryWork(!announced_.empty(), wants_compaction_); },
+           .step =
+               [this](JobRun& run) {
+                 return run.key().empty() ? Look(run)
+                                          : WatchCompaction(store_.context().compaction);
+               },
+           .retry_min = seconds(1),
+           .retry_max = kRetryPause})) {
   const FeatureContext& context = store.context();
   context.rpc.Handle(RpcMethod::kPrivacy,
                      [&env = context.env](NodeId, std::string_view, RpcEndpoint::Reply reply) {
@@ -179,6 +200,7 @@ Task<Status> Expiry::ReadRules(Watch& watch) {
   const FeatureContext& context = store_.context();
   wants_compaction_ =
       of_expiry || (of_peer && context.settings.Switch("compact-after-peer-erasures"));
+  job_.Review();
   const bool had_warned = std::exchange(awaits_consent_, of_peer && !wants_compaction_);
   if (awaits_consent_ && !had_warned) {
     context.env.Log(

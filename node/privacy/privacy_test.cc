@@ -274,6 +274,23 @@ TEST_F(PrivacyTest, AnUnfinishedSagaHoldsUpTheErasureOfAnExpiredGraphButNotItsDr
   EXPECT_EQ(bed_->List().size(), 1u);
 }
 
+TEST_F(PrivacyTest, AFailedCompactionShowsInTheTasksAndDelaysNoRule) {
+  const auto failing = [this] { return bed_->Ask("GET", "/tasks?jobs=failing").body; };
+  // This gives the cluster its id, on which the cursors of feeds depend.
+  ASSERT_EQ(bed_->Ask("POST", "/upgrade").status, 200);
+  // Nobody reads this feed, so the compaction gives up.
+  ASSERT_EQ(bed_->Ask("PUT", "/feeds/all").status, 201);
+  ASSERT_EQ(bed_->Insert("GRAPH :g { :a :p 1 } GRAPH :h { :a :p 1 }"), 200);
+  ASSERT_EQ(Expire("graph=urn:g&after=1&erase=true"), 200);
+  cluster_->world().RunFor(seconds(90));
+  EXPECT_NE(failing().find("compaction has failed"), std::string::npos) << failing();
+  ASSERT_EQ(Expire("graph=urn:h&after=1"), 200);
+  EXPECT_TRUE(AwaitQuads(0, 2));
+  ASSERT_EQ(bed_->Compact("force=true"), "done");
+  cluster_->world().RunFor(seconds(11));
+  EXPECT_EQ(failing().find("expiry"), std::string::npos) << failing();
+}
+
 TEST_F(PrivacyTest, ASlowClockDoesNotShortenALifetime) {
   ASSERT_EQ(bed_->Insert("GRAPH :g { :a :p 1 }"), 200);
   cluster_->process(bed_->node).SetWallOffset(-seconds(3600));
