@@ -257,6 +257,26 @@ TEST(NamedFeedsRightsTest, OnlyTheOwnerUsesAFeedAndAdminsMayDropIt) {
   EXPECT_EQ(clients.Ask("DELETE", "/feeds/own").status, 204);
 }
 
+TEST_IN(kOneShardVariant, NamedFeedsIdTest, TheFirstErasureOfAClusterWithoutAnIdWaitsToo) {
+  SimCluster cluster(/*seed=*/1, 1);
+  FeedClients clients(cluster);
+  clients.node = NodeId{1};
+  sim::World& world = cluster.world();
+  world.RunFor(seconds(2));
+  const NodeId leader = cluster.leader().value();
+  world.Schedule(Duration(0), sim::EventKind::kPost, world.index_of(leader), 0, [&] {
+    cluster.node(leader)->shards().system().Propose(
+        txn::EncodeRecordChanges({{std::string(kClusterRecord), std::nullopt}}),
+        [](const auto&) {});
+  });
+  world.RunFor(seconds(1));
+  ASSERT_EQ(clients.Ask("PUT", "/feeds/late").status, 201);
+  clients.Write("INSERT DATA { <urn:s> <urn:p> 1 }");
+  ASSERT_EQ(clients.Ask("POST", "/erasures", "", "subject=urn:s").status, 200);
+  const nlohmann::json report = clients.Compact("erase=true&blocked-timeout=1");
+  EXPECT_NE(report.value("error", "").find("data: late. "), std::string::npos) << report;
+}
+
 TEST_IN(kOneShardVariant, NamedFeedsWitnessTest, ErasureThatAWitnessCoordinatesWaitsToo) {
   static constexpr NodeId kWitness{4};
   SimCluster cluster(/*seed=*/1, 3, {}, 1,

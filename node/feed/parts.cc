@@ -4,6 +4,7 @@
 
 #include "node/auth/access.h"
 #include "node/base/service.h"
+#include "node/feature/catalog.h"
 #include "node/shard/shards.h"
 #include "node/txn/changes.h"
 #include "node/txn/read_snapshots.h"
@@ -12,6 +13,8 @@ namespace quadraft::node {
 namespace {
 
 constexpr Duration kFeedTimestampRetry = milliseconds(50);
+// Earlier programs have issued cursors without a cluster id, which a new id would end.
+constexpr uint32_t kFormatsWithIdBeforeCursors = 17;
 
 Task<StatusOr<Cursor>> TryPresentCursor(const FeatureContext& context, MonotonicTime deadline) {
   const uint64_t epoch = EpochOf(context.records());
@@ -49,6 +52,12 @@ Task<StatusOr<Cursor>> PresentCursorForRequest(const FeatureContext& context) {
   const Status fresh = co_await system.Freshen(context.Now() + kFeedTimestampTimeout);
   if (!fresh.ok()) co_return Unavailable("this node cannot catch up: ", fresh.message());
   QR_CO_RETURN_IF_ERROR(CheckApplicationFormats(system.formats(), "feeds and live queries"));
+  // The first erasure would otherwise draw the id. That begins another epoch, so the erasure would
+  // reset all feeds instead of waiting for them.
+  if (system.formats() >= kFormatsWithIdBeforeCursors && context.shards.CheckServesData().ok()) {
+    const Status named = co_await EnsureClusterId(context);
+    if (!named.ok()) co_return Unavailable("the cluster cannot store its id: ", named.message());
+  }
   co_return co_await PresentCursor(context);
 }
 
