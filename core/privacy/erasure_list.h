@@ -33,8 +33,8 @@
 
 namespace quadraft::privacy {
 
-// The last two drop a graph as a whole. The cluster makes the last one when a graph expires. Only
-// the first dataset has such graphs, so that kind leaves the other datasets alone.
+// The last two drop a graph as a whole. The cluster makes the last one when a graph expires. That
+// kind covers one dataset, which is the first unless the entry names another.
 enum class ErasureKind : uint8_t { kSubject, kGraph, kExpiry };
 std::string_view NameOf(ErasureKind kind);
 
@@ -45,9 +45,6 @@ struct ErasedDataset {
 };
 // Without a value, an erasure covers all datasets.
 using DatasetLimit = std::optional<ErasedDataset>;
-
-// Only the first dataset has sagas, ledgers, expiry rules and mergeable graphs.
-inline bool CoversFirstDataset(const DatasetLimit& limit) { return !limit || limit->id.empty(); }
 
 struct Erasure {
   // This is the position in one cluster's list, from 1. A restore may give an entry another.
