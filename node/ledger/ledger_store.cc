@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "node/auth/access.h"
+#include "node/shard/shard.h"
 
 namespace quadraft::node {
 namespace {
@@ -24,6 +25,12 @@ StatusOr<LedgerRecord> DecodeRenewed(const Clock* clock, std::string_view key,
   return record;
 }
 
+std::string EncodeRenewed(const Shard* system, LedgerRecord record) {
+  constexpr uint32_t kFormatsWithRenewalTimes = 17;
+  if (system->formats() < kFormatsWithRenewalTimes) record.renewed = {};
+  return record.Encode();
+}
+
 }  // namespace
 
 Timestamp LedgerView::position() const {
@@ -38,7 +45,7 @@ ChangesRequest LedgerView::Matches(std::vector<txn::ReadPattern> patterns) const
 LedgerStore::LedgerStore(const FeatureContext& context)
     : context_(context),
       catalog_(context, kLedgerRecords, std::bind_front(&DecodeRenewed, &context.env.clock()),
-               &LedgerRecord::Encode) {}
+               std::bind_front(&EncodeRenewed, &context.system)) {}
 
 std::vector<std::string> LedgerStore::Keys() const {
   std::vector<std::string> keys;
