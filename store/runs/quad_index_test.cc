@@ -77,8 +77,11 @@ struct QuadIndexTest : testing::TestWithParam<std::tuple<Layout, uint64_t>> {
         }
         for (const auto& [key, toggles] : expected) {
           const bool wanted = CompareToPrefix(key, prefix) == 0;
+          const auto row = found.find(key);
+          const bool has_row = row != found.end();
+          if (has_row ? wanted && row->second == toggles : !wanted) continue;
           for (uint64_t at = from; at <= now; at += 1 + (now - from) / 7)
-            ASSERT_EQ(found.contains(key) && ThereAt(found[key], at), wanted && ThereAt(toggles, at));
+            ASSERT_EQ(has_row && ThereAt(row->second, at), wanted && ThereAt(toggles, at));
         }
         for (const auto& [key, toggles] : found) ASSERT_TRUE(expected.contains(key));
       }
