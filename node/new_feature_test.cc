@@ -70,8 +70,8 @@ constexpr Path kNotePaths[] = {
 constexpr openapi::Placeholder kNotePlaceholders[] = {{"notes", "The name of the note."}};
 constexpr StateKind kNoteState[] = {
     StateKind::Record("note/", StateKind::kUnaffected, StateKind::kAnyRestore, StateKind::kDataset,
-                      StateKind::kOpen, Holder::kAdministrator),
-    StateKind::Graph("notes", StateKind::kDataset, StateKind::kOpen, Holder::kPlainQuads)};
+                      Holder::kAdministrator),
+    StateKind::Graph("notes", StateKind::kDataset, Holder::kPlainQuads)};
 
 ApiPart NotesApi() {
   return {.paths = kNotePaths, .placeholders = kNotePlaceholders, .scope = DatasetScope::kOne};

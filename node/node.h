@@ -140,7 +140,6 @@ class Node {
   void AddOperatorHandlers();
   void MakeChanges();
   void InstallFeatures();
-  // Each of these makes a service and its handler, in a file of its own such as node_feeds.cc.
   std::optional<Timestamp> HeldFrom();
   Task<StatusOr<bool>> BeforeErasure(ErasureRequest request);
   Task<void> AgreeOnShards();

@@ -15,99 +15,98 @@ using enum Holder;
 using enum StateKind::Updates;
 using enum StateKind::Reach;
 using enum StateKind::Owner;
-using enum StateKind::Secrecy;
 constexpr auto Record = StateKind::Record;
 constexpr auto Graph = StateKind::Graph;
 
-constexpr StateKind kUnknownRecord = Record("", kRights, kAnyRestore, kCluster, kSecret, kNoTerms);
+constexpr StateKind kUnknownRecord = Record("", kRights, kAnyRestore, kCluster, kNoTerms);
 
 constexpr StateKind kRows[] = {
     // A running cluster keeps its own identity, and the keys with which its nodes sign and seal.
-    Record("cluster", kRights, kNewFolder, kCluster, kOpen, kNoTerms),
-    Record("formats", kRights, kNewFolder, kCluster, kOpen, kNoTerms),
-    Record("auth/key", kRights, kNewFolder, kCluster, kSecret, kNoTerms),
-    Record("keys/rotation", kUnaffected, kNewFolder, kCluster, kOpen, kNoTerms),
-    Record("setting/encryption", kRights, kNewFolder, kCluster, kOpen, kNoTerms),
-    Record("audit/key", kUnaffected, kNewFolder, kCluster, kSecret, kNoTerms),
-    Record("audit/", kUnaffected, kNewFolder, kCluster, kOpen, kNoTerms),
-    Record("alert/", kUnaffected, kNewFolder, kCluster, kOpen, kNoTerms),
+    Record("cluster", kRights, kNewFolder, kCluster, kNoTerms),
+    Record("formats", kRights, kNewFolder, kCluster, kNoTerms),
+    Record("auth/key", kRights, kNewFolder, kCluster, kNoTerms),
+    Record("keys/rotation", kUnaffected, kNewFolder, kCluster, kNoTerms),
+    Record("setting/encryption", kRights, kNewFolder, kCluster, kNoTerms),
+    Record("audit/key", kUnaffected, kNewFolder, kCluster, kNoTerms),
+    Record("audit/", kUnaffected, kNewFolder, kCluster, kNoTerms),
+    Record("alert/", kUnaffected, kNewFolder, kCluster, kNoTerms),
     // These describe one cluster's machines. Without them a backup fits a cluster of any size.
-    Record("placement/", kUnaffected, kThisCluster, kCluster, kOpen, kPlacement),
-    Record("setting/replicas", kRights, kThisCluster, kCluster, kOpen, kNoTerms),
+    Record("placement/", kUnaffected, kThisCluster, kCluster, kPlacement),
+    Record("setting/replicas", kRights, kThisCluster, kCluster, kNoTerms),
     // Only a shard that a change of the partitioner fills has these.
-    Record("import/", kRights, kAnyRestore, kCluster, kOpen, kNoTerms),
+    Record("import/", kRights, kAnyRestore, kCluster, kNoTerms),
     // A restored node has no audit log, so an old head would make its chain look broken.
-    Record("audit/head/", kUnaffected, kThisCluster, kCluster, kOpen, kNoTerms),
+    Record("audit/head/", kUnaffected, kThisCluster, kCluster, kNoTerms),
     // These name versions that a backup lacks. Only increments carry the versions of records.
-    Record("backup/hold/", kUnaffected, kThisCluster, kCluster, kOpen, kNoTerms),
-    Record("history/", kUnaffected, kThisCluster, kCluster, kOpen, kNoTerms),
-    Record("record-version/", kUnaffected, kThisCluster, kCluster, kSecret, kRecordVersions),
+    Record("backup/hold/", kUnaffected, kThisCluster, kCluster, kNoTerms),
+    Record("history/", kUnaffected, kThisCluster, kCluster, kNoTerms),
+    Record("record-version/", kUnaffected, kThisCluster, kCluster, kRecordVersions),
 
-    Record("backup/last", kUnaffected, kAnyRestore, kCluster, kOpen, kNoTerms),
-    Record("silence/", kUnaffected, kAnyRestore, kCluster, kOpen, kNoTerms),
-    Record("setting/", kRights, kAnyRestore, kCluster, kOpen, kAdministrator),
-    Record("setting/enforce-shapes", kRights, kExactMoment, kCluster, kOpen, kNoTerms),
-    Record("setting/entailment", kRights, kExactMoment, kCluster, kOpen, kNoTerms),
-    Record("setting/union-default-graph", kRights, kExactMoment, kCluster, kOpen, kNoTerms),
+    Record("backup/last", kUnaffected, kAnyRestore, kCluster, kNoTerms),
+    Record("silence/", kUnaffected, kAnyRestore, kCluster, kNoTerms),
+    Record("setting/", kRights, kAnyRestore, kCluster, kAdministrator),
+    Record("setting/enforce-shapes", kRights, kExactMoment, kCluster, kNoTerms),
+    Record("setting/entailment", kRights, kExactMoment, kCluster, kNoTerms),
+    Record("setting/union-default-graph", kRights, kExactMoment, kCluster, kNoTerms),
 
-    Record("auth/admin-added", kRights, kAnyRestore, kCluster, kOpen, kNoTerms),
-    Record("user/", kRights, kAnyRestore, kCluster, kSecret, kAdministrator),
-    Record("token/", kRights, kAnyRestore, kCluster, kSecret, kAdministrator),
-    Record("group/", kRights, kAnyRestore, kCluster, kOpen, kAdministrator),
-    Record("role/", kRights, kAnyRestore, kCluster, kOpen, kAdministrator),
+    Record("auth/admin-added", kRights, kAnyRestore, kCluster, kNoTerms),
+    Record("user/", kRights, kAnyRestore, kCluster, kAdministrator),
+    Record("token/", kRights, kAnyRestore, kCluster, kAdministrator),
+    Record("group/", kRights, kAnyRestore, kCluster, kAdministrator),
+    Record("role/", kRights, kAnyRestore, kCluster, kAdministrator),
     // A restore must not revive a browser's login.
-    Record("login/", kRights, kThisCluster, kCluster, kSecret, kNoTerms),
+    Record("login/", kRights, kThisCluster, kCluster, kNoTerms),
 
-    Record("datasets", kRights, kExactMoment, kCluster, kOpen, kNoTerms),
-    Record("dataset/named/", kRights, kExactMoment, kCluster, kOpen, kNoTerms),
-    Record("dataset/start/", kUnaffected, kThisCluster, kDataset, kOpen, kNoTerms),
-    Record("dropped-dataset/", kRights, kExactMoment, kCluster, kOpen, kDatasets),
+    Record("datasets", kRights, kExactMoment, kCluster, kNoTerms),
+    Record("dataset/named/", kRights, kExactMoment, kCluster, kNoTerms),
+    Record("dataset/start/", kUnaffected, kThisCluster, kDataset, kNoTerms),
+    Record("dropped-dataset/", kRights, kExactMoment, kCluster, kDatasets),
     // Prefixes and indexes have one folder for `ds`, and another for the further datasets.
-    Record("prefix/", kUnaffected, kExactMoment, kDataset, kOpen, kAdministrator),
-    Record("dataset/prefix/", kUnaffected, kExactMoment, kDataset, kOpen, kAdministrator),
-    Record("index/named/", kUnaffected, kExactMoment, kDataset, kOpen, kAdministrator),
-    Record("index/of/", kUnaffected, kExactMoment, kDataset, kOpen, kAdministrator),
-    Record("index/last", kUnaffected, kExactMoment, kCluster, kOpen, kNoTerms),
+    Record("prefix/", kUnaffected, kExactMoment, kDataset, kAdministrator),
+    Record("dataset/prefix/", kUnaffected, kExactMoment, kDataset, kAdministrator),
+    Record("index/named/", kUnaffected, kExactMoment, kDataset, kAdministrator),
+    Record("index/of/", kUnaffected, kExactMoment, kDataset, kAdministrator),
+    Record("index/last", kUnaffected, kExactMoment, kCluster, kNoTerms),
 
-    Record("shapes/enforced", kRights, kExactMoment, kCluster, kOpen, kNoTerms),
+    Record("shapes/enforced", kRights, kExactMoment, kCluster, kNoTerms),
     // A digest has a timestamp of one cluster. RemovalsOfUnportable keeps those without one.
-    Record("shapes/digest/", kUnaffected, kThisCluster, kDataset, kOpen, kNoTerms),
+    Record("shapes/digest/", kUnaffected, kThisCluster, kDataset, kNoTerms),
     // A restored cluster finds again which datasets have shapes.
-    Record("shapes/used/", kUnaffected, kThisCluster, kDataset, kOpen, kNoTerms),
-    Record("shapes/surveyed", kUnaffected, kThisCluster, kCluster, kOpen, kNoTerms),
-    Graph("schema", kCluster, kOpen, kNoTerms),
+    Record("shapes/used/", kUnaffected, kThisCluster, kDataset, kNoTerms),
+    Record("shapes/surveyed", kUnaffected, kThisCluster, kCluster, kNoTerms),
+    Graph("schema", kCluster, kNoTerms),
 
-    Record("feed/", kFollowed, kAnyRestore, kDataset, kOpen, kFeeds),
+    Record("feed/", kFollowed, kAnyRestore, kDataset, kFeeds),
 
-    Record("saga/definition/", kUnaffected, kAnyRestore, kDataset, kOpen, kAdministrator),
-    Record("saga/trigger/", kFollowed, kAnyRestore, kDataset, kOpen, kAdministrator),
-    Record("saga/epoch", kRights, kAnyRestore, kCluster, kOpen, kNoTerms),
-    Record("saga/generation/", kRights, kAnyRestore, kCluster, kOpen, kNoTerms),
-    Graph("sagas", kDataset, kOpen, kSagas),
+    Record("saga/definition/", kUnaffected, kAnyRestore, kDataset, kAdministrator),
+    Record("saga/trigger/", kFollowed, kAnyRestore, kDataset, kAdministrator),
+    Record("saga/epoch", kRights, kAnyRestore, kCluster, kNoTerms),
+    Record("saga/generation/", kRights, kAnyRestore, kCluster, kNoTerms),
+    Graph("sagas", kDataset, kSagas),
 
-    Record("ledger/", kFollowed, kExactMoment, kDataset, kSecret, kAdministrator),
-    Record("ledger-renewal", kUnaffected, kAnyRestore, kCluster, kOpen, kNoTerms),
-    Record("cosigner/key", kUnaffected, kAnyRestore, kCluster, kSecret, kNoTerms),
-    Record("cosigned/", kUnaffected, kAnyRestore, kCluster, kOpen, kNoTerms),
-    Graph("ledger", kDataset, kSecret, kLedgers),
+    Record("ledger/", kFollowed, kExactMoment, kDataset, kAdministrator),
+    Record("ledger-renewal", kUnaffected, kAnyRestore, kCluster, kNoTerms),
+    Record("cosigner/key", kUnaffected, kAnyRestore, kCluster, kNoTerms),
+    Record("cosigned/", kUnaffected, kAnyRestore, kCluster, kNoTerms),
+    Graph("ledger", kDataset, kLedgers),
 
-    Record("privacy/key", kUnaffected, kExactMoment, kCluster, kSecret, kNoTerms),
-    Record("privacy/expiry", kUnaffected, kExactMoment, kCluster, kOpen, kNoTerms),
-    Record("privacy/expiring/", kUnaffected, kExactMoment, kDataset, kOpen, kNoTerms),
-    Record("privacy/place/", kUnaffected, kAnyRestore, kCluster, kOpen, kNoTerms),
-    Record("privacy/repeated", kUnaffected, kAnyRestore, kCluster, kOpen, kNoTerms),
-    Record("erasure/", kUnaffected, kAnyRestore, kCluster, kSecret, kNoTerms),
-    Graph("erasures", kCluster, kSecret, kNoTerms),
-    Graph("expiry", kDataset, kOpen, kExpiry),
+    Record("privacy/key", kUnaffected, kExactMoment, kCluster, kNoTerms),
+    Record("privacy/expiry", kUnaffected, kExactMoment, kCluster, kNoTerms),
+    Record("privacy/expiring/", kUnaffected, kExactMoment, kDataset, kNoTerms),
+    Record("privacy/place/", kUnaffected, kAnyRestore, kCluster, kNoTerms),
+    Record("privacy/repeated", kUnaffected, kAnyRestore, kCluster, kNoTerms),
+    Record("erasure/", kUnaffected, kAnyRestore, kCluster, kNoTerms),
+    Graph("erasures", kCluster, kNoTerms),
+    Graph("expiry", kDataset, kExpiry),
 
-    Record("merge/graph/", kUnaffected, kExactMoment, kDataset, kOpen, kAdministrator),
+    Record("merge/graph/", kUnaffected, kExactMoment, kDataset, kAdministrator),
     // A site learns from the loss of its lineage that it was restored.
-    Record("merge/lineage/", kUnaffected, kThisCluster, kDataset, kOpen, kNoTerms),
-    Graph("merge/creations", kDataset, kOpen, kNoTerms),
-    Graph("merge/{merge/graph/}", kDataset, kOpen, kNoTerms),
-    Graph("merge/{merge/graph/}/head@", kDataset, kOpen, kNoTerms),
-    Graph("merge/{merge/graph/}/erasures", kDataset, kSecret, kNoTerms),
-    Graph("dots/{merge/graph/}@", kDataset, kOpen, kMergeableGraphs),
+    Record("merge/lineage/", kUnaffected, kThisCluster, kDataset, kNoTerms),
+    Graph("merge/creations", kDataset, kNoTerms),
+    Graph("merge/{merge/graph/}", kDataset, kNoTerms),
+    Graph("merge/{merge/graph/}/head@", kDataset, kNoTerms),
+    Graph("merge/{merge/graph/}/erasures", kDataset, kNoTerms),
+    Graph("dots/{merge/graph/}@", kDataset, kMergeableGraphs),
 };
 
 }  // namespace state_table

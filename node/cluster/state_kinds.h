@@ -69,18 +69,16 @@ struct StateKind {
   };
   // The state of a dataset is removed with it.
   enum Owner : uint8_t { kCluster, kDataset };
-  enum Secrecy : uint8_t { kOpen, kSecret };
 
   // A name that ends with a slash covers all records below it. The longest name counts.
   static constexpr StateKind Record(std::string_view name, Updates updates, Reach reach,
-                                    Owner owner, Secrecy secrecy, Holder holder) {
-    return {name, false, updates, reach, owner, secrecy, holder};
+                                    Owner owner, Holder holder) {
+    return {name, false, updates, reach, owner, holder};
   }
   // Internal quads travel with the users' quads. A name such as "dots/{merge/graph/}@" stands for
   // one graph or family for each record below the prefix in braces.
-  static constexpr StateKind Graph(std::string_view name, Owner owner, Secrecy secrecy,
-                                   Holder holder) {
-    return {name, true, kUnaffected, kExactMoment, owner, secrecy, holder};
+  static constexpr StateKind Graph(std::string_view name, Owner owner, Holder holder) {
+    return {name, true, kUnaffected, kExactMoment, owner, holder};
   }
 
   std::string_view name;
@@ -88,7 +86,6 @@ struct StateKind {
   Updates updates;
   Reach reach;
   Owner owner;
-  Secrecy secrecy;
   Holder holder;
 };
 

@@ -24,10 +24,10 @@ constexpr std::string_view kProbe = "probe";
 // The last of these rows has the holder that no feature of the product uses.
 constexpr StateKind kProbeRows[] = {
     StateKind::Record("kept/", StateKind::kUnaffected, StateKind::kAnyRestore, StateKind::kDataset,
-                      StateKind::kOpen, Holder::kNoTerms),
+                      Holder::kNoTerms),
     StateKind::Record("local/", StateKind::kUnaffected, StateKind::kThisCluster,
-                      StateKind::kCluster, StateKind::kOpen, Holder::kNoTerms),
-    StateKind::Graph("plain", StateKind::kDataset, StateKind::kOpen, Holder::kPlainQuads)};
+                      StateKind::kCluster, Holder::kNoTerms),
+    StateKind::Graph("plain", StateKind::kDataset, Holder::kPlainQuads)};
 const Feature kProbeFeature = {.install = [](const FeatureContext&) {}, .state = kProbeRows};
 
 void WithProbeFeature(NodeId, NodeOptions* options) {
