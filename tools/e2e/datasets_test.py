@@ -367,16 +367,19 @@ def check_reserved_names(cluster):
 
 
 def check_drop(cluster):
-    def stored():
-        return sum(cluster.metric(node, "quadraft_dropped_dataset_quads_total") for node in cluster.nodes())
+    """This must be the cluster's first drop, because one counter serves all dropped datasets."""
+    def removed():
+        return cluster.total("quadraft_dropped_dataset_quads_total")
 
+    expect(removed(), 0)
     quads = int(cluster.text(1, "GET", "/repositories/films/size"))
     cluster.cli("dataset", "drop", "films", "--yes")
     for node in cluster.nodes():
         expect(update(cluster, "films", "INSERT DATA { :a :p 1 }", node=node).status, 404)
     cluster.cli("dataset", "create", "films")
     expect((rows(cluster, "films"), cluster.get(1, "/films/indexes")), ([], []))
-    cluster.wait_for("the dropped quads are gone", lambda: stored() == quads)
+    cluster.wait_for("the dropped quads are gone", lambda: removed() >= quads)
+    expect(removed(), quads)
     if len(cluster.nodes()) > 1:
         shard = str(cluster.get(1, "/shards")[0]["shard"])
         cluster.wait_for("a split", lambda: cluster.cli("shard", "split", shard))
@@ -451,9 +454,8 @@ def main():
             for check in (check_creation, check_isolation, check_endpoint_paths, check_history_and_feeds, check_sessions_and_transactions, check_own_schemas):
                 check(cluster)
             check_joint_dry_run(cluster)
-            check_merging(cluster)
             check_erasure_and_backups(cluster.stack, cluster)
-            for check in (check_drop, check_graphdb_client, check_restore_of_first_dataset, check_descriptions, check_reserved_names, check_rights):
+            for check in (check_drop, check_merging, check_graphdb_client, check_restore_of_first_dataset, check_descriptions, check_reserved_names, check_rights):
                 check(cluster)
             say(f"datasets on {size} node(s): ok")
 
