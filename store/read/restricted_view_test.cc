@@ -88,10 +88,13 @@ class RestrictedViewTest : public GraphStateTest {
     const auto graph = static_cast<size_t>(
         std::find(columns.begin(), columns.end(), Position::kGraph) - columns.begin());
     std::vector<IdRow>& all = rows_[spec.permutation];
-    if (all.empty()) all = RowsFrom(*whole_->Scan({.permutation = spec.permutation}));
+    if (all.empty()) {
+      all = RowsFrom(*whole_->Scan({.permutation = spec.permutation}));
+      EXPECT_TRUE(std::ranges::is_sorted(all));
+    }
+    const auto prefix_of = [&spec](const IdRow& row) { return KeyOf(row, spec.prefix.size()); };
     std::vector<IdRow> out;
-    for (const IdRow& row : all) {
-      if (KeyOf(row, spec.prefix.size()) != spec.prefix) continue;
+    for (const IdRow& row : std::ranges::equal_range(all, spec.prefix, {}, prefix_of)) {
       const auto [sees, fresh] = sees_.try_emplace({&reader, row[graph]}, false);
       if (fresh) sees->second = reader.sees(*whole_->Lookup(TermId(row[graph])));
       if (!sees->second) continue;
