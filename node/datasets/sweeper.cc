@@ -119,7 +119,7 @@ Task<StatusOr<bool>> DatasetSweeper::RemoveGraphs(std::vector<rdf::Term> graphs,
                                                   const JobRun* run) {
   bool found = false;
   InternalQuads::Deletion deletion{.part_quads = kQuadsPerCommit, .deleted = &removed_quads_};
-  deletion.commit.origin = Origin::kDroppedDataset;
+  deletion.commit.set_origin(Origin::kDroppedDataset);
   deletion.before_part = [&found, run] {
     found = true;
     return run == nullptr || run->goes_on() ? OkStatus() : Unavailable("another node leads by now");

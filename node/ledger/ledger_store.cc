@@ -201,7 +201,7 @@ Task<Status> LedgerStore::Commit(LedgerView* view, LedgerStep step, bool urgent)
   OptimisticCommit commit;
   commit.dataset_id = view->record.dataset;
   commit.snapshot = view->at;
-  commit.origin = urgent ? Origin::kCluster : Origin::kUser;
+  commit.set_origin(urgent ? Origin::kCluster : Origin::kUser);
   commit.reads.emplace_back(PatternOfHead(view->record.id)).graph = graph;
   if (view->head_quad) commit.internal_writes.deletes.push_back(*view->head_quad);
   commit.internal_writes.inserts = std::move(step.inserts);
@@ -221,7 +221,7 @@ Task<Status> LedgerStore::DeleteMatches(const LedgerView& view,
                                         std::function<bool(const rdf::Quad&)> doomed) const {
   InternalQuads::Deletion deletion{.part_quads = kBatchQuadsMax, .only = std::move(doomed)};
   deletion.commit.snapshot = view.at;
-  deletion.commit.origin = Origin::kCluster;
+  deletion.commit.set_origin(Origin::kCluster);
   return quads_.DeleteInParts(view.Matches(std::move(patterns)), std::move(deletion));
 }
 

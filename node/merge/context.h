@@ -18,6 +18,9 @@ namespace quadraft::node::merging {
 using GraphPtr = MergeableGraphs::Ptr;
 using GraphRecord = proto::MergeableGraphRecord;
 
+// This is the released name.
+inline constexpr Duration kStepTimeout = kFeatureStepTimeout;
+
 MergeableGraphs& GraphsOf(const FeatureContext& context);
 inline Task<Status> FreshenGraphs(const FeatureContext& context) {
   return FreshenWithData(context, "mergeable graphs");

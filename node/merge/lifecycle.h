@@ -23,8 +23,8 @@ class Lifecycle {
  public:
   // This bounds the attempts after conflicting changes of a record.
   static constexpr int kAttemptsMax = 8;
-  // A site removes its copy in commits of at most this many quads.
-  static constexpr size_t kQuadsPerRemoval = 50'000;
+  // A site removes its copy in commits of at most this many quads or bytes.
+  static constexpr size_t kQuadsPerRemoval = 50'000, kBytesPerRemoval = 16u << 20;
 
   explicit Lifecycle(const FeatureContext& context) : context_(context) {}
 

@@ -198,7 +198,7 @@ Task<StatusOr<uint64_t>> Merges::Leave(MergeableName name, bool force) {
     QR_CO_ASSIGN_OR_RETURN(const GraphPtr graph, co_await FindFresh(context_, name));
     if (QR_MUTANT("leave-spreads")) {
       OptimisticCommit drop;
-      drop.origin = Origin::kCluster;
+      drop.set_origin(Origin::kCluster);
       drop.tail.emplace_back().set_update(StrCat("DROP SILENT GRAPH <", name.Stored().value, ">"));
       const SiteStore store(context_, graph);
       (co_await store.Commit(drop)).IgnoreError();

@@ -71,7 +71,7 @@ txn::ReadPattern SiteStore::PatternOf(std::string_view name, rdf::Term graph) co
 
 OptimisticCommit SiteStore::NewCommit(Origin origin) const {
   OptimisticCommit commit;
-  commit.origin = origin;
+  commit.set_origin(origin);
   commit.dataset_id = graph_->name.dataset;
   return commit;
 }

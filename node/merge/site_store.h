@@ -51,8 +51,9 @@ class SiteStore : public InternalQuads {
   // Returns an empty commit that gets NotFound once the dataset has been dropped.
   OptimisticCommit NewCommit(Origin origin = Origin::kCluster) const;
 
+  using Visitor = BatchVisitor;
   // These two do what VisitBatches and ReadDotsAt do.
-  Task<StatusOr<bool>> VisitShared(ChangesRequest request, BatchVisitor visit) const;
+  Task<StatusOr<bool>> VisitShared(ChangesRequest request, Visitor visit) const;
   Task<StatusOr<std::vector<rdf::Quad>>> ReadDots(std::span<const txn::ReadPattern> patterns,
                                                   Timestamp at, size_t dots_max) const;
   // Returns the request for all quads of `graph`, which may be a family, at `at`.

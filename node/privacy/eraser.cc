@@ -211,7 +211,7 @@ Task<Status> Eraser::Attempt(const EraseRequest& request, ClusterQuads& source, 
   if (request.dry_run || request.force)
     QR_CO_RETURN_IF_ERROR(co_await FindViolations(request, round));
   if (request.dry_run) co_return OkStatus();
-  if (request.force) commit.origin = Origin::kForcedErasure;
+  if (request.force) commit.set_origin(Origin::kForcedErasure);
   for (txn::ReadPattern& pattern : source.copies().Widen(selection.AllPatterns()))
     commit.reads.push_back(std::move(pattern));
   commit.writes.deletes = round->selected.quads;

@@ -70,7 +70,7 @@ Task<StatusOr<StoredErasures>> PrivacyStore::DecodeErasures(std::vector<rdf::Qua
 }
 
 Task<StatusOr<Timestamp>> PrivacyStore::Commit(OptimisticCommit commit) {
-  if (commit.origin == Origin::kUser) commit.origin = Origin::kCluster;
+  if (commit.origin() == Origin::kUser) commit.set_origin(Origin::kCluster);
   return quads_.Commit(commit);
 }
 
@@ -81,7 +81,7 @@ Task<StatusOr<Timestamp>> PrivacyStore::CommitWithDrop(OptimisticCommit commit, 
   InternalQuads::Deletion in_parts;
   in_parts.part_quads = kQuadsPerPart;
   in_parts.commit.snapshot = commit.snapshot;
-  in_parts.commit.origin = commit.origin == Origin::kUser ? Origin::kCluster : commit.origin;
+  in_parts.commit.set_origin(commit.origin() == Origin::kUser ? Origin::kCluster : commit.origin());
   in_parts.commit.reads.push_back(PatternOfExpiryRule(graph, dataset));
   const txn::ReadPattern whole{.graph = stored};
   ChangesRequest all = QuadsAt(whole, commit.snapshot);

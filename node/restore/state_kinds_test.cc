@@ -102,7 +102,7 @@ class StateKindsTest : public testing::Test {
   bool Store(const StateKind& row) {
     if (!row.is_graph) return Succeeds(SetRecord(context(), RecordOf(row), std::string(kProbe)));
     OptimisticCommit commit;
-    commit.origin = Origin::kLeavingSite;
+    commit.set_origin(Origin::kLeavingSite);
     commit.internal_writes.inserts.push_back(QuadOf(row));
     return Succeeds(InternalQuads(context()).Commit(commit));
   }

@@ -21,7 +21,7 @@ StatusOr<MergeableGraph> DecodeMergeableGraph(std::string_view key, std::string_
   graph.name = {std::string(rdf::SplitDatasetKey(key).dataset), graph.record.iri()};
   if (graph.name.Key() != key) return DataLoss("it names another graph");
   QR_ASSIGN_OR_RETURN(const merge::Policies policies, PoliciesOf(graph.record.policies()));
-  QR_ASSIGN_OR_RETURN(graph.shared, merge::Definition::Make(graph.iri(), policies));
+  QR_ASSIGN_OR_RETURN(graph.shared, merge::Definition::Make(graph.name.iri, policies));
   const std::string_view dots = rdf::SplitInternalGraph(graph.shared.dot_family).name;
   graph.definition = {graph.name.Stored(), rdf::InternalGraphIn(graph.name.dataset, dots),
                       policies};
@@ -142,9 +142,9 @@ MergeableGraphs::Ptr MergeableGraphs::Find(std::string_view iri) {
 std::vector<txn::RecordChange> MergeableGraphs::Replacement(
     const MergeableGraph* old, const proto::MergeableGraphRecord& record,
     std::string_view dataset) const {
-  const MergeableName name =
-      old != nullptr ? old->name : MergeableName{std::string(dataset), record.iri()};
-  QR_CHECK(name.iri == record.iri()) << "a mergeable graph changes its IRI";
+  const MergeableName name{old != nullptr ? old->name.dataset : std::string(dataset), record.iri()};
+  QR_CHECK(old == nullptr || old->name.iri.empty() || old->name.iri == name.iri)
+      << "a mergeable graph changes its IRI";
   std::vector<txn::RecordChange> changes;
   changes.push_back({StrCat(kMergeableGraphRecords, name.Key()), record.SerializeAsString(),
                      old == nullptr ? Fingerprint("") : old->fingerprint});
@@ -172,8 +172,9 @@ std::vector<txn::RecordChange> MergeableGraphs::Abandonment(const MergeableName&
 }
 
 std::vector<txn::RecordChange> MergeableGraphs::Removal(const MergeableGraph& old) {
-  return {{StrCat(kMergeableGraphRecords, old.name.Key()), std::nullopt, old.fingerprint},
-          {StrCat(kMergeLineageRecords, old.name.Key()), std::nullopt}};
+  const std::string key = MergeableName{old.name.dataset, old.iri()}.Key();
+  return {{StrCat(kMergeableGraphRecords, key), std::nullopt, old.fingerprint},
+          {StrCat(kMergeLineageRecords, key), std::nullopt}};
 }
 
 }  // namespace quadraft::node

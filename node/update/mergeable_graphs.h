@@ -42,10 +42,8 @@ struct MergeableName {
 
 // It is immutable, so workers may share it.
 struct MergeableGraph {
-  MergeableName name;
-  // `definition` has the stored names. `shared` has those of `ds`, which other sites see whatever
-  // dataset either site uses.
-  merge::Definition definition, shared;
+  // It has the stored names.
+  merge::Definition definition;
   // Its state is STOPPED after a recovery, even if the stored record does not say so yet.
   proto::MergeableGraphRecord record;
   // The site was restored from a backup, and must draw a new name before it does anything else.
@@ -55,8 +53,13 @@ struct MergeableGraph {
   rdf::Term fence;
   // This is the fingerprint of the stored record.
   Hash128 fingerprint;
+  MergeableName name = {};
+  // It has the names of `ds`, which other sites see whatever dataset either site uses.
+  merge::Definition shared = {};
 
-  const std::string& iri() const { return name.iri; }
+  const std::string& iri() const {
+    return name.dataset.empty() ? definition.graph.value : name.iri;
+  }
   merge::SiteName site() const { return record.site(); }
   // Returns Unavailable while the graph starts or the site renames itself, and an error with the
   // HTTP status 409 while the site leaves.

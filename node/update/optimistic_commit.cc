@@ -28,14 +28,21 @@ StatusOr<txn::WriteSet> DecodeWrites(const std::string& encoded, bool internal) 
   return writes;
 }
 
-Origin OriginIn(const proto::OptimisticCommit& encoded) {
-  if (!encoded.by_cluster()) return Origin::kUser;
-  if (encoded.of_dropped_dataset()) return Origin::kDroppedDataset;
-  if (encoded.without_dots()) return Origin::kLeavingSite;
-  return encoded.overrides_shapes() ? Origin::kForcedErasure : Origin::kCluster;
+}  // namespace
+
+Origin OptimisticCommit::origin() const {
+  if (!by_cluster) return Origin::kUser;
+  if (of_dropped_dataset) return Origin::kDroppedDataset;
+  if (without_dots) return Origin::kLeavingSite;
+  return overrides_shapes ? Origin::kForcedErasure : Origin::kCluster;
 }
 
-}  // namespace
+void OptimisticCommit::set_origin(Origin value) {
+  by_cluster = value != Origin::kUser;
+  without_dots = value == Origin::kLeavingSite;
+  of_dropped_dataset = value == Origin::kDroppedDataset;
+  overrides_shapes = value == Origin::kForcedErasure;
+}
 
 proto::MutationRequest MutationOf(const OptimisticCommit& commit) {
   proto::OptimisticCommit encoded;
@@ -47,11 +54,11 @@ proto::MutationRequest MutationOf(const OptimisticCommit& commit) {
   encoded.set_requirement(commit.requirement.SerializeAsString());
   for (const proto::MutationRequest& step : commit.tail) encoded.add_tail(step.SerializeAsString());
   encoded.set_abandoned(commit.abandoned);
-  encoded.set_by_cluster(commit.origin != Origin::kUser);
+  encoded.set_by_cluster(commit.by_cluster);
   encoded.set_merge(commit.merge);
-  encoded.set_without_dots(commit.origin == Origin::kLeavingSite);
-  encoded.set_of_dropped_dataset(commit.origin == Origin::kDroppedDataset);
-  encoded.set_overrides_shapes(commit.origin == Origin::kForcedErasure);
+  encoded.set_without_dots(commit.without_dots);
+  encoded.set_of_dropped_dataset(commit.of_dropped_dataset);
+  encoded.set_overrides_shapes(commit.overrides_shapes);
   encoded.set_dataset_id(commit.dataset_id);
   encoded.set_read_rights(commit.read_rights);
   proto::MutationRequest request;
@@ -61,7 +68,7 @@ proto::MutationRequest MutationOf(const OptimisticCommit& commit) {
 
 proto::MutationRequest MutationIn(const RequestScope& scope, OptimisticCommit commit,
                                   std::string_view client) {
-  QR_CHECK(scope.by() == nullptr || commit.origin == Origin::kUser);
+  QR_CHECK(scope.by() == nullptr || commit.origin() == Origin::kUser);
   commit.dataset_id = scope.dataset_id();
   proto::MutationRequest request = MutationOf(commit);
   if (scope.by() != nullptr) EncodeBy(*scope.by(), client, request.mutable_by());
@@ -77,7 +84,10 @@ StatusOr<OptimisticCommit> OptimisticCommitOf(const proto::MutationRequest& requ
     return malformed();
   commit.snapshot = Timestamp(encoded.snapshot());
   commit.abandoned = encoded.abandoned();
-  commit.origin = OriginIn(encoded);
+  commit.by_cluster = encoded.by_cluster();
+  commit.without_dots = encoded.without_dots();
+  commit.of_dropped_dataset = encoded.of_dropped_dataset();
+  commit.overrides_shapes = encoded.overrides_shapes();
   commit.merge = std::move(*encoded.mutable_merge());
   commit.dataset_id = encoded.dataset_id();
   commit.read_rights = encoded.read_rights();

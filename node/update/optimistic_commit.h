@@ -47,13 +47,18 @@ struct OptimisticCommit {
   // If this is true, the commit fails like one whose reads have changed. In a session it records
   // that outcome unless there is one already, so no other copy of the commit can follow.
   bool abandoned = false;
-  Origin origin = Origin::kUser;
+  // This flag and the three after `merge` spell the origin, as they do on the wire.
+  bool by_cluster = false;
   // If this is not empty, it is an encoded MergeBatch, whose dots the commit joins with the present
   // ones (dot_writes.h). The caller has checked the sender's rights.
   std::string merge;
+  bool without_dots = false, of_dropped_dataset = false, overrides_shapes = false;
   // Unless this is empty, the commit fails with NotFound once the dataset with this id is dropped,
   // even if another one has taken its name.
   std::string dataset_id = {};
+
+  Origin origin() const;
+  void set_origin(Origin value);
 };
 
 // The caller adds the user, and may add a session. A commit with only reads and internal writes

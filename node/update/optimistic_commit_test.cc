@@ -13,6 +13,7 @@
 #include "node/base/service.h"
 #include "node/testing/sim_cluster.h"
 #include "node/txn/changes.h"
+#include "node/update/mergeable_graphs.h"
 #include "node/update/prepared_commit.h"
 #include "node/update/update_dialect.h"
 
@@ -77,6 +78,15 @@ class OptimisticCommitTest : public testing::Test {
   SimCluster cluster_{1};
   sim::Process* peer_ = nullptr;
 };
+
+TEST_F(OptimisticCommitTest, ValuesWithOnlyTheReleasedFieldsWork) {
+  const OptimisticCommit commit{.by_cluster = true, .without_dots = true};
+  EXPECT_EQ(OptimisticCommitOf(MutationOf(commit)).value().origin(), Origin::kLeavingSite);
+  const std::string iri = "urn:quadraft:merge:stock";
+  const MergeableGraph graph{merge::Definition::Make(iri, merge::Policies()).value()};
+  EXPECT_EQ(graph.iri(), iri);
+  EXPECT_EQ(MergeableGraphs::Removal(graph).front().name, "merge/graph/" + merge::GraphIdOf(iri));
+}
 
 TEST_F(OptimisticCommitTest, StaysOutOfTheSuccessorOfItsDataset) {
   const http::Request create{.method = "POST", .path = "/$/datasets", .query = "dbName=b"};

@@ -1,7 +1,7 @@
 // Says who makes a commit, and thereby which rules of the write path do not apply to it.
 //
-//   commit.origin = Origin::kCluster;
-//   if (ExemptionsOf(commit.origin).room) ...
+//   commit.set_origin(Origin::kCluster);
+//   if (ExemptionsOf(commit.origin()).room) ...
 #ifndef QUADRAFT_NODE_UPDATE_ORIGIN_H_
 #define QUADRAFT_NODE_UPDATE_ORIGIN_H_
 

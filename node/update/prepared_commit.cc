@@ -116,7 +116,7 @@ Task<Status> CheckReadsUnchanged(Changes& changes, const Clock& clock,
     for (const Toggle& toggle : *toggles) {
       rdf::Quad renamed;
       const bool always_counts =
-          ExemptionsOf(commit.origin).rights || rdf::IsInternalGraph(toggle.quad.graph);
+          ExemptionsOf(commit.origin()).rights || rdf::IsInternalGraph(toggle.quad.graph);
       const rdf::Quad* const shown =
           always_counts ? &toggle.quad : scope.Shown(toggle.quad, &renamed);
       if (shown == nullptr) continue;
@@ -132,7 +132,7 @@ Task<Status> CheckReadsUnchanged(Changes& changes, const Clock& clock,
 bool HasLostItsDataset(const Change& change, const RequestScope& scope,
                        const txn::RecordTable& records) {
   const OptimisticCommit& commit = change.optimistic->commit;
-  if (commit.dataset_id.empty() || commit.origin == Origin::kDroppedDataset) return false;
+  if (commit.dataset_id.empty() || commit.origin() == Origin::kDroppedDataset) return false;
   if (change.request->has_by()) return scope.dataset_id() != commit.dataset_id;
   // Without a user, this node may not have heard of the dataset's creation yet.
   return records.Find(StrCat(kDroppedDatasetRecords, commit.dataset_id)) != nullptr;

@@ -29,7 +29,7 @@ struct PreparedCommit {
   bool ReadsAtCommit() const;
   // Returns true if the commit does nothing that needs a user's rights.
   bool IsOnlyInternal() const {
-    return ExemptionsOf(commit.origin).rights ||
+    return ExemptionsOf(commit.origin()).rights ||
            (commit.writes.empty() && tail.empty() && !requirement);
   }
 };

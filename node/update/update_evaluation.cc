@@ -306,7 +306,7 @@ Task<StatusOr<ChangePtr>> UpdateEvaluation::PrepareOptimistic(
   const auto change = std::make_shared<Change>(Change{.request = request, .optimistic = prepared});
   std::vector<proto::MutationRequest> tail = std::exchange((*decoded)->tail, {});
   prepared->commit = *std::move(*decoded);
-  change->exempt = ExemptionsOf(prepared->commit.origin);
+  change->exempt = ExemptionsOf(prepared->commit.origin());
   QR_CO_ASSIGN_OR_RETURN(prepared->requirement, ParseRequirement(prepared->commit.requirement));
   std::shared_ptr<Change> first;
   bool only_data_follows = true;
