@@ -3,10 +3,12 @@
 
     tools/bench/datasets.py --quadraft Q
 
-Both nodes run at once and take turns. All datasets have the same subjects, predicates and graphs.
+The nodes run at once and take turns. All datasets have the same subjects, predicates and graphs.
+The last rows compare `ds` among those datasets with `ds` on a node that has no other.
 """
 
 import contextlib
+import functools
 
 from harness import QUERY_HEADERS, Arguments, Cluster, await_quiet, compare, require, run_checks, say
 
@@ -26,15 +28,16 @@ def fill(cluster: Cluster, name: str) -> None:
         f' :notes {{ :p{n} :note "a note in {name}" }}\n'
         for n in range(PEOPLE)
     )
-    cluster.text(1, "POST", f"/$/datasets?dbName={name}")
+    if name != "ds":
+        cluster.text(1, "POST", f"/$/datasets?dbName={name}")
     cluster.text(1, "POST", f"/{name}/data", "PREFIX : <urn:q:>\n" + people, {"Content-Type": "application/trig"})
 
 
-def seconds_of(cluster: Cluster, query: str, count: int, first: list[list[str]]) -> float:
+def seconds_of(cluster: Cluster, dataset: str, query: str, count: int, first: list[list[str]]) -> float:
     """The first turn fills `first` with its answers, and all later ones must give the same."""
     before = cluster.cpu_seconds()
     texts = [f"PREFIX : <urn:q:> {query % (n % PEOPLE)}" for n in range(count)]
-    answers = [cluster.text(1, "POST", "/d0/sparql", text, QUERY_HEADERS) for text in texts]
+    answers = [cluster.text(1, "POST", f"/{dataset}/sparql", text, QUERY_HEADERS) for text in texts]
     seconds, rows = cluster.cpu_seconds() - before, [sorted(answer.splitlines()) for answer in answers]
     first[:] = first or rows
     require(rows == first and len(rows[0]) > 1, f"{query}: {rows[0]} is not {first[0]}")
@@ -47,18 +50,19 @@ def main() -> None:
     parser.add("--queries", type=int, default=1000, help="queries in each turn (1000)")
     options = parser.parse()
     with contextlib.ExitStack() as stack:
-        alone, crowded = (Cluster(stack, options.quadraft, 1) for _ in range(2))
-        for cluster, datasets in ((alone, 1), (crowded, options.datasets)):
+        alone, only_ds, crowded = (Cluster(stack, options.quadraft, 1) for _ in range(3))
+        for cluster, names in ((alone, ["d0"]), (only_ds, ["ds"]), (crowded, ["ds", *(f"d{n}" for n in range(options.datasets))])):
             cluster.found(1)
             cluster.finalize()
-            for number in range(datasets):
-                fill(cluster, f"d{number}")
+            for name in names:
+                fill(cluster, name)
         await_quiet(crowded.pids(), options.settle)
-        say(f"{'query':12} {'alone us':>8} {'ratio':>6}")
-        for name, query in QUERIES.items():
-            first: list[list[str]] = []
-            times = compare(alone, crowded, lambda one: seconds_of(one, query, options.queries, first), options.rounds, name)
-            say(f"{name:12} {times.a * 1e6:8.0f} {times.ratio_of_medians:6.2f}")
+        say(f"{'query':18} {'alone us':>8} {'ratio':>6}")
+        for lone, dataset, suffix in ((alone, "d0", ""), (only_ds, "ds", " in ds")):
+            for name, query in QUERIES.items():
+                measure = functools.partial(seconds_of, dataset=dataset, query=query, count=options.queries, first=[])
+                times = compare(lone, crowded, measure, options.rounds, name + suffix)
+                say(f"{name + suffix:18} {times.a * 1e6:8.0f} {times.ratio_of_medians:6.2f}")
 
 
 if __name__ == "__main__":
