@@ -138,6 +138,50 @@ TEST(FeatureJobs, AKeyNamesItsDataset) {
   EXPECT_TRUE(Says(page, 200, StrCat("\"", kStock, " with ")));
 }
 
+TEST(FeatureJobs, APeerThatRefusesStallsTheRoundsButNotOneThatIsOffline) {
+  OperationsCluster cluster({.nodes = 1, .shards = 1, .replicas = 0});
+  MergeBed bed(&cluster), peer = AddLoneSite(cluster, NodeId{51});
+  ASSERT_EQ(peer.UseNewDataset("b"), 200);
+  ASSERT_EQ(peer.Create(), 201);
+  ASSERT_EQ(bed.Join(peer, R"(, "every_seconds": 10)"), 200);
+  peer.headers.clear();
+  ASSERT_EQ(peer.Ask("DELETE", "/$/datasets/b").status / 100, 2);
+  cluster.Run(seconds(100));
+  EXPECT_EQ(cluster.Metric(bed.node, "quadraft_jobs_stalled"), 1);
+  cluster.process(peer.node).Crash();
+  cluster.Run(seconds(150));
+  EXPECT_EQ(cluster.Page(bed.node, "/tasks", "jobs=failing")["jobs"].at(0)["state"], "failing");
+}
+
+// The run "busy" has many short parts, "long" announces a long one, and "stuck" does neither.
+Task<StatusOr<Duration>> SlowJobStep(Env& env, JobRun& run) {
+  if (run.key() == "long") run.BeginPart(JobRun::kLongPartTime);
+  for (int part = 0; part < 61 && (run.key() != "busy" || run.goes_on()); ++part)
+    co_await Sleep(env.executor(), JobRun::kPartTime / 60);
+  co_return kUntilWoken;
+}
+
+TEST(FeatureJobs, AStepWithoutProgressIsStalled) {
+  SimCluster cluster(1, 1);
+  ASSERT_TRUE(cluster.WaitForLeader());
+  PrivacyBed bed(&cluster);
+  Env& env = *cluster.process(bed.node).env();
+  for (const char* const name : {"busy", "long", "stuck"}) {
+    cluster.node(bed.node)->jobs().Add(
+        {.name = name,
+         .what = "is slow",
+         .work = [name] { return std::vector{JobWork{name}}; },
+         .step = [&env](JobRun& run) { return SlowJobStep(env, run); }});
+  }
+  cluster.world().RunFor(JobRun::kPartTime + seconds(30));
+  const http::Response page = bed.Ask("GET", "/tasks?jobs=failing");
+  for (const char* const text : {"stuck", "stalled", "no progress"})
+    EXPECT_TRUE(Says(page, 200, text));
+  for (const char* const text : {"busy", "long"}) EXPECT_FALSE(Says(page, 200, text));
+  cluster.world().RunFor(seconds(60));
+  EXPECT_FALSE(Says(bed.Ask("GET", "/tasks?jobs=failing"), 200, "stuck"));
+}
+
 // Notes the beginning of a step by the number of steps in its run, and its end by a dot.
 Task<StatusOr<Duration>> TracedJobStep(Env& env, JobRun& run, std::string* trace) {
   StrAppend(trace, ++run.State<int>());

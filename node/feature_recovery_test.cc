@@ -62,6 +62,7 @@ TEST(FeaturePairsOfRecovery, LostShapesStopUpdatesUntilTheyAreRepaired) {
   RecoverAsEmpty(cluster, cluster.node(bed.node)->shards().map().Of(rdf::Term::Iri("urn:S")), &bed);
 
   const std::string violation = InsertionOf(":a :v 1, 2");
+  EXPECT_TRUE(Says(bed.Ask("GET", "/doctor"), 200, "has lost shapes"));
   EXPECT_TRUE(Says(update("c", violation), 200));
   EXPECT_TRUE(Says(update("ds", violation), 412, "store them again"));
   EXPECT_TRUE(Says(update("ds", InsertionOf(kOneValueShape)), 200));
@@ -71,6 +72,8 @@ TEST(FeaturePairsOfRecovery, LostShapesStopUpdatesUntilTheyAreRepaired) {
     EXPECT_TRUE(Says(update(name, StrCat(kPairPrologue, "DROP GRAPH shapes:")), 200));
     EXPECT_TRUE(Says(update(name, violation), 200));
   }
+  cluster.world().RunFor(seconds(2));
+  EXPECT_FALSE(Says(bed.Ask("GET", "/doctor"), 200, "stopped-feature"));
 }
 
 void RejoinAfterLosingSomeErasures(bool in_further_dataset) {

@@ -16,7 +16,7 @@ struct CauseRow {
   Finding (*find)(const ClusterSigns&);
 };
 // The rows are in the order of Cause.
-constexpr std::array<CauseRow, 18> kCauses = {{{"silent-node", FindSilentNodes},
+constexpr std::array<CauseRow, 19> kCauses = {{{"silent-node", FindSilentNodes},
                                                {"full-disk", FindFullDisks},
                                                {"cut-link", FindCutLinks},
                                                {"slow-disk", FindSlowDisks},
@@ -33,6 +33,7 @@ constexpr std::array<CauseRow, 18> kCauses = {{{"silent-node", FindSilentNodes},
                                                {"failing-master-key", FindFailingMasterKeys},
                                                {"too-few-voters", FindTooFewVoters},
                                                {"degraded", FindDegradation},
+                                               {"stopped-feature", FindStoppedFeatures},
                                                {"stalled-job", FindStalledJobs}}};
 
 void LimitEvidence(std::vector<std::string>* evidence) {

@@ -20,7 +20,7 @@ namespace quadraft::diagnosis {
 // A cause can explain the later ones, so findings are listed in this order. Those from
 // kUnavailable to kSlowRequests are symptoms, which are named by themselves only when no cause is
 // known. The next two are dangers, which have no symptom until a node stops. kDegraded is a
-// symptom again. A stalled job is always named, because it may have a cause of its own.
+// symptom again. The last two are always named, because they may have causes of their own.
 enum class Cause : uint8_t {
   kSilentNode,
   kFullDisk,
@@ -39,6 +39,7 @@ enum class Cause : uint8_t {
   kFailingMasterKey,
   kTooFewVoters,
   kDegraded,
+  kStoppedFeature,
   kStalledJob,
 };
 // Returns the name by which programs know a cause, such as "slow-disk".
@@ -58,6 +59,11 @@ struct Finding {
   std::string command;
 };
 
+// Work that does not go on by itself. Both fields are as in Finding.
+struct StoppedFeature {
+  std::string evidence, command;
+};
+
 struct ClusterSigns {
   std::map<NodeId, proto::NodeSigns> nodes;
   // The members that have not answered the node that asks.
@@ -75,6 +81,7 @@ struct ClusterSigns {
   uint64_t under_replicated_shards = 0;
   // `backup restore --into` has closed the cluster.
   bool restoring = false;
+  std::vector<StoppedFeature> stopped = {};
 };
 
 // A finding lists at most so many pieces of evidence, and then says how many it leaves out.

@@ -227,12 +227,22 @@ Finding FindStalledJobs(const ClusterSigns& signs) {
   for (const auto& [node, own] : signs.nodes) {
     if (!own.stalled_jobs().empty()) finding.nodes.push_back(node);
     for (const std::string& what : own.stalled_jobs())
-      finding.evidence.push_back(
-          StrCat("The job that ", what, " keeps failing on node ", node, "."));
+      finding.evidence.push_back(StrCat("The job that ", what, " is stalled on node ", node, "."));
   }
   finding.what = StrCat("Background jobs are stalled on ", NodesText(finding.nodes), ".");
   finding.advice = "Remove the cause that the job's error names. The job then goes on by itself.";
   finding.command = "quadraft tasks";
+  return finding;
+}
+
+Finding FindStoppedFeatures(const ClusterSigns& signs) {
+  Finding finding;
+  for (const StoppedFeature& stopped : signs.stopped) {
+    finding.evidence.push_back(stopped.evidence);
+    if (finding.command.empty()) finding.command = stopped.command;
+  }
+  finding.what = "Some work has stopped, and waits for an operator.";
+  finding.advice = "This is usual after a restore or a recovery. Review each dataset.";
   return finding;
 }
 

@@ -28,6 +28,7 @@ Finding FindElections(const ClusterSigns& signs);
 Finding FindErrors(const ClusterSigns& signs);
 Finding FindSlowRequests(const ClusterSigns& signs);
 Finding FindStalledJobs(const ClusterSigns& signs);
+Finding FindStoppedFeatures(const ClusterSigns& signs);
 Finding FindFailingMasterKeys(const ClusterSigns& signs);
 
 }  // namespace quadraft::diagnosis

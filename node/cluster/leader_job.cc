@@ -34,7 +34,16 @@ JobRun::JobRun(LeaderJobs& jobs, JobWork work)
   QR_CHECK(term_ != RaftTerm()) << "a job runs in group " << work_.group << " without leading it";
 }
 
-bool JobRun::goes_on() const { return listed_ && jobs_.LedTerm(work_.group) == term_; }
+bool JobRun::lasts() const { return listed_ && jobs_.LedTerm(work_.group) == term_; }
+
+bool JobRun::goes_on() const {
+  BeginPart();
+  return lasts();
+}
+
+void JobRun::BeginPart(Duration time) const {
+  hangs_at_ = std::max(hangs_at_, jobs_.env_.clock().Now() + time);
+}
 
 void JobRun::WakeAfter(Task<void> event) {
   jobs_.tasks_.Spawn(WakeRunAfter(std::move(event), wakeup_));
@@ -59,7 +68,7 @@ void LeaderJob::Wake(std::string_view key) {
 
 const JobRun* LeaderJob::Find(std::string_view key) const {
   const auto run = runs_.find(key);
-  return run != runs_.end() && run->second.goes_on() ? &run->second : nullptr;
+  return run != runs_.end() && run->second.lasts() ? &run->second : nullptr;
 }
 
 Task<void> LeaderJob::ReconcileLater() {
@@ -78,7 +87,7 @@ void LeaderJob::Reconcile() {
   for (auto& [key, run] : runs_) {
     const auto work = listed.find(key);
     run.listed_ &= work != listed.end() && work->second == run.group();
-    if (!run.goes_on()) run.Wake();
+    if (!run.lasts()) run.Wake();
   }
   for (const auto& [key, group] : listed) {
     if (jobs_.LedTerm(group) == RaftTerm()) continue;
@@ -90,7 +99,7 @@ void LeaderJob::Reconcile() {
 bool LeaderJob::Continues(JobRun& run) {
   // A step must not begin for work that has just gone.
   Reconcile();
-  return run.goes_on() && (!definition_.wanted || definition_.wanted());
+  return run.lasts() && (!definition_.wanted || definition_.wanted());
 }
 
 Task<void> LeaderJob::Run(JobRun& run) {
@@ -99,8 +108,11 @@ Task<void> LeaderJob::Run(JobRun& run) {
   co_await Sleep(env.executor(), Duration(0));
   while (Continues(run)) {
     StatusOr<Duration> pause = kUntilWoken;
+    run.excused_ = false;
     if (jobs_.injected_.ok()) {
+      run.hangs_at_ = env.clock().Now() + JobRun::kPartTime;
       pause = co_await definition_.step(run);
+      run.hangs_at_ = MonotonicTime::max();
     } else {
       pause = jobs_.injected_;
     }
@@ -119,8 +131,7 @@ Task<void> LeaderJob::Run(JobRun& run) {
       continue;
     }
     NoteFailure(run, pause.status());
-    while (run.goes_on() && env.clock().Now() < now + retry)
-      co_await run.wakeup_.Until(now + retry);
+    while (run.lasts() && env.clock().Now() < now + retry) co_await run.wakeup_.Until(now + retry);
     retry = std::min(2 * retry, definition_.retry_max);
   }
   runs_.erase(runs_.find(run.key()));
@@ -135,8 +146,10 @@ void LeaderJob::NoteFailure(JobRun& run, const Status& failure) {
   last_error_ = run.error_ = Message(failure);
   last_failed_ = env.clock().WallNow();
   const MonotonicTime now = env.clock().Now();
-  if (run.failures_++ == 0) run.failing_since_ = now;
   run.failed_at_ = now;
+  if (run.failures_++ == 0 || run.excused_) run.failing_since_ = MonotonicTime::max();
+  if (run.excused_) return;
+  run.failing_since_ = std::min(run.failing_since_, now);
   if (now < std::max(run.failing_since_ + LeaderJobs::kLogAfter, run.next_log_)) return;
   run.next_log_ = now + LeaderJobs::kLogInterval;
   // The key and the message may have users' terms, which no erasure would remove from the log.
@@ -150,15 +163,20 @@ void LeaderJob::AddReport(proto::NodeReport* report) const {
   proto::JobReport& out = *report->add_jobs();
   // The run that has failed for the longest time matters more than the latest failure of another.
   const JobRun* worst = nullptr;
+  const JobRun* hanging = nullptr;
   for (const auto& [key, run] : runs_) {
-    if (!run.goes_on()) continue;
+    // A step of an earlier term counts too, because it keeps the next run from beginning.
+    const bool hangs = jobs_.env_.clock().Now() >= run.hangs_at_;
+    if (hangs) hanging = &run;
+    if (!hangs && !run.lasts()) continue;
     out.set_runs(out.runs() + 1);
-    if (run.failures_ == 0) continue;
+    if (!hangs && run.failures_ == 0) continue;
     out.set_failing(out.failing() + 1);
-    if (run.failed_at_ - run.failing_since_ >= definition_.stalls_after)
+    if (hangs || run.failed_at_ - run.failing_since_ >= JobRun::kStallsAfter)
       out.set_stalled(out.stalled() + 1);
     if (worst == nullptr || run.failing_since_ < worst->failing_since_) worst = &run;
   }
+  if (hanging != nullptr) worst = hanging;
   out.set_name(std::string(name()));
   out.set_what(std::string(what()));
   out.set_failures(failures_);
@@ -167,6 +185,8 @@ void LeaderJob::AddReport(proto::NodeReport* report) const {
   const std::string& key = worst == nullptr ? last_key_ : worst->key();
   out.set_key(ShownJobKey(key, jobs_.shards_.system().state().records()).substr(0, kBytes));
   out.set_error((worst == nullptr ? last_error_ : worst->error_).substr(0, kBytes));
+  if (hanging != nullptr)
+    out.set_error("a step has shown no progress for an hour or more; restart this node to end it");
 }
 
 LeaderJob& LeaderJobs::Add(LeaderJob::Definition definition) {

@@ -48,12 +48,24 @@ struct JobWork {
 // One piece of work during one term of leadership.
 class JobRun {
  public:
+  // A run is stalled once all of its steps have failed for this long. Elections and moves make
+  // steps fail for a few seconds.
+  static constexpr Duration kStallsAfter = seconds(60);
+  // It is also stalled while one part of a step takes longer than the first of these, which is far
+  // above the timeout of a request. The second is for a part whose time grows with the data.
+  static constexpr Duration kPartTime = seconds(3600), kLongPartTime = 24 * kPartTime;
+
   JobRun(LeaderJobs& jobs, JobWork work);
 
   const std::string& key() const { return work_.key; }
   GroupId group() const { return work_.group; }
-  // Returns false once no further step will follow. A long step asks between its parts.
+  // Returns false once no further step will follow. A long step asks between its parts, so this
+  // implies BeginPart.
   bool goes_on() const;
+  // Says that the step does not hang, and that its next part may take so long.
+  void BeginPart(Duration time = kPartTime) const;
+  // If this step fails, its error is shown but does not count towards kStallsAfter.
+  void ExcuseFailure() { excused_ = true; }
   // These describe the failures since the last step that succeeded.
   uint32_t failures() const { return failures_; }
   const std::string& error() const { return error_; }
@@ -80,11 +92,15 @@ class JobRun {
   friend class LeaderJob;
   friend class LeaderJobs;
 
+  bool lasts() const;
+
   LeaderJobs& jobs_;
   const JobWork work_;
   const RaftTerm term_;
   Wakeup wakeup_;
-  bool listed_ = true;
+  bool listed_ = true, excused_ = false;
+  // This is the end of time between steps.
+  mutable MonotonicTime hangs_at_ = MonotonicTime::max();
   uint32_t failures_ = 0;
   std::string error_;
   MonotonicTime failing_since_, failed_at_, next_log_;
@@ -106,9 +122,6 @@ class LeaderJob {
     std::function<Task<StatusOr<Duration>>(JobRun&)> step;
     // The pause after a failure doubles within these bounds.
     Duration retry_min = milliseconds(200), retry_max = seconds(10);
-    // A run is stalled once all of its steps have failed for this long. Elections and moves make
-    // steps fail for a few seconds.
-    Duration stalls_after = seconds(60);
     // Every change of the cluster metadata wakes the runs, even a mark of the history.
     bool woken_by_records = false;
   };

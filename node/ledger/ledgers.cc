@@ -67,6 +67,7 @@ Task<StatusOr<Duration>> Ledgers::Step(JobRun& run) {
   QR_CO_RETURN_IF_ERROR(co_await appender.Round());
   const MonotonicTime now = context_.Now();
   if (!appender.view().dropped()) co_return std::max(appender.renew_at(), now) - now;
+  run.BeginPart(JobRun::kLongPartTime);
   LedgerSweeper sweeper(store_);
   QR_CO_RETURN_IF_ERROR(co_await sweeper.Purge(appender.view().record));
   co_return Duration(0);

@@ -48,14 +48,12 @@ Peers::Peers(const FeatureContext& context, Site& site, Lifecycle& lifecycle, Me
                     .step = [this](JobRun& run) { return Settle(run); },
                     .retry_max = kRetryPause,
                     .woken_by_records = true});
-  // A peer may be offline for any time, so its rounds never count as stalled.
   context.jobs.Add({.name = "merge-rounds",
                     .what = "merges graphs with their peers",
                     .work = [this] { return TimedRounds(GraphsOf(context_)); },
                     .step = [this](JobRun& run) { return SyncByTimer(run); },
                     .retry_min = kRetryPause,
-                    .retry_max = kRetryPause,
-                    .stalls_after = Duration::max()});
+                    .retry_max = kRetryPause});
 }
 
 Peers::LinkPtr Peers::LinkOf(const std::string& graph, const std::string& url) {
@@ -86,6 +84,7 @@ Task<void> Peers::RunRound(const GraphPtr& graph, Link& link, Endpoint& own, End
     link.hint = std::move(hint);
     report->counts = round.counts();
   }
+  report->unreachable = peer.is_unreachable();
   report->own_at = own.at();
   report->bytes = peer.bytes() - bytes;
   report->took = context_.Now() - begun;
@@ -172,7 +171,10 @@ Task<StatusOr<Duration>> Peers::SyncByTimer(JobRun& run) {
     co_return kTick;
   for (const proto::MergePeer& peer : graph->record.peers()) {
     if (KeyOfRounds(*graph, peer) != run.key()) continue;
+    run.BeginPart(JobRun::kLongPartTime);
     const std::vector<RoundReport> reports = co_await Sync(graph, peer);
+    // A peer may be offline for any time, but one that keeps refusing needs an operator.
+    if (reports.back().unreachable) run.ExcuseFailure();
     const Duration pause = milliseconds(peer.every_ms());
     due = context_.Now() + pause;
     QR_CO_RETURN_IF_ERROR(reports.back().status);
@@ -187,6 +189,7 @@ Task<StatusOr<Duration>> Peers::Settle(JobRun& run) {
   MergeableGraphs& graphs = GraphsOf(context_);
   if (graphs.Damaged().contains(run.key())) co_return graphs.Damaged().at(run.key());
   const GraphPtr graph = graphs.Find(run.key());
+  run.BeginPart(JobRun::kLongPartTime);
   if (graph != nullptr) QR_CO_RETURN_IF_ERROR(co_await lifecycle_.Settle(graph->name));
   co_return kUntilWoken;
 }

@@ -29,6 +29,7 @@ struct RoundReport {
   // This site's timestamp in the round.
   Timestamp own_at = {};
   Status status = {};
+  bool unreachable = false;
 };
 
 class Peers {

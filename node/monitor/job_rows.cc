@@ -24,8 +24,8 @@ Json QuotedJobText(std::string_view text) {
 Json JobRow(NodeId node, const proto::JobReport& job, bool with_errors) {
   Json row = {{"name", job.name()}, {"what", job.what()}, {"state", StateOfJob(job)},
               {"node", node},       {"runs", job.runs()}, {"failures", job.failures()}};
-  if (job.failures() == 0) return row;
-  row["failed"] = job.failed();
+  if (job.failures() == 0 && job.stalled() == 0) return row;
+  if (job.failures() > 0) row["failed"] = job.failed();
   if (with_errors && !job.key().empty()) row["key"] = QuotedJobText(job.key());
   row["error"] = with_errors ? QuotedJobText(job.error())
                              : Json("only an operator who may read all graphs sees this error");

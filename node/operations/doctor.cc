@@ -10,6 +10,7 @@
 #include "core/env/executor.h"
 #include "node/keys/keys.h"
 #include "node/monitor/verdict.h"
+#include "node/update/shape_checks.h"
 
 namespace quadraft::node {
 namespace {
@@ -24,12 +25,45 @@ Json FindingJson(const diagnosis::Finding& finding) {
   return out;
 }
 
+// Each of these gauges is above zero while a feature waits for an operator. They follow from the
+// cluster metadata, so the node that asks knows them for the whole cluster.
+struct StopGauge {
+  std::string_view name, evidence, command;
+};
+constexpr StopGauge kStopGauges[] = {
+    {"quadraft_sagas_paused", "Sagas are paused until `quadraft saga resume`.",
+     "quadraft saga list --state unfinished"},
+    {"quadraft_triggers_stopped", "Some triggers can start no saga.", "quadraft trigger list"},
+    {"quadraft_merge_graphs_stopped", "Some mergeable graphs wait for `quadraft merge rejoin`.",
+     "quadraft merge status"},
+};
+
+// This names no dataset, because not every operator may know of it.
+std::vector<diagnosis::StoppedFeature> StoppedFeatures(const Services& services,
+                                                       const StatusOr<bool>& lost_shapes) {
+  std::vector<diagnosis::StoppedFeature> stopped;
+  std::vector<Gauge> gauges;
+  for (const auto& service : services) service->AddGauges(&gauges);
+  for (const StopGauge& stop : kStopGauges) {
+    const auto gauge = std::ranges::find(gauges, stop.name, &Gauge::name);
+    if (gauge != gauges.end() && gauge->value > 0)
+      stopped.push_back({std::string(stop.evidence), std::string(stop.command)});
+  }
+  if (!lost_shapes.ok()) {
+    stopped.push_back({"Shapes may have been lost, and could not be read.", "quadraft doctor"});
+  } else if (*lost_shapes) {
+    stopped.push_back({"A dataset has lost shapes, and refuses updates until you store them again.",
+                       "quadraft dataset list"});
+  }
+  return stopped;
+}
+
 }  // namespace
 
 Task<StatusOr<std::string>> Doctor::Page() {
   const uint64_t seen = examined_.count();
   if (examining_) {
-    co_await examined_.After(seen, context_.Now() + 4 * kTimeout);
+    co_await examined_.After(seen, context_.Now() + 5 * kTimeout);
     if (examined_.count() == seen) co_return Unavailable("the examination has not ended; retry");
   } else if (seen == 0 || context_.Now() >= shared_until_) {
     examining_ = true;
@@ -69,6 +103,10 @@ Task<StatusOr<std::string>> Doctor::Examine() {
     learned_s = std::min<int64_t>(learned_s, reply->signs().learned_s());
   }
   signs.failing_master_keys = co_await keys_.FailingMasterKeys(std::move(answering));
+  const StatusOr<bool> lost_shapes =
+      co_await context_.mutations.shapes().AnyDamaged(context_.Now() + kTimeout);
+  if (context_.services != nullptr)
+    signs.stopped = StoppedFeatures(*context_.services, lost_shapes);
   shared_until_ = context_.Now() + std::max(kSharedFor, calls * kSharedForEachCall);
   co_return JsonText({{"findings", JsonLines(diagnosis::Diagnose(signs), FindingJson)},
                       {"nodes", signs.nodes.size()},

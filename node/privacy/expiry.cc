@@ -246,6 +246,7 @@ Task<StatusOr<Duration>> Expiry::Look(JobRun& run) {
       if (left_us < pause / microseconds(1)) pause = microseconds(left_us);
       break;
     }
+    run.BeginPart();
     const Status expired = co_await Expire(rule);
     watch.stale = true;
     pause = Duration(0);

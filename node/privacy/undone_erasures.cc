@@ -20,7 +20,11 @@ UndoneErasures::UndoneErasures(PrivacyStore& store, Eraser& eraser)
       {.name = "undone-erasures",
        .what = "repeats erasures after a recovery",
        .wanted = [this] { return store_.used() && looked_at_ != store_.Epoch(); },
-       .step = [this](JobRun&) { return Look(); },
+       .step =
+           [this](JobRun& run) {
+             run.BeginPart(JobRun::kLongPartTime);
+             return Look();
+           },
        .retry_min = kRetryPauseMin,
        .retry_max = kRetryPauseMax});
 }

@@ -35,6 +35,7 @@ Task<StatusOr<Duration>> Sweeper::Sweep(JobRun& run) {
   InternalQuads::Deletion deletion{.part_quads = kBatchMax};
   Status readable;
   deletion.only = [&](const rdf::Quad& quad) {
+    run.BeginPart();
     const StatusOr<SagaState> state = StateIn(quad);
     readable.Update(state.status());
     const WallTime expires = state.ok() ? Later(state->changed, kEndedKeptFor) : next;

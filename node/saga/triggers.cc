@@ -41,6 +41,7 @@ Task<StatusOr<Duration>> Triggers::Round(JobRun& run) {
   Trigger& trigger = run.State<Trigger>(context_, catalog_, store_, run.key());
   co_await Sleep(context_.env.executor(), kRoundInterval);
   const uint64_t seen = hints_.count(), started = trigger.started();
+  run.BeginPart(JobRun::kLongPartTime);
   const Status status = co_await trigger.CatchUp(/*renew=*/false);
   started_ += trigger.started() - started;
   QR_CO_RETURN_IF_ERROR(status);

@@ -82,6 +82,7 @@ class Mutations {
   // A prefix for blank node labels that no other request of any node ever gets.
   std::string FreshBlankPrefix() { return evaluation_.FreshBlankPrefix(); }
   UpdateEvaluation& evaluation() { return evaluation_; }
+  ShapeChecks& shapes() const { return *shapes_; }
   // Drops what this object remembers of quads, after an erasure.
   void ForgetErased();
   // The updates that are being evaluated on this node or wait for that. Short data is not counted.

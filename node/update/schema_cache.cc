@@ -239,6 +239,12 @@ std::string SchemaCache::DigestRecord() const {
   return StrCat(kDatasetShapesRecords, dataset_id_, "/");
 }
 
+bool SchemaCache::IsInDoubt() const {
+  const std::string* const noted = records().Find(DigestRecord());
+  return noted != nullptr &&
+         Timestamp(std::strtoull(noted->c_str(), nullptr, 10)) <= LastRecoveryIn(records());
+}
+
 // The timestamp stays below the recovery, so the damage still counts if the commit fails.
 Task<Status> SchemaCache::Accept(Hash128 digest, MonotonicTime deadline) {
   std::vector<txn::RecordChange> changes = {

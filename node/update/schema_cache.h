@@ -80,6 +80,8 @@ class SchemaCache {
   Task<StatusOr<Ptr>> AsOf(Timestamp least, MonotonicTime deadline);
   // Returns the schema of the latest state of a cluster that has no timestamps of an oracle.
   Task<StatusOr<Ptr>> OfOnlyShard(MonotonicTime deadline);
+  // Returns true if no node has confirmed the digest of the shapes since the last recovery.
+  bool IsInDoubt() const;
   // Makes the shapes with this digest count as whole. Call it before damaged shapes are replaced.
   Task<Status> Accept(Hash128 digest, MonotonicTime deadline);
   // Drops the copy, which may have terms that were erased.

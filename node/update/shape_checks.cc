@@ -164,6 +164,20 @@ bool ShapeChecks::Concerns(const StagedWrite& write) const {
   });
 }
 
+Task<StatusOr<bool>> ShapeChecks::AnyDamaged(MonotonicTime deadline) {
+  if (!enabled() || !parts_.shards.CheckServesData().ok()) co_return false;
+  // No copy is this new. An older one might miss a repair through another node.
+  const Timestamp newest(UINT64_MAX);
+  const auto datasets = DatasetNamesIn(parts_.shards.system().state().records());
+  for (const auto& dataset : datasets) {
+    const std::shared_ptr<SchemaCache> cache = CacheOf(dataset.first);
+    if (!cache->IsInDoubt()) continue;
+    QR_CO_ASSIGN_OR_RETURN(const SchemaCache::Ptr known, co_await cache->AsOf(newest, deadline));
+    if (known->damaged) co_return true;
+  }
+  co_return false;
+}
+
 void ShapeChecks::ForgetSchema() {
   for (const auto& [dataset, cache] : caches_) cache->Forget();
 }

@@ -41,6 +41,9 @@ class ShapeChecks final : public WriteStage {
   Task<Status> DryRun(Evaluated done, std::shared_ptr<const auth::Rights> rights,
                       MonotonicTime deadline);
 
+  // Returns whether a dataset has KnownSchema::damaged now. It reads only shapes that are in doubt.
+  Task<StatusOr<bool>> AnyDamaged(MonotonicTime deadline);
+
   void ForgetSchema();
 
  private:

@@ -328,6 +328,8 @@ def check_sagas(stack, program):
     require("lost" in restored.cli("trigger", "list", "--dataset", "shop"), "a restored trigger runs")
     require('--dataset "shop"' in restored.cli("saga", "list"), "the list hides what a resume would start")
     expect(restored.try_cli("saga", "resume", "--dataset", "shop").returncode, 2)
+    found = restored.try_cli("doctor").stdout
+    require("Sagas are paused" in found and "triggers can start no saga" in found, found)
     restored.cli("saga", "resume", "--scan")
     await_shipped(restored, "shop", "a", "b")
 
