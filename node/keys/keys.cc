@@ -14,7 +14,7 @@ using proto::KeysPolicy;
 using proto::KeysReport;
 using proto::KeysRequest;
 
-// A trial calls the provider twice.
+// A trial calls the provider twice. A node that forwards a change of the members allows for this.
 constexpr Duration kKeyTrialTimeout = seconds(8);
 constexpr std::string_view kEncryptionFeature = "encryption at rest";
 

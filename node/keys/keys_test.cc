@@ -39,6 +39,7 @@ class KeysTest : public testing::Test {
   }
   void Configure(NodeId id, NodeOptions* options) {
     options->witness = id == witness_;
+    if (elastic_) options->shards = options->placement.replicas = 1;
     options->formats_before_upgrade = formats_;
     options->audit.of = AuditTrailOptions::Of::kChanges;
     if (keyless_.contains(id)) return;
@@ -112,6 +113,7 @@ class KeysTest : public testing::Test {
   std::set<NodeId> keyless_;
   std::string own_setting_;
   NodeId witness_;
+  bool elastic_ = false;
   uint32_t formats_ = replica::kWireVersion;
   int quads_ = 0;
   std::optional<SimCluster> cluster_;
@@ -257,6 +259,17 @@ TEST_F(KeysTest, ANodeThatLostItsStateDoesNotDecrypt) {
   EXPECT_TRUE(Logged(victim, "The state is fetched from the other nodes"));
   EXPECT_EQ(KeyOf(victim), key);
   ExpectAllQuads(victim);
+}
+
+TEST_F(KeysTest, AFollowerNamesTheSilentNodeThatCannotBeAdded) {
+  elastic_ = true;
+  Found();
+  cluster_->world().RunFor(seconds(5));
+  ASSERT_TRUE(Has(Set("on"), "200 "));
+  AwaitDone();
+  const NodeId follower(cluster_->leader()->value() % 3 + 1);
+  const std::string answer = Ask("POST", "/members", "", "add=4@h4:7000", follower);
+  EXPECT_TRUE(Has(answer, "node 4 has a master key, and it does not answer")) << answer;
 }
 
 TEST_F(KeysTest, ALaterMemberNeedsAKeyAndNeverWritesPlainData) {

@@ -23,6 +23,8 @@ namespace {
 
 // A command that only looks at an elastic cluster waits this long for the system group's leader.
 constexpr Duration kLeaderlessLookMax = seconds(3);
+// The leader of an encrypted cluster waits this long for a new member to try its master key.
+constexpr Duration kNewMembersKeyWait = seconds(8);
 
 bool OnlyReads(const proto::PlacementCommand& command) {
   using Command = proto::PlacementCommand;
@@ -210,7 +212,10 @@ Task<StatusOr<std::string>> PlacementController::Run(proto::PlacementCommand com
   const bool changes_nothing = only_reads || kind == Command::LAST_RECOVERY ||
                                (kind == Command::RECOVER && command.dry_run());
   const bool grows = kind == Command::GROW || kind == Command::CHECK_GROW;
+  const bool tries_keys =
+      kind == Command::MEMBERS && context.settings.Value("encryption").front() == "on";
   const Duration timeout = (only_reads && !grows ? 1 : 3) * PlacementContext::kCallTimeout +
+                           (tries_keys ? kNewMembersKeyWait : Duration(0)) +
                            (kind == Command::GROW ? PlacementCommands::kGrowTimeout : Duration(0));
   // With these formats the cluster may have grown a moment ago, which only its leader knows.
   const bool may_be_elastic = context.replicas.formats() >= replica::kWireVersionElastic ||
@@ -242,7 +247,8 @@ Task<StatusOr<std::string>> PlacementController::Run(proto::PlacementCommand com
       co_return FailedPrecondition("the leader runs an older program: upgrade all nodes first");
     const bool repeatable = absl::IsUnavailable(answer.status()) ||
                             (changes_nothing && absl::IsDeadlineExceeded(answer.status()));
-    if (!repeatable) co_return answer;
+    // A silent new member uses up the time, and the advice below would blame the voters.
+    if (!repeatable || (tries_keys && leader && context.Now() >= deadline)) co_return answer;
     co_await Sleep(context.env.executor(), PlacementContext::kRetryDelay);
   }
   co_return Unavailable("nothing was done: ", Message(answer.status()),
