@@ -46,14 +46,13 @@ const std::string& MostSecureOf(const std::vector<std::string>& endpoints) {
 
 Task<StatusOr<json>> PlacementClient::Send(std::string method, std::string path,
                                            std::string query) {
-  http::Request request = RequestTo(std::move(method), std::move(path), std::move(query));
-  return Send(std::move(request));
+  return Send(RequestTo(std::move(method), std::move(path), std::move(query)));
 }
 
 Task<StatusOr<json>> PlacementClient::Send(http::Request request) {
   const std::string path = request.path;
   QR_CO_ASSIGN_OR_RETURN(const http::Response response,
-                         co_await client_.Send(std::move(request), timeout_));
+                         co_await cluster_.Send(std::move(request), timeout_));
   if (IsUnknownPath(response)) {
     co_return InvalidArgument(
         "the node runs a program that is too old for this command (it has no ", path,

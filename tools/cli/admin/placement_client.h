@@ -13,16 +13,14 @@
 #include <string>
 #include <vector>
 
-#include "tools/cli/common/cluster_client.h"
-#include "tools/cli/common/commands.h"
 #include "tools/cli/common/json_output.h"
+#include "tools/cli/common/json_request.h"
 
 namespace quadraft::cli {
 
-class PlacementClient {
+class PlacementClient : public CommandClient {
  public:
-  PlacementClient(Env& env, std::vector<std::string> endpoints, const ClientCommon& common)
-      : env_(env), client_(env, std::move(endpoints)), timeout_(seconds(common.timeout_s)) {}
+  using CommandClient::CommandClient;
 
   // These return the JSON of a successful answer.
   Task<StatusOr<nlohmann::json>> Get(std::string path) { return Send("GET", std::move(path), ""); }
@@ -38,11 +36,6 @@ class PlacementClient {
   // Looks again and again, and prints what changes to standard error. A cluster that does not
   // answer gets the timeout to come back. Returns Aborted if the work is not done after `wait`.
   Task<Status> Await(Look look, Duration wait);
-
- private:
-  Env& env_;
-  ClusterClient client_;
-  const Duration timeout_;
 };
 
 // Returns where clients reach each member, from the page /cluster that `endpoint` has sent. The

@@ -28,12 +28,6 @@ std::string OneLine(std::string text) {
   return text.size() <= kShownTextMax ? text : text.substr(0, kShownTextMax) + "...";
 }
 
-std::string Cell(const json& query, const char* key) {
-  const auto found = query.find(key);
-  if (found == query.end()) return "-";
-  return found->is_string() ? found->get<std::string>() : found->dump();
-}
-
 std::string PercentDone(const json& query) {
   const auto share = query.find("progress");
   if (share == query.end() || !share->is_number()) return "-";
@@ -45,22 +39,19 @@ void PrintSlow(json all, const char* where) {
   std::stable_sort(all.begin(), all.end(), [](const json& a, const json& b) { return a.value("ms", 0) > b.value("ms", 0); });
   std::vector<std::vector<std::string>> rows = {{absl::AsciiStrToUpper(where), "ENDED", "MS", "ROWS", "MEMORY", "OUTCOME", "QUERY"}};
   for (const json& query : all) {
-    rows.push_back({Cell(query, where), TimeText(query.value("ended", int64_t{0}) * 1000), Cell(query, "ms"),
-                    Cell(query, "rows"), Cell(query, "memory_bytes"), Cell(query, "outcome"), OneLine(Cell(query, "query"))});
+    rows.push_back({ValueAt(query, where), TimeText(query.value("ended", int64_t{0}) * 1000), ValueAt(query, "ms"),
+                    ValueAt(query, "rows"), ValueAt(query, "memory_bytes"), ValueAt(query, "outcome"), OneLine(ValueAt(query, "query"))});
   }
   PrintTable(std::cout, rows);
 }
 
 void PrintQueries(json all, const char* where, const QueriesOptions& options) {
-  if (options.output == "json") {
-    std::cout << all.dump(2) << "\n";
-    return;
-  }
+  if (PrintsJson(options.output, all)) return;
   if (options.slow) return PrintSlow(std::move(all), where);
   std::vector<std::vector<std::string>> rows = {{absl::AsciiStrToUpper(where), "ID", "MS", "ROWS", "MEMORY", "DONE", "QUERY"}};
   for (const json& query : all) {
-    rows.push_back({Cell(query, where), Cell(query, "id"), Cell(query, "ms"), Cell(query, "rows"), Cell(query, "memory_bytes"),
-                    PercentDone(query), OneLine(Cell(query, "query"))});
+    rows.push_back({ValueAt(query, where), ValueAt(query, "id"), ValueAt(query, "ms"), ValueAt(query, "rows"), ValueAt(query, "memory_bytes"),
+                    PercentDone(query), OneLine(ValueAt(query, "query"))});
   }
   PrintTable(std::cout, rows);
 }

@@ -54,7 +54,7 @@ Task<StatusOr<int>> ChangeOrListFeeds(CommandClient& client, const NamedFeedOpti
     std::cout << "Dropped the feed " << options.name << ".\n";
     co_return 0;
   }
-  QR_CO_ASSIGN_OR_RETURN(const nlohmann::json page, JsonOf(response));
+  QR_CO_ASSIGN_OR_RETURN(const nlohmann::json page, JsonObjectOf(response));
   if (PrintsJson(options.output, page)) co_return 0;
   if (options.verb == "list") {
     PrintFeeds(page);

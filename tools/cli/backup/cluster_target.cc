@@ -7,6 +7,8 @@
 
 #include "absl/strings/match.h"
 #include "node/base/service.h"
+#include "tools/cli/common/dry_run.h"
+#include "tools/cli/common/json_output.h"
 
 namespace quadraft::cli {
 namespace {
@@ -59,12 +61,21 @@ Task<StatusOr<std::string>> ClusterTarget::Call(http::Request request) {
 }
 
 Task<Status> ClusterTarget::CheckFormats(uint32_t needed, std::string_view feature) {
-  http::Request request{.method = "GET", .path = "/upgrade"};
-  QR_CO_ASSIGN_OR_RETURN(const std::string body, co_await Call(std::move(request)));
-  const auto answer = nlohmann::json::parse(body, nullptr, /*allow_exceptions=*/false);
-  const bool known = answer.contains("formats") && answer["formats"].is_number_unsigned();
-  co_return node::CheckApplicationFormats(known ? answer["formats"].get<uint32_t>() : 0, feature,
-                                          needed);
+  for (bool is_fresh = false;; is_fresh = true) {
+    QR_CO_ASSIGN_OR_RETURN(const std::string body, co_await Call(RequestTo("GET", "/upgrade")));
+    const auto answer = nlohmann::json::parse(body, nullptr, /*allow_exceptions=*/false);
+    const auto formats = static_cast<uint32_t>(NumberAt(answer, "formats"));
+    const Status offered = node::CheckApplicationFormats(formats, feature, needed);
+    if (offered.ok() || is_fresh) co_return offered;
+    // A node that has restarted may not have applied the finalization yet. It catches up before it
+    // answers this request.
+    const StatusOr<std::string> list = co_await Call(RequestTo("GET", "/backup/erasures"));
+    if (absl::IsUnavailable(list.status()) || absl::IsDeadlineExceeded(list.status())) {
+      co_return Unavailable("nothing was restored; check that the cluster has a quorum: ",
+                            Message(list.status()));
+    }
+    if (!list.ok()) co_return offered;
+  }
 }
 
 Task<Status> ClusterTarget::Begin(node::RestoredContent content) {

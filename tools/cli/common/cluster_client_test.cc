@@ -1,6 +1,7 @@
 #include "tools/cli/common/cluster_client.h"
 
 #include "gtest/gtest.h"
+#include "tools/cli/common/json_request.h"
 
 namespace quadraft::cli {
 namespace {
@@ -18,6 +19,14 @@ TEST(ClusterClientTest, ANodesOwnBadGatewayKeepsItsText) {
   const Status error = ErrorOf({.status = 502, .body = "502 Bad Gateway\nthe service fails\n"});
   EXPECT_TRUE(absl::IsInternal(error));
   EXPECT_EQ(Message(error), "the service fails");
+}
+
+TEST(ClusterClientTest, OnlySomeCommandsAcceptAnArrayOrAnEmptyAnswer) {
+  EXPECT_TRUE(JsonOf({.status = 200, .body = "[]"}).ok());
+  EXPECT_FALSE(JsonOf({.status = 204}).ok());
+  EXPECT_FALSE(JsonObjectOf({.status = 200, .body = "[]"}, /*may_be_empty=*/true).ok());
+  EXPECT_TRUE(JsonObjectOf({.status = 200}, /*may_be_empty=*/true).ok());
+  EXPECT_FALSE(JsonObjectOf({.status = 200}).ok());
 }
 
 }  // namespace

@@ -16,10 +16,17 @@ Task<int> ExitCodeOfCommand(CommandClient client, bool only_reads, const ClientC
 
 StatusOr<nlohmann::json> JsonOf(const http::Response& response) {
   QR_RETURN_IF_ERROR(ErrorOf(response));
-  if (response.body.empty() && response.status != 200) return nlohmann::json::object();
   nlohmann::json answer = nlohmann::json::parse(response.body, nullptr, /*allow_exceptions=*/false);
   if (!answer.is_structured()) return DataLoss("the node's answer is not JSON");
   return answer;
+}
+
+StatusOr<nlohmann::json> JsonObjectOf(const http::Response& response, bool may_be_empty) {
+  QR_RETURN_IF_ERROR(ErrorOf(response));
+  if (may_be_empty && response.body.empty()) return nlohmann::json::object();
+  StatusOr<nlohmann::json> answer = JsonOf(response);
+  if (answer.ok() && answer->is_object()) return answer;
+  return DataLoss("the node's answer is not a JSON object");
 }
 
 Task<StatusOr<http::Response>> Fetch(ClusterClient& client, http::Request request,
@@ -41,13 +48,19 @@ Task<StatusOr<nlohmann::json>> FetchJson(ClusterClient& client, http::Request re
   co_return JsonOf(response);
 }
 
+Task<StatusOr<nlohmann::json>> CommandClient::FetchObject(http::Request request, Duration wait,
+                                                          bool may_be_empty) {
+  QR_CO_ASSIGN_OR_RETURN(const auto response, co_await Fetch(std::move(request), wait));
+  co_return JsonObjectOf(response, may_be_empty);
+}
+
 Task<StatusOr<nlohmann::json>> CommandClient::Send(std::string method, std::string path,
                                                    std::string query, std::string body,
                                                    Duration wait) {
   http::Request request = RequestTo(std::move(method), std::move(path), std::move(query));
   if (!body.empty()) request.headers.emplace_back("content-type", "application/json");
   request.body = std::move(body);
-  return FetchJson(cluster_, std::move(request), timeout_ + wait);
+  return FetchObject(std::move(request), wait, /*may_be_empty=*/true);
 }
 
 int RunOnCluster(const ClientCommon& common,

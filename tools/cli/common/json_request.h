@@ -16,8 +16,9 @@
 
 namespace quadraft::cli {
 
-// Returns the JSON of a successful answer, an empty object if it has no body, or its error.
+// These return the JSON of a successful answer, or its error. The first also accepts an array.
 StatusOr<nlohmann::json> JsonOf(const http::Response& response);
+StatusOr<nlohmann::json> JsonObjectOf(const http::Response& response, bool may_be_empty = false);
 
 // These return an answer whose status is not 2xx as an error.
 Task<StatusOr<http::Response>> Fetch(ClusterClient& client, http::Request request,
@@ -36,12 +37,15 @@ class CommandClient {
   Task<StatusOr<http::Response>> Fetch(http::Request request, Duration wait = {}) {
     return cli::Fetch(cluster_, std::move(request), timeout_ + wait);
   }
-  // `body` is JSON, or empty.
+  Task<StatusOr<nlohmann::json>> FetchObject(http::Request request, Duration wait = {},
+                                             bool may_be_empty = false);
+  // `body` is JSON, or empty. An answer without a body counts as an empty object.
   Task<StatusOr<nlohmann::json>> Send(std::string method, std::string path, std::string query,
                                       std::string body = {}, Duration wait = {});
   Env& env() const { return env_; }
+  ClusterClient& cluster() { return cluster_; }
 
- private:
+ protected:
   Env& env_;
   ClusterClient cluster_;
   const Duration timeout_;

@@ -82,9 +82,7 @@ void AddOperationsCommands(CLI::App* app, const AddCommonOptions& common, Comman
     const auto command = std::make_shared<PageCommand>(PageCommand{name, print});
     CLI::App* const parser = app->add_subcommand(name, says);
     common(parser, &command->common);
-    parser->add_option("--output,-o", command->output, "table or json")
-        ->capture_default_str()
-        ->check(CLI::IsMember({"table", "json"}));
+    AddOutputOption(parser, &command->output);
     (*runners)[name] = [command] { return RunPageCommand(*command); };
     return std::pair(parser, command.get());
   };

@@ -133,13 +133,8 @@ Task<int> ListOrVerifyIndexes(ClusterClient& client, const IndexOptions& options
   const StatusOr<nlohmann::json> page =
       co_await AskAboutIndexes(client, std::move(request), timeout);
   if (!page.ok()) co_return ComplainOfRead(page.status());
-  if (options.output == "json") {
-    std::cout << page->dump(2) << "\n";
-  } else if (lists) {
-    PrintIndexes(*page);
-  } else {
-    PrintIndexVerification(*page);
-  }
+  if (!PrintsJson(options.output, *page))
+    lists ? PrintIndexes(*page) : PrintIndexVerification(*page);
   co_return lists || TextAt(*page, "sound") == "true" ? 0 : 1;
 }
 

@@ -9,6 +9,7 @@
 
 #include "core/crypto/aead.h"
 #include "tools/cli/admin/placement_client.h"
+#include "tools/cli/common/dry_run.h"
 #include "tools/cli/common/json_request.h"
 #include "tools/cli/common/table.h"
 #include "tools/cli/common/terminal.h"
@@ -96,7 +97,7 @@ Task<Status> AwaitKeys(Env& env, CommandClient& client, nlohmann::json* page) {
       co_return Unavailable(
           "not all nodes are done; each finishes its part once it runs and has a key");
     co_await Sleep(env.executor(), kKeysPollInterval);
-    StatusOr<nlohmann::json> next = co_await client.Send("GET", "/keys", "");
+    StatusOr<nlohmann::json> next = co_await client.FetchObject(RequestTo("GET", "/keys"));
     if (absl::IsUnavailable(next.status()) || absl::IsDeadlineExceeded(next.status())) continue;
     QR_CO_ASSIGN_OR_RETURN(*page, std::move(next));
     for (const char* const state : {"encrypting", "rotating", "decrypting"}) {
@@ -109,7 +110,7 @@ Task<Status> AwaitKeys(Env& env, CommandClient& client, nlohmann::json* page) {
 Task<StatusOr<int>> RotateOrReportKeys(CommandClient& client, const KeysOptions& options) {
   const bool rotates = options.verb == "rotate";
   const std::string method = rotates ? "POST" : "GET", path = rotates ? "/keys/rotate" : "/keys";
-  QR_CO_ASSIGN_OR_RETURN(nlohmann::json page, co_await client.Send(method, path, ""));
+  QR_CO_ASSIGN_OR_RETURN(nlohmann::json page, co_await client.FetchObject(RequestTo(method, path)));
   Status waited;
   if (options.wait) waited = co_await AwaitKeys(client.env(), client, &page);
   PrintKeys(page, options);

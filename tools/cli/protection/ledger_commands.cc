@@ -290,7 +290,7 @@ Task<StatusOr<http::Response>> LedgerClient::Send(std::string method, std::strin
   http::Request request = RequestTo(std::move(method), std::move(path), std::move(query));
   if (!body.empty()) request.headers.emplace_back("content-type", std::move(type));
   request.body = std::move(body);
-  return Fetch(cluster_, std::move(request), timeout_);
+  return Fetch(std::move(request));
 }
 
 Task<StatusOr<std::string>> LedgerClient::Get(std::string path, std::string query) {
@@ -298,7 +298,7 @@ Task<StatusOr<std::string>> LedgerClient::Get(std::string path, std::string quer
 }
 
 Task<StatusOr<nlohmann::json>> LedgerClient::GetJson(std::string path) {
-  return FetchJson(cluster_, RequestTo("GET", std::move(path)), timeout_);
+  return FetchObject(RequestTo("GET", std::move(path)));
 }
 
 void AddLedgerCommand(CLI::App* app, const AddCommonOptions& common, CommandRunners* runners) {

@@ -11,8 +11,7 @@
 #include <vector>
 
 #include "core/ledger/proof.h"
-#include "tools/cli/common/cluster_client.h"
-#include "tools/cli/common/commands.h"
+#include "tools/cli/common/json_request.h"
 
 namespace quadraft::cli {
 
@@ -29,21 +28,14 @@ struct LedgerOptions {
 };
 
 // Sends requests to one cluster, and returns the bodies of its successful answers.
-class LedgerClient {
+class LedgerClient : public CommandClient {
  public:
-  LedgerClient(Env& env, std::vector<std::string> endpoints, const ClientCommon& common)
-      : cluster_(env, std::move(endpoints)), timeout_(seconds(common.timeout_s)) {}
+  using CommandClient::CommandClient;
 
   Task<StatusOr<http::Response>> Send(std::string method, std::string path, std::string query,
                                       std::string type, std::string body);
   Task<StatusOr<std::string>> Get(std::string path, std::string query);
   Task<StatusOr<nlohmann::json>> GetJson(std::string path);
-
-  ClusterClient& cluster() { return cluster_; }
-
- private:
-  ClusterClient cluster_;
-  const Duration timeout_;
 };
 
 // Reads a proof, an extension or a checkpoint. "-" is standard input.

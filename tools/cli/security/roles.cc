@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "core/auth/roles.h"
-#include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/json_output.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/world.h"
 
 namespace quadraft::cli {
@@ -41,19 +41,17 @@ void Print(const json& roles) {
 Task<int> Run(Env& env, const RoleOptions& options) {
   auto endpoints = ParseEndpoints(options.common.endpoint);
   if (!endpoints.ok()) co_return Complain(endpoints.status()), 2;
-  ClusterClient client(env, *std::move(endpoints));
+  CommandClient client(env, *std::move(endpoints), options.common);
   if (options.verb == "limit") {
     http::Request change{.method = "PUT", .path = StrCat("/roles/", options.name)};
     change.headers = {{"content-type", "application/json"}};
     change.body = json(options.limits).dump();
-    const auto changed = co_await client.Send(std::move(change), seconds(options.common.timeout_s));
-    const Status failed = changed.ok() ? ErrorOf(*changed) : changed.status();
-    if (!failed.ok()) co_return Complain(failed);
+    const auto changed = co_await client.Fetch(std::move(change));
+    if (!changed.ok()) co_return Complain(changed.status());
   }
   http::Request list{.method = "GET", .path = "/roles"};
-  const auto response = co_await client.Send(std::move(list), seconds(options.common.timeout_s));
-  const Status failed = response.ok() ? ErrorOf(*response) : response.status();
-  if (!failed.ok()) co_return ComplainOfRead(failed);
+  const auto response = co_await client.Fetch(std::move(list));
+  if (!response.ok()) co_return ComplainOfRead(response.status());
   const json roles = json::parse(response->body, nullptr, /*allow_exceptions=*/false);
   if (!PrintsJson(options.output, roles)) Print(roles);
   co_return 0;

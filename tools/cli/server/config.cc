@@ -34,17 +34,12 @@ Task<StatusOr<json>> Ask(Env& env, const ConfigOptions& options, std::string met
   co_return co_await FetchJson(client, std::move(request), seconds(options.common.timeout_s));
 }
 
-std::string Cell(const json& row, const char* key) {
-  const auto found = row.find(key);
-  return found == row.end() ? "-" : found->is_string() ? found->get<std::string>() : found->dump();
-}
-
 void Print(const json& settings, const ConfigOptions& options) {
   if (PrintsJson(options.output, settings)) return;
   std::vector<std::vector<std::string>> rows = {{"SETTING", "VALUE", "FROM"}};
   for (const json& row : settings) {
-    if (options.verb == "show" || Cell(row, "origin") == "cluster")
-      rows.push_back({Cell(row, "name"), Cell(row, "value"), Cell(row, "origin")});
+    if (options.verb == "show" || ValueAt(row, "origin") == "cluster")
+      rows.push_back({ValueAt(row, "name"), ValueAt(row, "value"), ValueAt(row, "origin")});
   }
   PrintTable(std::cout, rows);
 }
@@ -75,8 +70,8 @@ Task<int> Explain(Env& env, const ConfigOptions& options) {
     co_return 0;
   }
   for (const json& row : *settings) {
-    if (Cell(row, "name") == name)
-      std::cout << "  now       " << row["value"].dump() << ", from " << Cell(row, "origin")
+    if (ValueAt(row, "name") == name)
+      std::cout << "  now       " << row["value"].dump() << ", from " << ValueAt(row, "origin")
                 << "\n";
   }
   co_return 0;
