@@ -73,9 +73,9 @@ std::optional<std::string> Fit(std::string_view pattern, std::string_view path) 
 
 }  // namespace
 
-ApiTable::ApiTable(std::vector<ApiPart> parts) : parts_(std::move(parts)) {
+ApiTable::ApiTable(const std::vector<ApiPart>& parts) {
   const auto append = [](auto& all, auto more) { all.insert(all.end(), more.begin(), more.end()); };
-  for (const ApiPart& part : parts_) {
+  for (const ApiPart& part : parts) {
     for (const Path& row : part.paths) AddRow(part, row);
     append(parameters, part.parameters);
     append(bodies, part.bodies);
@@ -104,10 +104,10 @@ void ApiTable::AddRow(const ApiPart& part, Path row) {
     StrAppend(&methods, methods.empty() ? "" : ", ", operation.method);
     if (operation.manual.empty()) operation.manual = part.manual;
     if (operation.rules == nullptr) operation.rules = part.rules;
+    if (operation.around == nullptr) operation.around = part.around;
     operation.audit |= part.audit;
   }
   row.methods = methods;
-  row.part = &part;
   first_segments_.insert(Segments(row.pattern)[1]);
   paths.push_back(row);
 }

@@ -15,7 +15,7 @@ namespace quadraft::node {
 
 class ApiTable {
  public:
-  explicit ApiTable(std::vector<ApiPart> parts);
+  explicit ApiTable(const std::vector<ApiPart>& parts);
   ApiTable(const ApiTable&) = delete;
   ApiTable& operator=(const ApiTable&) = delete;
 
@@ -47,8 +47,7 @@ class ApiTable {
  private:
   void AddRow(const ApiPart& part, Path row);
 
-  // The rows point into these two.
-  const std::vector<ApiPart> parts_;
+  // The rows point into these.
   std::deque<std::string> methods_;
   std::set<std::string_view> first_segments_;
 };

@@ -23,7 +23,7 @@ struct ParameterRules {
   std::string_view repeated = "the parameter '{name}' is given twice";
   std::string_view empty = {};
   std::string_view missing = "the parameter '{name}' is missing";
-  // These are for a wrong value of each type. If `choice` is empty, the operation judges the word.
+  // These are for a wrong value of each type. If one is empty, the operation judges the Text.
   std::string_view flag = "{name}={value}: expected true or false";
   std::string_view choice = "{name}={value}: expected one of {choices}";
   std::string_view number = "{name} \"{value}\": expected a number, from {least}";

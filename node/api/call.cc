@@ -4,8 +4,6 @@
 #include "core/base/check.h"
 #include "node/auth/access.h"
 #include "node/base/errors.h"
-#include "node/base/service.h"
-#include "node/shard/shard.h"
 
 namespace quadraft::node {
 
@@ -28,21 +26,21 @@ Task<void> Call::Serve(const Dispatcher& node, const Path& path, http::Request r
   SendResponse(writer, *std::move(response));
 }
 
+Status Call::DecodeFor(const Path& path, const openapi::Operation& operation) {
+  QR_ASSIGN_OR_RETURN(segments_, node.api.PlaceholdersIn(path, request.path));
+  const ParameterRules& rules = operation.rules == nullptr ? kUsualRules : *operation.rules;
+  QR_ASSIGN_OR_RETURN(static_cast<Arguments&>(*this),
+                      Decode(request.query, node.api.QueryParametersOf(operation), rules));
+  return OkStatus();
+}
+
+HttpAnswer Call::Refuse(const Call& call) { co_return call.decoded_; }
+
 HttpAnswer Call::Run(const Path& path) {
   const openapi::Operation& operation = *OperationOf(path, request.method);
-  const ApiPart& part = *path.part;
-  QR_CO_ASSIGN_OR_RETURN(segments_, node.api.PlaceholdersIn(path, request.path));
-  const ParameterRules& rules = operation.rules == nullptr ? kUsualRules : *operation.rules;
-  QR_CO_ASSIGN_OR_RETURN(static_cast<Arguments&>(*this),
-                         Decode(request.query, node.api.QueryParametersOf(operation), rules));
-  if (!part.finalized_for.empty() && !node.system.is_witness() &&
-      node.system.formats() < kFormatsWithApplications) {
-    // Another node may have finalized the upgrade just now.
-    QR_CO_RETURN_IF_ERROR(co_await node.system.Freshen(Deadline()));
-    QR_CO_RETURN_IF_ERROR(CheckApplicationFormats(node.system.formats(), part.finalized_for));
-  }
-  if (part.around != nullptr) co_return co_await part.around(*this, operation.function);
-  co_return co_await operation.function(*this);
+  decoded_ = DecodeFor(path, operation);
+  const OperationFunction function = decoded_.ok() ? operation.function : Refuse;
+  return operation.around == nullptr ? function(*this) : operation.around(*this, function);
 }
 
 StatusOr<std::string> Call::DatasetId() const { return node.access.DatasetIdOf(by()); }

@@ -92,10 +92,14 @@ class Call : public Arguments {
   static Task<void> Serve(const Dispatcher& node, const Path& path, http::Request request,
                           http::ResponseWriter writer);
   HttpAnswer Run(const Path& path);
+  Status DecodeFor(const Path& path, const openapi::Operation& operation);
+  // Takes the place of the operation's function if the request could not be decoded.
+  static HttpAnswer Refuse(const Call& call);
 
   http::ResponseWriter& writer_;
   mutable bool taken_ = false;
   std::vector<std::string> segments_;
+  Status decoded_;
 };
 
 http::Response JsonResponse(const Json& json, int status = 200);

@@ -24,8 +24,6 @@ namespace quadraft::node {
 
 using openapi::OnDelete, openapi::OnGet, openapi::OnPatch, openapi::OnPost, openapi::OnPut;
 
-struct ApiPart;
-
 // What a handler demands beyond the right that admits a request to it.
 struct FurtherRight {
   // The caller needs one of these bits of auth::Right. Zero demands nothing.
@@ -119,9 +117,8 @@ struct Path {
   // The scope of GET, and that of the other methods.
   DatasetScope reads_in = DatasetScope::kIgnored, writes_in = DatasetScope::kCluster;
   bool scoped = false;
-  // ApiTable sets these two. The methods stand between commas, without HEAD and OPTIONS.
+  // ApiTable sets this. The methods stand between commas, without HEAD and OPTIONS.
   std::string_view methods;
-  const ApiPart* part = nullptr;
 };
 
 // The rows of one feature, and the pieces that they name. A row may also name the pieces of any
@@ -143,11 +140,8 @@ struct ApiPart {
   const ParameterRules* rules = nullptr;
   // Every operation also has these AuditBits.
   uint8_t audit = 0;
-  // If this names a feature, such as "ledgers", its functions are called only once the cluster's
-  // upgrade has been finalized. A witness cannot tell, and calls them in any case.
-  std::string_view finalized_for = {};
-  // If this is set, it is called in place of each function, for the steps that all of them share.
-  HttpAnswer (*around)(const Call& call, OperationFunction function) = nullptr;
+  // This surrounds the functions of the operations that have none of their own.
+  AroundFunction around = nullptr;
 };
 
 struct FoundPath {

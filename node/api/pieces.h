@@ -25,6 +25,9 @@ struct ParameterRules;
 using HttpAnswer = Task<StatusOr<http::Response>>;
 // Serves one method of one path. The call outlives the task.
 using OperationFunction = HttpAnswer (*)(const Call& call);
+// Runs the steps that several operations share, and calls `function`. Its refusals precede those of
+// a wrong placeholder or parameter, so it must read neither.
+using AroundFunction = HttpAnswer (*)(const Call& call, OperationFunction function);
 
 // How the audit log treats an operation, beyond what follows from its right and its method.
 enum AuditBits : uint8_t {
@@ -67,8 +70,9 @@ struct Operation {
   std::string_view manual = {};
   // If this is null, Path::handle serves the operation, and reads the request by itself.
   OperationFunction function = nullptr;
-  // If this is null, the rules of the ApiPart apply.
+  // If one of these is null, that of the ApiPart applies.
   const ParameterRules* rules = nullptr;
+  AroundFunction around = nullptr;
   // A list of Parameter keys that released programs accept here, and that the description omits.
   std::string_view tolerated = {};
   uint8_t audit = 0;
@@ -85,6 +89,7 @@ struct Operation {
   constexpr Operation Under(const ParameterRules& own) const {
     return Set(&Operation::rules, &own);
   }
+  constexpr Operation Within(AroundFunction steps) const { return Set(&Operation::around, steps); }
   constexpr Operation Tolerates(std::string_view keys) const {
     return Set(&Operation::tolerated, keys);
   }

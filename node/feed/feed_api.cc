@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_replace.h"
 #include "node/api/call.h"
 #include "node/feed/feeds.h"
 #include "node/feed/named_feeds.h"
@@ -17,7 +18,7 @@ constexpr std::string_view kOddFeedParameter =
 constexpr ParameterRules kFeedAckRules = {
     .unknown = kOneFeedCursor, .repeated = kOneFeedCursor, .strict = true};
 constexpr ParameterRules kNewFeedRules = {
-    .unknown = kOddFeedParameter, .repeated = kOddFeedParameter, .strict = true};
+    .unknown = kOddFeedParameter, .repeated = {}, .strict = true};
 
 Status CheckNoFeedParameters(const http::Request& request) {
   if (request.query.empty()) return OkStatus();
@@ -45,8 +46,10 @@ HttpAnswer PutFeed(const Call& call) {
   for (const auto& [key, value] : call.fields()) {
     if (FeedFilter::IsParameter(key)) {
       QR_CO_RETURN_IF_ERROR(filter.Add(key, value));
-    } else {
+    } else if (start.kind == FeedStart::Kind::kUnset) {
       QR_CO_ASSIGN_OR_RETURN(start, FeedStart::Parse(value));
+    } else {
+      co_return InvalidArgument(absl::StrReplaceAll(Absl(kOddFeedParameter), {{"{name}", key}}));
     }
   }
   NamedFeeds& named = call.Get<Feeds>().named();

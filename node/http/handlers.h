@@ -92,6 +92,7 @@ HttpAnswer RunPlacementCommand(const Call& call, proto::PlacementCommand::Kind k
 
 // query_shapes_handler.cc
 OperationType SurveyQueryShapes;
+HttpAnswer OnQueryingMember(const Call& call, OperationFunction function);
 
 // restore_handler.cc
 OperationType TakeRestoreStep, CancelRestore;

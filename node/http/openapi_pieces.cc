@@ -211,7 +211,7 @@ constexpr Placeholder kPlaceholders[] = {
     Verbatim("moves", "The id of the move, split or merge, as `GET /balance` lists it."),
     Verbatim("settings", "The name of a cluster-wide setting."),
     Verbatim("repositories", "The name of the dataset."),
-    {"namespaces", "The prefix, without its colon."},
+    Verbatim("namespaces", "The prefix, without its colon."),
     Verbatim("roles", "The name of the role."),
     {"users", "The name of the user."},
     {"groups", "The name of the group, percent-encoded."},

@@ -97,7 +97,8 @@ StatusOr<std::optional<std::string>> PrefixNamedBy(const Call& call) {
   const std::string& path = call.request.path;
   QR_RETURN_IF_ERROR(CheckRepository(path));
   if (std::ranges::count(path, '/') == 3) return std::optional<std::string>();
-  return std::optional(path.ends_with('/') ? std::string() : call.segment(1));
+  QR_ASSIGN_OR_RETURN(std::string prefix, http::PercentDecode(path.substr(path.rfind('/') + 1)));
+  return std::optional(std::move(prefix));
 }
 
 StatusOr<StatementPattern> StatementsNamedBy(http::Request& request) {

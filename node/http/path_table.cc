@@ -98,9 +98,9 @@ constexpr Path kPaths[] = {
          "Lists the costliest query shapes of the cluster, or resets their counts.",
          {OnGet(SurveyQueryShapes, "Lists the costliest query shapes of the whole cluster.")
               .With("sort limit.shapes").Returns("QueryShapes 400").See("query-shapes.md")
-              .Under(kShapesRules),
+              .Under(kShapesRules).Within(OnQueryingMember),
           OnDelete(SurveyQueryShapes, "Resets the counts of query shapes on all nodes.")
-              .Returns("ShapesReset 400").Under(kResetRules)}),
+              .Returns("ShapesReset 400").Under(kResetRules).Within(OnQueryingMember)}),
     Path("/queries/ID", kOperate, "Cancels a query that is running on this node.",
          {OnDelete(CancelQuery).Returns("Done 404")}).In(kIgnored),
     Path("/livez", kOpen, "Answers 200 as long as the node's event loop runs.",

@@ -11,15 +11,20 @@
 
 namespace quadraft::node {
 
-HttpAnswer SurveyQueryShapes(const Call& call) {
+HttpAnswer OnQueryingMember(const Call& call, OperationFunction function) {
   const Front& node = call.Get<Front>();
   // A witness keeps no accounts, so it would take every operator for a reader of all graphs.
   if (node.storage.is_witness())
     co_return Unavailable("this node is a witness, which runs no queries: ask another node");
+  if (!node.replicas.raft(kSystemGroup).configuration().IsMember(node.self))
+    co_return Unavailable("this node is not a member of the cluster: ask another node");
+  co_return co_await function(call);
+}
+
+HttpAnswer SurveyQueryShapes(const Call& call) {
+  const Front& node = call.Get<Front>();
   const raft::NodeSet members = node.replicas.raft(kSystemGroup).configuration().Members();
   std::set<NodeId> nodes(members.begin(), members.end());
-  if (!nodes.contains(node.self))
-    co_return Unavailable("this node is not a member of the cluster: ask another node");
   sparql::ShapeSurveyOptions options{.reset = call.request.method == "DELETE"};
   options.limit = call.Number("limit", options.limit);
   if (call.Has("sort")) options.sort = sparql::FindShapeSort(call.Text("sort"));

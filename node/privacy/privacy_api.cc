@@ -5,6 +5,8 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "core/rdf/checked_term.h"
 #include "core/rdf/portable_labels.h"
@@ -27,9 +29,9 @@ constexpr size_t kDryRunIrisMax = 10'000, kDryRunFormBytesMax = 4u << 20;
 constexpr ParameterRules PrivacyRules(std::string_view wrong) {
   return {.unknown = wrong,
           .repeated = wrong,
-          .missing = "{name} must be a whole number",
+          .missing = {},
           .flag = "{name} is true or false",
-          .number = "{name} must be a whole number",
+          .number = {},
           .malformed = wrong,
           .strict = true};
 }
@@ -40,9 +42,6 @@ constexpr ParameterRules kErasureRules = PrivacyRules(
     "dry-run, dataset");
 constexpr ParameterRules kPrivacyRulesWithoutFields =
     PrivacyRules("this request takes no parameters in its URL");
-constexpr std::string_view kPlaceNameRefusal = "name must be given, and has at most 2048 bytes";
-static_assert(kPlaceNameBytesMax == 2048);
-constexpr std::string_view kLastEntryRefusal = "last must have 32 hexadecimal digits in lower case";
 
 StatusOr<Arguments> PrivacyFormOf(std::string_view body, std::string_view names, size_t bytes_max) {
   std::vector<openapi::Parameter> fields;
@@ -60,6 +59,14 @@ StatusOr<std::string> IriArgument(const Arguments& form, std::string_view name) 
   if (rdf::CheckedIri(form.Text(name)).ok()) return form.Text(name);
   return InvalidArgument(name, " must be an absolute IRI without angle brackets or spaces, such ",
                          "as http://example.org/alice");
+}
+
+StatusOr<uint64_t> NumberArgument(const Arguments& form, std::string_view name) {
+  const std::string text = form.Text(name);
+  uint64_t number = 0;
+  if (std::ranges::all_of(text, absl::ascii_isdigit) && absl::SimpleAtoi(text, &number))
+    return number;
+  return InvalidArgument(name, " must be a whole number");
 }
 
 // Returns an empty name for a request about all datasets.
@@ -181,7 +188,7 @@ StatusOr<std::string> ExpiringGraphOf(const Call& call) {
 HttpAnswer SetExpiryRule(const Call& call) {
   QR_CO_ASSIGN_OR_RETURN(std::string graph, ExpiringGraphOf(call));
   QR_CO_ASSIGN_OR_RETURN(const std::string dataset, call.DatasetId());
-  const uint64_t after = call.Number("after");
+  QR_CO_ASSIGN_OR_RETURN(const uint64_t after, NumberArgument(call, "after"));
   const auto most = static_cast<uint64_t>(Expiry::kLifetimeMax / seconds(1));
   if (after == 0 || after > most)
     co_return InvalidArgument("after is a number of seconds from 1 to ", most, ", or 100 years");
@@ -205,7 +212,10 @@ HttpAnswer ListExpiryRules(const Call& call) {
 }
 
 HttpAnswer SendErasureList(const Call& call) {
-  const auto known = call.Has("known") ? std::optional(call.Number("known")) : std::nullopt;
+  std::optional<uint64_t> known;
+  if (call.Has("known")) {
+    QR_CO_ASSIGN_OR_RETURN(known, NumberArgument(call, "known"));
+  }
   QR_CO_ASSIGN_OR_RETURN(const auto list, co_await call.Get<Privacy>().ListForPlace(known));
   if (!list) co_return NoContent();
   co_return TextResponse(200, privacy::EncodeErasureList(*list));
@@ -214,7 +224,7 @@ HttpAnswer SendErasureList(const Call& call) {
 StatusOr<std::string> BackupPlaceOf(const Call& call) {
   std::string name = call.Text("name");
   if (!name.empty() && name.size() + call.Text("cluster").size() <= kPlaceNameBytesMax) return name;
-  return InvalidArgument(kPlaceNameRefusal);
+  return InvalidArgument("name must be given, and has at most ", kPlaceNameBytesMax, " bytes");
 }
 
 HttpAnswer NoteBackupPlace(const Call& call) {
@@ -222,11 +232,11 @@ HttpAnswer NoteBackupPlace(const Call& call) {
   QR_CO_ASSIGN_OR_RETURN(report.name, BackupPlaceOf(call));
   report.cluster = call.Text("cluster");
   const std::optional<Hash128> last = privacy::HashOfHex(call.Text("last"));
-  if (!last) co_return InvalidArgument(kLastEntryRefusal);
+  if (!last) co_return InvalidArgument("last must have 32 hexadecimal digits in lower case");
   report.last_entry = *last;
-  report.oldest_backup = call.Number("oldest-backup");
-  report.oldest_unix_ms = call.Number("oldest-time");
-  report.oldest_index = call.Number("oldest-index");
+  QR_CO_ASSIGN_OR_RETURN(report.oldest_backup, NumberArgument(call, "oldest-backup"));
+  QR_CO_ASSIGN_OR_RETURN(report.oldest_unix_ms, NumberArgument(call, "oldest-time"));
+  QR_CO_ASSIGN_OR_RETURN(report.oldest_index, NumberArgument(call, "oldest-index"));
   co_return NoContent(co_await call.Get<Privacy>().NotePlace(std::move(report)));
 }
 
@@ -284,16 +294,13 @@ constexpr openapi::Parameter kPrivacyParameters[] = {
      "Erases even if unfinished sagas name the IRI, or shapes need its quads."},
     {"dry-run.erasure", "query", "boolean", "Only counts what would be deleted."},
     {"known.erasure", "query", "integer", "The number of the last entry that the caller has."},
-    {"graph.expiry", "query", "string", "The IRI of the graph.", true, 0, UINT64_MAX,
-     "graph must be an absolute IRI without angle brackets or spaces, such as "
-     "http://example.org/alice"},
+    {"graph.expiry", "query", "string", "The IRI of the graph.", true},
     {"after.expiry", "query", "integer", "The seconds from now until the graph is dropped.", true},
     {"erase.expiry", "query", "boolean", "Erases the graph instead of only dropping it."},
     {"name.place", "query", "string", "The absolute path of a folder, or the URL of a bucket.",
-     true, 0, UINT64_MAX, kPlaceNameRefusal},
+     true},
     {"cluster.place", "query", "string", "The id of the cluster whose backups lie there."},
-    {"last.place", "query", "string", "The id of the last entry that it has, or 32 zeros.", true, 0,
-     UINT64_MAX, kLastEntryRefusal},
+    {"last.place", "query", "string", "The id of the last entry that it has, or 32 zeros.", true},
     {"oldest-backup", "query", "integer", "The number of its oldest backup, or 0.", true},
     {"oldest-time", "query", "integer", "The time of that backup in milliseconds, or 0.", true},
     {"oldest-index", "query", "integer", "The index at which its oldest data begins.", true},
