@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "absl/strings/str_split.h"
@@ -108,7 +109,7 @@ void ApiTable::AddRow(const ApiPart& part, Path row) {
     operation.audit |= part.audit;
   }
   row.methods = methods;
-  first_segments_.insert(Segments(row.pattern)[1]);
+  first_segments_.insert(Absl(Segments(row.pattern)[1]));
   paths.push_back(row);
 }
 
@@ -125,6 +126,9 @@ std::string ApiTable::InShort() const {
 FoundPath ApiTable::Find(std::string_view path) const {
   for (const Path& row : paths) {
     if (row.pattern == path) return {&row, std::string(path)};
+    // Fit allocates, and most rows differ in their first segment, which is never a placeholder.
+    const std::string_view first = row.pattern.substr(0, row.pattern.find('/', 1));
+    if (!path.starts_with(first) && path.find('%') == std::string_view::npos) continue;
     if (auto plain = Fit(row.pattern, path)) return {&row, *std::move(plain)};
   }
   return {};

@@ -4,11 +4,12 @@
 
 #include <algorithm>
 #include <deque>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
+#include "core/base/strings.h"
 #include "node/api/path.h"
 
 namespace quadraft::node {
@@ -25,7 +26,9 @@ class ApiTable {
   // the paths of one segment, but no files such as /openapi.json.
   std::string InShort() const;
   // Returns true if some path begins with this segment.
-  bool IsOwnSegment(std::string_view segment) const { return first_segments_.contains(segment); }
+  bool IsOwnSegment(std::string_view segment) const {
+    return first_segments_.contains(Absl(segment));
+  }
   // Returns the decoded and checked segments of `path` for which `row` has placeholders.
   StatusOr<std::vector<std::string>> PlaceholdersIn(const Path& row, std::string_view path) const;
 
@@ -49,7 +52,7 @@ class ApiTable {
 
   // The rows point into these.
   std::deque<std::string> methods_;
-  std::set<std::string_view> first_segments_;
+  absl::flat_hash_set<absl::string_view> first_segments_;
 };
 
 // Returns null if no piece has that name.

@@ -7,7 +7,8 @@
 
 namespace quadraft::node {
 
-void Dispatcher::Serve(const Path& path, http::Request request, http::ResponseWriter writer) const {
+void Dispatcher::Serve(const Path& path, http::Request&& request,
+                       http::ResponseWriter writer) const {
   const openapi::Operation* const operation = OperationOf(path, request.method);
   QR_CHECK(operation != nullptr) << path.pattern << " lacks the method of its request";
   if ((operation->audit & kAuditAsChange) != 0) writer.notes().changes = true;

@@ -39,7 +39,7 @@ struct Dispatcher {
   Duration leader_timeout;
 
   // `path` must be the row of the request, and have its method.
-  void Serve(const Path& path, http::Request request, http::ResponseWriter writer) const;
+  void Serve(const Path& path, http::Request&& request, http::ResponseWriter writer) const;
 };
 
 class Call : public Arguments {

@@ -61,9 +61,8 @@ struct Path {
     copy.*column = value;
     return copy;
   }
-  template <typename Owner>
-  static Owner& OwnerOf(void (Owner::*)(http::Request, http::ResponseWriter),
-                        ServiceSet& services) {
+  template <typename Owner, typename Function>
+  static Owner& OwnerOf(Function Owner::*, ServiceSet& services) {
     return services.Get<Owner>();
   }
 

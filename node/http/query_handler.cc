@@ -25,7 +25,7 @@ QueryRequest QueryHandler::NewQuery(sparql::ResultFormat format,
           .coding = options.coding};
 }
 
-void QueryHandler::Query(sparql::ProtocolRequest request, std::string base, bool head_only,
+void QueryHandler::Query(sparql::ProtocolRequest&& request, std::string base, bool head_only,
                          http::ResponseWriter writer) {
   TraceText(writer, "query", request.text);
   auto reading = std::make_shared<QueryReading>(node_.settings, node_.access, lookups_, &request,
@@ -57,7 +57,7 @@ Task<void> QueryHandler::LongQuery(sparql::ProtocolRequest request, bool head_on
          std::move(reading));
 }
 
-void QueryHandler::Answer(sparql::Query query, sparql::ProtocolRequest request, bool head_only,
+void QueryHandler::Answer(sparql::Query&& query, sparql::ProtocolRequest&& request, bool head_only,
                           http::ResponseWriter writer, std::string preamble,
                           std::shared_ptr<QueryReading> reading) {
   if (node_.audit != nullptr) writer.notes().graphs = GraphsIn(query);
@@ -95,8 +95,8 @@ void QueryHandler::Answer(sparql::Query query, sparql::ProtocolRequest request, 
   run.text = std::move(request.text);
   run.explain = request.options.explain;
   run.estimate = request.options.estimate;
-  if (sparql::MediaTypeOf(sparql::ContentType(format->format)) != format->media_type)
-    run.content_type = format->media_type;
+  const std::string_view usual = sparql::ContentType(format->format);
+  if (usual.substr(0, usual.find(';')) != format->media_type) run.content_type = format->media_type;
   if (SystemGraph::Concerns(query))
     return node_.tasks.Spawn(
         ServeAboutCluster(std::move(query), std::move(run), std::move(writer)));

@@ -22,10 +22,10 @@ class QueryHandler {
       : node_(node), system_graph_(std::move(system_graph)) {}
 
   // Parses the request's text, in which relative IRIs are resolved against `base`, and answers it.
-  void Query(sparql::ProtocolRequest request, std::string base, bool head_only,
+  void Query(sparql::ProtocolRequest&& request, std::string base, bool head_only,
              http::ResponseWriter writer);
   // Answers a query that is parsed already. The answer begins with `preamble`.
-  void Answer(sparql::Query query, sparql::ProtocolRequest request, bool head_only,
+  void Answer(sparql::Query&& query, sparql::ProtocolRequest&& request, bool head_only,
               http::ResponseWriter writer, std::string preamble = {},
               std::shared_ptr<QueryReading> reading = nullptr);
   // Returns a request with the deadline and the freshness that `options` or the node's settings

@@ -100,7 +100,7 @@ Task<void> Routes::HandleAfterCatchingUp(DatasetInPath named, http::Request requ
   HandleIn(std::move(followed), std::move(request), std::move(writer));
 }
 
-void Routes::HandleIn(std::optional<DatasetInPath> named, http::Request request, http::ResponseWriter writer) {
+void Routes::HandleIn(std::optional<DatasetInPath> named, http::Request&& request, http::ResponseWriter writer) {
   const Status one_dataset = named ? MoveDatasetToHeader(*std::move(named), &request) : OkStatus();
   writer.AlsoSend(CommonHeaders(request, parts_.settings.Now().cors_origins, api_));
   std::string_view accept = http::Find(request.headers, "accept");
@@ -186,7 +186,7 @@ Task<void> Routes::Admit(const Path& path, http::Request request, AuditTrail::Re
   }
 }
 
-void Routes::Dispatch(const Path& path, http::Request request, http::ResponseWriter writer) {
+void Routes::Dispatch(const Path& path, http::Request&& request, http::ResponseWriter writer) {
   const Status open = parts_.shards == nullptr ? OkStatus() : parts_.shards->CheckServesData();
   if (!open.ok() && IsOnData(RightFor(path, request.method))) return RespondError(writer, open, AcceptOf(request));
   const auto handle = [this, &path](http::Request&& plain, http::ResponseWriter&& to) {

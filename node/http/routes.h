@@ -50,9 +50,9 @@ class Routes {
   // The path names a dataset, and this node has not heard of any but `ds`.
   Task<void> HandleAfterCatchingUp(DatasetInPath named, http::Request request, http::ResponseWriter writer);
   // `named` is what the path says about a dataset, if that is to be followed.
-  void HandleIn(std::optional<DatasetInPath> named, http::Request request, http::ResponseWriter writer);
+  void HandleIn(std::optional<DatasetInPath> named, http::Request&& request, http::ResponseWriter writer);
   Task<void> Admit(const Path& path, http::Request request, AuditTrail::RecordPtr record, http::ResponseWriter writer);
-  void Dispatch(const Path& path, http::Request request, http::ResponseWriter writer);
+  void Dispatch(const Path& path, http::Request&& request, http::ResponseWriter writer);
 
   const Parts parts_;
   const ApiTable& api_;

@@ -26,11 +26,11 @@ std::string DescribedPath(const http::Request& request, sparql::Vendor vendor) {
 
 }  // namespace
 
-void SparqlHandler::Sparql(http::Request request, http::ResponseWriter writer) {
+void SparqlHandler::Sparql(http::Request&& request, http::ResponseWriter writer) {
   SparqlAs(std::move(request), {}, std::move(writer));
 }
 
-void SparqlHandler::SparqlAs(http::Request request, sparql::Dialect dialect,
+void SparqlHandler::SparqlAs(http::Request&& request, sparql::Dialect&& dialect,
                              http::ResponseWriter writer) {
   if (sparql::AsksForDescription(request)) return Describe(request, dialect, std::move(writer));
   auto decoded = sparql::DecodeRequest(request);

@@ -13,9 +13,9 @@ class SparqlHandler {
  public:
   explicit SparqlHandler(const Front& node) : node_(node) {}
 
-  void Sparql(http::Request request, http::ResponseWriter writer);
+  void Sparql(http::Request&& request, http::ResponseWriter writer);
   // As Sparql, for a request that came by another store's path.
-  void SparqlAs(http::Request request, sparql::Dialect dialect, http::ResponseWriter writer);
+  void SparqlAs(http::Request&& request, sparql::Dialect&& dialect, http::ResponseWriter writer);
 
  private:
   void Describe(const http::Request& request, const sparql::Dialect& dialect,
