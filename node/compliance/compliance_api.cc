@@ -32,6 +32,8 @@ HttpAnswer MakeAuditReport(const Call& call) {
   if (!is_iri && graph != "default")
     co_return InvalidArgument("graph: expected an absolute IRI, or `default`");
   QR_CO_ASSIGN_OR_RETURN(const int64_t since_us, ReportTimeOf("since", call.Text("since")));
+  if (call.Text("timeout").find_first_not_of("0123456789") != std::string::npos)
+    co_return InvalidArgument("timeout: expected 1 to ", kReportTimeoutMsMax, " milliseconds");
   // Without an end, the period also covers the records of nodes whose clocks are ahead.
   int64_t until_us = kOpenReportEndUs;
   if (call.Has("until")) {

@@ -225,4 +225,11 @@ Task<Status> LedgerStore::DeleteMatches(const LedgerView& view,
   return quads_.DeleteInParts(view.Matches(std::move(patterns)), std::move(deletion));
 }
 
+Task<Status> LedgerStore::Freshen() const {
+  // Released programs word this refusal otherwise than for the other features.
+  if (context_.system.is_witness())
+    co_return Unavailable("this node is a witness, which has no data; ask another node");
+  co_return co_await FreshenWithData(context_, "ledgers");
+}
+
 }  // namespace quadraft::node

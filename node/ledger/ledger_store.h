@@ -55,7 +55,7 @@ class LedgerStore {
   StatusOr<LedgerRecord> Find(std::string_view key) const;
   std::string Epoch() const;
 
-  Task<Status> Freshen() const { return FreshenWithData(context_, "ledgers"); }
+  Task<Status> Freshen() const;
   // Replaces the record of a ledger atomically. Returns NotFound if that ledger is gone.
   Task<Status> Change(LedgerRecord ledger, std::function<void(LedgerRecord*)> edit);
   // Notes that every change up to `position` has its leaf, which releases the older versions.
