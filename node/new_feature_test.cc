@@ -65,7 +65,7 @@ HttpAnswer ShowNote(const Call& call) {
 }
 
 constexpr Path kNotePaths[] = {
-    Path("/notes/NAME", auth::kSee, auth::kAdmin, "Shows or leaves a note.",
+    Spec("/notes/NAME", auth::kSee, auth::kAdmin, "Shows or leaves a note.",
          {OnGet(ShowNote).Returns("Done 404"), OnPut(LeaveNote).Returns("Done")})};
 constexpr openapi::Placeholder kNotePlaceholders[] = {{"notes", "The name of the note."}};
 constexpr StateKind kNoteState[] = {

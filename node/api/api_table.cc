@@ -184,7 +184,10 @@ const openapi::Operation* OperationOf(const Path& path, std::string_view method)
 }
 
 bool Takes(const Path& path, std::string_view method) {
-  return OperationOf(path, method) != nullptr || method == "OPTIONS";
+  if (OperationOf(path, method) != nullptr || method == "OPTIONS") return true;
+  // A row outside a table may list methods that it does not describe.
+  return IsKnownMethod(method) &&
+         path.methods.find(method == "HEAD" ? "GET" : method) != std::string_view::npos;
 }
 
 auth::Right RightFor(const Path& path, std::string_view method) {

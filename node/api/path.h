@@ -2,7 +2,7 @@
 // The answers 404 and 405, OPTIONS, CORS, authorization, the decoding of parameters, /openapi.json
 // and docs/http.md all come from the rows.
 //
-//   Path("/notes/NAME", auth::kSee, auth::kAdmin, "Shows or drops a note.",
+//   Spec("/notes/NAME", auth::kSee, auth::kAdmin, "Shows or drops a note.",
 //        {OnGet(ShowNote).Returns("Note 404"), OnDelete(DropNote).Returns("Done @commit")})
 #ifndef QUADRAFT_NODE_API_PATH_H_
 #define QUADRAFT_NODE_API_PATH_H_
@@ -71,14 +71,6 @@ struct Path {
   using Handler = void (*)(ServiceSet& services, http::Request request,
                            http::ResponseWriter writer);
 
-  constexpr Path(std::string_view at, auth::Right to_read, auth::Right to_write,
-                 std::string_view sentence, Operations all)
-      : pattern(at), reads(to_read), writes(to_write), says(sentence) {
-    std::copy(all.begin(), all.end(), operations);
-  }
-  constexpr Path(std::string_view at, auth::Right right, std::string_view sentence, Operations all)
-      : Path(at, right, right, sentence, all) {}
-
   // Each of these returns a copy of the row in which further columns are set.
   constexpr Path In(DatasetScope scope) const { return In(scope, scope); }
   constexpr Path In(DatasetScope of_get, DatasetScope of_others) const {
@@ -99,6 +91,8 @@ struct Path {
   // A segment in capitals stands for any text but '/'; "..." at the end for whatever follows, at
   // least a character.
   std::string_view pattern;
+  // ApiTable lists the methods of the operations here, between commas.
+  std::string_view methods;
   // What GET asks for, and what the other methods do (core/auth/roles.h).
   auth::Right reads, writes;
   // This serves the operations that have no function.
@@ -116,9 +110,19 @@ struct Path {
   // The scope of GET, and that of the other methods.
   DatasetScope reads_in = DatasetScope::kIgnored, writes_in = DatasetScope::kCluster;
   bool scoped = false;
-  // ApiTable sets this. The methods stand between commas, without HEAD and OPTIONS.
-  std::string_view methods;
 };
+
+// These two begin a row. They are no constructors, because Path was released as an aggregate.
+constexpr Path Spec(std::string_view pattern, auth::Right reads, auth::Right writes,
+                    std::string_view says, Path::Operations operations) {
+  Path row{pattern, {}, reads, writes, nullptr, says};
+  std::copy(operations.begin(), operations.end(), row.operations);
+  return row;
+}
+constexpr Path Spec(std::string_view pattern, auth::Right right, std::string_view says,
+                    Path::Operations operations) {
+  return Spec(pattern, right, right, says, operations);
+}
 
 // The rows of one feature, and the pieces that they name. A row may also name the pieces of any
 // other part. Everything that a part refers to is constant.

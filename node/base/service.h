@@ -68,6 +68,8 @@ class Service {
   // node asks after each change of the cluster metadata, and in Node::ConfigureStates.
   virtual std::optional<Timestamp> HeldFrom() { return std::nullopt; }
 
+  // This remains for released subclasses. The node calls TermHolder::BeforeCompaction instead.
+  virtual Task<StatusOr<bool>> BeforeErasure(ErasureRequest request) { co_return false; }
   // Every node calls this during an erasure. The service drops the terms that it has in memory.
   virtual void ForgetErased() {}
 

@@ -78,13 +78,13 @@ constexpr ParameterRules kAuditReportRules = {
 // Only admins see other users' logins. A report tells much about users, so it counts as a change.
 // clang-format off
 constexpr Path kCompliancePaths[] = {
-    Path("/logins", auth::kSee, "Lists the caller's browser logins. Admins see those of all users.",
+    Spec("/logins", auth::kSee, "Lists the caller's browser logins. Admins see those of all users.",
          {OnGet(ListBrowserLogins).With("user.logins").Under(kLoginListRules)
               .Returns("BrowserLogins 400 412 504").See("security.md")}),
-    Path("/logins/ID", auth::kSee, "Ends a browser login on all nodes.",
+    Spec("/logins/ID", auth::kSee, "Ends a browser login on all nodes.",
          {OnDelete(EndBrowserLogin).Under(kUndecoded).Audited(kAuditAsChange)
               .Returns("LoginEnded 404 412 504").See("security.md")}),
-    Path("/audit/report", auth::kAdmin,
+    Spec("/audit/report", auth::kAdmin,
          "Reports who has read or changed a graph, from the audit logs of all nodes.",
          {OnGet(MakeAuditReport).Under(kAuditReportRules).Audited(kAuditAsChange)
               .With("graph.report since.report until.report only.report timeout.report")

@@ -77,16 +77,16 @@ HttpAnswer PostFeedAck(const Call& call) {
 // The operations check the owner of a named feed, and that a user who acknowledges may read data.
 // clang-format off
 constexpr Path kFeedPaths[] = {
-    Path("/changes", auth::kReadData,
+    Spec("/changes", auth::kReadData,
          "Returns the committed changes after a cursor, as a page of RDF Patch or as server-sent "
          "events.",
          {OnGet(GetChanges)
               .With("since.feed initial.feed feed.feed @feed-filter wait.feed limit.feed "
                     "Last-Event-ID").Returns("FeedChanges 400 404 406 412 FeedReset")}),
-    Path("/feeds", auth::kSee,
+    Spec("/feeds", auth::kSee,
          "Lists the caller's named feeds with their lag. Operators see all feeds.",
          {OnGet(GetFeeds).Returns("NamedFeeds 400 412")}),
-    Path("/feeds/NAME", auth::kSee, auth::kReadData,
+    Spec("/feeds/NAME", auth::kSee, auth::kReadData,
          "Describes, creates or drops a named feed, whose cursor the cluster keeps.",
          {OnGet(GetFeed, "Describes a named feed.").Returns("NamedFeed 400 404 412"),
           OnPut(PutFeed, "Creates a named feed that belongs to the caller.")
@@ -95,7 +95,7 @@ constexpr Path kFeedPaths[] = {
               .Audited(kAuditAsChange | kAuditShowsNoQuads).Under(kNewFeedRules),
           OnDelete(DeleteFeed, "Drops a named feed, and ends its hold.")
               .Returns("Done 400 404 409 412 504").Audited(kAuditAsChange | kAuditShowsNoQuads)}),
-    Path("/feeds/NAME/ack", auth::kSee,
+    Spec("/feeds/NAME/ack", auth::kSee,
          "Stores the cursor up to which the consumer of a named feed has processed the changes.",
          {OnPost(PostFeedAck).With("cursor.feed").Returns("Done 400 404 409 FeedReset 412 504")
               .Under(kFeedAckRules)}),

@@ -14,7 +14,7 @@ void InstallHistory(const FeatureContext& context) {
 
 // clang-format off
 constexpr Path kHistoryPaths[] = {
-    Path("/diff", auth::kReadData, "Returns the net difference between two moments, as RDF Patch.",
+    Spec("/diff", auth::kReadData, "Returns the net difference between two moments, as RDF Patch.",
          {OnGet(ServeDiff).Under(kUndecoded)
               .With("from.diff to.diff graph.diff default.diff subj.diff pred.diff obj.diff "
                     "timeout Accept-Encoding").Returns("Diff 400 410 412 422 504")}),

@@ -151,12 +151,12 @@ HttpAnswer DropDataset(const Call& call) {
 
 // clang-format off
 constexpr Path kDatasetPaths[] = {
-    Path("/$/datasets", auth::kSee, auth::kAdmin, "Lists and creates datasets, as Fuseki does.",
+    Spec("/$/datasets", auth::kSee, auth::kAdmin, "Lists and creates datasets, as Fuseki does.",
          {OnGet(ShowDatasets, "Lists the datasets in which the caller has a right.")
               .Returns("FusekiDatasets").See("datasets.md"),
           OnPost(CreateDataset, "Creates a dataset.").Takes("DatasetConfiguration")
               .Returns("DatasetChanged 400 422 @commit").See("datasets.md")}),
-    Path("/$/datasets/NAME", auth::kSee, auth::kAdmin, "Shows, changes or drops a dataset.",
+    Spec("/$/datasets/NAME", auth::kSee, auth::kAdmin, "Shows, changes or drops a dataset.",
          {OnGet(ShowDatasets, "Describes a dataset.").Returns("FusekiDataset 400 404")
               .See("datasets.md"),
           OnPut(SetDatasetEntailment, "Sets the entailment of a dataset.")
@@ -164,17 +164,17 @@ constexpr Path kDatasetPaths[] = {
               .See("datasets.md"),
           OnDelete(DropDataset, "Drops a dataset with all of its data.")
               .Returns("DatasetChanged 400 404 @commit").See("datasets.md")}),
-    Path("/$/ping", auth::kOpen, "Returns the node's time, as Fuseki does.",
+    Spec("/$/ping", auth::kOpen, "Returns the node's time, as Fuseki does.",
          {OnGet(PingAsFuseki).Returns("Text")}),
-    Path("/$/server", auth::kSee, "Returns the node's version and the datasets, as Fuseki does.",
+    Spec("/$/server", auth::kSee, "Returns the node's version and the datasets, as Fuseki does.",
          {OnGet(ShowDatasets).Returns("FusekiDatasets")}),
-    Path("/rest/repositories", auth::kSee, auth::kAdmin,
+    Spec("/rest/repositories", auth::kSee, auth::kAdmin,
          "Lists and creates datasets, as GraphDB does.",
          {OnGet(ShowDatasets, "Lists the datasets in which the caller has a right.")
               .Returns("GraphDbRepositories").See("datasets.md"),
           OnPost(CreateDataset, "Creates a dataset.").Takes("DatasetConfiguration")
               .Returns("DatasetCreated 400 422 @commit").See("datasets.md")}),
-    Path("/rest/repositories/ID", auth::kSee, auth::kAdmin,
+    Spec("/rest/repositories/ID", auth::kSee, auth::kAdmin,
          "Shows, creates or drops a dataset, as GraphDB does.",
          {OnGet(ShowDatasets, "Describes a dataset.").Returns("GraphDbRepository 400 404")
               .See("datasets.md"),

@@ -62,109 +62,109 @@ constexpr ParameterRules
         .too_large = kRestoredNumber, .strict = true, .loose_numbers = true};
 
 constexpr Path kPaths[] = {
-    Path("/sparql", kReadData, kReadOrWrite, "Runs queries and updates by the SPARQL Protocol.",
+    Spec("/sparql", kReadData, kReadOrWrite, "Runs queries and updates by the SPARQL Protocol.",
          {api::kQueryByGet, api::kQueryOrUpdate})
         .In(kOne).Conditional().StreamedBy<&SparqlHandler::Sparql>(),
-    Path("/query", kReadData, kReadOrWrite, "Serves the SPARQL Protocol exactly as `/sparql` does.",
+    Spec("/query", kReadData, kReadOrWrite, "Serves the SPARQL Protocol exactly as `/sparql` does.",
          {api::kQueryByGet, api::kQueryOrUpdate})
         .In(kOne).Conditional().StreamedBy<&SparqlHandler::Sparql>(),
-    Path("/update", kReadData, kReadOrWrite,
+    Spec("/update", kReadData, kReadOrWrite,
          "Serves the SPARQL Protocol exactly as `/sparql` does.",
          {api::kQueryByGet, api::kQueryOrUpdate})
         .In(kOne).Conditional().StreamedBy<&SparqlHandler::Sparql>(),
-    Path("/store", kReadData, kWriteData, "Reads and writes graphs by the Graph Store Protocol.",
+    Spec("/store", kReadData, kWriteData, "Reads and writes graphs by the Graph Store Protocol.",
          {api::kReadGraph.With("@target"), api::kReplaceGraph.With("@target"),
           api::kAddToGraph.With("@target").Takes("RdfOrFilesOrWriteSet"),
           OnPatch(PatchGraphs, "Applies an RDF Patch to the dataset as one update.")
               .With("timeout dry-run @write").Takes("RdfPatch").Returns("UpdateResult @written")
               .See("history.md"), api::kDeleteGraph.With("@target")})
         .In(kOne).Conditional().StreamedBy<&GraphStoreHandler::Store>(),
-    Path("/store/...", kReadData, kWriteData,
+    Spec("/store/...", kReadData, kWriteData,
          "Reads and writes the graph whose name is the URL of the request.",
          {api::kReadGraph, api::kReplaceGraph, api::kAddToGraph, api::kDeleteGraph})
         .In(kOne).Conditional().StreamedBy<&GraphStoreHandler::Store>(),
-    Path("/sessions", kWriteData, "Opens a session, in which each update is applied exactly once.",
+    Spec("/sessions", kWriteData, "Opens a session, in which each update is applied exactly once.",
          {OnPost(OpenUpdateSession).Returns("SessionOpened @commit").See("sessions.md")
               .Audited(kAuditShowsNoQuads)}).In(kOne),
-    Path("/sessions/ID", kWriteData, "Closes a session.",
+    Spec("/sessions/ID", kWriteData, "Closes a session.",
          {OnDelete(CloseUpdateSession).Returns("Done 400 410 @commit").See("sessions.md")
               .Audited(kAuditShowsNoQuads)}).In(kOne),
-    Path("/queries", kOperate, "Lists the queries that are running on this node.",
+    Spec("/queries", kOperate, "Lists the queries that are running on this node.",
          {OnGet(ListRunningQueries).Returns("RunningQueries")}),
-    Path("/queries/slow", kOperate,
+    Spec("/queries/slow", kOperate,
          "Lists this node's slowest queries and updates of the last hour.",
          {OnGet(ListSlowQueries).Returns("SlowQueries").See("operations.md")}),
-    Path("/queries/shapes", kOperate,
+    Spec("/queries/shapes", kOperate,
          "Lists the costliest query shapes of the cluster, or resets their counts.",
          {OnGet(SurveyQueryShapes, "Lists the costliest query shapes of the whole cluster.")
               .With("sort limit.shapes").Returns("QueryShapes 400").See("query-shapes.md")
               .Under(kShapesRules).Within(OnQueryingMember),
           OnDelete(SurveyQueryShapes, "Resets the counts of query shapes on all nodes.")
               .Returns("ShapesReset 400").Under(kResetRules).Within(OnQueryingMember)}),
-    Path("/queries/ID", kOperate, "Cancels a query that is running on this node.",
+    Spec("/queries/ID", kOperate, "Cancels a query that is running on this node.",
          {OnDelete(CancelQuery).Returns("Done 404")}).In(kIgnored),
-    Path("/livez", kOpen, "Answers 200 as long as the node's event loop runs.",
+    Spec("/livez", kOpen, "Answers 200 as long as the node's event loop runs.",
          {OnGet(ShowLiveness).Returns("Text")}),
-    Path("/readyz", kOpen, "Reports whether clients should be sent to this node.",
+    Spec("/readyz", kOpen, "Reports whether clients should be sent to this node.",
          {OnGet(ShowReadiness).Returns("Ready NotReady").See("operations.md")}),
-    Path("/stopz", kOpen, "Reports whether a node can stop without costing any group its majority.",
+    Spec("/stopz", kOpen, "Reports whether a node can stop without costing any group its majority.",
          {OnGet(CheckCanStop).With("node.stop").Returns("CanStop CannotStop 400")
               .See("operations.md").Under(kStopRules)}),
-    Path("/shards", kSee, "Lists the shards, or finds the shard that holds a subject.",
+    Spec("/shards", kSee, "Lists the shards, or finds the shard that holds a subject.",
          {OnGet(ListShards).With("subject").Returns("Shards 400").See("shards.md")
               .Under(kShardsRules)}),
-    Path("/partitioner", kSee, "Returns the rules by which quads get their buckets.",
+    Spec("/partitioner", kSee, "Returns the rules by which quads get their buckets.",
          {OnGet(ShowPartitioner).Returns("Partitioner").See("partitioning.md")}),
-    Path("/status", kSee, "Returns this node's view of its own state.",
+    Spec("/status", kSee, "Returns this node's view of its own state.",
          {OnGet(ShowStatus).Returns("Status")}),
-    Path("/version", kSee, "Returns the release number of this node's program.",
+    Spec("/version", kSee, "Returns the release number of this node's program.",
          {OnGet(ShowVersion).Returns("Text")}),
-    Path("/cluster", kSee, "Returns the state of every node, even without a quorum.",
+    Spec("/cluster", kSee, "Returns the state of every node, even without a quorum.",
          {OnGet(ShowCluster).Returns("Cluster").See("operations.md")}),
-    Path("/tasks", kSee, "Lists the long tasks of all nodes, such as backups and snapshots.",
+    Spec("/tasks", kSee, "Lists the long tasks of all nodes, such as backups and snapshots.",
          {OnGet(ListTasks).With("jobs").Under(kIgnoresUnknown).Returns("Tasks 400")}),
-    Path("/metrics", kSee, "Returns this node's metrics in the text format of Prometheus.",
+    Spec("/metrics", kSee, "Returns this node's metrics in the text format of Prometheus.",
          {OnGet(ShowMetrics).Returns("Text").See("metrics.md")}),
-    Path("/metrics/history", kSee, "Returns samples of this node's metrics from the last day.",
+    Spec("/metrics/history", kSee, "Returns samples of this node's metrics from the last day.",
          {OnGet(ShowMetricsHistory).With("seconds names").Returns("History 400 404")
               .Under(kSampleRules)}),
-    Path("/log", kOperate, "Returns the last megabyte of this node's log.",
+    Spec("/log", kOperate, "Returns the last megabyte of this node's log.",
          {OnGet(ShowLog).Returns("Text 404")}),
-    Path("/alerts", kOperate, "Lists the alerts, silences, receivers and alerting rules.",
+    Spec("/alerts", kOperate, "Lists the alerts, silences, receivers and alerting rules.",
          {OnGet(ServeAlerts).Returns("Alerts 404").See("alerts.md")}),
-    Path("/alerts/silences", kOperate, "Silences the matching alerts for a given time.",
+    Spec("/alerts/silences", kOperate, "Silences the matching alerts for a given time.",
          {OnPost(ServeAlerts).Takes("NewSilence").Returns("Silence 400 404 @commit")}),
-    Path("/alerts/silences/ID", kOperate, "Ends a silence.",
+    Spec("/alerts/silences/ID", kOperate, "Ends a silence.",
          {OnDelete(ServeAlerts).Returns("Silence 404 @commit")}),
-    Path("/alerts/test/NAME", kOperate, "Sends a test alert to a receiver.",
+    Spec("/alerts/test/NAME", kOperate, "Sends a test alert to a receiver.",
          {OnPost(ServeAlerts).Returns("Delivery 404 502")}),
-    Path("/members", kSee, kOperate, "Lists and changes the members of the cluster.",
+    Spec("/members", kSee, kOperate, "Lists and changes the members of the cluster.",
          {OnGet(ListMembers, "Lists the members of the cluster.").Returns("Members"),
           OnPost(ChangeMembers, "Changes the members or transfers leadership; in a classic cluster "
                                 "only the leader accepts it.").With("@membership")
               .Returns("Members 400 404 @commit").See("operations.md")}),
-    Path("/cluster/grow", kAdmin, "Makes the cluster elastic, which cannot be undone.",
+    Spec("/cluster/grow", kAdmin, "Makes the cluster elastic, which cannot be undone.",
          {OnPost(Place<Command::GROW>).With("replicas dry-run.grow").Returns("Grown 400 @commit")
               .Under(kPlacing)}),
-    Path("/nodes", kSee, "Lists the nodes of an elastic cluster with what they hold.",
+    Spec("/nodes", kSee, "Lists the nodes of an elastic cluster with what they hold.",
          {OnGet(Place<Command::NODES>).Returns("Nodes 400 412").Under(kPlacing)}),
-    Path("/nodes/ID/decommission", kOperate,
+    Spec("/nodes/ID/decommission", kOperate,
          "Empties a node of an elastic cluster, or stops doing so.",
          {OnPost(Place<Command::DECOMMISSION>, "Begins to empty a node, which then leaves the "
                                                "cluster.").With("dry-run.node with.node")
               .Returns("Decommission 400 404 @commit").Under(kPlacing),
           OnDelete(Place<Command::RECOMMISSION>, "Keeps a node that was being decommissioned.")
               .Returns("Decommission 400 404 @commit").Under(kPlacing)}),
-    Path("/shards/ID/move", kOperate, "Begins to move a replica of a shard to another node.",
+    Spec("/shards/ID/move", kOperate, "Begins to move a replica of a shard to another node.",
          {OnPost(Place<Command::MOVE>).With("from.node to dry-run.change")
               .Returns("MoveBegun 400 404 @commit").Under(kPlacing)}),
-    Path("/shards/ID/split", kOperate, "Begins to split a shard in two.",
+    Spec("/shards/ID/split", kOperate, "Begins to split a shard in two.",
          {OnPost(Place<Command::SPLIT>).With("at.split dry-run.change")
               .Returns("CutBegun 400 404 @commit").Under(kPlacing)}),
-    Path("/shards/ID/merge", kOperate, "Begins to merge a shard with a neighbour.",
+    Spec("/shards/ID/merge", kOperate, "Begins to merge a shard with a neighbour.",
          {OnPost(Place<Command::MERGE>).With("with dry-run.change")
               .Returns("CutBegun 400 404 @commit").Under(kPlacing)}),
-    Path("/shards/ID/recover", kAdmin,
+    Spec("/shards/ID/recover", kAdmin,
          "Brings back a shard that has lost the majority of its replicas.",
          {OnGet(Place<Command::LAST_RECOVERY>, "Describes the shard's last recovery, and names the "
                                                "torn transactions.").Returns("Recovery 400 404 412")
@@ -172,7 +172,7 @@ constexpr Path kPaths[] = {
           OnPost(Place<Command::RECOVER>, "Continues the shard from its best surviving replica. "
                                           "Updates may be lost.").With("dry-run.recover empty")
               .Returns("Recovery 400 404 @commit").See("recovery.md").Under(kPlacing)}),
-    Path("/partitioner/change", kSee, kOperate,
+    Spec("/partitioner/change", kSee, kOperate,
          "Changes the partitioner of an elastic cluster while it serves.",
          {OnGet(Place<Command::REPARTITION_STATUS>, "Describes the change that is under way, and "
                                                     "the last one that has ended.")
@@ -184,42 +184,42 @@ constexpr Path kPaths[] = {
           OnDelete(Place<Command::CANCEL_REPARTITION>, "Cancels the change, unless the new shards "
                                                        "have taken over.")
               .Returns("Repartition 400 404 @commit").See("partitioning.md").Under(kPlacing)}),
-    Path("/balance", kSee,
+    Spec("/balance", kSee,
          "Shows the moves, splits and merges of an elastic cluster, and what waits and why.",
          {OnGet(Place<Command::BALANCE>).Returns("Balance 400 412").Under(kPlacing)}),
-    Path("/balance/pause", kOperate,
+    Spec("/balance/pause", kOperate,
          "Stops the cluster from beginning moves, splits and merges by itself.",
          {OnPost(Place<Command::PAUSE>).With("kind").Returns("Balance 400 @commit")
               .Under(kPlacing)}),
-    Path("/balance/resume", kOperate, "Lets the cluster begin moves, splits and merges again.",
+    Spec("/balance/resume", kOperate, "Lets the cluster begin moves, splits and merges again.",
          {OnPost(Place<Command::RESUME>).With("kind").Returns("Balance 400 @commit")
               .Under(kPlacing)}),
-    Path("/balance/moves/ID", kOperate,
+    Spec("/balance/moves/ID", kOperate,
          "Cancels a move, a split or a merge, unless it has taken effect already.",
          {OnDelete(Place<Command::CANCEL>).Returns("Balance 400 404 @commit").Under(kPlacing)}),
-    Path("/settings", kOperate, "Lists every setting with its value and the origin of that value.",
+    Spec("/settings", kOperate, "Lists every setting with its value and the origin of that value.",
          {OnGet(ListSettings).Returns("Settings").See("settings.md")}),
-    Path("/settings/reload", kOperate, "Reads this node's settings file and certificates again.",
+    Spec("/settings/reload", kOperate, "Reads this node's settings file and certificates again.",
          {OnPost(ReloadSettings).Returns("Reloaded 400 404 412")}),
-    Path("/settings/NAME", kAdmin, "Sets or removes the cluster-wide value of a setting.",
+    Spec("/settings/NAME", kAdmin, "Sets or removes the cluster-wide value of a setting.",
          {OnPut(PutSetting, "Sets the value of a setting for the whole cluster.")
               .With("dry-run.change").Takes("SettingValue")
               .Returns("SettingChanged 400 404 @commit").Under(kIgnoresUnknown),
           OnDelete(RemoveSetting, "Removes the cluster-wide value of a setting.")
               .With("dry-run.change").Returns("SettingChanged 400 404 @commit")
               .Under(kIgnoresUnknown)}),
-    Path("/upgrade", kSee, kOperate, "Shows and finalizes an upgrade of the cluster.",
+    Spec("/upgrade", kSee, kOperate, "Shows and finalizes an upgrade of the cluster.",
          {OnGet(ReportUpgrade, "Reports which formats the cluster writes and each member supports.")
               .Returns("Upgrade"),
           OnPost(FinalizeUpgrade, "Finalizes an upgrade, so that the cluster writes the newest "
                                   "formats.").With("dry-run.change")
               .Returns("Finalized 400 @commit").See("operations.md").Under(kIgnoresUnknown)}),
-    Path("/drain", kSee, kOperate, "Takes this node out of service, or puts it back.",
+    Spec("/drain", kSee, kOperate, "Takes this node out of service, or puts it back.",
          {OnGet(ShowDrain, "Reports whether this node is being drained.").Returns("Drain"),
           OnPost(BeginDrain, "Drains this node: it hands over leadership and reports that it is "
                              "not ready.").Returns("Drain"),
           OnDelete(EndDrain, "Puts this node back into service.").Returns("Drain")}),
-    Path("/compact", kAdmin,
+    Spec("/compact", kAdmin,
          "Returns the space of deleted data on every node, or erases that data.",
          {OnGet(ReportCompaction, "Reports the state of the last compaction.").Returns("Compaction")
               .See("erasure.md"),
@@ -227,23 +227,23 @@ constexpr Path kPaths[] = {
                                   "running.").With("erase force.compact blocked-timeout")
               .Returns("Compaction 400").See("erasure.md").Under(kCompactRules)})
         .In(kIgnored, kAll),
-    Path("/backup", kAdmin, "Streams a backup of the cluster, as `quadraft backup` reads it.",
+    Spec("/backup", kAdmin, "Streams a backup of the cluster, as `quadraft backup` reads it.",
          {OnGet(StreamBackup).With("base cluster").Returns("Backup 400 412 501 504")
               .See("backups.md")}).In(kAll),
-    Path("/backup/log", kAdmin,
+    Spec("/backup/log", kAdmin,
          "Streams the committed log as it grows, if the cluster has one shard.",
          {OnGet(StreamBackup).With("from").Returns("Backup 400 412 501").See("backups.md")})
         .In(kAll),
-    Path("/backup/ranges", kAdmin,
+    Spec("/backup/ranges", kAdmin,
          "Streams a full or incremental backup of a cluster that is elastic or has several shards.",
          {OnGet(StreamBackup).With("cluster since until bucket").Returns("Backup 400 412 501 504")
               .See("backups.md")}).In(kAll),
-    Path("/backup/times", kAdmin,
+    Spec("/backup/times", kAdmin,
          "Streams the times of such a cluster's timestamps, for a restore to a point in time.",
          {OnGet(StreamBackup).Returns("Backup 400 501").See("backups.md")}).In(kAll),
-    Path("/backup/done", kAdmin, "Records that a backup has just been stored.",
+    Spec("/backup/done", kAdmin, "Records that a backup has just been stored.",
          {OnPost(NoteBackup).Returns("BackupNoted @commit")}).In(kAll),
-    Path("/restore", kAdmin,
+    Spec("/restore", kAdmin,
          "Fills an empty elastic cluster from a backup, as `quadraft backup restore --into` does.",
          {OnPost(TakeRestoreStep, "Takes one step of a restore; the cluster serves no data from "
                                   "the first to the last.").With("step index quads digest")
@@ -251,35 +251,35 @@ constexpr Path kPaths[] = {
               .Under(kRestoreRules),
           OnDelete(CancelRestore, "Cancels an unfinished restore and leaves its quads in place.")
               .Returns("Done 404 @commit")}).In(kAll),
-    Path("/audit/heads", kOperate, "Returns the newest signed head of each node's audit log.",
+    Spec("/audit/heads", kOperate, "Returns the newest signed head of each node's audit log.",
          {OnGet(ShowAuditHeads).Returns("AuditHeads").See("audit.md")}),
-    Path("/ds", kReadData, kReadOrWrite,
+    Spec("/ds", kReadData, kReadOrWrite,
          "Serves queries, updates and graphs at one URL, as a Fuseki dataset does.",
          {api::kFusekiGet, api::kReplaceGraph.With("@target"), api::kFusekiPost,
           api::kDeleteGraph.With("@target")}).In(kOne).Conditional().StreamedBy(ServeFuseki),
-    Path("/ds/sparql", kReadData, kReadOrWrite,
+    Spec("/ds/sparql", kReadData, kReadOrWrite,
          "Serves the SPARQL Protocol at Fuseki's default query URL.",
          {api::kQueryByGet.With("output"), api::kQueryOrUpdate.With("output")})
         .In(kOne).Conditional().StreamedBy(ServeFuseki),
-    Path("/ds/query", kReadData, kReadOrWrite,
+    Spec("/ds/query", kReadData, kReadOrWrite,
          "Serves the SPARQL Protocol at Fuseki's other query URL.",
          {api::kQueryByGet.With("output"), api::kQueryOrUpdate.With("output")})
         .In(kOne).Conditional().StreamedBy(ServeFuseki),
-    Path("/ds/update", kReadOrWrite, "Serves the SPARQL Protocol at Fuseki's update URL.",
+    Spec("/ds/update", kReadOrWrite, "Serves the SPARQL Protocol at Fuseki's update URL.",
          {api::kQueryOrUpdate}).In(kOne).Conditional().StreamedBy(ServeFuseki),
-    Path("/ds/data", kReadData, kWriteData, "Serves the Graph Store Protocol at Fuseki's URL.",
+    Spec("/ds/data", kReadData, kWriteData, "Serves the Graph Store Protocol at Fuseki's URL.",
          {api::kReadGraph.With("@target output"), api::kReplaceGraph.With("@target"),
           api::kAddToGraph.With("@target"), api::kDeleteGraph.With("@target")})
         .In(kOne).Conditional().StreamedBy(ServeFuseki),
-    Path("/ds/get", kReadData, "Reads graphs at Fuseki's read-only URL.",
+    Spec("/ds/get", kReadData, "Reads graphs at Fuseki's read-only URL.",
          {api::kReadGraph.With("@target output")}).In(kOne).Conditional().StreamedBy(ServeFuseki),
-    Path("/protocol", kSee, "Returns the version of the RDF4J protocol that the node speaks.",
+    Spec("/protocol", kSee, "Returns the version of the RDF4J protocol that the node speaks.",
          {OnGet(ShowRdf4jProtocol).Returns("Text")}),
-    Path("/repositories", kSee,
+    Spec("/repositories", kSee,
          "Lists the datasets that the caller may read, as RDF4J repositories.",
          {OnGet(ListRdf4jRepositories).Returns("Table 406")})
         .AlsoNeeds({kReadData, "read in some dataset"}),
-    Path("/repositories/ID", kReadData, kReadOrWrite,
+    Spec("/repositories/ID", kReadData, kReadOrWrite,
          "Runs queries and updates for RDF4J and GraphDB clients, and creates or drops a dataset.",
          {api::kRdf4jQuery,
           OnPut(CreateRdf4jRepository, "Creates a dataset from an RDF4J configuration.")
@@ -288,25 +288,25 @@ constexpr Path kPaths[] = {
           OnDelete(DropRdf4jRepository, "Drops a dataset.").Returns("Done 400 404 @commit")
               .See("datasets.md")})
         .In(kOne).Conditional().CreatesDatasets().StreamedBy(ServeRdf4jSparql),
-    Path("/repositories/ID/statements", kReadData, kReadOrWrite,
+    Spec("/repositories/ID/statements", kReadData, kReadOrWrite,
          "Reads and writes statements for RDF4J and GraphDB clients.",
          {api::kReadStatements.By(ExportStatements), api::kReplaceStatements, api::kAddStatements,
           api::kDeleteStatements.By(DeleteStatements)})
         .In(kOne).Conditional().AlsoNeeds({kWriteData, "write", "DELETE"})
         .StreamedBy(WriteRdf4jStatements),
-    Path("/repositories/ID/size", kReadData,
+    Spec("/repositories/ID/size", kReadData,
          "Counts the statements of the repository or of some of its graphs.",
          {OnGet(CountStatements).With("context at").Returns("Text 400 404 410")}).In(kOne),
-    Path("/repositories/ID/contexts", kReadData, "Lists the named graphs of the repository.",
+    Spec("/repositories/ID/contexts", kReadData, "Lists the named graphs of the repository.",
          {OnGet(ListContexts).With("at").Tolerates("after").Returns("Table 400 404 406 410")
               .Under(kContextsRules)}).In(kOne),
-    Path("/repositories/ID/namespaces", kReadData, kWriteData,
+    Spec("/repositories/ID/namespaces", kReadData, kWriteData,
          "Lists or removes all stored prefixes.",
          {OnGet(ReadNamespaces, "Lists the stored prefixes with their namespaces.")
               .Returns("Table 404 406").Audited(kAuditShowsNoQuads),
           OnDelete(ChangeNamespaces, "Removes all stored prefixes.").Returns("Done 400 404 @commit")
               .Audited(kAuditShowsNoQuads)}).In(kOne),
-    Path("/repositories/ID/namespaces/", kReadData, kWriteData,
+    Spec("/repositories/ID/namespaces/", kReadData, kWriteData,
          "Reads and writes the namespace of the empty prefix.",
          {OnGet(ReadNamespaces, "Returns the namespace of the empty prefix.")
               .Returns("Text 400 404").Audited(kAuditShowsNoQuads),
@@ -314,7 +314,7 @@ constexpr Path kPaths[] = {
               .Returns("Done 400 404 422 @commit").Audited(kAuditShowsNoQuads),
           OnDelete(ChangeNamespaces, "Removes the empty prefix.").Returns("Done 400 404 @commit")
               .Audited(kAuditShowsNoQuads)}).In(kOne),
-    Path("/repositories/ID/namespaces/PREFIX", kReadData, kWriteData,
+    Spec("/repositories/ID/namespaces/PREFIX", kReadData, kWriteData,
          "Reads and writes the namespace of one prefix.",
          {OnGet(ReadNamespaces, "Returns the namespace of a prefix.").Returns("Text 400 404")
               .Audited(kAuditShowsNoQuads),
@@ -322,81 +322,81 @@ constexpr Path kPaths[] = {
               .Returns("Done 400 404 422 @commit").Audited(kAuditShowsNoQuads),
           OnDelete(ChangeNamespaces, "Removes a prefix.").Returns("Done 400 404 @commit")
               .Audited(kAuditShowsNoQuads)}).In(kOne),
-    Path("/repositories/ID/rdf-graphs/service", kReadData, kWriteData,
+    Spec("/repositories/ID/rdf-graphs/service", kReadData, kWriteData,
          "Serves the Graph Store Protocol at RDF4J's URL.",
          {api::kReadGraph.With("@target"), api::kReplaceGraph.With("@target"),
           api::kAddToGraph.With("@target"), api::kDeleteGraph.With("@target")})
         .In(kOne).Conditional().StreamedBy(ServeRdf4jGraphs),
-    Path("/whoami", kSee, "Shows the caller's identity and changes the caller's password.",
+    Spec("/whoami", kSee, "Shows the caller's identity and changes the caller's password.",
          {OnGet(ServeAccounts, "Returns the caller's name, roles and rights.").Returns("Identity")
               .See("security.md"),
           OnPut(ServeAccounts, "Changes the caller's password.").Takes("NewPassword")
               .Returns("Done 400 404 @commit")}).In(kOne),
-    Path("/whoami/code", kSee, "Turns the caller's one-time codes on or off.",
+    Spec("/whoami/code", kSee, "Turns the caller's one-time codes on or off.",
          {OnPost(ServeAccounts, "Returns a new secret for one-time codes, or turns them on with "
                                 "that secret.").Takes("CodeSetup")
               .Returns("CodeSecret Done 400 @commit").See("security.md"),
           OnDelete(ServeAccounts, "Turns the caller's one-time codes off.").With("code")
               .Returns("Done 400 @commit")}).In(kIgnored),
-    Path("/login", kOpen, "Logs a browser in.",
+    Spec("/login", kOpen, "Logs a browser in.",
          {OnGet(ServeLogin, "Sends a browser to the identity provider to log in.").With("return_to")
               .Returns("SeeOther 400 404 429 503").See("logins.md"),
           OnPost(ServeLogin, "Logs a browser in with a password and sets its session cookie.")
               .Takes("Credentials").Returns("Done 400 LoginRefused 403 429 503")}).In(kIgnored),
-    Path("/login/done", kOpen,
+    Spec("/login/done", kOpen,
          "Completes a login when the identity provider sends the browser back.",
          {OnGet(ServeLogin).With("@callback").Returns("SeeOther 400 403 404 429 503")}),
-    Path("/login/provider", kOpen, "Describes the identity provider, for `quadraft login`.",
+    Spec("/login/provider", kOpen, "Describes the identity provider, for `quadraft login`.",
          {OnGet(ServeLogin).Returns("Provider 404 429 503")}),
-    Path("/logout", kOpen, "Ends the browser's session.",
+    Spec("/logout", kOpen, "Ends the browser's session.",
          {OnPost(ServeLogin).Returns("Done 403 429 503")}).In(kIgnored),
-    Path("/roles", kSee, "Lists the roles with the limits on their queries.",
+    Spec("/roles", kSee, "Lists the roles with the limits on their queries.",
          {OnGet(ServeRoles).Returns("Roles")}),
-    Path("/roles/NAME", kAdmin, "Sets or removes the query limits of a role.",
+    Spec("/roles/NAME", kAdmin, "Sets or removes the query limits of a role.",
          {OnPut(ServeRoles, "Sets the given query limits of a role and keeps the others.")
               .Takes("Limits").Returns("Limits 400 404 @commit"),
           OnDelete(ServeRoles, "Removes all query limits of a role.")
               .Returns("Limits 404 @commit")}),
-    Path("/users", kAdmin, "Lists the users.",
+    Spec("/users", kAdmin, "Lists the users.",
          {OnGet(ServeAccounts).Returns("Accounts").See("security.md")}),
-    Path("/users/NAME", kAdmin, "Creates, changes or removes a user.",
+    Spec("/users/NAME", kAdmin, "Creates, changes or removes a user.",
          {OnPut(ServeAccounts, "Creates or changes a user.").Takes("UserChange")
               .Returns("Account AccountCreated 400 @commit"),
           OnDelete(ServeAccounts, "Removes a user.").Returns("Done 400 404 @commit")}),
-    Path("/users/NAME/check", kAdmin,
+    Spec("/users/NAME/check", kAdmin,
          "Reports which rights a query or an update needs, and whether a user has them.",
          {OnGet(CheckRightsOfText).With("text").Returns("Needs 400 404").Under(kCheckRules)})
         .In(kOne),
-    Path("/users/NAME/grants", kSee, "Changes a user's rights on graphs.",
+    Spec("/users/NAME/grants", kSee, "Changes a user's rights on graphs.",
          {api::kGiveGrant.By(ServeAccounts), api::kRevokeGrant.By(ServeAccounts)})
         .AlsoNeeds(kManagesGraph),
-    Path("/groups", kAdmin, "Lists the groups.",
+    Spec("/groups", kAdmin, "Lists the groups.",
          {OnGet(ServeAccounts).Returns("Accounts").See("security.md")}),
-    Path("/groups/NAME", kAdmin, "Creates, changes or removes a group.",
+    Spec("/groups/NAME", kAdmin, "Creates, changes or removes a group.",
          {OnPut(ServeAccounts, "Creates or changes a group.").Takes("GroupChange")
               .Returns("Account AccountCreated 400 @commit"),
           OnDelete(ServeAccounts, "Removes a group.").Returns("Done 400 404 @commit")}),
-    Path("/groups/NAME/grants", kSee, "Changes a group's rights on graphs.",
+    Spec("/groups/NAME/grants", kSee, "Changes a group's rights on graphs.",
          {api::kGiveGrant.By(ServeAccounts), api::kRevokeGrant.By(ServeAccounts)})
         .AlsoNeeds(kManagesGraph),
-    Path("/tokens", kAdmin, "Lists the access tokens, without their secrets.",
+    Spec("/tokens", kAdmin, "Lists the access tokens, without their secrets.",
          {OnGet(ServeAccounts).Returns("Accounts").See("security.md")}),
-    Path("/tokens/NAME", kAdmin, "Creates or revokes an access token.",
+    Spec("/tokens/NAME", kAdmin, "Creates or revokes an access token.",
          {OnPut(ServeAccounts, "Creates an access token; only this response shows its secret.")
               .Takes("NewToken").Returns("AccountCreated 400 404 @commit"),
           OnDelete(ServeAccounts, "Revokes an access token.").Returns("Done 400 404 @commit")}),
-    Path("/tokens/NAME/grants", kSee, "Changes a token's rights on graphs.",
+    Spec("/tokens/NAME/grants", kSee, "Changes a token's rights on graphs.",
          {api::kGiveGrant.By(ServeAccounts), api::kRevokeGrant.By(ServeAccounts)})
         .AlsoNeeds(kManagesGraph),
-    Path("/console", kOpen, "Redirects to `/console/`.", {OnGet(ShowConsole).Returns("Moved 404")}),
-    Path("/console/", kOpen, "Returns the start page of the web console.",
+    Spec("/console", kOpen, "Redirects to `/console/`.", {OnGet(ShowConsole).Returns("Moved 404")}),
+    Spec("/console/", kOpen, "Returns the start page of the web console.",
          {OnGet(ShowConsole).Returns("Page 404").See("console.md")}),
-    Path("/console/...", kOpen, "Returns a script, style sheet or other file of the web console.",
+    Spec("/console/...", kOpen, "Returns a script, style sheet or other file of the web console.",
          {OnGet(ShowConsole).Returns("File 404")}),
-    Path("/openapi.json", kSee,
+    Spec("/openapi.json", kSee,
          "Returns the description of this HTTP API as an OpenAPI 3.1 document.",
          {OnGet(ShowOpenApi).Returns("OpenApi")}),
-    Path("/", kOpen, "Returns a greeting, or redirects a browser to the console.",
+    Spec("/", kOpen, "Returns a greeting, or redirects a browser to the console.",
          {OnGet(Greet).Returns("Text SeeOther")}),
 };
 // clang-format on

@@ -14,6 +14,9 @@
 
 namespace quadraft::node {
 
+// Released code has this name in the type of Path::handle.
+using Handlers = ServiceSet;
+
 const ApiTable& ProductApi();
 
 inline std::span<const Path> Paths() { return ProductApi().paths; }

@@ -30,6 +30,17 @@ TEST(PathsTest, EachIsFoundOnce) {
   }
 }
 
+TEST(PathsTest, ARowMayBeWrittenAsInTheRelease) {
+  const Path row{.pattern = "/notes",
+                 .methods = "GET, PUT",
+                 .reads = auth::kSee,
+                 .writes = auth::kAdmin,
+                 .handle = [](Handlers&, http::Request, http::ResponseWriter) {},
+                 .says = "Keeps notes.",
+                 .operations = {openapi::OnGet("Lists them.")}};
+  EXPECT_EQ(AllowOf(row), "GET, HEAD, PUT, OPTIONS");
+}
+
 TEST(PathsTest, PatternsAndNeedlessEscapes) {
   EXPECT_EQ(PatternOf("/%73parql"), "/sparql");
   EXPECT_EQ(PatternOf("/%2Fsparql"), "") << "a slash in escapes parts nothing";

@@ -49,22 +49,22 @@ HttpAnswer BeginRdf4jTransaction(const Call& call) {
 
 // clang-format off
 constexpr Path kTransactionPaths[] = {
-    Path("/transactions", kSee, kReadOrWrite,
+    Spec("/transactions", kSee, kReadOrWrite,
          "Lists and begins transactions over several requests.",
          {OnGet(ListTransactions, "Lists the caller's open transactions on all nodes, or "
                                   "everybody's for an operator.").Returns("OpenTransactions"),
           OnPost(BeginTransaction, "Begins a transaction.").With("read-only at.transaction")
               .Returns("TransactionBegun 400 410 412").Audited(kAuditShowsNoQuads)}),
-    Path("/transactions/ID", kSee, "Rolls a transaction back.",
+    Spec("/transactions/ID", kSee, "Rolls a transaction back.",
          {OnDelete().Returns("Done 400 404 410")}).StreamedBy<&TransactionHandler::Route>(),
-    Path("/transactions/ID/commit", kReadOrWrite, "Commits a transaction.",
+    Spec("/transactions/ID/commit", kReadOrWrite, "Commits a transaction.",
          {OnPost().With("timeout @session").Returns("UpdateResult @written")
               .Audited(kAuditShowsNoQuads)}).StreamedBy<&TransactionHandler::Route>(),
-    Path("/repositories/ID/transactions", kReadOrWrite,
+    Spec("/repositories/ID/transactions", kReadOrWrite,
          "Begins a transaction for RDF4J and GraphDB clients.",
          {OnPost(BeginRdf4jTransaction).With("isolation-level")
               .Returns("TransactionBegun 400 404 412")}),
-    Path("/repositories/ID/transactions/TRANSACTION", kReadOrWrite,
+    Spec("/repositories/ID/transactions/TRANSACTION", kReadOrWrite,
          "Reads, writes, commits and rolls back in a transaction of RDF4J's protocol.",
          {OnPut("Does what `action` says in the transaction.").With("action @pattern baseURI")
               .Returns("ActionDone 406 @written"),

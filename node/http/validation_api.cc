@@ -178,7 +178,7 @@ HttpAnswer ValidateGraph(const Call& call) {
 
 // clang-format off
 constexpr Path kValidationPaths[] = {
-    Path("/ds/shacl", auth::kReadData,
+    Spec("/ds/shacl", auth::kReadData,
          "Validates a graph against the SHACL shapes in the body, as Fuseki does.",
          {OnPost(ValidateGraph)
               .With("graph.shacl target union-default-graph explain @freshness timeout")

@@ -42,18 +42,18 @@ HttpAnswer VerifyIndex(const Call& call) {
 
 // clang-format off
 constexpr Path kIndexPaths[] = {
-    Path("/indexes", auth::kSee,
+    Spec("/indexes", auth::kSee,
          "Lists the text, spatial and vector indexes for a caller who may query or operate.",
          {OnGet(ListIndexes).With("figures.index").Tolerates("dry-run.change")
               .Returns("Indexes 400 403")})
         .AlsoNeeds({auth::kReadData | auth::kOperate, "read or operate"}),
-    Path("/indexes/NAME", auth::kAdmin, "Creates or drops an index.",
+    Spec("/indexes/NAME", auth::kAdmin, "Creates or drops an index.",
          {OnPut(CreateIndex, "Creates an index, which the nodes then build in the background.")
               .With("dry-run.change timeout.index").Takes("NewIndex").Under(kNewIndexRules)
               .Returns("IndexExists IndexCreated 400 422 @commit"),
           OnDelete(DropIndex, "Drops an index.").With("dry-run.change")
               .Returns("IndexDropped 400 404 @commit")}),
-    Path("/indexes/NAME/verify", auth::kOperate,
+    Spec("/indexes/NAME/verify", auth::kOperate,
          "Makes every node compare its part of an index with its data, and waits for the result.",
          {OnPost(VerifyIndex).Tolerates("dry-run.change").Returns("IndexVerified 400 404")}),
 };

@@ -22,10 +22,10 @@ void InstallKeys(const FeatureContext& context) {
 
 // clang-format off
 constexpr Path kKeysPaths[] = {
-    Path("/keys", auth::kOperate,
+    Spec("/keys", auth::kOperate,
          "Reports how each node's folder is encrypted, and which master keys may be destroyed.",
          {OnGet(ReportKeys).Returns("Keys")}),
-    Path("/keys/rotate", auth::kOperate,
+    Spec("/keys/rotate", auth::kOperate,
          "Makes every node draw a new data key and encrypt its files anew.",
          {OnPost(RotateKeys).Returns("Keys @commit")}),
 };

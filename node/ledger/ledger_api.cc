@@ -235,39 +235,39 @@ HttpAnswer Cosign(const Call& call) {
 
 // clang-format off
 constexpr Path kLedgerPaths[] = {
-    Path("/ledgers", auth::kSee, "Lists the ledgers.", {OnGet(List).Returns("Ledgers 400 412")}),
-    Path("/ledgers/NAME", auth::kSee, auth::kAdmin, "Describes, creates or drops a ledger.",
+    Spec("/ledgers", auth::kSee, "Lists the ledgers.", {OnGet(List).Returns("Ledgers 400 412")}),
+    Spec("/ledgers/NAME", auth::kSee, auth::kAdmin, "Describes, creates or drops a ledger.",
          {OnGet(Show, "Describes a ledger, with its public key.").Returns("Ledger 400 404 412"),
           OnPut(Create, "Creates a ledger, whose first leaf has the present quads of its graphs.")
               .Takes("LedgerScope").Returns("Ledger LedgerCreated 400 @commit"),
           OnDelete(Drop, "Drops a ledger with its key, its trees and its salts.")
               .Returns("Done LedgerDropping 400 404 @commit")}),
-    Path("/ledgers/NAME/checkpoint", auth::kSee, "Returns a signed checkpoint of a ledger.",
+    Spec("/ledgers/NAME/checkpoint", auth::kSee, "Returns a signed checkpoint of a ledger.",
          {OnGet(Checkpoint).With("@checkpoint").Returns("Text 400 404 412")}),
-    Path("/ledgers/NAME/extension", auth::kSee,
+    Spec("/ledgers/NAME/extension", auth::kSee,
          "Returns a checkpoint with the proof that it extends an older one.",
          {OnGet(Extension).With("old.ledger @checkpoint").Returns("Text 400 404 412")}),
-    Path("/ledgers/NAME/leaves", auth::kReadData,
+    Spec("/ledgers/NAME/leaves", auth::kReadData,
          "Returns up to 1,000 leaves, one on each line, to a caller who may read all graphs.",
          {OnGet(Leaves).With("from.ledger origin.ledger").Returns("Text 400 404 412")}),
-    Path("/ledgers/NAME/proof", auth::kReadData, "Returns a proof that can be verified offline.",
+    Spec("/ledgers/NAME/proof", auth::kReadData, "Returns a proof that can be verified offline.",
          {OnGet(ProveLeaf, "Proves a leaf to a caller who may read all graphs.")
               .With("leaf.ledger @checkpoint").Returns("Text 400 404 412")
               .Audited(kAuditWithoutRequest),
           OnPost(ProveQuad, "Proves that a quad came or went, to a caller who may read its graph.")
               .With("at.ledger @checkpoint").Takes("ProvedQuad").Returns("Text 400 404 410 412")
               .Audited(kAuditWithoutRequest)}),
-    Path("/ledgers/NAME/cosigned", auth::kOperate,
+    Spec("/ledgers/NAME/cosigned", auth::kOperate,
          "Keeps a checkpoint that a peer has cosigned, for later proofs.",
          {OnPost(KeepCosigned).Takes("CosignedNote").Returns("Done 400 404 422 @commit")}),
-    Path("/cosigner", auth::kOperate,
+    Spec("/cosigner", auth::kOperate,
          "Returns the public key with which this cluster cosigns, and what it has last signed.",
          {OnGet(ShowCosigner).Returns("Cosigner 400 412")}).In(DatasetScope::kIgnored),
-    Path("/cosigner/origins", auth::kAdmin,
+    Spec("/cosigner/origins", auth::kAdmin,
          "Introduces an origin of another cluster's ledger, which this cluster then cosigns.",
          {OnPost(Introduce).Takes("IntroducedOrigin").Returns("Done 400 @commit")})
         .In(DatasetScope::kCluster),
-    Path("/cosigner/checkpoints", auth::kOperate,
+    Spec("/cosigner/checkpoints", auth::kOperate,
          "Cosigns a checkpoint that extends the last one that this cluster has signed.",
          {OnPost(Cosign).Takes("LedgerExtension").Returns("Text 400 404 422 @commit")})
         .In(DatasetScope::kCluster),

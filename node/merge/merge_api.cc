@@ -211,38 +211,38 @@ void InstallMerges(const FeatureContext& context) {
 
 // clang-format off
 constexpr Path kMergePaths[] = {
-    Path("/merges", auth::kSee,
+    Spec("/merges", auth::kSee,
          "Lists the mergeable graphs that the caller may read, with each peer's lag. An operator "
          "sees all.",
          {OnGet(ListGraphs).With("graph.merge digest.merge")
               .Returns("MergeableGraphs 400 403 404")}),
-    Path("/merges/create", auth::kAdmin, "Creates a mergeable graph with its policies.",
+    Spec("/merges/create", auth::kAdmin, "Creates a mergeable graph with its policies.",
          {OnPost(CreateGraph).Takes("NewMergeableGraph")
               .Returns("MergeableGraph MergeableGraphCreated 400 @commit")}),
-    Path("/merges/join", auth::kAdmin,
+    Spec("/merges/join", auth::kAdmin,
          "Adds or changes a peer of a mergeable graph, and creates the graph with the peer's "
          "policies if it is missing.",
          {OnPost(JoinPeer).Takes("MergePeer").Returns("MergeableGraph 400 502 @commit")}),
-    Path("/merges/sync", auth::kOperate,
+    Spec("/merges/sync", auth::kOperate,
          "Pulls from the peers and pushes to them, and waits for the result.",
          {OnPost(SyncPeers).Takes("MergeChoice").Returns("MergeRounds 400 404 409 412")}),
-    Path("/merges/leave", auth::kAdmin,
+    Spec("/merges/leave", auth::kAdmin,
          "Removes this site's copy of a mergeable graph, or forgets one peer. It deletes nothing "
          "at other sites.",
          {OnPost(LeaveGraph).Takes("MergeLeave").Returns("MergeLeft 400 404 @commit")}),
-    Path("/merges/differences", auth::kAdmin,
+    Spec("/merges/differences", auth::kAdmin,
          "Returns the patch that turns a peer's copy of a mergeable graph into this site's.",
          {OnPost(ShowDifferences).Takes("MergeChoice")
               .Returns("MergeDifferences 400 404 409 412 422 502")}),
-    Path("/merges/rejoin", auth::kAdmin,
+    Spec("/merges/rejoin", auth::kAdmin,
          "Replaces this site's copy of a mergeable graph by a peer's, under a new name of the "
          "site.",
          {OnPost(RejoinPeer).Takes("MergeRejoin").Returns("MergeRounds 400 404 502 @commit")}),
-    Path("/merges/conflicts", auth::kReadData,
+    Spec("/merges/conflicts", auth::kReadData,
          "Lists the values of a mergeable graph that are in conflict.",
          {OnGet(ListConflicts).With("graph.merge limit.merge")
               .Returns("MergeConflicts 400 404 412")}),
-    Path("/merges/round", auth::kReadData,
+    Spec("/merges/round", auth::kReadData,
          "Takes one step of a round for another site. A push also needs the right to manage the "
          "graph.",
          {OnPost(TakeStep).Takes("MergeStep")

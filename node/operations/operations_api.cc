@@ -102,21 +102,21 @@ static_assert(RemoteControl::kQueriesMax == Events::kListedMax, "they share a pa
 
 // clang-format off
 constexpr Path kOperationsPaths[] = {
-    Path("/cluster/queries", auth::kOperate, "Lists the queries that are running on all nodes.",
+    Spec("/cluster/queries", auth::kOperate, "Lists the queries that are running on all nodes.",
          {OnGet(ListQueriesOfAll<OperationsCall::RUNNING_QUERIES>).With("limit.cluster")
               .Returns("ClusterQueries 400")}),
-    Path("/cluster/queries/slow", auth::kOperate,
+    Spec("/cluster/queries/slow", auth::kOperate,
          "Lists the slowest queries and updates of all nodes in the last hour.",
          {OnGet(ListQueriesOfAll<OperationsCall::SLOW_QUERIES>).With("limit.cluster")
               .Returns("ClusterQueries 400").See("operations.md")}),
-    Path("/cluster/history", auth::kSee,
+    Spec("/cluster/history", auth::kSee,
          "Returns the rates, sums and percentiles of metrics over all nodes, for charts.",
          {OnGet(DrawCharts).Under(kChartRules).With("seconds names.charts node.charts by.charts")
               .Returns("ClusterHistory 400 404").See("metrics.md")}),
-    Path("/nodes/ID/queries/QUERY", auth::kOperate, "Cancels a query that is running on a member.",
+    Spec("/nodes/ID/queries/QUERY", auth::kOperate, "Cancels a query that is running on a member.",
          {OnDelete(CancelQueryOfMember).Under(kUndecoded).Returns("Done 400 404 412 504")})
         .In(DatasetScope::kIgnored),
-    Path("/nodes/ID/drain", auth::kSee, auth::kOperate,
+    Spec("/nodes/ID/drain", auth::kSee, auth::kOperate,
          "Takes a member out of service, or puts it back.",
          {OnGet(PassToMember<OperationsCall::DRAIN_STATE>, "Reports whether a member is being drained.")
               .Tolerates("dry-run.change").Returns("Drain 400 404 412 504"),
@@ -124,19 +124,19 @@ constexpr Path kOperationsPaths[] = {
               .With("dry-run.change").Returns("Drained 400 404 412 504"),
           OnDelete(PassToMember<OperationsCall::UNDRAIN>, "Puts a member back into service.")
               .Tolerates("dry-run.change").Returns("Drain 400 404 412 504")}),
-    Path("/nodes/ID/log", auth::kOperate, "Returns the last megabyte of a member's log.",
+    Spec("/nodes/ID/log", auth::kOperate, "Returns the last megabyte of a member's log.",
          {OnGet(PassToMember<OperationsCall::LOG>).Under(kUndecoded).Returns("Text 400 404 412 504")}),
-    Path("/members/changes/ID", auth::kOperate,
+    Spec("/members/changes/ID", auth::kOperate,
          "Cancels a change of a classic cluster's members that `GET /tasks` lists.",
          {OnDelete(UndoMemberChange).With("dry-run.change").Returns("ChangeCancelled 400 404 @commit")
               .See("operations.md")}),
-    Path("/events", auth::kOperate,
+    Spec("/events", auth::kOperate,
          "Lists what has happened in the cluster, with the newest event first.",
          {OnGet(ListEvents).With("limit.cluster before.events").Returns("Events 400").See("operations.md")}),
-    Path("/forecast", auth::kSee,
+    Spec("/forecast", auth::kSee,
          "Says when disks, memory and processors run out, and which capacity is idle.",
          {OnGet(MakeForecast).With("add.forecast").Returns("Forecast 400").See("capacity.md")}),
-    Path("/doctor", auth::kOperate, "Flags anomalies, and names their likely causes.",
+    Spec("/doctor", auth::kOperate, "Flags anomalies, and names their likely causes.",
          {OnGet(AskDoctor).Returns("Diagnosis 400").See("doctor.md")}),
 };
 

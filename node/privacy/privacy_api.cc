@@ -247,7 +247,7 @@ HttpAnswer ForgetBackupPlace(const Call& call) {
 
 // clang-format off
 constexpr Path kPrivacyPaths[] = {
-    Path("/erasures", auth::kAdmin, "Erases an IRI, and reports how far erasures are.",
+    Spec("/erasures", auth::kAdmin, "Erases an IRI, and reports how far erasures are.",
          {OnGet(ReportErasures,
                 "Says for each erasure whether the nodes and the backup places are done.")
               .Under(kPrivacyRulesWithoutFields)
@@ -259,12 +259,12 @@ constexpr Path kPrivacyPaths[] = {
               .Under(kErasureRules)
               .Returns("Erased 400 404 422 @commit").Audited(kAuditWithoutRequest)})
         .In(DatasetScope::kIgnored, DatasetScope::kAllOrOne),
-    Path("/export", auth::kAdmin, "Returns the quads that the erasure of a subject would delete.",
+    Spec("/export", auth::kAdmin, "Returns the quads that the erasure of a subject would delete.",
          {OnPost(ExportSubject).With("dataset.erasure").Takes("ExportedIri")
               .Returns("SubjectQuads 400 404 412 422")
               .Audited(kAuditWithoutRequest | kAuditShowsQuads | kAuditAsChange)})
         .In(DatasetScope::kIgnored, DatasetScope::kAllOrOne),
-    Path("/expiry", auth::kAdmin, "Keeps the rules by which graphs expire.",
+    Spec("/expiry", auth::kAdmin, "Keeps the rules by which graphs expire.",
          {OnGet(ListExpiryRules, "Lists the rules in the order in which they are due.")
               .Under(kPrivacyRulesWithoutFields).Returns("ExpiryRules 400 412"),
           OnPut(SetExpiryRule, "Sets or replaces the rule of a graph.")
@@ -272,12 +272,12 @@ constexpr Path kPrivacyPaths[] = {
           OnDelete(CancelExpiryRule, "Removes the rule of a graph.").With("graph.expiry")
               .Returns("Done 400 404 @commit")})
         .In(DatasetScope::kOne),
-    Path("/backup/erasures", auth::kAdmin,
+    Spec("/backup/erasures", auth::kAdmin,
          "Returns the erasure list, as `quadraft backup` stores it. The answer is empty if a place "
          "needs no list, or no newer one.",
          {OnGet(SendErasureList).With("known.erasure").Returns("ErasureList Done 400 412")})
         .In(DatasetScope::kAll),
-    Path("/backup/place", auth::kAdmin, "Keeps what the cluster knows of a backup place.",
+    Spec("/backup/place", auth::kAdmin, "Keeps what the cluster knows of a backup place.",
          {OnPut(NoteBackupPlace, "Records which erasures and which oldest backup a place has.")
               .With("name.place cluster.place last.place oldest-backup oldest-time oldest-index")
               .Returns("Done 400 @commit"),

@@ -28,6 +28,13 @@ StatusOr<RequestScope> ScopeOfOwner(Access& access, const auth::Principal& owner
 Status CheckOwnerRight(Access& access, const auth::Principal& owner, auth::Right right,
                        std::string_view dataset = {});
 
+// Judges a graph of `ds` by the rights that the owner has now.
+inline bool OwnerMayRead(Access& access, const auth::Principal& owner, const rdf::Term& graph) {
+  if (!rdf::DatasetOfGraph(graph).empty()) return false;
+  if (owner.name.empty()) return !access.required();
+  return MayReadGraph(access.RightsOf(owner).get(), graph);
+}
+
 // Returns the name of a further dataset, and an empty one for `ds`.
 std::string FurtherDatasetName(Access& access, std::string_view dataset);
 

@@ -164,15 +164,15 @@ constexpr ParameterRules kSagaRules = {.unknown = "found the parameter {quoted},
 // The operations check the rights that depend on who owns a saga or a trigger.
 // clang-format off
 constexpr Path kSagaPaths[] = {
-    Path("/sagas", auth::kSee,
+    Spec("/sagas", auth::kSee,
          "Lists the definitions, and a page of the caller's sagas. An operator sees all sagas.",
          {OnGet(GetSagas).With("name.saga state.saga after.saga limit.saga")
               .Returns("SagaList 400 412")}),
-    Path("/sagas/resume", auth::kOperate,
+    Spec("/sagas/resume", auth::kOperate,
          "Lets sagas and triggers go on after a restore or a recovery.",
          {OnPost(PostSagasResume).With("scan.saga").Returns("Triggers 400 @commit")
               .Audited(kAuditAsChange)}).In(DatasetScope::kCluster),
-    Path("/sagas/NAME", auth::kWriteData, auth::kAdmin, "Keeps the definition of a saga.",
+    Spec("/sagas/NAME", auth::kWriteData, auth::kAdmin, "Keeps the definition of a saga.",
          {OnGet(GetSagaDefinition, "Returns the present version of a definition.")
               .Returns("SagaDefinition 400 404 412"),
           OnPut(PutSagaDefinition, "Defines a saga, or stores the next version of its definition.")
@@ -181,24 +181,24 @@ constexpr Path kSagaPaths[] = {
           OnDelete(DeleteSagaDefinition,
                    "Deletes a definition. Sagas that have started keep theirs.")
               .Returns("Done 400 404 @commit").Audited(kAuditAsChange)}),
-    Path("/sagas/NAME/ID", auth::kSee, auth::kWriteData, "Starts and shows one saga.",
+    Spec("/sagas/NAME/ID", auth::kSee, auth::kWriteData, "Starts and shows one saga.",
          {OnGet(GetSaga, "Shows each step of a saga to its owner or an operator.")
               .With("wait.saga").Returns("Saga 400 404 412"),
           OnPut(PutSaga, "Starts a saga once, however often the request is repeated.")
               .With("wait.saga").Takes("SagaParameters")
               .Returns("Saga SagaStarted 400 404 @commit").Audited(kAuditAsChange)}),
-    Path("/sagas/NAME/ID/cancel", auth::kSee,
+    Spec("/sagas/NAME/ID/cancel", auth::kSee,
          "Stops a saga and undoes its steps. Its owner or an operator may ask.",
          {OnPost(PostSagaCancel).Returns("Saga 400 404 @commit").Audited(kAuditAsChange)}),
-    Path("/sagas/NAME/ID/retry", auth::kSee,
+    Spec("/sagas/NAME/ID/retry", auth::kSee,
          "Repeats the undos of a stuck saga now. Its owner or an operator may ask.",
          {OnPost(PostSagaRetry).Returns("Saga 400 404 @commit").Audited(kAuditAsChange)}),
-    Path("/sagas/NAME/ID/skip", auth::kOperate, "Gives up the undos on which a saga is stuck.",
+    Spec("/sagas/NAME/ID/skip", auth::kOperate, "Gives up the undos on which a saga is stuck.",
          {OnPost(PostSagaSkip).With("step.saga").Returns("Saga 400 404 @commit")
               .Audited(kAuditAsChange)}),
-    Path("/triggers", auth::kSee, "Lists the caller's triggers. An operator sees all triggers.",
+    Spec("/triggers", auth::kSee, "Lists the caller's triggers. An operator sees all triggers.",
          {OnGet(GetTriggers).Returns("Triggers 400 412")}),
-    Path("/triggers/NAME", auth::kWriteData, "Creates and drops a trigger.",
+    Spec("/triggers/NAME", auth::kWriteData, "Creates and drops a trigger.",
          {OnPut(PutTrigger,
                 "Creates a trigger, which starts a saga for each matching insert. The caller must "
                 "be able to read and to write.").Takes("NewTrigger")
