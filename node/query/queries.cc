@@ -6,21 +6,14 @@
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "core/env/spreading_executor.h"
-#include "node/auth/graph_use.h"
 #include "node/base/errors.h"
 #include "node/base/traces.h"
-#include "node/query/inference.h"
+#include "node/query/query_answering.h"
 #include "node/query/query_reading.h"
-#include "node/query/query_step.h"
-#include "node/query/read_set.h"
-#include "node/query/transaction_scope.h"
-#include "node/txn/changes.h"
-#include "node/txn/marks.h"
 #include "sparql/algebra/clone.h"
 #include "sparql/algebra/lookup.h"
 #include "sparql/distributed/gathered_query.h"
 #include "sparql/exec/context.h"
-#include "sparql/exec/memory_pool.h"
 #include "sparql/federation/federation.h"
 #include "sparql/protocol/vendor_errors.h"
 #include "store/read/dataset_view.h"
@@ -28,88 +21,21 @@
 namespace quadraft::node {
 namespace {
 
-constexpr size_t kPieceBytes = 64u << 10;
-constexpr size_t kPieceBytesMax = 512u << 10;  // Each piece of a long answer is twice the last: every one costs two switches between threads.
 constexpr size_t kShortPieceBytes = 16;
 constexpr size_t kLookupBytes = 4u << 10;  // Of a lookup's answer are made on the loop.
 constexpr double kCheapCost = 20'000;      // Rows touched: such a query takes some milliseconds, and waits for nobody.
 constexpr size_t kFreedOnLoopBytes = 1u << 20;
-constexpr Duration kRestsAfter = seconds(1);           // Of waiting for its client.
-constexpr Duration kShardsTimeout = seconds(5);        // For a shard of several that cannot answer.
-constexpr Duration kMemoryPause = milliseconds(50);    // Between looks whether there is room for a piece.
 
 std::string MoreTimeAdvice(sparql::Vendor vendor) {
   return StrCat("Nothing was changed. Give the query more time (`timeout` in ", vendor == sparql::Vendor::kRdf4j ? "seconds" : "milliseconds",
                 ", or the node's --query-timeout), or ask for less.");
 }
 
-Status NotFreshEnough(const Freshness& freshness, const Status& why) {
-  // The moment that the request names has not come yet, or is gone.
-  if (absl::IsInvalidArgument(why) || absl::IsFailedPrecondition(why)) return why;
-  if (freshness.consistency == sparql::Consistency::kBounded) {
-    return Unavailable("what this node has may be more than ", freshness.bound / milliseconds(1), " ms behind: ", why.message(),
-                       "; retry, allow a longer max-staleness, or ask with consistency=local");
-  }
-  return Unavailable("a linearizable read is not possible now: ", why.message(),
-                     "; retry, or ask with consistency=local for what this node has");
-}
-
-// What answers hold that their clients have not taken: it counts in the memory of all queries.
-class HeldBytes {
- public:
-  explicit HeldBytes(sparql::MemoryPool* pool) : pool_(pool) {}
-  HeldBytes(const HeldBytes&) = delete;
-  ~HeldBytes() { Set(0); }
-
-  // False: there is no room for so many, and it stays as it was.
-  bool Set(size_t bytes) {
-    if (pool_ == nullptr) return true;
-    if (bytes > bytes_ && !pool_->Take(bytes - bytes_)) return false;
-    if (bytes < bytes_) pool_->Give(bytes_ - bytes);
-    bytes_ = bytes;
-    return true;
-  }
-
- private:
-  sparql::MemoryPool* const pool_;
-  size_t bytes_ = 0;
-};
-
 }  // namespace
 
-// One query on the loop.
-struct Queries::Answering {
-  const QueryRequest& request;
-  Running& running;
-  http::ResponseWriter& writer;
-  const std::shared_ptr<Step> step;
-  QueryTurn turn;
-  bool begun = false;  // Part of the answer is on its way, so an error can only break it off.
-  sparql::QueryLimits limits = {};
-  Duration queued{0};  // In the admission queue.
-  // What the query has exchanged with remote shards. It is null if the query has read none.
-  std::shared_ptr<sparql::ShapeCounts> moved = nullptr;
-  Timestamp at = request.at;
-  std::shared_ptr<const ReadMoment> moment = nullptr;
-  std::shared_ptr<TransactionScope> transaction = nullptr;
-
-  // Returns true if the read barrier has brought other settings than the query was parsed with.
-  bool MustParseAgain() const {
-    return transaction == nullptr && request.reading != nullptr && request.reading->IsOutdated() && !QR_MUTANT("query-keeps-stale-regime");
-  }
-
-  // Returns what the finished query adds to the counts of its shape.
-  sparql::ShapeCounts Counts(Duration took, bool failed) const {
-    sparql::ShapeCounts counts = moved != nullptr ? *moved : sparql::ShapeCounts();
-    counts.calls = 1;
-    counts.errors = failed ? 1 : 0;
-    counts.time_us = counts.max_time_us = static_cast<uint64_t>(took / std::chrono::microseconds(1));
-    counts.rows = running.progress->rows;
-    counts.max_memory_bytes = running.progress->memory_bytes_peak;
-    counts.spilled_bytes = running.progress->spilled_bytes_peak;
-    return counts;
-  }
-};
+bool Queries::Answering::MustParseAgain() const {
+  return transaction == nullptr && request.reading != nullptr && request.reading->IsOutdated() && !QR_MUTANT("query-keeps-stale-regime");
+}
 
 Queries::Queries(Env& env, ReadSnapshots& snapshots, Remote& remote, Metrics& metrics, QueryResources resources)
     : env_(env),
@@ -198,74 +124,6 @@ Task<void> Queries::NoteSlow(Duration took, const Running& running, std::string_
               .plan = std::move(step->plan)});
 }
 
-Task<StatusOr<DatasetView>> Queries::Read(Freshness freshness, MonotonicTime deadline, PrincipalPtr by, bool opens_all) {
-  sparql::QueryLimits limits;
-  limits.clock = &env_.clock();
-  limits.deadline = deadline;
-  co_return co_await ReadFor(std::move(by), freshness, limits, nullptr, WholeDataset(), opens_all, !opens_all);
-}
-
-Task<StatusOr<DatasetView>> Queries::ReadPart(std::vector<txn::ReadPattern> read_set, Freshness freshness, MonotonicTime deadline,
-                                              PrincipalPtr by, bool opens_all) {
-  const sparql::QueryLimits limits{.clock = &env_.clock(), .deadline = deadline};
-  co_return co_await ReadFor(std::move(by), freshness, limits, nullptr, std::move(read_set), opens_all, /*only_view=*/false);
-}
-
-bool Queries::BeginsAnew(const Status& status, int snapshots, MonotonicTime deadline) const {
-  return sparql::IsShardFailure(status) && snapshots < kSnapshotsMax && env_.clock().Now() < deadline;
-}
-
-sparql::QueryLimits Queries::LimitsOver(const DatasetView& dataset, MonotonicTime deadline) {
-  // Only gathering takes memory here.
-  if (dataset.shards == nullptr) return {.clock = &env_.clock(), .deadline = deadline};
-  sparql::QueryLimits limits = resources_.Limits(env_, deadline);
-  if (dataset.rights != nullptr) Narrow(dataset.rights->limits, env_.clock(), &limits);
-  return limits;
-}
-
-Task<StatusOr<DatasetView>> Queries::ReadFor(PrincipalPtr by, Freshness freshness, const sparql::QueryLimits& limits,
-                                             std::shared_ptr<Wakeup> wakeup, std::vector<txn::ReadPattern> read_set, bool opens_all,
-                                             bool only_view) {
-  const auto request = [&](std::vector<txn::ReadPattern> patterns) {
-    return ReadRequest{.read_set = std::move(patterns),
-                       .freshness = freshness,
-                       .deadline = limits.deadline,
-                       .retry_timeout = kShardsTimeout,
-                       .cancelled = limits.cancelled,
-                       .wakeup = wakeup,
-                       .opens_all = opens_all,
-                       .only_view = only_view};
-  };
-  const bool local = freshness.consistency == sparql::Consistency::kLocal;
-  auto snapshot = co_await snapshots_.Take(request(std::move(read_set)));
-  if (absl::IsCancelled(snapshot.status())) QR_CO_RETURN_IF_ERROR(sparql::CheckInterrupted(limits));
-  if (const auto oldest = by == nullptr ? std::nullopt : OldestLeft(snapshot.status())) {
-    // The error must not recommend a timestamp from before the creation of the dataset.
-    const std::string id = resources_.access->DatasetIdOf(by).value_or("");
-    QR_CO_RETURN_IF_ERROR(CheckDatasetExisted(snapshots_.records(), id, *oldest, freshness.at_time));
-  }
-  if (!snapshot.ok() && (local || !snapshots_.has_data())) co_return snapshot.status();
-  if (!snapshot.ok()) co_return NotFreshEnough(freshness, snapshot.status());
-  if (!local && env_.clock().Now() >= limits.deadline) co_return DeadlineExceeded("the query's time was over before it could begin");
-  if (by == nullptr) QR_CO_RETURN_IF_ERROR(co_await snapshots_.AwaitOpenAccess(freshness, limits.deadline));
-  if (by == nullptr && resources_.access->required()) {
-    co_return Status(absl::StatusCode::kUnauthenticated, "this request needs a login");  // This node had not heard of it.
-  }
-  if (DatasetView& whole = snapshot->dataset; whole.exact && whole.view != nullptr) whole.version = whole.digest;
-  if (by != nullptr) QR_CO_RETURN_IF_ERROR(co_await snapshots_.AwaitAccounts(request(std::vector<txn::ReadPattern>()), snapshot->at));
-  if (by != nullptr && !by->dataset.empty()) {
-    QR_CO_ASSIGN_OR_RETURN(const std::string id, resources_.access->DatasetIdOf(by));
-    if (freshness.at || freshness.at_time) {
-      QR_CO_RETURN_IF_ERROR(CheckDatasetExisted(snapshots_.records(), id, snapshot->at, freshness.at_time));
-    } else if (DatasetView& read = snapshot->dataset; only_view && !local && !read.exact && read.view != nullptr) {
-      // A read of one shard names that shard's last write, which `at` might refuse. The dataset was
-      // just as empty at its start.
-      read.at = std::max(read.at, DatasetStartIn(snapshots_.records(), id).at);
-    }
-  }
-  co_return resources_.access->Restrict(std::move(snapshot->dataset), by);
-}
-
 void Queries::CountRead(sparql::Consistency consistency) {
   switch (consistency) {
     case sparql::Consistency::kLinearizable:
@@ -297,35 +155,6 @@ sparql::QueryLimits Queries::Limits(const QueryRequest& request, const Running& 
   return limits;
 }
 
-Task<StatusOr<DatasetView>> Queries::SnapshotFor(const sparql::Query& query, bool lookup, Answering& a) {
-  // A stream reaches its last shard only when its client has read all others.
-  const bool opens_all = snapshots_.uses_read_set() && !lookup && sparql::IsStreamed(query);
-  a.transaction = TransactionOf(a.writer);
-  if (a.transaction != nullptr) return a.transaction->Read(PatternsReadBy(query), a.request.freshness, a.limits.deadline, opens_all);
-  std::vector<txn::ReadPattern> read_set;
-  if (snapshots_.uses_read_set()) read_set = ReadSetOf(query, snapshots_.shard_count());
-  if (!lookup) snapshots_.CountJoin(snapshots_.has_families() ? PatternsReadBy(query) : read_set);
-  const bool infers = sparql::IsOnDemand(query.entailment);  // It needs the digest, too.
-  return ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(read_set), opens_all, !opens_all && !infers);
-}
-
-void Queries::NoteSnapshot(const sparql::Query& query, const DatasetView& content, bool plans, Answering& a) {
-  if (a.writer.notes().audited) a.writer.notes().read = GraphsReadBy(query, content.rights.get());
-  a.at = content.at;
-  a.moment = content.moment;
-  // A transaction's own writes must stay out of the node's caches.
-  if (std::exchange(a.transaction, nullptr) != nullptr) return;
-  if (sparql::IsOnDemand(query.entailment)) a.limits.ontologies = OntologiesOf(resources_.ontologies, content);
-  if (plans && a.request.learns) a.limits.plan_memory = resources_.PlanMemoryFor(query, content);
-}
-
-void Queries::CompleteLimits(const DatasetView& content, sparql::QueryLimits* limits) const {
-  limits->now = env_.clock().WallNow();
-  // The read barrier may have brought another catalog.
-  if (limits->indexes != resources_.indexes) limits->indexes = resources_.indexes;
-  UseIndexesOfDataset(content.rights.get(), limits);
-}
-
 Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_bytes, Answering& a) {
   const bool has_service = !lookup && query.pattern != nullptr && sparql::HasService(*query.pattern);
   const trace::Context traced = TraceOf(a.writer);
@@ -351,7 +180,7 @@ Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_
   metrics_.SecondsOf(QueryPhase::kSnapshot).Observe(has_snapshot - began);
 
   if (has_service && content.shards == nullptr) QR_CO_RETURN_IF_ERROR(co_await AnswerServices(query, content.view, a));
-  *piece_bytes = SIM_MAYBE("short-result-piece") ? kShortPieceBytes : kPieceBytes;
+  *piece_bytes = SIM_MAYBE("short-result-piece") ? kShortPieceBytes : Answering::kPieceBytes;
   trace::Span evaluating(resources_.tracer, traced, "evaluate");
   if (content.shards != nullptr) {
     // The query is kept for the next snapshot.
@@ -397,7 +226,7 @@ Task<Status> Queries::Answer(sparql::Query& query, bool lookup, Answering& a) {
   a.limits = Limits(a.request, a.running);
   a.step->progress = a.running.progress;
   a.step->cancelled = a.running.cancelled;
-  size_t piece_bytes = kPieceBytes;
+  size_t piece_bytes = Answering::kPieceBytes;
   for (int snapshots = 1;; ++snapshots) {
     a.step->piece = a.request.preamble;
     QR_CO_RETURN_IF_ERROR(co_await Evaluate(query, lookup && (snapshots == 1 || sparql::IsLookup(query)), &piece_bytes, a));
@@ -516,72 +345,6 @@ Task<void> Queries::AwaitTurn(Answering& a) {
   a.queued = env_.clock().Now() - start;
   metrics_.query_wait_seconds.Observe(a.queued);
   if (!turn.ok()) a.step->piece = std::move(turn);
-}
-
-// The first piece is there.
-Task<Status> Queries::Stream(size_t piece_bytes, Answering& a) {
-  const trace::Span span(resources_.tracer, TraceOf(a.writer), "stream");
-  HeldBytes held(resources_.memory.get());
-  size_t next_bytes = piece_bytes;
-  while (true) {
-    if (!a.step->piece->empty() && !a.writer.Write(*std::move(a.step->piece)).ok()) co_return OkStatus();
-    if (a.step->done) co_return OkStatus();
-    if (a.writer.unsent_bytes() > kStreamBufferBytes) {
-      const MonotonicTime full = env_.clock().Now();
-      a.running.waits_since = full;
-      const Status writable = co_await WaitForClient(a);
-      a.running.waits_since.reset();
-      a.running.waited += env_.clock().Now() - full;
-      if (!writable.ok()) co_return writable;
-    }
-    if (piece_bytes == kPieceBytes) next_bytes = std::min(2 * next_bytes, kPieceBytesMax);
-    while (!held.Set(a.writer.unsent_bytes() + next_bytes)) {
-      next_bytes = piece_bytes;
-      if (a.writer.unsent_bytes() == 0) break;  // Everybody may go on with one short piece.
-      a.turn.End();
-      QR_CO_RETURN_IF_ERROR(sparql::CheckInterrupted(a.limits));
-      co_await a.running.wakeup->Until(env_.clock().Now() + kMemoryPause);
-    }
-    if (a.writer.client_gone()) co_return OkStatus();  // Nobody to tell.
-    a.turn.BeginAnyway();
-    a.step->piece = std::string();
-    co_await AppendOffLoop(next_bytes, a);
-    if (!a.step->piece.ok()) co_return a.step->piece.status();
-    QR_CO_RETURN_IF_ERROR(CheckRows(a));
-  }
-}
-
-Status Queries::CheckRows(const Answering& a) const {
-  const uint64_t most = resources_.access->LimitsOf(a.request.by).rows;
-  if (most == 0 || a.running.progress->rows <= most) return OkStatus();
-  return sparql::WithAdvice(sparql::UnprocessableContent(StrCat("the answer has more rows than the ", most, " that the roles of ",
-                                                                a.request.by->name, " allow")),
-                            StrCat("Nothing was changed. Ask for less (LIMIT ", most, "), or an administrator for more."));
-}
-
-// Until it has taken most of what was written, or has gone.
-Task<Status> Queries::WaitForClient(Answering& a) {
-  const auto writable = std::make_shared<bool>(false);
-  a.writer.WhenWritable([writable, wakeup = a.running.wakeup](const Status&) {
-    *writable = true;
-    wakeup->Wake();
-  });
-  a.turn.End();
-  const MonotonicTime rests_at = env_.clock().Now() + kRestsAfter;
-  bool rests = false;
-  while (!*writable && !a.writer.client_gone()) {
-    QR_CO_RETURN_IF_ERROR(sparql::CheckInterrupted(a.limits));
-    if (!rests && env_.clock().Now() >= rests_at) {
-      rests = true;
-      Closure rest = [step = a.step] { step->run->Rest(); };
-      co_await RunOffloaded(env_.executor(), std::move(rest));
-      continue;
-    }
-    MonotonicTime until = Past(a.limits.deadline);
-    if (!rests) until = std::min(until, rests_at);
-    co_await a.running.wakeup->Until(until);
-  }
-  co_return OkStatus();
 }
 
 }  // namespace quadraft::node

@@ -156,9 +156,11 @@ class Queries {
   sparql::QueryLimits LimitsOver(const DatasetView& dataset, MonotonicTime deadline);
   // Returns true if a read that has taken so many snapshots and ended with `status` takes another.
   bool BeginsAnew(const Status& status, int snapshots, MonotonicTime deadline) const;
-  // Takes a snapshot within `limits`, and restricts it to what `by` may read.
+  // Takes a snapshot within `limits`, and restricts it to what `by` may read. With `query`, the
+  // result is only good for that query.
   Task<StatusOr<DatasetView>> ReadFor(PrincipalPtr by, Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup,
-                                      std::vector<txn::ReadPattern> read_set, bool opens_all, bool only_view);
+                                      std::vector<txn::ReadPattern> read_set, bool opens_all, bool only_view,
+                                      const sparql::Query* query = nullptr);
   // These consume `query`, except AnswerServices, which replaces its SERVICE patterns by their results.
   Task<Status> Answer(sparql::Query& query, bool lookup, Answering& answering);
   // Takes a snapshot and makes the first piece, whose error is in the step.

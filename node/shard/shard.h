@@ -169,6 +169,9 @@ class Shard {
   // request. In return, the change to `auth required` is acknowledged only after that lease.
   Task<Status> FreshenAccounts(bool has_login, MonotonicTime deadline, Duration staleness = {});
   static constexpr Duration kOpenAccessLease = seconds(2);
+  bool HasOpenAccessLease() const {
+    return is_local() && replicas_.IsFresh(group_, kOpenAccessLease);
+  }
   // Call this before the node handles an update of `bytes`. If that may hold up the event loop, the
   // other nodes learn that they should not take this node's silence for its death.
   void ExpectUpdateOf(size_t bytes);

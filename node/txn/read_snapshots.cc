@@ -5,6 +5,7 @@
 #include "core/base/mutant.h"
 #include "node/base/service.h"
 #include "node/shard/restore_mark.h"
+#include "node/txn/changes.h"
 #include "node/txn/marks.h"
 
 namespace quadraft::node {
@@ -88,12 +89,11 @@ Task<StatusOr<ReadSnapshot>> ReadSnapshots::Take(ReadRequest request) {
   if (!shards_.elastic() || request.restores) co_return snapshot;
   // A restore closes the cluster and raises the reserved timestamps in one entry, before it writes.
   // So a node that has applied this timestamp's reservation knows of any restore that it shows.
-  const txn::RecordTable& records = shards_.system().state().records();
-  if (!local && snapshot.at > ReservedTimestampIn(records)) {
+  if (!local && snapshot.at > ReservedTimestampIn(records())) {
     request.freshness = Freshness();
     QR_CO_RETURN_IF_ERROR(co_await AwaitSystemShard(request));
   }
-  QR_CO_RETURN_IF_ERROR(CheckNotRestoring(records));
+  QR_CO_RETURN_IF_ERROR(CheckNotRestoring(records()));
   co_return snapshot;
 }
 
@@ -166,6 +166,33 @@ Task<Status> ReadSnapshots::AwaitOpenAccess(Freshness freshness, MonotonicTime d
   const Duration staleness =
       freshness.consistency == Consistency::kBounded ? freshness.bound : Duration(0);
   co_return co_await shards_.system().FreshenAccounts(/*has_login=*/false, deadline, staleness);
+}
+
+Status ReadSnapshots::ErrorInDataset(std::string_view id, const Freshness& freshness,
+                                     const Status& failure) const {
+  const std::optional<Timestamp> oldest = OldestLeft(failure);
+  return oldest ? CheckDatasetExisted(records(), id, *oldest, freshness.at_time) : OkStatus();
+}
+
+Status ReadSnapshots::FitToDataset(std::string_view id, const Freshness& freshness, bool only_view,
+                                   ReadSnapshot* snapshot) const {
+  if (freshness.at || freshness.at_time)
+    return CheckDatasetExisted(records(), id, snapshot->at, freshness.at_time);
+  // A read of one shard names that shard's last write, which `at` might refuse. The dataset was
+  // just as empty at its start.
+  DatasetView& read = snapshot->dataset;
+  if (only_view && freshness.consistency != sparql::Consistency::kLocal && !read.exact &&
+      read.view != nullptr)
+    read.at = std::max(read.at, DatasetStartIn(records(), id).at);
+  return OkStatus();
+}
+
+bool ReadSnapshots::MayShowUnknownDatasets(const DatasetView& stale, bool opens_all) const {
+  // With one shard, records and quads are applied together. Under older formats the names of
+  // datasets are ordinary ones, and other nodes could not hide them.
+  if (!shards_.stamped() || shards_.system().formats() < kFormatsWithApplications) return false;
+  // The first creation waits for the lease to end, but a remote shard may be opened later still.
+  return (stale.shards != nullptr && !opens_all) || !shards_.system().HasOpenAccessLease();
 }
 
 Task<Status> ReadSnapshots::AwaitSystemShard(const ReadRequest& request) {

@@ -12,6 +12,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -85,13 +86,23 @@ class ReadSnapshots {
   // The same for a reader without a login, who only needs to know whether logins are required.
   Task<Status> AwaitOpenAccess(Freshness freshness, MonotonicTime deadline);
 
+  // A dataset has no moment before its start (marks.h). The first returns the error that replaces
+  // a `failure` of Take if that recommends such a moment. The second refuses a snapshot of one, or
+  // raises a timestamp that the reader did not choose.
+  Status ErrorInDataset(std::string_view id, const Freshness& freshness,
+                        const Status& failure) const;
+  Status FitToDataset(std::string_view id, const Freshness& freshness, bool only_view,
+                      ReadSnapshot* snapshot) const;
+  // Returns true if a node that knows of no further dataset cannot rule out that `stale`, which it
+  // has just taken, has the quads of one.
+  bool MayShowUnknownDatasets(const DatasetView& stale, bool opens_all) const;
+
   // Returns false if a caller need not compute the read set, and may pass an empty one.
   bool uses_read_set() const { return shards_.stamped() || shards_.awaits_directory(); }
   size_t shard_count() const { return shards_.size(); }
   bool has_families() const { return shards_.partitioner().has_families(); }
   // Tells the placer which shards a query reads together.
   void CountJoin(const std::vector<txn::ReadPattern>& patterns) { shards_.CountJoin(patterns); }
-  const txn::RecordTable& records() const { return shards_.system().state().records(); }
   bool has_data() const { return !shards_.system().is_witness(); }
   // Returns how many bounded reads of several shards asked no other node.
   uint64_t reused() const { return cross_shard_->reused(); }
@@ -101,6 +112,7 @@ class ReadSnapshots {
   void RefuseLocalReadsUntil(std::function<bool()> caught_up) { caught_up_ = std::move(caught_up); }
 
  private:
+  const txn::RecordTable& records() const { return shards_.system().state().records(); }
   Task<Status> AwaitSystemShard(const ReadRequest& request);
   Task<Status> AwaitTimestamp(Timestamp needed, ReadRequest request);
   Task<StatusOr<ReadSnapshot>> TakeAtTime(ReadRequest request);

@@ -1,10 +1,11 @@
-// Updates in further datasets: beside lost shapes, and through a witness.
+// Further datasets beside lost shapes, in stale reads, and through a witness.
 #include <gtest/gtest.h>
 
 #include <string>
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "node/cluster/dataset_records.h"
 #include "node/testing/elastic_cluster.h"
 #include "node/testing/feature_pairs.h"
 #include "node/testing/privacy_bed.h"
@@ -94,6 +95,31 @@ TEST_F(ShapedDatasetsTest, ASurveyFindsShapesThatNoUpdateHasListed) {
   cluster_.world().RunFor(seconds(1));
   ASSERT_TRUE(Says(Insert("plain", subject_ + " :v 1"), 200));
   ExpectThatOnlyShapedStops();
+}
+
+TEST(StaleReadsOfDatasets, ANodeThatKnowsOfNoDatasetShowsNone) {
+  // Node 1 holds all shards of the classic cluster, and none of the elastic one.
+  for (const uint32_t replicas : {0u, 1u}) {
+    ElasticCluster cluster(
+        1, {.nodes = 3, .shards = 2, .replicas = replicas, .empty_node = NodeId(replicas)});
+    ASSERT_TRUE(replicas == 0 ? cluster.WaitForLeader() : cluster.WaitUntilSettled());
+    cluster.world().RunFor(seconds(3));
+    PrivacyBed bed(&cluster);
+    ASSERT_TRUE(Says(bed.Ask("POST", "/$/datasets?dbName=books"), 200));
+    ASSERT_TRUE(Says(UpdateInDataset(bed, "books", InsertionOf(":a :p 'secret'")), 200));
+    ASSERT_EQ(bed.Insert("GRAPH :g { :a :p 'shown' }"), 200);
+    // A node whose system group lags behind the other shards lacks this record.
+    Shard& system = cluster.node(*cluster.leader())->shards().system();
+    system.Propose(txn::EncodeRecordChanges({{std::string(kHasDatasetsRecord), std::nullopt}}),
+                   [](const auto& done) { EXPECT_TRUE(done.ok()); });
+    cluster.world().RunFor(seconds(1));
+    if (replicas == 0) cluster.Isolate(NodeId{1});
+    cluster.world().RunFor(2 * Shard::kOpenAccessLease);
+    const std::string rows =
+        cluster.Select(NodeId{1}, "SELECT ?o { GRAPH ?g { ?s ?p ?o } }", "consistency=local");
+    EXPECT_NE(rows.find("shown"), std::string::npos) << rows;
+    EXPECT_EQ(rows.find("secret"), std::string::npos) << rows;
+  }
 }
 
 TEST(WitnessOfDatasets, ForwardsWritesUntilLoginsAreRequired) {
