@@ -191,8 +191,15 @@ Task<StatusOr<SchemaCache::Ptr>> SchemaCache::Read(MonotonicTime deadline) {
   // The update keeps half of its time. After a failure, the next reading of all shards tries again.
   const MonotonicTime now = parts_.env.clock().Now();
   const MonotonicTime until = now + std::min<Duration>(kShapesSurveyTimeout, (deadline - now) / 2);
-  (co_await SurveyShapes(parts_, std::move(snapshot.dataset), loaded->lineage, until))
-      .IgnoreError();
+  const Status surveyed =
+      co_await SurveyShapes(parts_, std::move(snapshot.dataset), loaded->lineage, until);
+  if (!surveyed.ok()) {
+    parts_.env.Log(LogLevel::kWarning,
+                   StrCat("the datasets with shapes could not be listed (",
+                          absl::StatusCodeToString(surveyed.code()),
+                          "), so a lost shard may also stop updates of the others; the node tries "
+                          "again after a restart or a change of shapes"));
+  }
   co_return loaded;
 }
 

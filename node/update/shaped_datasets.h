@@ -3,7 +3,8 @@
 //
 // 1. An update lists its dataset before it takes the snapshot at which it stores the first shapes.
 //    It does so even before the upgrade is finalized, because it may commit afterwards. Older
-//    programs ignore the record. A dataset stays listed until it is dropped.
+//    programs ignore the record (store/FORMAT.md). A dataset stays listed until it is dropped,
+//    because an update that has found it listed may store shapes at any later time.
 // 2. Older programs and restores store shapes without that, and a recovery may lose records. So the
 //    list counts only after a survey of all shards has completed it, in the present lineage
 //    (KnownSchema::lineage).
