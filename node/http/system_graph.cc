@@ -19,11 +19,28 @@ constexpr std::string_view kSystemPrefix = "urn:quadraft:";
 
 rdf::Term SystemIri(std::string_view name) { return rdf::Term::Iri(StrCat(kSystemPrefix, name)); }
 
-bool CallsClusterFunction(const sparql::Expression& expression) {
-  return expression.function.starts_with(kSystemPrefix) ||
-         std::ranges::any_of(expression.args,
-                             [](const auto& arg) { return CallsClusterFunction(*arg); });
+bool IsComputedGraph(const rdf::Term& graph) {
+  return graph.is_iri() && (graph.value == kSystemGraph || graph.value == kConflictsGraph);
 }
+
+// Every query takes this walk. It avoids AnyPattern, which lists each node's expressions twice.
+struct AsksCluster {
+  bool operator()(const sparql::Expression* expression) const {
+    return expression->function.starts_with(kSystemPrefix) || (*this)(expression->pattern) ||
+           std::ranges::any_of(expression->args, *this);
+  }
+  bool operator()(const sparql::Pattern* pattern) const {
+    const auto* const name = std::get_if<rdf::Term>(&pattern->graph);
+    return (pattern->kind == sparql::PatternKind::kGraph && name != nullptr &&
+            IsComputedGraph(*name)) ||
+           std::ranges::any_of(pattern->children, *this) ||
+           std::ranges::any_of(sparql::ExpressionsOf(*pattern), *this);
+  }
+  template <typename Part>
+  bool operator()(const std::unique_ptr<Part>& part) const {
+    return part != nullptr && (*this)(part.get());
+  }
+};
 
 // Turns the JSON of the pages into triples.
 class SystemTriples {
@@ -142,21 +159,8 @@ bool DatasetHasMergeableGraphs(const Shards& shards, Access& access, const Princ
 }  // namespace
 
 bool SystemGraph::Concerns(const sparql::Query& query) {
-  // Plain triple patterns are spared the three walks, which would be 1 % of a look-up's work.
-  const sparql::Pattern* inner = query.pattern.get();
-  while (inner != nullptr && (inner->kind == sparql::PatternKind::kProject ||
-                              inner->kind == sparql::PatternKind::kSlice))
-    inner = inner->children[0].get();
-  if (inner != nullptr && inner->kind == sparql::PatternKind::kBasic &&
-      query.dataset.default_graphs.empty())
-    return false;
-  const auto calls = [](const sparql::Pattern& pattern) {
-    return std::ranges::any_of(sparql::ExpressionsOf(pattern),
-                               [](const auto* one) { return CallsClusterFunction(*one); });
-  };
-  return sparql::NamesGraph(query.pattern.get(), query.dataset, kSystemGraph) ||
-         sparql::NamesGraph(query.pattern.get(), query.dataset, kConflictsGraph) ||
-         (query.pattern != nullptr && sparql::AnyPattern(*query.pattern, calls));
+  return std::ranges::any_of(query.dataset.default_graphs, IsComputedGraph) ||
+         AsksCluster()(query.pattern);
 }
 
 std::shared_ptr<const sparql::PlaceOfSubject> SystemGraph::Places() const {

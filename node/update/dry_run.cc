@@ -3,10 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "node/auth/readable_graphs.h"
-#include "node/update/dot_writes.h"
-#include "node/update/shape_checks.h"
-#include "node/update/stored_names.h"
+#include "node/update/write_stages.h"
 
 namespace quadraft::node {
 namespace {
@@ -14,17 +11,8 @@ namespace {
 Task<StatusOr<QuadCounts>> CountAt(UpdateEvaluation& evaluation, Queries& queries, ChangePtr change,
                                    DatasetView dataset, bool commits, MonotonicTime deadline) {
   QR_CO_ASSIGN_OR_RETURN(Evaluated done, co_await evaluation.Evaluate(change, dataset, deadline));
-  const std::string_view id = DatasetIdIn(dataset.rights.get());
-  const bool renames = !id.empty() && WritesMergeableGraph(done.effect.writes);
-  if (renames) done = InStoredNames(id, std::move(done));
-  if (evaluation.dots().Concerns(*change, done)) {
-    DotWrites::Source source{nullptr, dataset.at, dataset.rights};
-    QR_CO_ASSIGN_OR_RETURN(done, co_await evaluation.dots().Complete(change, std::move(done),
-                                                                     std::move(source), deadline));
-  }
-  if (renames) done = PartInDataset(id, done);
-  if (commits && evaluation.shapes() != nullptr)
-    QR_CO_RETURN_IF_ERROR(co_await evaluation.shapes()->DryRun(done, dataset.rights, deadline));
+  QR_CO_ASSIGN_OR_RETURN(done, co_await RehearseStages(evaluation, change, dataset, std::move(done),
+                                                       commits, deadline));
   if (HasPlainRemoteShards(dataset)) {
     auto shared = std::make_shared<const Evaluated>(std::move(done));
     sparql::GatherOptions options = queries.GatherOptionsFor(dataset, deadline);

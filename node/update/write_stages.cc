@@ -8,8 +8,10 @@
 #include "core/base/mutant.h"
 #include "core/rdf/internal_graph.h"
 #include "node/auth/graph_use.h"
+#include "node/auth/readable_graphs.h"
 #include "node/update/dot_writes.h"
 #include "node/update/prepared_commit.h"
+#include "node/update/shape_checks.h"
 #include "node/update/stored_names.h"
 
 namespace quadraft::node {
@@ -145,6 +147,23 @@ std::vector<std::shared_ptr<WriteStage>> MakeWriteStages(const Mutations::Parts&
   return {std::make_shared<StoredNamesStage>(parts), std::make_shared<DotsStage>(dots),
           std::make_shared<UsedGraphsStage>(), std::move(shapes),
           std::make_shared<RoomStage>(parts)};
+}
+
+Task<StatusOr<Evaluated>> RehearseStages(UpdateEvaluation& evaluation, ChangePtr change,
+                                         const DatasetView& dataset, Evaluated done, bool commits,
+                                         MonotonicTime deadline) {
+  const std::string_view id = DatasetIdIn(dataset.rights.get());
+  const bool renames = !id.empty() && WritesMergeableGraph(done.effect.writes);
+  if (renames) done = InStoredNames(id, std::move(done));
+  if (evaluation.dots().Concerns(*change, done)) {
+    DotWrites::Source source{nullptr, dataset.at, dataset.rights};
+    QR_CO_ASSIGN_OR_RETURN(done, co_await evaluation.dots().Complete(change, std::move(done),
+                                                                     std::move(source), deadline));
+  }
+  if (renames) done = PartInDataset(id, done);
+  if (commits && evaluation.shapes() != nullptr)
+    QR_CO_RETURN_IF_ERROR(co_await evaluation.shapes()->DryRun(done, dataset.rights, deadline));
+  co_return done;
 }
 
 }  // namespace quadraft::node

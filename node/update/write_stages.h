@@ -21,6 +21,13 @@ std::vector<std::shared_ptr<WriteStage>> MakeWriteStages(const Mutations::Parts&
                                                          DotWrites& dots,
                                                          std::shared_ptr<WriteStage> shapes);
 
+// Does for a dry run what the stages would do to `done`, whose graphs keep their own names. Apply
+// cannot serve here, because it needs an attempt and may change records. `commits` is false for an
+// update inside a transaction.
+Task<StatusOr<Evaluated>> RehearseStages(UpdateEvaluation& evaluation, ChangePtr change,
+                                         const DatasetView& dataset, Evaluated done, bool commits,
+                                         MonotonicTime deadline);
+
 // Returns an error if `writes` add data to a disk that is nearly full.
 Status CheckRoomFor(const txn::WriteSet& writes, const Mutations::Parts& parts);
 
