@@ -5,7 +5,6 @@
 #include <set>
 #include <utility>
 
-#include "absl/strings/numbers.h"
 #include "core/rdf/text.h"
 
 namespace quadraft::node {
@@ -119,25 +118,6 @@ StatusOr<bool> JsonValue::FlagOf(std::string_view member) const {
   if (value == nullptr) return false;
   if (value->kind == Kind::kBoolean) return value->text == "true";
   return InvalidArgument("\"", member, "\" must be true or false");
-}
-
-StatusOr<uint64_t> JsonValue::NumberOf(std::string_view member, uint64_t otherwise) const {
-  const JsonValue* const value = Find(member);
-  uint64_t number = otherwise;
-  if (value == nullptr || (value->kind == Kind::kNumber && absl::SimpleAtoi(value->text, &number)))
-    return number;
-  return InvalidArgument("\"", member, "\" must be a whole number");
-}
-
-StatusOr<std::vector<std::string>> JsonValue::TextsOf(std::string_view member) const {
-  const JsonValue* const value = Find(member);
-  std::vector<std::string> texts;
-  if (value == nullptr) return texts;
-  for (const JsonValue& child : value->children) {
-    if (child.kind == Kind::kString) texts.push_back(child.text);
-  }
-  if (value->kind == Kind::kArray && texts.size() == value->children.size()) return texts;
-  return InvalidArgument("\"", member, "\" must be an array of strings");
 }
 
 StatusOr<JsonValue> ParseJson(std::string_view text, size_t bytes_max) {

@@ -34,10 +34,8 @@ struct JsonValue {
   Status CheckMembers(std::initializer_list<std::string_view> known) const;
   // Returns the string `member`, or "" if it is absent. Any other value is InvalidArgument.
   StatusOr<std::string> TextOf(std::string_view member) const;
-  // These do the same for true or false, a whole number and an array of strings.
+  // Does the same for true or false.
   StatusOr<bool> FlagOf(std::string_view member) const;
-  StatusOr<uint64_t> NumberOf(std::string_view member, uint64_t otherwise = 0) const;
-  StatusOr<std::vector<std::string>> TextsOf(std::string_view member) const;
 };
 
 // Returns InvalidArgument, with the line and the column of a syntax error.
