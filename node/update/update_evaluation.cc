@@ -1,10 +1,8 @@
 #include "node/update/update_evaluation.h"
 
-#include <algorithm>
 #include <iterator>
 #include <utility>
 
-#include "absl/strings/escaping.h"
 #include "core/base/sim_points.h"
 #include "core/rdf/internal_graph.h"
 #include "node/auth/readable_graphs.h"
@@ -368,13 +366,17 @@ Task<StatusOr<Evaluated>> UpdateEvaluation::Evaluate(ChangePtr change, DatasetVi
 
 std::string UpdateEvaluation::FreshBlankPrefix() {
   // 128 random bits in a shape that N-Triples allows as the start of a label.
-  const uint64_t bits[] = {blank_random_.Next(), blank_random_.Next(), 0};
-  // Every update needs one, so a further byte makes room for both letters in the same allocation.
-  std::string prefix =
-      absl::BytesToHexString({reinterpret_cast<const char*>(bits), 2 * sizeof(uint64_t) + 1});
-  std::shift_right(prefix.begin(), prefix.end(), 1);
-  prefix.front() = 'b';
-  prefix.back() = 'x';
+  // Every update needs one, so the digits are written in place.
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  std::string prefix(2 + 4 * sizeof(uint64_t), 'x');
+  char* out = prefix.data();
+  *out++ = 'b';
+  for (uint64_t bits : {blank_random_.Next(), blank_random_.Next()}) {
+    for (size_t i = 0; i < sizeof(bits); ++i, bits >>= 8) {
+      *out++ = kDigits[(bits >> 4) & 15];
+      *out++ = kDigits[bits & 15];
+    }
+  }
   return prefix;
 }
 
