@@ -77,7 +77,7 @@ Parameters TriggerRecord::Given() const {
 Catalog::Catalog(const FeatureContext& context)
     : context_(context),
       definitions_(context, "saga/definition/", DecodeDefinitionRecord, EncodeDefinitionRecord),
-      triggers_(context.records(), "saga/trigger/", DecodeTrigger) {}
+      triggers_(context, "saga/trigger/", DecodeTrigger, EncodeTrigger) {}
 
 bool Catalog::used() const { return records().Find(kSagaEpochRecord) != nullptr; }
 
@@ -273,6 +273,11 @@ Task<Status> Catalog::WriteTrigger(const TriggerRecord& trigger) {
 Task<Status> Catalog::RemoveTrigger(const TriggerRecord& trigger) {
   return context_.metadata.Change(
       {{triggers_.NameOf(trigger.key()), std::nullopt, trigger.read_as}}, context_.Deadline());
+}
+
+Task<Status> Catalog::RemoveUnreadableTrigger(std::string_view dataset, std::string_view name) {
+  const std::string key = rdf::KeyInDataset(dataset, name);
+  return context_.metadata.Change({triggers_.Replacing(key, std::nullopt)}, context_.Deadline());
 }
 
 }  // namespace quadraft::node::saga

@@ -133,7 +133,7 @@ class Catalog {
   uint64_t GenerationOf(std::string_view owner) const;
   // Returns a user without an account if the saga's owner has been removed since its start.
   auth::Principal OwnerOf(const SagaState& state) const;
-  // Returns NotFound if there is no such trigger.
+  // Returns NotFound if there is no such trigger, and DataLoss if its record cannot be decoded.
   StatusOr<TriggerRecord> FindTrigger(std::string_view dataset, std::string_view name) const;
   std::vector<TriggerRecord> Triggers(std::optional<std::string_view> dataset = std::nullopt) const;
   // This also has the records that cannot be decoded.
@@ -141,6 +141,8 @@ class Catalog {
   // Both return Aborted if the record has changed since `trigger` was read.
   Task<Status> WriteTrigger(const TriggerRecord& trigger);
   Task<Status> RemoveTrigger(const TriggerRecord& trigger);
+  // Removes a record that cannot be decoded. Returns Aborted if it changes meanwhile.
+  Task<Status> RemoveUnreadableTrigger(std::string_view dataset, std::string_view name);
 
  private:
   const txn::RecordTable& records() const { return context_.records(); }
@@ -148,7 +150,7 @@ class Catalog {
 
   const FeatureContext& context_;
   const node::Catalog<DefinitionRecord> definitions_;
-  const RecordCache<TriggerRecord> triggers_;
+  const node::Catalog<TriggerRecord> triggers_;
   CursorHolds holds_{context_};
   std::map<std::string, DefinitionPtr> cache_;
   // The epoch, and the state of the records from which it was computed.

@@ -5,7 +5,9 @@
 #include <vector>
 
 #include "node/cluster/dataset_records.h"
+#include "node/saga/sagas.h"
 #include "node/testing/saga_features.h"
+#include "node/testing/variants.h"
 #include "node/txn/oracle.h"
 
 namespace quadraft::node {
@@ -29,6 +31,15 @@ class SagaDatasetsTest : public SagaFeaturesTest {
   }
   const txn::RecordTable& records() {
     return cluster_->node(bed_->node)->shards().system().state().records();
+  }
+  void Overwrite(const RecordChanges& changes) {
+    const NodeId leader = cluster_->leader().value();
+    sim::World& world = cluster_->world();
+    world.Schedule(Duration(0), sim::EventKind::kPost, world.index_of(leader), 0, [&] {
+      cluster_->node(leader)->shards().system().Propose(txn::EncodeRecordChanges(changes),
+                                                        [](const auto&) {});
+    });
+    world.RunFor(seconds(1));
   }
   std::string BooksId() { return FindDataset(records(), "books").value().id; }
 };
@@ -101,10 +112,15 @@ TEST_F(SagaDatasetsTest, ADropStopsAndRemovesSagasAndTriggers) {
   ASSERT_EQ(CreateTrigger("order", "ordered"), 201);
   const std::string trigger = StrCat("saga/trigger/", BooksId(), "/on-ordered");
   ASSERT_NE(records().Find(trigger), nullptr);
+  const auto holds_versions = [this](NodeId id) {
+    return cluster_->node(id)->services().Get<Sagas>().HeldFrom().has_value();
+  };
+  EXPECT_TRUE(holds_versions(bed_->node));
   Enter("ds");
   ASSERT_EQ(bed_->Ask("DELETE", "/$/datasets/books").status, 200);
   CreateBooks();
   cluster_->world().RunFor(seconds(1));
+  for (const NodeId id : cluster_->all_nodes()) EXPECT_FALSE(holds_versions(id)) << id;
   bed_->calls.clear();
   Update("INSERT DATA { <urn:a> <urn:ordered> 1 }");
   cluster_->world().RunFor(seconds(12));
@@ -115,6 +131,18 @@ TEST_F(SagaDatasetsTest, ADropStopsAndRemovesSagasAndTriggers) {
   const std::string report = Erase("&blocked-timeout=1");
   ASSERT_TRUE(report.starts_with(R"({"state": "done")")) << report;
   EXPECT_EQ(Occurrences("secret-buyer"), 0u);
+}
+
+TEST_F_IN(kOneShardVariant, SagaDatasetsTest, OnlyAnOperatorDropsAnUnreadableTrigger) {
+  BeginWithLogins();
+  DefineMarking("packed");
+  Overwrite({{"saga/trigger/on-ordered", "damaged"}});
+  EXPECT_EQ(CreateTrigger("packed", "ordered"), 409);
+  LogIn("alice");
+  EXPECT_EQ(bed_->Ask("DELETE", "/triggers/on-ordered").status, 403);
+  LogIn("root");
+  EXPECT_EQ(bed_->Ask("DELETE", "/triggers/on-ordered").status, 204);
+  EXPECT_EQ(CreateTrigger("packed", "ordered"), 201);
 }
 
 TEST_F(SagaDatasetsTest, AnErasureReachesTheSagasOfTheDatasetsThatItCovers) {
@@ -142,15 +170,8 @@ TEST_F(SagaDatasetsTest, ResumingFindsASagaWhoseDefinitionARecoveryHasLost) {
   Begin();
   CreateBooks();
   StartHangingOrder();
-  const std::string loss =
-      txn::EncodeRecordChanges({{StrCat("saga/definition/", BooksId(), "/order"), std::nullopt},
-                                {std::string(kRecoveryRecord), "1"}});
-  const NodeId leader = cluster_->leader().value();
-  sim::World& world = cluster_->world();
-  world.Schedule(Duration(0), sim::EventKind::kPost, world.index_of(leader), 0, [&] {
-    cluster_->node(leader)->shards().system().Propose(loss, [](const auto&) {});
-  });
-  world.RunFor(seconds(1));
+  Overwrite({{StrCat("saga/definition/", BooksId(), "/order"), std::nullopt},
+             {std::string(kRecoveryRecord), "1"}});
   bed_->answers.clear();
   EXPECT_EQ(bed_->Await("order/1", 10), "running: a=calling");
   EXPECT_EQ(bed_->Ask("POST", "/sagas/resume").status, 400);

@@ -75,8 +75,8 @@ Task<StatusOr<bool>> Triggers::Create(std::string name, std::string json, User b
   QR_CO_ASSIGN_OR_RETURN(trigger.owner, OwnerFor(by));
   QR_CO_RETURN_IF_ERROR(context_.access.Check(by, auth::kReadData));
   if (const StatusOr<TriggerRecord> other = catalog_.FindTrigger(trigger.dataset, name);
-      other.ok()) {
-    if (other->saga == trigger.saga && other->pattern == trigger.pattern &&
+      !absl::IsNotFound(other.status())) {
+    if (other.ok() && other->saga == trigger.saga && other->pattern == trigger.pattern &&
         IsOwner(by, other->owner))
       co_return false;
     co_return AlreadyExists("nothing was done: another trigger has this name; drop it first");
@@ -100,6 +100,11 @@ Task<Status> Triggers::Drop(std::string name, User by) {
     const StatusOr<TriggerRecord> record = catalog_.FindTrigger(dataset, name);
     // The node that runs the trigger completes a drop that it sees.
     if (attempt > 0 && absl::IsNotFound(record.status())) co_return OkStatus();
+    // Nothing says who owns such a trigger. No node can run it, so its cursor needs no mark.
+    if (absl::IsDataLoss(record.status())) {
+      QR_CO_RETURN_IF_ERROR(context_.access.Check(by, auth::kOperate));
+      co_return co_await catalog_.RemoveUnreadableTrigger(dataset, name);
+    }
     QR_CO_RETURN_IF_ERROR(record.status());
     QR_CO_RETURN_IF_ERROR(CheckMayChange(context_.access, by, record->owner));
     Trigger trigger(context_, catalog_, store_, record->key());
