@@ -43,6 +43,18 @@ class NamedFeedsTest : public testing::Test {
   FeedClients clients_{cluster_};
 };
 
+TEST_F_IN(kOneShardVariant, NamedFeedsTest, AnUnreadableFeedIsResetAndCanBeDropped) {
+  ASSERT_EQ(clients_.Ask("PUT", "/feeds/search").status, 201);
+  cluster_.node(cluster_.leader().value())
+      ->shards()
+      .system()
+      .Propose(txn::EncodeRecordChanges({{"feed/search", "damaged"}}), [](const auto&) {});
+  cluster_.world().RunFor(seconds(1));
+  EXPECT_NE(clients_.Ask("GET", "/feeds/search").body.find("reset"), std::string::npos);
+  EXPECT_EQ(clients_.Ask("DELETE", "/feeds/search").status, 204);
+  EXPECT_EQ(clients_.Ask("PUT", "/feeds/search").status, 201);
+}
+
 TEST_F(NamedFeedsTest, FeedKeepsItsFilterAndItsCursorOnAllNodes) {
   EXPECT_EQ(clients_.Ask("PUT", "/feeds/search", "pred=urn:p").status, 201);
   EXPECT_EQ(clients_.Ask("PUT", "/feeds/search", "pred=%3Curn:p%3E").status, 200);

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "node/testing/ledger_bed.h"
+#include "node/testing/variants.h"
 #include "store/testing/file_search.h"
 
 namespace quadraft::node {
@@ -313,6 +314,32 @@ TEST_F(LedgersTest, AnIdleLedgerWritesNoQuadAndNoPageHasItsKey) {
     const std::string body = bed_.Ask("GET", page).body;
     for (const std::string& form : {seed, HexEncode(seed), ledger::Base64Of(seed)})
       EXPECT_EQ(body.find(form), std::string::npos) << page;
+  }
+}
+
+TEST_IN(kOneShardVariant, LedgersUpgradeTest, RecordsKeepTheirReleasedFormUntilTheFinalization) {
+  for (const bool finalized : {false, true}) {
+    SimCluster cluster(/*seed=*/1, 1, {}, 0, [finalized](NodeId, NodeOptions* options) {
+      if (!finalized) options->replica.wire_version = kFormatsWithApplications;
+    });
+    ASSERT_TRUE(cluster.WaitForLeader());
+    cluster.world().RunFor(seconds(1));
+    LedgerBed bed(&cluster);
+    ASSERT_EQ(bed.Create(), 201);
+    cluster.world().RunFor(seconds(2));
+    Node& node = *cluster.node(bed.node);
+    const LedgerRecord stored =
+        LedgerRecord::Decode("books", *node.state().records().Find("ledger/books")).value();
+    EXPECT_GT(stored.renewals, 0u);
+    EXPECT_EQ(stored.renewed != WallTime(), finalized);
+    // A hold without a stored time also outlasts the interval that follows the node's start.
+    node.services().Get<FeatureContext>().jobs.FailSteps(Unavailable("stalled"));
+    cluster.world().RunFor(CursorHolds::kRenewIntervalMax);
+    EXPECT_TRUE(node.services().Get<Ledgers>().HeldFrom().has_value());
+    node.services().Get<FeatureContext>().jobs.FailSteps(OkStatus());
+    ASSERT_EQ(bed.Ask("POST", "/$/datasets?dbName=shop").status, 200);
+    EXPECT_EQ(bed.Ask("PUT", "/shop/ledgers/books", R"({"all_graphs": true})").status,
+              finalized ? 201 : 412);
   }
 }
 
