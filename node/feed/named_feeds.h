@@ -49,6 +49,9 @@ class NamedFeeds {
   static constexpr size_t kNameBytesMax = 128;
   // The age of a cursor is known to about one in so many parts of `feed-hold`.
   static constexpr int kMomentsPerHold = 16;
+  // These two remain for other workspaces. ChangeRecords has the bounds that apply.
+  static constexpr int kAttemptsMax = 8;
+  static constexpr Duration kWriteTimeout = kFeatureStepTimeout;
 
   explicit NamedFeeds(const FeatureContext& context);
   NamedFeeds(const NamedFeeds&) = delete;

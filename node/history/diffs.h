@@ -23,6 +23,7 @@ class Diffs : public Service {
   static constexpr size_t kRunningMax = 32;
   // A patch up to this size is sent whole, so that any error still has its own status.
   static constexpr size_t kWholeBytesMax = 1u << 20;
+  static constexpr Duration kHoldAfter = InternalQuads::kHoldAfter;
 
   explicit Diffs(const FeatureContext& context) : context_(context) {}
 

@@ -28,6 +28,7 @@ struct LedgerCounts {
 class LedgerAppender {
  public:
   static constexpr size_t kBatchBytesMax = 1u << 20;
+  static constexpr Duration kRenewInterval = CursorHolds::kRenewIntervalMax;
   // A gap stays for ever, so this many rounds in a row must have found the history gone.
   static constexpr int kLossesBeforeGap = 3;
 

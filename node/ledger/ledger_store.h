@@ -38,6 +38,10 @@ struct LedgerView {
 class LedgerStore {
  public:
   static constexpr Duration kPollInterval = milliseconds(100);
+  static constexpr Duration kStepTimeout = kFeatureStepTimeout, kCommitTimeout = seconds(30);
+  static constexpr Duration kHoldAfter = InternalQuads::kHoldAfter;
+  // A forced erasure tries this often to append the missing leaves.
+  static constexpr int kAttemptsMax = 8;
   // A transaction has at most this many entries, or quads to delete.
   static constexpr size_t kBatchQuadsMax = 2048;
 
@@ -92,7 +96,7 @@ class LedgerStore {
 
   const FeatureContext& context_;
   const Catalog<LedgerRecord> catalog_;
-  const InternalQuads quads_{context_};
+  const InternalQuads quads_{context_, kCommitTimeout};
   CursorHolds holds_{context_};
 };
 

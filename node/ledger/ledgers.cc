@@ -47,8 +47,8 @@ Ledgers::Ledgers(const FeatureContext& context)
                              .what = "appends to ledgers",
                              .work = std::bind_front(&Ledgers::Work, this),
                              .step = std::bind_front(&Ledgers::Step, this),
-                             .retry_min = milliseconds(100),
-                             .retry_max = seconds(5),
+                             .retry_min = kRetryPauseMin,
+                             .retry_max = kRetryPauseMax,
                              .woken_by_records = true})) {}
 
 std::vector<JobWork> Ledgers::Work() const {
@@ -232,7 +232,7 @@ Task<Status> Ledgers::AppendUrgently(std::string key, MonotonicTime until) {
   const auto in_time = [this, until] { return context_.Now() < until; };
   LedgerAppender appender(store_, key, counts_, {.urgent = true, .goes_on = in_time});
   Status status;
-  for (int attempt = 0; attempt < kUrgentRoundsMax; ++attempt) {
+  for (int attempt = 0; attempt < LedgerStore::kAttemptsMax; ++attempt) {
     status = co_await appender.Round();
     if (status.ok() || !in_time()) break;
     co_await Sleep(context_.env.executor(), LedgerStore::kPollInterval);

@@ -26,7 +26,8 @@ class Ledgers : public TermHolder {
   static constexpr Duration kDropWait = seconds(10);
   // A forced erasure leaves the driver this long, and then appends the leaves itself.
   static constexpr Duration kForcedWait = seconds(3);
-  static constexpr int kUrgentRoundsMax = 8;
+  // The pause after a failed round doubles between these two.
+  static constexpr Duration kRetryPauseMin = milliseconds(100), kRetryPauseMax = seconds(5);
   // /status calls a ledger stalled after this many failed rounds in a row.
   static constexpr uint32_t kFailuresBeforeStall = 5;
 

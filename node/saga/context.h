@@ -18,6 +18,8 @@ inline constexpr Duration kRequestTimeout = kFeatureStepTimeout;
 inline constexpr Duration kBackoffMin = milliseconds(100);
 inline constexpr Duration kBackoffMax = seconds(60);
 
+using Context = FeatureContext;
+
 // The pointer is null in `ds` if no login was required.
 using User = std::shared_ptr<const auth::Principal>;
 // This room names a dataset by its id, which is empty for `ds`.

@@ -17,7 +17,7 @@ std::string PageJson(const Page& page, const std::vector<DefinitionVersion>& def
                      bool paused);
 // Lists the triggers that `by` owns, or all of them for an operator.
 std::string TriggersJson(const FeatureContext& context, Catalog& catalog, const User& by,
-                         std::string_view dataset);
+                         std::string_view dataset = {});
 std::string TriggerJson(const TriggerRecord& trigger, const FeatureContext& context,
                         Catalog& catalog);
 

@@ -39,6 +39,7 @@ class Trigger {
   static constexpr size_t kBatchMax = 128, kBatchBytesMax = 256u << 10;
   // A scan must know the matches that have a saga, and fails beyond this many.
   static constexpr size_t kKnownMatchesMax = 4'000'000;
+  static constexpr Duration kRenewInterval = CursorHolds::kRenewIntervalMax;
 
   // `key` is that of the trigger's record.
   Trigger(const FeatureContext& context, Catalog& catalog, SagaStore& store, std::string_view key)
