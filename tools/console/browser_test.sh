@@ -13,6 +13,7 @@ packages=$3 node=$4
 trap end_processes EXIT
 
 here=$PWD/tools/console
+export CHROMIUM=${CHROMIUM:-$here/test/chromium}
 mapfile -t files < <(find -L "$here" -type f -name '*.mjs')
 if [ "$shards" -eq 1 ]; then
   names=$(basename -s _test.mjs "$here"/test/*_test.mjs | grep -vx shards)
@@ -28,9 +29,12 @@ turn=0
 for name in ${CONSOLE_FILES:-$names}; do
   [ $((turn++ % ${TEST_TOTAL_SHARDS:-1})) -eq "${TEST_SHARD_INDEX:-0}" ] || continue
   folder=${TEST_TMPDIR:?}/console/$name
+  # Nothing checks the screenshots, so only the variants of the long tier take them.
+  shots=${TEST_UNDECLARED_OUTPUTS_DIR:-$folder}
+  [ -z "$elastic" ] || shots=
   found_cluster 1
   # shellcheck disable=SC2016
-  CONSOLE=$(url 1)/console/ QUADRAFT=$quadraft QUADRAFT_SIM=$simulator SHOTS=${TEST_UNDECLARED_OUTPUTS_DIR:-$folder} \
+  CONSOLE=$(url 1)/console/ QUADRAFT=$quadraft QUADRAFT_SIM=$simulator SHOTS=$shots \
     "$here/staged" "$packages" "${files[@]}" -- "$node" --test --test-concurrency=1 --test-name-pattern="${CONSOLE_CASES:-$cases}" "test/${name}_test.mjs" || fail "$name"
   kill_nodes
 done

@@ -13,7 +13,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { after } from "node:test";
+import { after, beforeEach } from "node:test";
 import { chromium } from "playwright-core";
 
 export const base = process.env.CONSOLE ?? "http://127.0.0.1:5173/console/";
@@ -24,6 +24,17 @@ const pages = [];
 after(async () => {
   await browser?.close();
   for (const { errors } of pages) assert.deepEqual(errors, []);
+});
+
+// The pages that a case opens end with it, or they would poll and draw during all later cases.
+beforeEach((t) => {
+  const first = pages.length;
+  t.after(async () => {
+    for (const { page } of pages.slice(first)) {
+      if (!page.isClosed()) await page.unrouteAll({ behavior: "ignoreErrors" });
+      await page.context().close();
+    }
+  });
 });
 
 // The nodes report the file system of the machine that runs the tests, and the console warns when
@@ -71,7 +82,7 @@ export async function logIn(page, user, password) {
 
 export async function accessible(page) {
   // Through the debugger, which the page's policy does not bind.
-  await page.evaluate(axe);
+  if (!(await page.evaluate(() => "axe" in globalThis))) await page.evaluate(axe);
   const found = await page.evaluate(() => globalThis.axe.run(document, { resultTypes: ["violations"] }));
   const said = found.violations.map((rule) => `${rule.id}: ${rule.help}\n    ${rule.nodes.map((node) => node.html).join("\n    ")}`);
   assert.deepEqual(said, []);

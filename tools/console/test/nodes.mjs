@@ -134,6 +134,7 @@ export async function startNodes(count, more = [], founder = program) {
       return peer;
     },
     kill: (node) => ended(running.get(node)),
+    end: () => Promise.all([...running.values()].map(ended)),
     console: (node) => consoleOver(http(node), join(folder, `console${node}.log`)),
   };
 }

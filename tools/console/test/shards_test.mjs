@@ -65,9 +65,10 @@ test("a task that knows only what remains says that, and a stalled job shows its
   await accessible(page);
 });
 
-test("an elastic cluster shows where its shards lie, and why a move waits", async () => {
+test("an elastic cluster shows where its shards lie, and why a move waits", async (t) => {
   const zone = "<b>north</b>";
   const elastic = await startNodes(4, ["--shards", "6", "--replicas", "3", "--zone", zone]);
+  t.after(elastic.end);
   const page = await open("#/cluster", { at: await elastic.console(1), height: 1100 });
   const map = page.getByRole("table", { name: "Placement" });
   await map.getByRole("columnheader", { name: `Zone ${zone}` }).waitFor();
@@ -139,8 +140,9 @@ test("a large cluster has a list of its shards, with those in trouble first", as
   await accessible(page);
 });
 
-test("a silent node without shards is not said to cost a replica", async () => {
+test("a silent node without shards is not said to cost a replica", async (t) => {
   const elastic = await startNodes(5, ["--shards", "1", "--replicas", "1"]);
+  t.after(elastic.end);
   const { nodes } = await (await fetch(`${elastic.http(1)}/nodes`)).json();
   const empty = nodes.find(({ node, replicas }) => node !== 1 && replicas === 0).node;
   const page = await open("#/cluster", { at: await elastic.console(1) });
@@ -148,8 +150,9 @@ test("a silent node without shards is not said to cost a replica", async () => {
   await page.getByText(`No shard lacks a replica because of that. Start or decommission node ${empty}.`).waitFor();
 });
 
-test("a cluster that a restore has closed, or that has lost a shard, is not called well", async () => {
+test("a cluster that a restore has closed, or that has lost a shard, is not called well", async (t) => {
   const elastic = await startNodes(5, ["--shards", "1", "--replicas", "3"]);
+  t.after(elastic.end);
   const [{ voters }] = await (await fetch(`${elastic.http(1)}/shards`)).json();
   const page = await open("#/cluster", { at: await elastic.console(voters[0]) });
   const verdict = page.getByRole("region", { name: "State of the cluster" });
