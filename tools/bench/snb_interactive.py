@@ -180,8 +180,7 @@ def parse_options() -> argparse.Namespace:
     parser.add("--clients", type=int, default=8, help="the clients that send those at once (8)")
     parser.add("--draws", type=int, default=5, help="runs of each read before and after the mix (5)")
     parser.add("--keep-data", type=pathlib.Path, metavar="FILE.nt", help="keeps the loaded triples")
-    options = parser.parse(persons=PERSONS_MIN, draws=1, clients=1)
-    return options
+    return parser.parse(persons=PERSONS_MIN, draws=1, clients=1)
 
 
 def main() -> None:
