@@ -11,10 +11,6 @@ trap 'end_processes "${pids[@]}"' EXIT
 
 omits() { if grep -q -- "$1" "$folder/out"; then fail "did not expect '$1' in: $(cat "$folder/out")"; fi; }
 refused() { if "$quadraft" "$@" >"$folder/out" 2>&1; then fail "$* is not refused"; fi; }
-forget_cluster() {
-  kill_nodes
-  rm -r "$folder"/data?
-}
 
 choose_kind 1
 found_cluster 3
@@ -48,7 +44,7 @@ omits 'is the cluster running'
 refused member transfer 2 -e "$all" --timeout 1
 says '^quadraft: node 1 knows no leader'
 says "^  $(http 2): cannot connect"
-forget_cluster
+delete_cluster
 
 # The first admin's token is refused before the cluster is closed.
 choose_kind 2 1
@@ -63,7 +59,7 @@ says "each node has its own first admin's token"
 echo a-long-enough-password >"$folder/password"
 QUADRAFT_TOKEN=$token works user add root --role admin --password-file "$folder/password" -e "$all"
 QUADRAFT_USER=root QUADRAFT_PASSWORD_FILE=$folder/password works query -e "$all" 'ASK { ?s ?p ?o }'
-forget_cluster
+delete_cluster
 
 plan=$folder/plan.json
 erases() { # The plan, which names both urn:gone and urn:kept.
@@ -88,7 +84,7 @@ for text in '{"by": "hybrid", "families": [{"buckets": 8192}, {"buckets": 8192, 
   '{"by": "locality", "segments": 1, "prefixes": {"urn:gone": [0, 9], "urn:kept": [10, 19], "http://localhost/a": [9000, 9009]}}'; do
   # A cluster that release 3195bf9c has founded keeps its plan until the finalization.
   if find_release 3195bf9c; then
-    forget_cluster
+    delete_cluster
     quadraft=$released erases "$text"
     stop_nodes
     for node in "${nodes[@]}"; do start_node "$node"; done
@@ -99,7 +95,7 @@ for text in '{"by": "hybrid", "families": [{"buckets": 8192}, {"buckets": 8192, 
     works compact --erase -e "$all"
     is_redacted
   fi
-  forget_cluster
+  delete_cluster
   erases "$text"
   is_redacted
 done

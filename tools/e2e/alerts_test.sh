@@ -35,10 +35,6 @@ leaders_are_spread() {
   for node in "${nodes[@]}"; do curl -fsS "http://$(http "$node")/drain" | grep -oP '"leads": ?\K\d+'; done |
     sort -n | awk 'NR == 1 { least = $1 } { most = $1; all += $1 } END { exit !(all > '"$shards"' && most - least <= 1) }'
 }
-refused() { # part of the error, arguments
-  if "$quadraft" "${@:2}" >"$folder/refused.log" 2>&1; then fail "${*:2} should fail"; fi
-  grep -qF -- "$1" "$folder/refused.log" || fail "${*:2} should say: $1"
-}
 
 "$quadraft" cert "$folder/certs" mail 127.0.0.1 >/dev/null
 python3 "$(dirname "$0")/lib/alerts/receivers.py" "$folder" "$folder"/certs/mail.{crt,key} "${spare_ports[@]:0:5}" 2>"$folder/receivers.log" &
@@ -121,7 +117,7 @@ soon bash -c "curl -fsS http://$(http 2)/metrics | grep '^quadraft_backup_last_t
 # A file that is wrong changes nothing.
 cp "$folder/rules.yml" "$folder/good.yml"
 echo "      - {alert: Wrong, expr: 'rate(up)'}" >>"$folder/rules.yml"
-refused "rules.yml: line 10: expr: at character 8" config reload
+refused "rules[.]yml: line 10: expr: at character 8" config reload
 { cat "$folder/good.yml"; echo "      - {alert: Typo, expr: quadraft_quadz > 0}"; } >"$folder/rules.yml"
 for node in "${nodes[@]}"; do
   [[ $("$quadraft" config reload -e "$(http $node)") == $'changed: alert-rules\n'* ]] || fail "reload"

@@ -6,10 +6,9 @@
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 source "$here/lib/real_nodes.sh"
-quadraft=$1 quads=${2:-20000}
+begin_test encryption-under-load "$1"
+quads=${2:-20000}
 find_release 3195bf9c || exit 0
-folder=${TEST_TMPDIR:?}/encryption-under-load
-mkdir -p "$folder"
 bank=
 trap 'end_processes $bank' EXIT
 

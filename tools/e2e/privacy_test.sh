@@ -34,7 +34,7 @@ has_text() { # TEXT FOLDER...
 # Compares what node 5 serves with a dump, and searches its folder once it has stopped.
 check_restored() { # EXPECTED
   dump 5 | diff - "$folder/$1" || fail "the restore differs from $1"
-  [ "$(curl -fsS "$(url 5)/erasures" | python3 -c 'import json, sys; r = json.load(sys.stdin); print(r["count"], r["on_nodes"])')" = "3 0" ] ||
+  [ "$(curl -fsS "$(url 5)/erasures" | from_json 'it["count"], it["on_nodes"]')" = "3 0" ] ||
     fail "the restored cluster lacks the erasure list"
   stop_node 5
   ! has_text ERASED-MARK "$folder/restored" || fail "the restore of $1 has erased text"

@@ -73,6 +73,10 @@ triples() { # COUNT
 
 load_triples() { triples 100 | quadraft load --syntax nt - >/dev/null 2>&1; }
 
+check_nothing_is_left() {
+  [ -z "$(jobs -pr)" ] && [ ! -e "$folder" ] || fail "the tutorial leaves a node or its folder behind"
+}
+
 # Puts the program where tools/up leaves it.
 link_as_after_up() {
   mkdir -p .quadraft/bin

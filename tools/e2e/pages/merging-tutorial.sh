@@ -6,8 +6,4 @@ set_up() {
 
 prepare() { touch "${step%.sh}.expected"; }
 
-check_end() {
-  if [ -n "$(jobs -pr)" ] || [ -e "$folder" ]; then
-    fail "the tutorial leaves a node or its folder behind"
-  fi
-}
+check_end() { check_nothing_is_left; }

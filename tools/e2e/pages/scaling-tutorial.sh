@@ -11,8 +11,4 @@ prepare() {
   esac
 }
 
-check_end() {
-  if [ -n "$(jobs -pr)" ] || [ -e "$folder" ]; then
-    fail "the tutorial leaves a node or its folder behind"
-  fi
-}
+check_end() { check_nothing_is_left; }
