@@ -37,7 +37,7 @@ class SlowCluster(Cluster):
             for node, port in self.peer_ports.items()
         }
         peers = ",".join(f"{node}={HOST}:{proxy.port}" for node, proxy in self.proxies.items())
-        for node in NODES:
+        for node, proxy in self.proxies.items():
             self.program = options.quadraft[(node - 1) % len(options.quadraft)]
             self.flags[node] = ["--shards", str(shards), "--peers", peers]
             self.flags[node] += ["--bind", f"{HOST}:{proxy.target_port}"]
