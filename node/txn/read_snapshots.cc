@@ -39,6 +39,9 @@ bool KeepsOldRights(const Freshness& freshness) {
   return freshness.at.has_value() && QR_MUTANT("past-uses-old-rights");
 }
 
+// With one shard, the cluster metadata and the quads are applied together.
+bool RecordsMayLagQuads(const Shards& shards) { return shards.stamped(); }
+
 }  // namespace
 
 Task<StatusOr<ReadSnapshot>> ReadSnapshots::Take(ReadRequest request) {
@@ -148,8 +151,8 @@ Task<StatusOr<ReadSnapshot>> ReadSnapshots::TakeStamped(ReadRequest& request) {
 }
 
 Task<Status> ReadSnapshots::AwaitAccounts(ReadRequest request, Timestamp taken_at) {
-  // With one shard, accounts and quads are applied together.
-  if (!shards_.stamped() || request.freshness.consistency == sparql::Consistency::kLocal ||
+  if (!RecordsMayLagQuads(shards_) ||
+      request.freshness.consistency == sparql::Consistency::kLocal ||
       QR_MUTANT("rights-older-than-grant") || KeepsOldRights(request.freshness)) {
     co_return OkStatus();
   }
@@ -162,7 +165,8 @@ Task<Status> ReadSnapshots::AwaitAccounts(ReadRequest request, Timestamp taken_a
 
 Task<Status> ReadSnapshots::AwaitOpenAccess(Freshness freshness, MonotonicTime deadline) {
   using sparql::Consistency;
-  if (!shards_.stamped() || freshness.consistency == Consistency::kLocal) co_return OkStatus();
+  if (!RecordsMayLagQuads(shards_) || freshness.consistency == Consistency::kLocal)
+    co_return OkStatus();
   const Duration staleness =
       freshness.consistency == Consistency::kBounded ? freshness.bound : Duration(0);
   co_return co_await shards_.system().FreshenAccounts(/*has_login=*/false, deadline, staleness);
@@ -188,9 +192,9 @@ Status ReadSnapshots::FitToDataset(std::string_view id, const Freshness& freshne
 }
 
 bool ReadSnapshots::MayShowUnknownDatasets(const DatasetView& stale, bool opens_all) const {
-  // With one shard, records and quads are applied together. Under older formats the names of
-  // datasets are ordinary ones, and other nodes could not hide them.
-  if (!shards_.stamped() || shards_.system().formats() < kFormatsWithApplications) return false;
+  // Under older formats the names of datasets are ordinary ones, which other nodes could not hide.
+  if (!RecordsMayLagQuads(shards_) || shards_.system().formats() < kFormatsWithApplications)
+    return false;
   // The first creation waits for the lease to end, but a remote shard may be opened later still.
   return (stale.shards != nullptr && !opens_all) || !shards_.system().HasOpenAccessLease();
 }
