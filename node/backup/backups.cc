@@ -287,8 +287,12 @@ Task<void> Backups::SendRanges(BackupRequest request, std::string accept,
   if (!fresh.ok()) co_return RespondError(writer, fresh, accept);
   const std::string cluster = ClusterId();
   if (request.cluster != cluster && request.until != Timestamp()) {
-    co_return RespondError(
-        writer, FailedPrecondition("that increment was begun on another cluster"), accept);
+    // A cluster may lack an id until its finalization. Clients begin anew after NotFound.
+    const Status refusal =
+        request.cluster.empty()
+            ? NotFound("the cluster got its id while this backup ran, so it must begin anew")
+            : FailedPrecondition("that increment was begun on another cluster");
+    co_return RespondError(writer, refusal, accept);
   }
   const Increments::Request asked{.since = request.cluster == cluster ? request.since : Timestamp(),
                                   .until = request.until,

@@ -234,6 +234,8 @@ TEST_F(IncrementsTest, RefusesWhatCannotBeResumed) {
   EXPECT_EQ(status(own + "&since=5&until=5&bucket=1"), 400);
   EXPECT_EQ(status(own + "&until=1&bucket=16384"), 400);
   EXPECT_EQ(status("cluster=another&until=1&bucket=1"), 412);
+  ASSERT_EQ(cluster_->Ask(kGateway, "POST", "/upgrade").status, 200);
+  EXPECT_EQ(status("cluster=&until=1&bucket=1"), 404) << "it began before the cluster had an id";
 }
 
 }  // namespace
