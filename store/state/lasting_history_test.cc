@@ -161,6 +161,32 @@ TEST_P(LastingHistoryTest, SplitAndMergeKeepDroppedGraphs) {
   machine_.ExpectTidy();
 }
 
+TEST_P(LastingHistoryTest, RepeatedCutsDoNotMultiplyRetiredSpaces) {
+  LoadAndDropTwice();
+  GroupId whole = kShard;
+  for (int round = 0; round < 3; ++round) {
+    const GroupId low{whole.value() + 1}, high{whole.value() + 2}, both{whole.value() + 3};
+    ASSERT_TRUE(machine_.Freeze(whole, kMiddleBucket).ok());
+    const CutSource source{&Holding(machine_.Of(whole)), kAllBuckets};
+    ASSERT_TRUE(machine_.Cut({source}, {{low, kLowerBuckets}, {high, kUpperBuckets}}).ok());
+    ASSERT_TRUE(machine_.Freeze(low, 0).ok() && machine_.Freeze(high, 0).ok());
+    const std::vector<CutSource> halves = {{&Holding(machine_.Of(low)), kLowerBuckets},
+                                           {&Holding(machine_.Of(high)), kUpperBuckets}};
+    ASSERT_TRUE(machine_.Cut(halves, {{both, kAllBuckets}}).ok());
+    for (const GroupId gone : {whole, low, high}) ASSERT_TRUE(machine_.Remove(gone).ok());
+    whole = both;
+    Crash();
+    EXPECT_EQ(machine_.Of(whole).for_collector().retention().retired().size(), 2u);
+    ExpectVersions(machine_.Of(whole), model_);
+  }
+  CutMachine other(GetParam());
+  size_t sent = 0;
+  ASSERT_TRUE(SendSnapshot(Holding(machine_.Of(whole)), other.Of(whole), &sent).value_or(false));
+  ExpectVersions(other.Of(whole), model_);
+  machine_.Of(whole).HoldVersionsFrom(std::nullopt);
+  machine_.ExpectTidy();
+}
+
 TEST_P(LastingHistoryTest, NearlyFullDiskTakesDroppedGraphsFromAnIdleState) {
   LoadAndDropTwice();
   machine_.env.memory_disk().set_space({.total_bytes = 1u << 30, .free_bytes = 100u << 20});

@@ -1,6 +1,7 @@
 #include "store/state/state_cut.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -236,7 +237,8 @@ StatusOr<SpaceId> StateCut::AllocateSpace() {
   return space;
 }
 
-// The target gets a retired space of its own for each one of its sources, made of shares too.
+// The target gets a retired space of its own for each one of its sources, made of shares too. Two
+// sources share one for the same timestamps, or each split and merge would double their number.
 Status StateCut::PutRetired(const GraphMeta& target, Plan* plan) {
   RetiredSpaces& all = plan->bequest.retired;
   all = {.present_from = Timestamp(UINT64_MAX), .present_horizon = target.horizon};
@@ -244,14 +246,23 @@ Status StateCut::PutRetired(const GraphMeta& target, Plan* plan) {
     all.oldest = std::max(all.oldest, part.state->OldestKept());
     all.present_from = std::min(all.present_from, part.state->retention_.present_from());
   }
+  // The next run of each space that has only the lower source's shares so far.
+  std::multimap<std::pair<Timestamp, Timestamp>, RunName> unpaired;
   for (const SourcePart& part : plan->parts) {
+    const bool is_lower = &part == &plan->parts.front();
     for (const RetiredSpace& space : part.state->retention_.retired()) {
       if (space.until < all.oldest) continue;
-      QR_ASSIGN_OR_RETURN(const SpaceId own, AllocateSpace());
-      RunName next{own, 1};
+      const std::pair served(space.from, space.until);
+      RunName next{0, 1};
+      if (!is_lower && unpaired.contains(served)) {
+        next = unpaired.extract(served).mapped();
+      } else {
+        QR_ASSIGN_OR_RETURN(next.space, AllocateSpace());
+        batch_.Put(OldSpaceKey(plan->group, next.space), {});
+        all.spaces.push_back({.space = next.space, .from = space.from, .until = space.until});
+      }
       QR_RETURN_IF_ERROR(PutShares(space.runs->stored, part, &next));
-      batch_.Put(OldSpaceKey(plan->group, own), {});
-      all.spaces.push_back({.space = own, .from = space.from, .until = space.until});
+      if (is_lower) unpaired.emplace(served, next);
     }
   }
   std::ranges::stable_sort(all.spaces, {}, &RetiredSpace::until);
