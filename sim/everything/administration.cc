@@ -16,6 +16,8 @@ namespace quadraft::sim::everything {
 Task<Workload::Answer> Workload::AsAdmin(Client& client, std::string method, std::string target,
                                          std::string body, bool may_await_upgrade) {
   const Caller admin;
+  // A cluster writes its first record only once its leader knows that every member can read it.
+  may_await_upgrade |= !metadata_.has_records();
   const Answer answer =
       co_await Send(client, RequestOf(admin, std::move(method), target, std::move(body)));
   const bool awaits_upgrade = may_await_upgrade && answer.status == 412;

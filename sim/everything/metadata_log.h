@@ -54,6 +54,7 @@ class MetadataLog : public GroupLog {
   size_t newest() const { return states_.size() - 1; }
   const Metadata& at(size_t position) const { return states_[position]; }
   const Metadata& now() const { return states_.back(); }
+  bool has_records() const { return !records_.records().empty(); }
   const node::StateKinds& kinds() const { return kinds_; }
   // Returns the name that a dataset has or had.
   std::string NameOf(std::string_view id) const;
