@@ -276,6 +276,8 @@ TEST_F(PrivacyTest, AnUnfinishedSagaHoldsUpTheErasureOfAnExpiredGraphButNotItsDr
 
 TEST_F(PrivacyTest, AFailedCompactionShowsInTheTasksAndDelaysNoRule) {
   const auto failing = [this] { return bed_->Ask("GET", "/tasks?jobs=failing").body; };
+  // The leaders are balanced first, because a new leader repeats a failed compaction at once.
+  cluster_->world().RunFor(seconds(30));
   // This gives the cluster its id, on which the cursors of feeds depend.
   ASSERT_EQ(bed_->Ask("POST", "/upgrade").status, 200);
   // Nobody reads this feed, so the compaction gives up.
