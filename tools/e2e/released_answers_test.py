@@ -20,12 +20,14 @@ from collections.abc import Iterator
 sys.path.append(str(pathlib.Path(__file__).parents[1] / "bench"))
 from harness import HOST, Cluster, Json, require, run_checks, running, say  # noqa: E402
 
+ONLY_IN_DS = "only the dataset ds has|witness, which serves only the dataset ds"
 # Each row has patterns for the request, the released answer and the present one.
 INTENDED = [
-    # These features now work in every dataset.
-    (r" /(sagas|triggers|ledgers|expiry|merges).* in (b|missing)", "only the dataset ds has", ""),
-    # A witness now forwards the requests for every dataset.
-    (r" in (b|missing)", "witness, which serves only the dataset ds", ""),
+    # The features and a witness now treat every dataset like ds.
+    (r" in b$", ONLY_IN_DS, rf"(?s)^[24](?!.*({ONLY_IN_DS}))"),
+    (r" in missing$", ONLY_IN_DS, rf"(?s)^40[045](?!.*({ONLY_IN_DS}))"),
+    # As in ds, a witness refuses the requests that need its own copy of the data.
+    (r" in (b|missing)$", ONLY_IN_DS, rf"(?s)^503(?!.*({ONLY_IN_DS})).* is a witness"),
     # A moment before the creation of a dataset looked empty.
     (r"^GET /diff.* in b", "^200", "the dataset was created after that moment"),
     # An export now takes a dataset.
@@ -163,13 +165,14 @@ def comparable(request: str, answer: str) -> str:
     return answer[:3] + re.sub(f"{IDS}|{NUMBERS}" if answer < "400" else IDS, "#", answer[3:])
 
 
-def difference(request: Request, released: Side, present: Side) -> str:
+def difference(request: Request, released: Side, present: Side) -> str | None:
+    """Says how the answers differ. Returns None if the release must be spared the request."""
     what = str(request)
     if re.search(NOW_LIMITED, what):
-        return ""
+        return None
     new = present.send(request)
     if request.dataset and re.search(NOW_REFUSED, new):
-        return ""
+        return None
     old = released.send(request)
     if old == new or any(all(map(re.search, row, (what, old, new))) for row in INTENDED):
         return ""
@@ -267,7 +270,7 @@ def main() -> None:
                     if found and request.method in ("GET", "RUN"):
                         time.sleep(pause)
                         found = difference(request, *sides)
-                count, faults = count + 1, faults + bool(found)
+                count, faults = count + (found is not None), faults + bool(found)
                 if found:
                     say(f"{kind}: {request}: {found}")
     require(faults == 0, f"{faults} of {count} answers differ")
