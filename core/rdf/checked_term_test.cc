@@ -20,6 +20,7 @@ TEST(CheckedTermTest, Literals) {
   EXPECT_EQ(*CheckedLiteral("x", kXsdString, ""), Term::Literal("x"));
   EXPECT_EQ(*CheckedLiteral("x", kRdfLangString, "de-AT"), Term::Literal("x", "", "de-at"));
   EXPECT_TRUE(CheckedLiteral("x", "", "ar--rtl").ok());
+  EXPECT_TRUE(CheckedLiteral("x", "", "zh-classical").ok());
   for (const char* bad : {"d e", "ar--up", "-", "toolongforone", "en_US"}) {
     EXPECT_TRUE(absl::IsInvalidArgument(CheckedLiteral("x", "", bad).status())) << bad;
   }

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "core/rdf/chars.h"
+#include "core/rdf/scan.h"
 
 namespace quadraft::rdf {
 namespace {
@@ -38,19 +39,9 @@ bool IsXmlName(std::string_view text) {
 }
 
 bool IsLanguageTag(std::string_view text) {
-  constexpr size_t kPartMax = 8;  // As the readers of the other syntaxes have it: what one takes, all must.
-  bool first = true;
-  size_t part = 0;
-  for (const char c : text) {
-    if (c == '-') {
-      if (part == 0) return false;
-      first = false;
-      part = 0;
-    } else {
-      if ((!IsAsciiLetter(c) && (first || !IsAsciiDigit(c))) || ++part > kPartMax) return false;
-    }
-  }
-  return part > 0;
+  const char* const end = text.data() + text.size();
+  return !text.empty() && text.find("--") == std::string_view::npos &&
+         SkipTagBytes(text.data(), end) == end && FindTagError(text.data(), end) == nullptr;
 }
 
 bool IsReservedRdfName(std::string_view local) {

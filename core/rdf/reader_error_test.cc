@@ -88,7 +88,7 @@ TEST(ReaderErrorTest, NTriples12) {
            {"_:a <x:b> \"c\"@en--LTR .",
             "line 1, column 19: found 'L', expected a language tag such as en-GB or ar--rtl"},
            {"_:a <x:b> \"c\"@toolongatag .",
-            "line 1, column 23: found 't', expected a language tag whose subtags have at most eight characters (BCP 47)"},
+            "line 1, column 23: found 't', expected a language tag whose first subtag has at most eight letters (BCP 47)"},
            {"_:a <x:b> \"c\"^^<http://www.w3.org/1999/02/22-rdf-syntax-ns#langString> .",
             "line 1, column 16: found '<http://www.w3.org/1999/02/22-rdf-syntax...', expected a "
             "datatype that literals without a language may have"},

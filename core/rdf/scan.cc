@@ -37,7 +37,7 @@ const char* FindTagError(const char* p, const char* end) {
   while (true) {
     const char* const part = p;
     while (p < end && *p != '-') {
-      if ((first && !IsAsciiLetter(*p)) || p == part + kPartMax) return p;
+      if (first && (!IsAsciiLetter(*p) || p == part + kPartMax)) return p;
       ++p;
     }
     if (p == part) return p;
@@ -49,9 +49,8 @@ const char* FindTagError(const char* p, const char* end) {
 
 std::string_view ExpectedOfTag(const char* tag, const char* error, std::string_view otherwise) {
   const std::string_view before(tag, static_cast<size_t>(error - tag));
-  const size_t subtag_bytes = before.size() - (before.rfind('-') + 1);
-  if (subtag_bytes < kPartMax) return otherwise;
-  return "a language tag whose subtags have at most eight characters (BCP 47)";
+  if (before.size() < kPartMax || before.find('-') != std::string_view::npos) return otherwise;
+  return "a language tag whose first subtag has at most eight letters (BCP 47)";
 }
 
 }  // namespace quadraft::rdf

@@ -35,7 +35,8 @@ inline const char* TrimDots(const char* begin, const char* end) {
 }
 
 // Where LANG_DIR ([a-zA-Z]+ ('-' [a-zA-Z0-9]+)* ('--' ('ltr' | 'rtl'))?, without the '@') is broken
-// inside [p, end), or null. No part of a tag has more than 8 characters (BCP 47, section 2.1).
+// inside [p, end), or null. The first subtag has at most 8 letters (BCP 47, section 2.1). Later
+// ones may be longer, because Wikidata uses "zh-classical".
 const char* FindTagError(const char* p, const char* end);
 inline constexpr std::string_view kTagExpected = "a language tag such as en-GB or ar--rtl";
 // Returns what a message names as expected at `error`, which FindTagError has found in the tag that

@@ -61,8 +61,8 @@ TEST_F(TurtleSkippingTest, LeavesOutExactlyTheBadStatement) {
   const std::string expected = QuadsOf(":a :p 1 . :b :p 2 .");
   const std::string in_graph = QuadsOf(":g { :a :p 1 . :b :p 2 } :c :p 3 .");
   for (const char* bad : {
-           ":s :p 0 ; :q 'x'@zh-classical ; :r 'a. :s :p 0 . ' .",
-           ":s :p 'x'@zh-classical.",
+           ":s :p 0 ; :q 'x'@classicalzh ; :r 'a. :s :p 0 . ' .",
+           ":s :p 'x'@classicalzh.",
            ":s :p <http://localhost/a b. {c}#d> ; :q 0 .",
            ":s :p <http://localhost/open .",
            ":s :p 'open .",
@@ -88,10 +88,10 @@ TEST_F(TurtleSkippingTest, LeavesOutExactlyTheBadStatement) {
 }
 
 TEST_F(TurtleSkippingTest, SaysWhatWasWrongAndWhereItWentOn) {
-  EXPECT_EQ(Read(":s :p 'x'@zh-classical ;\n  :q 1 .\n:s :p").bad,
+  EXPECT_EQ(Read(":s :p 'x'@classicalzh ;\n  :q 1 .\n:s :p").bad,
             (std::vector<std::string>{
-                "line 2, column 22: found 'l', expected a language tag whose subtags have at most "
-                "eight characters (BCP 47) (left out up to line 3, column 8)",
+                "line 2, column 19: found 'l', expected a language tag whose first subtag has at "
+                "most eight letters (BCP 47) (left out up to line 3, column 8)",
                 "line 4, column 6: found end of input, expected an object (left out up to line 4, "
                 "column 6)"}));
 }

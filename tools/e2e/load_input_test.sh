@@ -118,9 +118,9 @@ load 2 data
 said 'data/three.nt: the link is broken'
 
 # Bad statements are skipped on request, unless nothing else is left.
-printf '%s\n' '<urn:a> <urn:label> "x"@zh-classical, "y" .' '<urn:b> <urn:label> "z"@zh .' >labels.ttl
+printf '%s\n' '<urn:a> <urn:label> "x"@classicalzh, "y" .' '<urn:b> <urn:label> "z"@zh-classical .' >labels.ttl
 load 1 labels.ttl
-said 'subtags have at most eight characters'
+said 'first subtag has at most eight letters'
 load 0 labels.ttl --skip-bad-lines
 said 'labels.ttl: 1 bad statement was left out'
 has 1 '?s :label ?o'
