@@ -237,7 +237,7 @@ class RunningConstruct : public RunningBase {
   }
 
  private:
-  static constexpr size_t kParts = 4;  // Subject, predicate, object, graph: the last is the default graph but in exports.
+  static constexpr size_t kParts = 4;  // Subject, predicate, object, graph.
   struct Slot {
     const rdf::Term* term = nullptr;  // In the query.
     size_t column = 0;
@@ -327,6 +327,7 @@ class RunningConstruct : public RunningBase {
     if ((!quad.subject.is_iri() && !quad.subject.is_blank()) || !quad.predicate.is_iri()) return OkStatus();
     QR_RETURN_IF_ERROR(FindTerm(slots[2], ids[2], &made_[2], &quad.object));
     QR_RETURN_IF_ERROR(FindTerm(slots[3], ids[3], &made_[3], &quad.graph));
+    if (quad.graph.is_literal() || quad.graph.is_triple()) return OkStatus();
     return WriteQuad(quad);
   }
 

@@ -11,6 +11,10 @@ namespace quadraft::rdf {
 std::string_view KnownNamespace(std::string_view prefix);
 // The way back; `space` is a namespace in full.
 std::string_view KnownPrefix(std::string_view space);
+// Returns the namespace that a query means by a prefix that it does not declare, or an empty text.
+// This covers the prefixes that Wikibase, Blazegraph and DBpedia predeclare, except for those on
+// which they disagree.
+std::string_view ImpliedNamespace(std::string_view prefix);
 
 }  // namespace quadraft::rdf
 

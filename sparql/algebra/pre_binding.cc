@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sparql/algebra/clone.h"
+#include "sparql/algebra/procedure_call.h"
 #include "sparql/algebra/walk.h"
 
 namespace quadraft::sparql {
@@ -15,7 +16,10 @@ class PreBinder {
 
   void Bind(std::unique_ptr<Pattern>* slot) {
     Pattern& pattern = **slot;
-    if (!PassesValuesDown(pattern)) return JoinWithValues(slot);
+    if (pattern.call != nullptr && IsExtension(pattern.call->service))
+      return Bind(pattern.children.data());
+    if (!PassesValuesDown(pattern) || (SeesAllRows(pattern) && !NeedsValues(&pattern)))
+      return JoinWithValues(slot);
     for (std::unique_ptr<Pattern>& child : pattern.children) {
       const bool is_first = &child == &pattern.children.front();
       if (is_first || pattern.kind == PatternKind::kUnion || NeedsValues(child.get())) Bind(&child);
@@ -72,6 +76,11 @@ class PreBinder {
 };
 
 }  // namespace
+
+bool SeesAllRows(const Pattern& pattern) {
+  return pattern.kind == PatternKind::kSlice ||
+         (pattern.kind == PatternKind::kGroup && pattern.group_keys.empty());
+}
 
 void PreBind(const Pattern& values, std::unique_ptr<Pattern>* pattern) {
   PreBinder(values).Bind(pattern);

@@ -11,9 +11,12 @@
 
 namespace quadraft::sparql {
 
+// Returns true for LIMIT, OFFSET, and aggregates without GROUP BY.
+bool SeesAllRows(const Pattern& pattern);
+
 // `values` is a kValues whose rows are distinct and bind all variables. With several rows, the
-// result is the union of the results for each, unless the pattern has LIMIT, OFFSET, or aggregates
-// without GROUP BY. Projections and groups gain the variables of `values`.
+// result is the union of the results for each, unless a part that SeesAllRows mentions one of the
+// variables. Projections and groups gain the variables of `values`.
 void PreBind(const Pattern& values, std::unique_ptr<Pattern>* pattern);
 
 }  // namespace quadraft::sparql

@@ -38,8 +38,19 @@ enum class GraphService : uint8_t {
   kClustering,
   kHops,
   kDistances,
+  // The others are extensions of SPARQL's syntax (docs/adr/0057-syntax-of-other-stores.md).
+  // LATERAL has a position for each variable in the scope of its pattern. The pattern's projection
+  // lists these variables and then a hidden one, which can hold the number of a call.
+  kLateral,
+  // Wikibase's label service has a label_position and a pattern for each variable that it fills.
+  // Its last position is the namespace of the entities.
+  kLabels,
+  // The first pattern is a named subquery, and the second is a WHERE that includes it. Each
+  // inclusion is a copy whose root has the call's name as its `service_text`.
+  kNamedSubquery,
 };
 
+constexpr bool IsExtension(GraphService service) { return service >= GraphService::kLateral; }
 constexpr bool IsSearch(GraphService service) { return service <= GraphService::kBreadthFirst; }
 
 // The positions of a search. kBreadthFirst gives a vertex as kEnd, its predecessor as kStart and
@@ -81,6 +92,19 @@ enum Position : uint8_t {
 };
 }  // namespace algorithm_position
 
+// The positions of one variable that the label service fills. All of them are arguments. Its
+// pattern has the columns subject and object.
+namespace label_position {
+enum Position : uint8_t {
+  kSubject,
+  kPredicate,
+  // This is a string of tags in the order of preference, with commas between them.
+  kLanguages,
+  kTarget,
+  kCount,
+};
+}  // namespace label_position
+
 struct ProcedureCall {
   // Plans and errors show this name.
   rdf::Term name;
@@ -91,7 +115,8 @@ struct ProcedureCall {
   // agree with a term or a bound variable in its position. An unused position is nullopt.
   std::vector<std::optional<VarOrTerm>> positions;
   size_t argument_count = 0;
-  // These variables of the first child also occur in the other children, which see their values.
+  // These variables occur in the other children, which see the values that the first child gives
+  // them. Those of LATERAL may come into the first child's scope later, by pre-binding.
   std::vector<Var> parameters;
 
   // Returns the variables in the positions, which may repeat.

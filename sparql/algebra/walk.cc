@@ -108,6 +108,13 @@ void VisitVariables(Expression* expression, const Visit& visit) {
   if (expression->pattern != nullptr) VisitVariables(expression->pattern.get(), visit);
 }
 
+bool ConstructsQuads(const Query& query) {
+  return std::ranges::any_of(query.construct, [](const QuadTemplate& quad) {
+    const auto* const graph = std::get_if<rdf::Term>(&quad.graph);
+    return graph == nullptr || !graph->is_default_graph();
+  });
+}
+
 std::vector<const Expression*> ExpressionsOf(const Pattern& pattern) {
   std::vector<const Expression*> expressions;
   if (pattern.condition != nullptr) expressions.push_back(pattern.condition.get());

@@ -28,6 +28,9 @@ void VisitVariables(Expression* expression, const std::function<void(Var*)>& vis
 bool AnyPattern(const Pattern& pattern, const std::function<bool(const Pattern&)>& test);
 bool AnyPattern(const Expression& expression, const std::function<bool(const Pattern&)>& test);
 
+// Returns true if the query is a CONSTRUCT whose template has a named graph.
+bool ConstructsQuads(const Query& query);
+
 // Returns the expressions that the node itself has.
 std::vector<const Expression*> ExpressionsOf(const Pattern& pattern);
 

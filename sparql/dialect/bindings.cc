@@ -234,6 +234,7 @@ class Binder {
     }
     std::erase_if(call->parameters, [this](Var variable) { return IsBound(variable); });
     pattern->call = std::move(call);
+    if (IsExtension(pattern->call->service)) return;
     for (size_t i = 1; i < pattern->children.size(); ++i) {
       for (const Var column : pattern->children[i]->variables) {
         if (!IsBound(column)) continue;

@@ -64,7 +64,7 @@ Task<StatusOr<RowsPtr>> Answer(Query query, GatherOptions options,
 }
 
 GatherOptions OptionsWithin(GatherOptions options, const Progress& progress) {
-  options.limits = LimitsWithin(*progress.context);
+  options.limits = progress.runner->NextLimits();
   if (QR_MUTANT("path-through-hidden-graph") && progress.runner->runs_graph_service())
     options.grants = {};
   if (QR_MUTANT("validation-sees-hidden-graph") && !progress.runner->runs_graph_service())

@@ -75,6 +75,7 @@ Status SolutionWriter::Construct(const QuadTemplate& shape, std::span<const Bind
                        fill(shape.graph)};
   if (!bound || !(made.subject.is_iri() || made.subject.is_blank()) || !made.predicate.is_iri())
     return OkStatus();
+  if (made.graph.is_literal() || made.graph.is_triple()) return OkStatus();
   const Hash128 fingerprint = rdf::QuadFingerprint(made);
   if (written_.contains(fingerprint)) return OkStatus();
   // A triple that is not remembered may come again, which is the same graph.

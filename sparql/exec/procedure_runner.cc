@@ -1,7 +1,6 @@
 #include "sparql/exec/procedure_runner.h"
 
 #include <algorithm>
-#include <map>
 #include <optional>
 #include <utility>
 
@@ -11,6 +10,7 @@
 #include "sparql/algebra/procedure_call.h"
 #include "sparql/algebra/walk.h"
 #include "sparql/exec/explain.h"
+#include "sparql/exec/extension_tasks.h"
 #include "sparql/exec/solution_table.h"
 #include "sparql/graph/services.h"
 #include "sparql/planner/variables.h"
@@ -159,18 +159,28 @@ class ProcedureRunner::Host : public ProcedureHost {
   }
 
   StatusOr<Query> PatternOf(size_t call, size_t number) override {
+    QR_ASSIGN_OR_RETURN(Query query, PlainPatternOf(number));
+    QR_ASSIGN_OR_RETURN(const Pattern values, ParametersOf(call));
+    if (!values.value_variables.empty()) PreBind(values, query.pattern->children.data());
+    return query;
+  }
+
+  StatusOr<Query> PlainPatternOf(size_t number) override {
     const Pattern& projection = *found_.pattern->children[1 + number];
-    Query query = SelectOf(ClonePattern(projection), projection.variables);
+    return SelectOf(ClonePattern(projection), projection.variables);
+  }
+
+  StatusOr<Pattern> ParametersOf(size_t call) override {
     Pattern values{.kind = PatternKind::kValues};
     auto& row = values.value_rows.emplace_back();
     for (const Var parameter : call_->parameters) {
-      const TermId id = inputs_->column(ColumnIn(input_variables_, parameter))[calls_[call][0]];
+      const size_t column = ColumnIn(input_variables_, parameter);
+      const TermId id = column == kNoColumn ? kNoTerm : inputs_->column(column)[calls_[call][0]];
       if (id == kNoTerm) continue;
       values.value_variables.push_back(parameter);
       QR_ASSIGN_OR_RETURN(row.emplace_back(), context().Lookup(id));
     }
-    if (!row.empty()) PreBind(values, query.pattern->children.data());
-    return query;
+    return values;
   }
 
   Status Emit(size_t call, std::span<const TermId> result) override {
@@ -223,6 +233,8 @@ class ProcedureRunner::Host : public ProcedureHost {
     QR_RETURN_IF_ERROR(GroupInputs());
     if (call_->procedure != nullptr) {
       task_ = call_->procedure->Start(this);
+    } else if (IsExtension(call_->service)) {
+      task_ = StartExtension(*call_, this);
     } else {
       task_ = (IsSearch(call_->service) ? graph::StartSearch : graph::StartAlgorithm)(*call_, this);
     }
@@ -238,11 +250,15 @@ class ProcedureRunner::Host : public ProcedureHost {
       columns.push_back(ColumnIn(input_variables_, parameter));
     std::erase(columns, kNoColumn);
     QR_RETURN_IF_ERROR(charge_.Add(inputs_->size() * 2 * sizeof(size_t)));
-    std::map<std::vector<TermId>, size_t> numbers;
+    // LATERAL draws its random values anew for each solution.
+    const bool shares_calls =
+        call_->service != GraphService::kLateral || IsDeterministic(*found_.pattern->children[1]);
+    absl::flat_hash_map<std::vector<TermId>, size_t> numbers;  // It is never iterated.
     std::vector<TermId> key(columns.size());
     for (size_t input = 0; input < inputs_->size(); ++input) {
       QR_RETURN_IF_ERROR(context().CountWork(kWorkPerResult));
       for (size_t i = 0; i < columns.size(); ++i) key[i] = inputs_->column(columns[i])[input];
+      if (!shares_calls) numbers.clear();
       const auto [found, is_new] = numbers.try_emplace(key, calls_.size());
       if (is_new) QR_RETURN_IF_ERROR(charge_.Add(kBytesPerCall));
       (is_new ? calls_.emplace_back() : calls_[found->second]).push_back(input);
@@ -296,6 +312,10 @@ class ProcedureRunner::Host : public ProcedureHost {
   std::unique_ptr<ProcedureTask> task_;
 };
 
+std::shared_ptr<const SolutionTable> TableOfRows(RowsPtr rows, std::string name) {
+  return std::make_shared<ResultTable>(std::move(rows), std::move(name), /*is_estimate=*/false);
+}
+
 bool HasProcedure(const Pattern& pattern) {
   if (pattern.call != nullptr) return true;
   // This runs for every query, so the common patterns are walked without allocating.
@@ -337,13 +357,19 @@ StatusOr<std::vector<Query>> ProcedureRunner::Next(std::shared_ptr<const store::
   }
 }
 
+QueryLimits ProcedureRunner::NextLimits() {
+  QueryLimits limits = LimitsWithin(*context_);
+  limits.random_seed = context_->random().Next();
+  return limits;
+}
+
 Status ProcedureRunner::RunHere() {
   const std::shared_ptr<const store::ReadView> view(context_, &context_->view());
   while (true) {
     QR_ASSIGN_OR_RETURN(const std::vector<Query> queries, Next(view, nullptr));
     if (queries.empty()) return OkStatus();
     for (const Query& query : queries) {
-      QR_ASSIGN_OR_RETURN(answers_.emplace_back(), SelectRows(query, view, LimitsWithin(*context_),
+      QR_ASSIGN_OR_RETURN(answers_.emplace_back(), SelectRows(query, view, NextLimits(),
                                                               /*same_ids=*/true, context_));
     }
   }
@@ -371,6 +397,8 @@ StatusOr<RowsPtr> SelectRows(const Query& query, std::shared_ptr<const store::Re
     if (is_new) {
       QR_ASSIGN_OR_RETURN(const rdf::Term term, solutions->Lookup(*id));
       QR_ASSIGN_OR_RETURN(own->second, context->IdOf(term));
+      if (term.is_blank() && solutions->context().IsOwnBlankLabel(term.value))
+        QR_RETURN_IF_ERROR(context->AdoptBlanks(term));
     }
     *id = own->second;
     return OkStatus();

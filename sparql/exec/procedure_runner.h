@@ -38,6 +38,10 @@ class ProcedureRunner {
   // Returns true if the queries are those of a built-in service.
   bool runs_graph_service() const;
 
+  // Returns the limits for one of the queries. Each has a seed of its own, so that no two make the
+  // same blank nodes or random values.
+  QueryLimits NextLimits();
+
   // Runs all procedures over the view of the context.
   Status RunHere();
 

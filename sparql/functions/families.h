@@ -38,6 +38,7 @@ std::span<const FunctionRow> XpathDateFunctions();    // xpath_dates.cc
 std::span<const FunctionRow> XpathMathFunctions();    // xpath_math.cc
 std::span<const FunctionRow> PlacementFunctions();    // placement.cc
 std::span<const FunctionRow> WellFormedFunctions();   // well_formed.cc
+std::span<const FunctionRow> WikibaseFunctions();     // wikibase.cc
 
 // Returns the result of langMatches for two plain strings. Its column form shares it.
 bool TagMatchesRange(std::string_view tag, std::string_view range);

@@ -42,6 +42,12 @@ Status AddEscape(char c, bool in_class, std::string* out) {
       if (in_class) return Unimplemented("regular expression: \\S inside a character class");
       StrAppend(out, "[^ \\t\\n\\r]");
       return OkStatus();
+    // XPath lacks these two, but queries for Java's stores use them. RE2 knows only ASCII words.
+    case 'b':
+    case 'B':
+      if (in_class) return InvalidArgument("regular expression: \\", c, " inside a character class");
+      StrAppend(out, "\\", c);
+      return OkStatus();
     case 'w': return add_class("\\p{L}\\p{M}\\p{N}\\p{S}");
     case 'W': return add_class("\\p{P}\\p{Z}\\p{C}");
     case 'n': case 'r': case 't': case '\\': case '|': case '.': case '?': case '*': case '+': case '(':

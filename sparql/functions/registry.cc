@@ -40,6 +40,7 @@ constexpr std::array kFamilies = {
     functions::XpathMathFunctions,
     functions::PlacementFunctions,
     functions::WellFormedFunctions,
+    functions::WikibaseFunctions,
 };
 
 // The rows of all families, with a hash table over their names that uses linear probing.

@@ -21,6 +21,8 @@ std::string Abbreviated(std::string_view name) {
       {"math:", "http://www.w3.org/2005/xpath-functions/math#"},
       {"geof:", "http://www.opengis.net/def/function/geosparql/"},
       {"qr:", "urn:quadraft:"},
+      {"wikibase:", "http://wikiba.se/ontology#"},
+      {"wbgeof:", "http://www.opengis.net/def/geosparql/function/"},
   };
   for (const auto& [prefix, iri] : kPrefixes) {
     if (name.starts_with(iri)) return StrCat(prefix, name.substr(iri.size()));

@@ -1,4 +1,6 @@
 // Expressions (rules 110 to 128) by precedence climbing: three frames per level of nesting.
+#include <algorithm>
+
 #include "sparql/parser/builtins.h"
 #include "sparql/parser/parser_impl.h"
 
@@ -7,6 +9,8 @@ namespace {
 
 constexpr std::string_view kExpected =
     "an expression: a variable, a literal, an IRI, a function call or '('";
+
+constexpr std::string_view kStandardAggregates[] = {"COUNT", "SUM", "MIN", "MAX", "AVG", "SAMPLE", "GROUP_CONCAT"};
 
 // Levels, loosest first; `kind` as in the algebra.
 constexpr int kOrLevel = 0, kAndLevel = 1, kRelationalLevel = 2, kAdditiveLevel = 3,
@@ -161,6 +165,7 @@ StatusOr<ExpressionPtr> Parser::ParseIriOrFunction() {
                           ">, expected arguments: no aggregate has this name"));
   }
   QR_RETURN_IF_ERROR(ParseArguments(call.get()));
+  TranslateWikibaseDistance(call.get());
   return call;
 }
 
@@ -190,6 +195,8 @@ StatusOr<ExpressionPtr> Parser::ParseBuiltIn() {
   }
   if (const std::string_view function = AggregateOfKeyword(token_.text); !function.empty()) {
     const size_t at = token_.begin;
+    if (std::ranges::count(kStandardAggregates, token_.text) == 0)
+      QR_RETURN_IF_ERROR(AllowExtension(token_.text, "compute it from SUM, AVG and COUNT"));
     Advance();
     return ParseAggregate(at, function);
   }
@@ -222,7 +229,7 @@ StatusOr<ExpressionPtr> Parser::ParseExists(bool negated) {
   const uint64_t block = block_;
   ExpressionPtr exists =
       MakeExpression(negated ? ExpressionKind::kNotExists : ExpressionKind::kExists);
-  QR_ASSIGN_OR_RETURN(exists->pattern, ParseGroupPattern());
+  QR_ASSIGN_OR_RETURN(exists->pattern, ParseClosedGroup());
   block_ = block;
   return exists;
 }

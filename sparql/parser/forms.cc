@@ -7,8 +7,8 @@
 namespace quadraft::sparql {
 namespace {
 
-QuadTemplate ToTemplate(const TriplePattern& triple) {
-  return {triple.subject, triple.predicate, triple.object, rdf::Term::DefaultGraph(), triple.terms};
+QuadTemplate ToTemplate(const TriplePattern& triple, const VarOrTerm& graph) {
+  return {triple.subject, triple.predicate, triple.object, graph, triple.terms};
 }
 
 }  // namespace
@@ -28,7 +28,9 @@ StatusOr<Query> Parser::ParseSelectQuery() {
   Selection selection;
   QR_RETURN_IF_ERROR(ParseSelectClause(&selection));
   QR_RETURN_IF_ERROR(ParseDatasetClauses(&query.dataset));
-  QR_ASSIGN_OR_RETURN(PatternPtr where, ParseWhere());
+  selection_ = &selection;
+  QR_ASSIGN_OR_RETURN(PatternPtr where, ParseOutermostWhere());
+  selection_ = nullptr;
   QR_RETURN_IF_ERROR(ParseSolutionModifiers(&selection));
   QR_RETURN_IF_ERROR(ParseTrailingValues(&selection));
   QR_ASSIGN_OR_RETURN(query.pattern,
@@ -40,13 +42,13 @@ StatusOr<Query> Parser::ParseConstructQuery() {
   Query query;
   query.form = QueryForm::kConstruct;
   QR_RETURN_IF_ERROR(ExpectWord("CONSTRUCT"));
-  if (AcceptPunctuation("{")) {
-    std::vector<TriplePattern> triples;
-    QR_RETURN_IF_ERROR(ParseTriplesTemplate(TripleContext::kTemplate, &triples));
-    if (!AcceptPunctuation("}")) return Unexpected("'}' or a triple of the template");
-    for (const TriplePattern& triple : triples) query.construct.push_back(ToTemplate(triple));
+  if (AtPunctuation("{")) {
+    QR_ASSIGN_OR_RETURN(const auto blocks, ParseConstructTemplate("'}' or a triple of the template"));
+    for (const TemplateBlock& block : blocks) {
+      for (const TriplePattern& triple : block.triples) query.construct.push_back(ToTemplate(triple, block.graph));
+    }
     QR_RETURN_IF_ERROR(ParseDatasetClauses(&query.dataset));
-    QR_ASSIGN_OR_RETURN(query.pattern, ParseWhere());
+    QR_ASSIGN_OR_RETURN(query.pattern, ParseOutermostWhere());
   } else {
     QR_RETURN_IF_ERROR(ParseDatasetClauses(&query.dataset));
     QR_RETURN_IF_ERROR(ParseConstructWhere(&query));
@@ -63,33 +65,59 @@ StatusOr<Query> Parser::ParseConstructQuery() {
 // variables in the pattern only.
 Status Parser::ParseConstructWhere(Query* query) {
   if (!AcceptWord("WHERE")) return Unexpected("'{', FROM or WHERE after CONSTRUCT");
-  QR_RETURN_IF_ERROR(ExpectPunctuation("{"));
-  const size_t begin = token_.begin;
-  query->pattern = MakePattern(PatternKind::kBasic);
-  std::vector<TriplePattern>& triples = query->pattern->triples;
-  QR_RETURN_IF_ERROR(ParseTriplesTemplate(TripleContext::kTemplate, &triples));
-  if (!AcceptPunctuation("}"))
-    return Unexpected("'}' or a triple (CONSTRUCT WHERE holds triples only)");
-  std::erase_if(triples, [](const TriplePattern& triple) {
-    return IsQueryHint(triple.subject, triple.predicate, triple.object);
-  });
-  const Status taken = TakeJoinHints(&triples, &query->pattern->hint);
-  if (!taken.ok()) return ErrorAt(begin, Message(taken));
+  const size_t begin = PeekNext().begin;
+  QR_ASSIGN_OR_RETURN(auto blocks, ParseConstructTemplate("'}' or a triple (CONSTRUCT WHERE holds triples only)"));
+  Depth depth(this);
+  Group where;
   std::map<std::string, Var> blanks;
-  for (TriplePattern& triple : triples) {
-    query->construct.push_back(ToTemplate(triple));
-    TermPatterns more;
-    for (VarOrTerm* position : {&triple.subject, &triple.object}) {
-      *position = WithoutBlanks(*position, &blanks, &more);
-    }
-    for (TripleTermPattern& term : triple.terms) {
-      for (VarOrTerm* position : {&term.subject, &term.object}) {
+  for (auto& [graph, triples] : blocks) {
+    PatternPtr pattern = MakePattern(PatternKind::kBasic);
+    std::erase_if(triples, [](const TriplePattern& triple) {
+      return IsQueryHint(triple.subject, triple.predicate, triple.object);
+    });
+    const Status taken = TakeJoinHints(&triples, &pattern->hint);
+    if (!taken.ok()) return ErrorAt(begin, Message(taken));
+    for (TriplePattern& triple : triples) {
+      query->construct.push_back(ToTemplate(triple, graph));
+      TermPatterns more;
+      for (VarOrTerm* position : {&triple.subject, &triple.object}) {
         *position = WithoutBlanks(*position, &blanks, &more);
       }
+      for (TripleTermPattern& term : triple.terms) {
+        for (VarOrTerm* position : {&term.subject, &term.object}) {
+          *position = WithoutBlanks(*position, &blanks, &more);
+        }
+      }
+      triple.terms.insert(triple.terms.end(), more.begin(), more.end());
     }
-    triple.terms.insert(triple.terms.end(), more.begin(), more.end());
+    pattern->triples = std::move(triples);
+    if (graph != VarOrTerm(rdf::Term::DefaultGraph())) {
+      pattern = MakePattern(PatternKind::kGraph, std::move(pattern));
+      pattern->graph = graph;
+    }
+    QR_RETURN_IF_ERROR(JoinInto(&where, std::move(pattern)));
   }
+  query->pattern = std::move(where.pattern);
   return OkStatus();
+}
+
+StatusOr<std::vector<Parser::TemplateBlock>> Parser::ParseConstructTemplate(std::string_view expected) {
+  QR_RETURN_IF_ERROR(ExpectPunctuation("{"));
+  std::vector<TemplateBlock> blocks(1);
+  while (true) {
+    QR_RETURN_IF_ERROR(ParseTriplesTemplate(TripleContext::kTemplate, &blocks[0].triples));
+    if (AcceptPunctuation("}")) return blocks;
+    if (!AtWord("GRAPH")) return Unexpected(expected);
+    QR_RETURN_IF_ERROR(AllowExtension("GRAPH in a template", "SELECT the graph with the triple"));
+    Advance();
+    TemplateBlock& block = blocks.emplace_back();
+    QR_ASSIGN_OR_RETURN(block.graph, ParseVarOrIri());
+    QR_RETURN_IF_ERROR(ExpectPunctuation("{"));
+    QR_RETURN_IF_ERROR(ParseTriplesTemplate(TripleContext::kTemplate, &block.triples));
+    if (!AcceptPunctuation("}")) return Unexpected(expected);
+    if (const auto* const iri = std::get_if<rdf::Term>(&block.graph)) QR_RETURN_IF_ERROR(Spend(iri->value.size() * block.triples.size()));
+    AcceptPunctuation(".");
+  }
 }
 
 StatusOr<Query> Parser::ParseDescribeQuery() {
@@ -104,8 +132,8 @@ StatusOr<Query> Parser::ParseDescribeQuery() {
     return Unexpected("'*', a variable or an IRI after DESCRIBE");
   QR_RETURN_IF_ERROR(ParseDatasetClauses(&query.dataset));
   PatternPtr where;
-  if (AtWord("WHERE") || AtPunctuation("{")) {
-    QR_ASSIGN_OR_RETURN(where, ParseWhere());
+  if (AtWord("WHERE") || AtWord("WITH") || AtPunctuation("{")) {
+    QR_ASSIGN_OR_RETURN(where, ParseOutermostWhere());
   }
   Selection selection;
   QR_RETURN_IF_ERROR(ParseSolutionModifiers(&selection));
@@ -128,7 +156,7 @@ StatusOr<Query> Parser::ParseAskQuery() {
   query.form = QueryForm::kAsk;
   QR_RETURN_IF_ERROR(ExpectWord("ASK"));
   QR_RETURN_IF_ERROR(ParseDatasetClauses(&query.dataset));
-  QR_ASSIGN_OR_RETURN(PatternPtr where, ParseWhere());
+  QR_ASSIGN_OR_RETURN(PatternPtr where, ParseOutermostWhere());
   Selection selection;
   QR_RETURN_IF_ERROR(ParseSolutionModifiers(&selection));
   QR_RETURN_IF_ERROR(ParseTrailingValues(&selection));

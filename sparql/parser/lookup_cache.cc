@@ -43,7 +43,8 @@ bool IsPlainIri(std::string_view iri) {
 // Outside of strings and comments, which are declined, each '<' of a lookup begins an IRI.
 bool LookupCache::Split(std::string_view text, const ParseOptions& options) {
   if (text.size() > kTextBytesMax || options.dataset.set || options.version != SparqlVersion::k12 ||
-      options.entailment != Entailment::kSimple || options.dataset.union_default_graph) {
+      options.entailment != Entailment::kSimple || options.dataset.union_default_graph ||
+      options.strict || !options.implies_prefixes || options.prefixes != nullptr) {
     return false;
   }
   key_.assign(options.base).push_back('\0');
@@ -98,7 +99,9 @@ StatusOr<Query> LookupCache::Parse(std::string_view text, const ParseOptions& op
     return query;
   }
   StatusOr<Query> query = ParseQuery(text, options);
-  if (query.ok() && !iris_.empty() && IsLookup(*query)) Remember(*query);
+  // The caller must learn of an undeclared prefix each time, because it may have been stored.
+  const bool implies = options.implied != nullptr && !options.implied->empty();
+  if (query.ok() && !implies && !iris_.empty() && IsLookup(*query)) Remember(*query);
   return query;
 }
 

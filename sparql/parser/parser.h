@@ -11,6 +11,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -24,6 +26,9 @@ namespace quadraft::sparql {
 // whole text before it is read, not in strings and IRIs only; and "<<" is two characters, as in ?a<<x:b>.
 enum class SparqlVersion : uint8_t { k12, k11 };
 
+// Maps a prefix, without its colon, to its namespace.
+using PrefixTable = std::map<std::string, std::string, std::less<>>;
+
 struct ParseOptions {
   std::string base;       // Relative IRIs are resolved against it, until BASE.
   Dataset dataset;        // The protocol's default-graph-uri and named-graph-uri; wins over FROM.
@@ -36,6 +41,15 @@ struct ParseOptions {
   // While an update has only INSERT DATA and DELETE DATA, this gets them in parts of some thousand
   // quads, which then take no memory. ParseUpdate returns what follows the last part.
   std::function<Status(Update)> take_data = nullptr;
+  // The text must keep to the standard's grammar, and Wikibase's services are ordinary endpoints.
+  bool strict = false;
+  // A prefix that the text does not declare is looked up in `prefixes`, which may be null, and then
+  // among the well-known ones. Turn this off for a text that is stored and parsed again.
+  bool implies_prefixes = true;
+  std::shared_ptr<const PrefixTable> prefixes = nullptr;
+  // If this is not null, it receives each prefix that was looked up in that way, also when the
+  // parse fails. The namespace of an unknown prefix is empty.
+  PrefixTable* implied = nullptr;
 };
 inline constexpr size_t kAlgebraBytesMin = 256u << 20;
 inline constexpr int kNestingMax = 500;

@@ -5,6 +5,7 @@
 #include "core/base/check.h"
 #include "core/rdf/iri.h"
 #include "core/rdf/text.h"
+#include "sparql/algebra/walk.h"
 #include "sparql/entailment/regimes.h"
 #include "sparql/parser/graph_services.h"
 
@@ -48,6 +49,42 @@ ExpressionPtr Conjunction(std::vector<ExpressionPtr> conditions) {
   auto conjunction = MakeExpression(ExpressionKind::kAnd);
   conjunction->args = std::move(conditions);
   return conjunction;
+}
+
+PatternPtr WithFilters(PatternPtr pattern, std::vector<ExpressionPtr> filters) {
+  if (filters.empty()) return pattern;
+  pattern = MakePattern(PatternKind::kFilter, std::move(pattern));
+  pattern->condition = Conjunction(std::move(filters));
+  return pattern;
+}
+
+PatternPtr OrUnit(PatternPtr pattern) {
+  return pattern != nullptr ? std::move(pattern) : MakePattern(PatternKind::kBasic);
+}
+
+ExpressionPtr MakeOperand(const VarOrTerm& position) {
+  if (const Var* const variable = std::get_if<Var>(&position)) return MakeVariable(*variable);
+  ExpressionPtr constant = MakeExpression(ExpressionKind::kTerm);
+  constant->term = std::get<rdf::Term>(position);
+  return constant;
+}
+
+PatternPtr MakeProjection(PatternPtr pattern, std::vector<Var> variables) {
+  pattern = MakePattern(PatternKind::kProject, std::move(pattern));
+  pattern->variables = std::move(variables);
+  return pattern;
+}
+
+std::set<Var> ScopeOf(const Pattern& pattern) {
+  std::set<Var> scope;
+  CollectInScope(pattern, &scope);
+  return scope;
+}
+
+bool Mentions(Expression* expression, const std::set<Var>& variables) {
+  bool found = false;
+  VisitVariables(expression, [&](Var* variable) { found = found || variables.contains(*variable); });
+  return found;
 }
 
 Parser::Parser(const Source* source, const ParseOptions& options)
@@ -164,6 +201,11 @@ Status Parser::ErrorAt(size_t offset, std::string_view text) const {
   return InvalidArgument(source_->Where(offset), ": ", text);
 }
 
+Status Parser::AllowExtension(std::string_view name, std::string_view standard_form) const {
+  if (!options_.strict) return OkStatus();
+  return ErrorAt(token_.begin, StrCat("found ", name, ", which is an extension, expected standard SPARQL because of `strict`: ", standard_form));
+}
+
 Status Parser::ParsePrologue() {
   while (true) {
     if (AcceptWord("BASE")) {
@@ -197,6 +239,7 @@ Status Parser::ParsePrologue() {
 // answered, by whichever way it comes.
 Status Parser::ParseEntailment() {
   const size_t begin = token_.begin;
+  QR_RETURN_IF_ERROR(AllowExtension("ENTAILMENT", "use the parameter entailment"));
   Advance();
   QR_ASSIGN_OR_RETURN(const rdf::Term regime, ParseIri());
   std::string names;
@@ -214,6 +257,7 @@ void Parser::ResetNames() {
   variables_.clear();
   names_.clear();
   blanks_.clear();
+  labels_.clear();
   internal_variables_ = 0;
 }
 
@@ -235,6 +279,7 @@ StatusOr<Query> Parser::ParseQueryUnit() {
     if (AtWord("CONSTRUCT")) return ParseConstructQuery();
     if (AtWord("DESCRIBE")) return ParseDescribeQuery();
     if (AtWord("ASK")) return ParseAskQuery();
+    if (AtWord("DEFINE")) return ErrorAt(token_.begin, "found Virtuoso's DEFINE, which is not supported; remove it, and ask for inference with the parameter entailment");
     return Unexpected("SELECT, CONSTRUCT, DESCRIBE or ASK");
   }();
   QR_RETURN_IF_ERROR(query.status());

@@ -9,6 +9,8 @@
 //   functions, aggregates select.cc       SELECT clause, solution modifiers              forms.cc
 //   the four query forms, FROM update.cc       the update operations
 //
+// The extensions are in lateral.cc, named_subqueries.cc, label_service.cc and place_services.cc.
+//
 // State: 1. `token_` is the next token, not yet consumed; 2. every Parse* method consumes exactly
 // its rule; 3. after an error nothing but destruction follows.
 #ifndef QUADRAFT_SPARQL_PARSER_PARSER_IMPL_H_
@@ -18,6 +20,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -45,6 +48,23 @@ ExpressionPtr MakeExpression(ExpressionKind kind, ExpressionPtr first = nullptr,
 ExpressionPtr MakeVariable(Var variable);
 // The conjunction of the conditions; null when there are none.
 ExpressionPtr Conjunction(std::vector<ExpressionPtr> conditions);
+
+// Returns `pattern` itself if there is no filter.
+PatternPtr WithFilters(PatternPtr pattern, std::vector<ExpressionPtr> filters);
+// Returns the empty group for null.
+PatternPtr OrUnit(PatternPtr pattern);
+ExpressionPtr MakeOperand(const VarOrTerm& position);
+PatternPtr MakeProjection(PatternPtr pattern, std::vector<Var> variables);
+std::set<Var> ScopeOf(const Pattern& pattern);
+bool Mentions(Expression* expression, const std::set<Var>& variables);
+
+inline constexpr std::string_view kWikibaseNamespace = "http://wikiba.se/ontology#";
+// Returns NAME for the triple `bd:serviceParam wikibase:NAME ...`, and an empty text for any other.
+std::string_view WikibaseParameterOf(const TriplePattern& triple);
+// Turns a call of Wikibase's distance into one of GeoSPARQL's, and leaves other calls as they are.
+void TranslateWikibaseDistance(Expression* call);
+// Moves the label service of a SELECT above its LIMIT, if that gives the same answer.
+void LabelAfterLimit(PatternPtr* select);
 
 // Where triples stand: what may be written there.
 enum class TripleContext : uint8_t {
@@ -84,6 +104,27 @@ class Parser {
   struct Group {
     PatternPtr pattern;
     std::vector<ExpressionPtr> filters;
+    // The label rules from this index on were written inside the group.
+    size_t first_label = 0;
+    // The group's spatial services compute these distances at its end.
+    std::vector<Selection::Item> distances;
+    // These are the variables among the arguments of those services, with their offsets.
+    std::vector<std::pair<Var, size_t>> place_arguments;
+  };
+  // One variable that Wikibase's label service fills.
+  struct LabelRule {
+    VarOrTerm subject;
+    rdf::Term predicate;
+    std::string languages;
+    Var target;
+  };
+  struct NamedSubquery {
+    // These are the offsets of its braces.
+    size_t begin = 0, end = 0;
+    // Two evaluations may give different rows.
+    bool varies = false;
+    bool is_being_read = false, is_inside_graph = false;
+    size_t inclusions = 0;
   };
 
   // Undoes, at the end of its scope, what Deepen and Lengthen counted there.
@@ -123,6 +164,8 @@ class Parser {
   Status ErrorAt(size_t offset, std::string_view text) const;
   std::string Describe(const Token& token) const;
   Status ParsePrologue();
+  // Returns an error in the strict mode. The extension stands at token_.
+  Status AllowExtension(std::string_view name, std::string_view standard_form) const;
   Status ParseEntailment();
   void ResetNames();  // A new query or operation: no variables yet.
   Var NamedVariable(const std::string& name);
@@ -138,6 +181,8 @@ class Parser {
   bool AtVariable() const { return token_.kind == TokenKind::kVariable; }
   bool AtA() const;  // The keyword 'a', lower case only.
   StatusOr<rdf::Term> ParseIri();
+  // Returns null for a prefix that is neither declared nor implied.
+  const std::string* FindPrefix(const std::string& prefix);
   StatusOr<std::string> ResolveIriToken(const Token& token);
   StatusOr<rdf::Term> ParseLiteral();
   StatusOr<Var> ParseVariable();
@@ -191,7 +236,8 @@ class Parser {
   StatusOr<PathPtr> ParseNegatedSet();
 
   // patterns.cc
-  StatusOr<Group> ParseGroup();              // With its braces.
+  // With its braces. The filters of an OPTIONAL also see the variables to its left.
+  StatusOr<Group> ParseGroup(bool is_optional = false);
   StatusOr<PatternPtr> ParseGroupPattern();  // The same with its filters applied.
   Status ParseGroupElements(Group* group);
   Status ParseGroupElement(Group* group, bool* known);  // *known: false when token_ starts none.
@@ -201,12 +247,39 @@ class Parser {
   Status ParseBind(Group* group);
   StatusOr<PatternPtr> ParseGroupOrUnion();
   StatusOr<PatternPtr> ParseGraphPattern();
-  StatusOr<PatternPtr> ParseService();
+  // Returns null for a service that has changed the group itself.
+  StatusOr<PatternPtr> ParseService(Group* group);
+  // Reads a group whose variables do not reach the surrounding one: that of EXISTS or MINUS.
+  StatusOr<PatternPtr> ParseClosedGroup();
   StatusOr<PatternPtr> ParseGraphService(const rdf::Term& name);
   StatusOr<std::string> ServiceText(size_t begin, size_t end);
   StatusOr<PatternPtr> ParseValues();
   StatusOr<std::optional<rdf::Term>> ParseDataValue();
   Status JoinInto(Group* group, PatternPtr pattern);
+
+  // lateral.cc
+  Status ParseLateral(Group* group);
+
+  // named_subqueries.cc
+  // Reads the definitions and the WHERE of a query or an update operation.
+  StatusOr<PatternPtr> ParseOutermostWhere(bool needs_keyword = false);
+  Status ParseSubqueryDefinition();
+  StatusOr<PatternPtr> ParseInclude();
+  StatusOr<PatternPtr> ReadNamedSubquery(const std::string& name, size_t at);
+  StatusOr<PatternPtr> EvaluateOnce(const std::string& name, PatternPtr where);
+
+  // label_service.cc
+  Status ParseWikibaseService(const rdf::Term& name, Group* group);
+  Status AddLabelRules(const std::vector<TriplePattern>& triples, size_t at);
+  // Applies and removes those rules from `first` on whose subjects *pattern has in its scope.
+  // The filters that need no label are taken out of *filters, which may be null, and run before.
+  Status ApplyLabels(size_t first, PatternPtr* pattern, std::vector<ExpressionPtr>* filters);
+  StatusOr<PatternPtr> CallLabelService(std::span<const LabelRule> rules, PatternPtr input);
+
+  // place_services.cc
+  Status AddPlaceService(std::string_view name, std::vector<TriplePattern> triples, size_t at,
+                         Group* group);
+  Status FinishPlaceServices(Group* group, bool is_optional);
 
   // expressions.cc
   StatusOr<ExpressionPtr> ParseExpression(int level = 0);
@@ -249,6 +322,12 @@ class Parser {
   StatusOr<Query> ParseSelectQuery();
   StatusOr<Query> ParseConstructQuery();
   Status ParseConstructWhere(Query* query);
+  // Reads a template with its braces, as one block for each graph that it names.
+  struct TemplateBlock {
+    VarOrTerm graph = rdf::Term::DefaultGraph();
+    std::vector<TriplePattern> triples;
+  };
+  StatusOr<std::vector<TemplateBlock>> ParseConstructTemplate(std::string_view expected);
   StatusOr<Query> ParseDescribeQuery();
   StatusOr<Query> ParseAskQuery();
   Status ParseDatasetClauses(Dataset* dataset);
@@ -316,6 +395,16 @@ class Parser {
   std::set<std::string> data_labels_;       // Labels of the operation's INSERT DATA.
   std::set<std::string> used_data_labels_;  // Those of earlier operations.
   Selection* aggregates_to_ = nullptr;      // Where aggregates are allowed; null: they are not.
+
+  // This is the innermost SELECT whose WHERE is being read, or null.
+  const Selection* selection_ = nullptr;
+  // These rules of that SELECT wait for the end of a group that binds their subjects.
+  std::vector<LabelRule> labels_;
+  std::map<std::string, NamedSubquery> subqueries_;
+  // This has the names of the subqueries that were read, each after those that it includes.
+  std::vector<std::string> read_subqueries_;
+  size_t included_bytes_ = 0;
+  bool in_graph_ = false;
 };
 
 }  // namespace quadraft::sparql

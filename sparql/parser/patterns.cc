@@ -1,4 +1,6 @@
 // Group graph patterns to algebra (rules 53 to 68, 61; section 18.2.2).
+#include <algorithm>
+
 #include "sparql/algebra/foreign_vocabulary.h"
 #include "sparql/algebra/walk.h"
 #include "sparql/parser/graph_services.h"
@@ -13,26 +15,23 @@ bool IsUnit(const Pattern& pattern) {
          pattern.hint == JoinHint();
 }
 
-PatternPtr OrUnit(PatternPtr pattern) {
-  return pattern != nullptr ? std::move(pattern) : MakePattern(PatternKind::kBasic);
-}
-
-PatternPtr WithFilters(PatternPtr pattern, std::vector<ExpressionPtr> filters) {
-  if (filters.empty()) return pattern;
-  pattern = MakePattern(PatternKind::kFilter, std::move(pattern));
-  pattern->condition = Conjunction(std::move(filters));
-  return pattern;
+// Blazegraph runs its label service last, unless this hint follows it.
+bool RunsPriorInPlace(const TriplePattern& triple) {
+  return IsQueryHint(triple.subject, triple.predicate, triple.object) &&
+         std::get<rdf::Term>(triple.subject).value.ends_with("#Prior") &&
+         std::get<rdf::Term>(triple.predicate).value.ends_with("#runLast") &&
+         std::get<rdf::Term>(triple.object).value == "false";
 }
 
 }  // namespace
 
-StatusOr<Parser::Group> Parser::ParseGroup() {
+StatusOr<Parser::Group> Parser::ParseGroup(bool is_optional) {
   Depth depth(this);
   QR_RETURN_IF_ERROR(Deepen());
   QR_RETURN_IF_ERROR(ExpectPunctuation("{"));
   Selection* const aggregates_before = std::exchange(aggregates_to_, nullptr);
   block_ = ++blocks_;
-  Group group;
+  Group group{.first_label = labels_.size()};
   if (AtWord("SELECT")) {
     QR_ASSIGN_OR_RETURN(group.pattern, ParseSubSelect());
   } else {
@@ -44,6 +43,8 @@ StatusOr<Parser::Group> Parser::ParseGroup() {
   }
   Advance();
   group.pattern = OrUnit(std::move(group.pattern));
+  QR_RETURN_IF_ERROR(FinishPlaceServices(&group, is_optional));
+  QR_RETURN_IF_ERROR(ApplyLabels(group.first_label, &group.pattern, is_optional ? nullptr : &group.filters));
   block_ = ++blocks_;
   aggregates_to_ = aggregates_before;
   return group;
@@ -52,6 +53,13 @@ StatusOr<Parser::Group> Parser::ParseGroup() {
 StatusOr<PatternPtr> Parser::ParseGroupPattern() {
   QR_ASSIGN_OR_RETURN(Group group, ParseGroup());
   return WithFilters(std::move(group.pattern), std::move(group.filters));
+}
+
+StatusOr<PatternPtr> Parser::ParseClosedGroup() {
+  std::vector<LabelRule> outer = std::exchange(labels_, {});
+  StatusOr<PatternPtr> pattern = ParseGroupPattern();
+  labels_ = std::move(outer);
+  return pattern;
 }
 
 Status Parser::ParseGroupElements(Group* group) {
@@ -85,6 +93,8 @@ Status Parser::ParseTriplesInto(Group* group, bool* fresh_block) {
   const size_t begin = token_.begin;
   std::vector<TriplePattern> triples;
   QR_RETURN_IF_ERROR(ParseTriplesSameSubject(TripleContext::kPattern, &triples));
+  if (*fresh_block && group->pattern != nullptr && !labels_.empty() && std::ranges::any_of(triples, RunsPriorInPlace))
+    QR_RETURN_IF_ERROR(ApplyLabels(group->first_label, &group->pattern, nullptr));
   std::erase_if(triples, [](const TriplePattern& triple) {
     return IsQueryHint(triple.subject, triple.predicate, triple.object);
   });
@@ -121,9 +131,10 @@ Status Parser::ParseGroupElement(Group* group, bool* known) {
   *known = true;
   if (AtWord("OPTIONAL")) return ParseOptional(group);
   if (AtWord("BIND")) return ParseBind(group);
+  if (AtWord("LATERAL")) return ParseLateral(group);
   if (AcceptWord("MINUS")) {
     QR_RETURN_IF_ERROR(Lengthen());
-    QR_ASSIGN_OR_RETURN(PatternPtr right, ParseGroupPattern());
+    QR_ASSIGN_OR_RETURN(PatternPtr right, ParseClosedGroup());
     group->pattern =
         MakePattern(PatternKind::kMinus, OrUnit(std::move(group->pattern)), std::move(right));
     return OkStatus();
@@ -134,7 +145,10 @@ Status Parser::ParseGroupElement(Group* group, bool* known) {
   } else if (AtWord("GRAPH")) {
     QR_ASSIGN_OR_RETURN(pattern, ParseGraphPattern());
   } else if (AtWord("SERVICE")) {
-    QR_ASSIGN_OR_RETURN(pattern, ParseService());
+    QR_ASSIGN_OR_RETURN(pattern, ParseService(group));
+    if (pattern == nullptr) return OkStatus();
+  } else if (AtWord("INCLUDE")) {
+    QR_ASSIGN_OR_RETURN(pattern, ParseInclude());
   } else if (AcceptWord("VALUES")) {
     QR_ASSIGN_OR_RETURN(pattern, ParseValues());
   } else {
@@ -147,7 +161,7 @@ Status Parser::ParseGroupElement(Group* group, bool* known) {
 Status Parser::ParseOptional(Group* group) {
   QR_RETURN_IF_ERROR(ExpectWord("OPTIONAL"));
   QR_RETURN_IF_ERROR(Lengthen());
-  QR_ASSIGN_OR_RETURN(Group right, ParseGroup());
+  QR_ASSIGN_OR_RETURN(Group right, ParseGroup(/*is_optional=*/true));
   group->pattern = MakePattern(PatternKind::kLeftJoin, OrUnit(std::move(group->pattern)),
                                std::move(right.pattern));
   group->pattern->condition = Conjunction(std::move(right.filters));
@@ -189,18 +203,26 @@ StatusOr<PatternPtr> Parser::ParseGroupOrUnion() {
 StatusOr<PatternPtr> Parser::ParseGraphPattern() {
   QR_RETURN_IF_ERROR(ExpectWord("GRAPH"));
   QR_ASSIGN_OR_RETURN(VarOrTerm graph, ParseVarOrIri());
+  const bool was_in_graph = std::exchange(in_graph_, true);
   QR_ASSIGN_OR_RETURN(PatternPtr child, ParseGroupPattern());
+  in_graph_ = was_in_graph;
   PatternPtr pattern = MakePattern(PatternKind::kGraph, std::move(child));
   pattern->graph = std::move(graph);
   return pattern;
 }
 
-StatusOr<PatternPtr> Parser::ParseService() {
+StatusOr<PatternPtr> Parser::ParseService(Group* group) {
   QR_RETURN_IF_ERROR(ExpectWord("SERVICE"));
   const bool silent = AcceptWord("SILENT");
   QR_ASSIGN_OR_RETURN(VarOrTerm endpoint, ParseVarOrIri());
   if (!in_service_ && IsGraphService(endpoint))
     return ParseGraphService(std::get<rdf::Term>(endpoint));
+  const auto* const name = std::get_if<rdf::Term>(&endpoint);
+  if (!in_service_ && !options_.strict && name != nullptr &&
+      (name->value.starts_with(kWikibaseNamespace) || name->value.starts_with("http://www.bigdata.com/rdf#"))) {
+    QR_RETURN_IF_ERROR(ParseWikibaseService(*name, group));
+    return PatternPtr();
+  }
   const size_t begin = token_.begin;
   const bool outermost = !std::exchange(in_service_, true);
   QR_ASSIGN_OR_RETURN(PatternPtr child, ParseGroupPattern());

@@ -73,13 +73,18 @@ PatternPtr DistinctArguments(PatternPtr pattern, std::vector<Var> variables) {
   return MakePattern(PatternKind::kDistinct, std::move(pattern));
 }
 
+bool IsGraphCall(const Pattern& pattern) {
+  return pattern.call != nullptr && !IsExtension(pattern.call->service);
+}
+
 class ArgumentBinder {
  public:
   Status Bind(PatternPtr* slot, const Context& context) {
     Pattern& pattern = **slot;
     if (pattern.kind == PatternKind::kService) return OkStatus();
-    if (pattern.kind == PatternKind::kProcedure) return BindCall(&pattern, nullptr, context);
-    if (pattern.kind == PatternKind::kJoin && pattern.children[1]->call != nullptr)
+    if (IsGraphCall(pattern)) return BindCall(&pattern, nullptr, context);
+    if (pattern.kind == PatternKind::kProcedure) return BindExtension(&pattern, context);
+    if (pattern.kind == PatternKind::kJoin && IsGraphCall(*pattern.children[1]))
       return BindJoinedCall(slot, context);
     const std::optional<VarOrTerm> outer_graph = graph_;
     if (pattern.kind == PatternKind::kGraph) graph_ = pattern.graph;
@@ -98,7 +103,33 @@ class ArgumentBinder {
   Status BindInExists(Expression* expression, const Context& context) {
     for (const ExpressionPtr& argument : expression->args)
       QR_RETURN_IF_ERROR(BindInExists(argument.get(), context));
-    return expression->pattern == nullptr ? OkStatus() : Bind(&expression->pattern, context);
+    if (expression->pattern == nullptr) return OkStatus();
+    const bool was_in_exists = std::exchange(in_exists_, true);
+    Status bound = Bind(&expression->pattern, context);
+    in_exists_ = was_in_exists;
+    return bound;
+  }
+
+  // The parser has given such a call its first child already.
+  Status BindExtension(Pattern* procedure, const Context& context) {
+    const bool is_lateral = procedure->call->service == GraphService::kLateral;
+    const std::string_view name = is_lateral ? "LATERAL" : "SERVICE wikibase:label";
+    if (graph_ && std::holds_alternative<Var>(*graph_)) {
+      return Unimplemented(
+          name, " is not supported inside GRAPH with a variable; write ",
+          is_lateral ? "GRAPH ?g { ... } LATERAL { GRAPH ?g { ... } }" : "it after the GRAPH");
+    }
+    if (in_exists_ && is_lateral)
+      return Unimplemented("LATERAL is not supported inside EXISTS; write it before the FILTER");
+    for (PatternPtr& child : procedure->children) {
+      const bool is_input = &child == procedure->children.data();
+      PatternPtr& part = is_input ? child : child->children[0];
+      const bool was_in_exists = std::exchange(in_exists_, false);
+      QR_RETURN_IF_ERROR(Bind(&part, is_input ? context : Context()));
+      in_exists_ = was_in_exists;
+      part = InGraph(std::move(part), graph_);
+    }
+    return OkStatus();
   }
 
   // The call takes the place of the join if the left operand supplies it. So that operand is
@@ -171,6 +202,7 @@ class ArgumentBinder {
 
   std::optional<VarOrTerm> graph_;
   size_t copied_ = 0;
+  bool in_exists_ = false;
 };
 
 }  // namespace

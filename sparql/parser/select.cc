@@ -8,13 +8,6 @@
 namespace quadraft::sparql {
 namespace {
 
-bool Mentions(Expression* expression, const std::set<Var>& variables) {
-  bool found = false;
-  VisitVariables(expression,
-                 [&](Var* variable) { found = found || variables.contains(*variable); });
-  return found;
-}
-
 // A function that an IRI names, other than a cast or one of XPath's. The grammar allows it to be a
 // custom aggregate.
 bool MayBeCustomAggregate(const Expression& expression) {
@@ -65,6 +58,9 @@ Status Parser::ParseSelectClause(Selection* selection) {
     }
   }
   aggregates_to_ = before;
+  // Virtuoso takes these two.
+  if (AtPunctuation(",")) return Unexpected("no comma between the columns: write SELECT ?a ?b");
+  if (AtBuiltIn()) return Unexpected("parentheses and a name for this column: write SELECT (COUNT(?x) AS ?n)");
   if (selection->items.empty()) return Unexpected("'*', a variable or '(' after SELECT");
   return OkStatus();
 }
@@ -256,8 +252,14 @@ StatusOr<PatternPtr> Parser::ApplyModifiers(Selection selection, PatternPtr patt
     if (item.expression != nullptr) aliases.insert(item.variable);
   }
   if (selection.grouped || !selection.aggregates.empty()) {
+    // Queries for Blazegraph often list a result of SELECT in GROUP BY, where it is still unbound.
+    for (Selection::Item& key : selection.group) {
+      if (!options_.strict && key.expression == nullptr && aliases.contains(key.variable) && !ScopeOf(*pattern).contains(key.variable))
+        key.variable = InternalVariable();
+    }
     if (projection != nullptr) QR_RETURN_IF_ERROR(CheckGrouped(selection));
     QR_ASSIGN_OR_RETURN(pattern, ApplyGrouping(&selection, std::move(pattern)));
+    labels_.clear();
   }
   // HAVING comes before SELECT's expressions; one that names them, as many write it, comes after.
   const bool having_uses_alias = std::any_of(
@@ -272,6 +274,7 @@ StatusOr<PatternPtr> Parser::ApplyModifiers(Selection selection, PatternPtr patt
   }
   if (selection.values != nullptr) {
     pattern = MakePattern(PatternKind::kJoin, std::move(pattern), std::move(selection.values));
+    QR_RETURN_IF_ERROR(ApplyLabels(0, &pattern, nullptr));
   }
   if (!having_uses_alias) {
     QR_ASSIGN_OR_RETURN(pattern, ApplyAliases(&selection, std::move(pattern)));
@@ -292,6 +295,7 @@ StatusOr<PatternPtr> Parser::ApplyModifiers(Selection selection, PatternPtr patt
     pattern = MakePattern(PatternKind::kSlice, std::move(pattern));
     pattern->offset = selection.offset;
     pattern->limit = selection.limit;
+    if (has_procedures_ && projection != nullptr) LabelAfterLimit(&pattern);
   }
   return pattern;
 }
@@ -302,12 +306,16 @@ StatusOr<PatternPtr> Parser::ParseSubSelect() {
   std::map<std::string, Var> outer = std::exchange(names_, {});
   Selection selection;
   QR_RETURN_IF_ERROR(ParseSelectClause(&selection));
+  const Selection* const outer_selection = std::exchange(selection_, &selection);
+  std::vector<LabelRule> outer_labels = std::exchange(labels_, {});
   QR_ASSIGN_OR_RETURN(PatternPtr where, ParseWhere());
+  selection_ = outer_selection;
   QR_RETURN_IF_ERROR(ParseSolutionModifiers(&selection));
   QR_RETURN_IF_ERROR(ParseTrailingValues(&selection));
   std::vector<Var> projection;
   QR_ASSIGN_OR_RETURN(PatternPtr pattern,
                       ApplyModifiers(std::move(selection), std::move(where), &projection));
+  labels_ = std::move(outer_labels);
   std::map<Var, Var> renamed;
   for (const Var inner : projection) {
     const auto [it, fresh] = outer.try_emplace(NameOf(inner), inner);

@@ -17,19 +17,31 @@ bool Parser::AtLiteral() const {
 
 bool Parser::AtA() const { return AtWord("A") && source_->text()[token_.begin] == 'a'; }
 
+const std::string* Parser::FindPrefix(const std::string& prefix) {
+  if (const auto declared = prefixes_.find(prefix); declared != prefixes_.end()) return &declared->second;
+  // Virtuoso declares bif: as itself, which ResolveIriToken knows.
+  if (options_.strict || !options_.implies_prefixes || prefix == "bif") return nullptr;
+  const bool is_given = options_.prefixes != nullptr && options_.prefixes->contains(prefix);
+  const std::string_view space = is_given ? std::string_view(options_.prefixes->at(prefix)) : rdf::ImpliedNamespace(prefix);
+  if (options_.implied != nullptr) options_.implied->insert_or_assign(prefix, std::string(space));
+  // From here on it counts as declared, so the text of a SERVICE declares it too.
+  return space.empty() ? nullptr : &prefixes_.emplace(prefix, space).first->second;
+}
+
 StatusOr<std::string> Parser::ResolveIriToken(const Token& token) {
   std::string iri;
   if (token.kind == TokenKind::kPrefixed) {
-    const auto prefix = prefixes_.find(token.text);
+    const std::string* const space = FindPrefix(token.text);
     // Virtuoso declares this prefix as itself, and its users write it without a PREFIX line.
-    if (prefix == prefixes_.end() && token.text == "bif") return "bif:" + token.local;
-    if (prefix == prefixes_.end()) {
+    if (space == nullptr && token.text == "bif" && !options_.strict) return "bif:" + token.local;
+    if (space == nullptr) {
       const std::string_view known = rdf::KnownNamespace(token.text);
       return ErrorAt(token.begin,
                      StrCat("found the undeclared prefix '", token.text, ":', expected a PREFIX line for it",
-                            known.empty() ? "" : StrCat(": add PREFIX ", token.text, ": <", known, ">")));
+                            known.empty() ? "" : StrCat(": add PREFIX ", token.text, ": <", known, ">"),
+                            token.text == "geof" ? ", or for Wikibase's functions <http://www.opengis.net/def/geosparql/function/>" : ""));
     }
-    iri = prefix->second + token.local;  // The namespace was resolved when it was declared.
+    iri = *space + token.local;  // The namespace was resolved when it was declared.
   } else {
     iri = rdf::ResolveIri(base_, token.text);
   }

@@ -69,6 +69,12 @@ Token Tokenizer::Next() {
     token.kind = TokenKind::kPunctuation;
     token.text.push_back(c);
     ++at_;
+  } else if (c == '%' && rdf::IsPnChars(static_cast<unsigned char>(Peek(1)))) {
+    ++at_;
+    char32_t next = 0;
+    for (int length = 0; (length = CharAt(at_, &next)) > 0 && rdf::IsPnChars(next);) at_ += static_cast<size_t>(length);
+    token.kind = TokenKind::kWord;
+    token.text = text_.substr(token.begin, at_ - token.begin);
   } else if (!ScanIri(&token) && !ScanVariable(&token) && !ScanNumber(&token) &&
              !ScanBlank(&token) && !ScanName(&token) && !ScanLanguage(&token) &&
              !ScanPunctuation(&token)) {

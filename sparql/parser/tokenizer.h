@@ -26,7 +26,7 @@ enum class TokenKind : uint8_t {
   kDecimal,
   kDouble,       // `text` as written; a sign belongs to it when it stands right before.
   kString,       // `text`: the value.
-  kWord,         // A keyword or a function's name; `text`: upper case.
+  kWord,         // A keyword or a function's name; `text`: upper case. Or "%name", as written.
   kPunctuation,  // `text`: "{", "&&", "^^"...
 };
 
@@ -42,6 +42,8 @@ class Tokenizer {
   // `version12`: codepoint escapes in strings and IRIs, and the marks of triple terms.
   Tokenizer(std::string_view text, bool version12) : text_(text), version12_(version12) {}
   Token Next();
+  // The next token is the one that begins at this offset.
+  void Seek(size_t offset) { at_ = offset; }
 
  private:
   void SkipBlanks();

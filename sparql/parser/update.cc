@@ -178,8 +178,7 @@ StatusOr<UpdateOperation> Parser::ParseModify() {
   }
   bool using_any = false;
   QR_RETURN_IF_ERROR(ParseUsing(&operation.dataset, &using_any));
-  QR_RETURN_IF_ERROR(ExpectWord("WHERE"));
-  QR_ASSIGN_OR_RETURN(operation.where, ParseGroupPattern());
+  QR_ASSIGN_OR_RETURN(operation.where, ParseOutermostWhere(/*needs_keyword=*/true));
   if (options_.dataset.set) {
     if (using_any || with.has_value()) {
       return ErrorAt(

@@ -30,6 +30,7 @@ TEST_P(W3cSyntaxTest, EveryTestOfTheManifest) {
     const auto text = suite->Load(test.action);
     ASSERT_TRUE(text.ok()) << ToString(text.status());
     ParseOptions options;
+    options.strict = true;
     options.base = test.action.value;
     options.version = VersionOf(test.action);
     const Status status = std::string_view(test.action.value).ends_with(".ru")

@@ -152,7 +152,8 @@ StatusOr<Query> SparqlReader::Parse(const rdf::Term& node, const rdf::Term& pred
   QR_ASSIGN_OR_RETURN(const std::string body,
                       path != nullptr ? WithPath(text->value, *path, budget) : text->value);
   QR_RETURN_IF_ERROR(budget.CountWork(kWorkPerLook));
-  StatusOr<Query> query = ParseQuery(prefixes + body, {.memory_bytes_max = 0});
+  StatusOr<Query> query =
+      ParseQuery(prefixes + body, {.memory_bytes_max = 0, .implies_prefixes = false});
   if (!query.ok()) return Annotate(query.status(), Spell(predicate));
   const bool asks = ShaclNameOf(predicate) == "ask";
   if (query->form != (asks ? QueryForm::kAsk : QueryForm::kSelect))

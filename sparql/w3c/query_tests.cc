@@ -156,7 +156,7 @@ Verdict EvaluateUpdateTest(const W3cSuite& manifest, const W3cTest& test, World&
 Verdict EvaluateSyntax(const W3cSuite& manifest, const W3cTest& test, World&) {
   const auto text = manifest.Load(test.action);
   if (!text.ok()) return Failed(ToString(text.status()));
-  const ParseOptions options{.base = test.action.value, .version = VersionOf(test.action)};
+  const ParseOptions options{.base = test.action.value, .version = VersionOf(test.action), .strict = true};
   const bool update = test.kind.find("Update") != std::string::npos || test.action.value.ends_with(".ru");
   const Status status = update ? ParseUpdate(*text, options).status() : ParseQuery(*text, options).status();
   if (test.kind.starts_with("Positive")) return status.ok() ? Passed() : Failed(ToString(status));
