@@ -22,10 +22,11 @@ struct RowCode {
   std::string_view code;
   RowKind kind;
 };
+// The writer uses the first code of each kind.
 constexpr RowCode kRowCodes[] = {
     {"A", RowKind::kAdd},        {"D", RowKind::kDelete},        {"H", RowKind::kHeader},
     {"TX", RowKind::kBegin},     {"TC", RowKind::kCommit},       {"TA", RowKind::kAbort},
-    {"PA", RowKind::kAddPrefix}, {"PD", RowKind::kDeletePrefix},
+    {"PA", RowKind::kAddPrefix}, {"PD", RowKind::kDeletePrefix}, {"TB", RowKind::kBegin},
 };
 
 // Appends a space and the term. It appends nothing for the default graph.
@@ -92,6 +93,7 @@ class PatchLines final : public LineReader {
     const char* const start = p;
     while (IsAsciiLetter(*p)) ++p;
     const std::string_view code(start, static_cast<size_t>(p - start));
+    if (code == "Z") return SkipRowEnd(p);
     const RowCode* const known = std::ranges::find(kRowCodes, code, &RowCode::code);
     if (known == std::end(kRowCodes)) {
       constexpr std::string_view kExpected = "a row that begins with A, D, TX, TC, TA, PA, PD or H";
@@ -165,15 +167,20 @@ class PatchLines final : public LineReader {
     return Fail(start, DescribeText(row_.value.value), "an absolute IRI as the namespace");
   }
 
-  // Reads the optional dot and the end of the line, and hands the row out.
-  const char* FinishRow(const char* p) {
-    if (p == nullptr) return p;
+  // Reads the optional dot, up to the end of the line.
+  const char* SkipRowEnd(const char* p) {
     p = SkipSpace(p);
     const bool dot = *p == '.';
     if (dot) p = SkipSpace(p + 1);
     if (*p == '#') p = SkipComment(p);
     if (p == nullptr) return p;
-    if (!IsEndOfLine(*p)) return Fail(p, dot ? "the end of the line" : "'.'");
+    return IsEndOfLine(*p) ? p : Fail(p, dot ? "the end of the line" : "'.'");
+  }
+
+  // Reads the end of the row, and hands the row out.
+  const char* FinishRow(const char* p) {
+    if (p != nullptr) p = SkipRowEnd(p);
+    if (p == nullptr) return p;
     error_ = EmitRow();
     return error_.ok() ? p : nullptr;
   }
@@ -251,6 +258,26 @@ void AppendPatchRow(std::string* out, const PatchRow& row) {
     AppendPatchTerm(out, row.quad.graph);
   }
   out->append(" .\n");
+}
+
+// The writer puts a space before and after each term, and only literals hold spaces themselves.
+std::string WithBracketedBlanks(std::string_view rows) {
+  std::string out;
+  out.reserve(rows.size());
+  bool in_literal = false;
+  for (size_t at = 0; at < rows.size();) {
+    size_t length = 1;
+    if (!in_literal && rows.substr(at).starts_with(" _:")) {
+      length = std::min(rows.find(' ', at + 1), rows.size()) - at;
+      StrAppend(&out, " <", rows.substr(at + 1, length - 1), ">");
+    } else {
+      if (rows[at] == '\\') length = 2;
+      if (rows[at] == '"') in_literal = !in_literal;
+      out.append(rows.substr(at, length));
+    }
+    at += length;
+  }
+  return out;
 }
 
 PatchReader::PatchReader(RowHandler handler)

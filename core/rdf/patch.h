@@ -13,8 +13,9 @@
 // stored label as answers do (portable_labels.h), and the reader returns the stored label again.
 //
 // The reader also accepts what Jena and rdflib write: `<_:label>`, Turtle's bare numbers and
-// booleans, and rows other than A and D without their final dot. It requires that TX, TC and TA are
-// properly paired, so a patch that was cut off inside a transaction is an error.
+// booleans, TB for TX, and rows other than A and D without their final dot. It skips Z, which only
+// separates segments. It requires that TX, TC and TA are properly paired, so a patch that was cut
+// off inside a transaction is an error.
 #ifndef QUADRAFT_CORE_RDF_PATCH_H_
 #define QUADRAFT_CORE_RDF_PATCH_H_
 
@@ -66,6 +67,10 @@ struct PatchRow {
 void AppendPatchHeader(std::string* out, std::string_view name, const Term& value);
 void AppendPatchChange(std::string* out, bool added, const Quad& quad);
 void AppendPatchRow(std::string* out, const PatchRow& row);
+
+// Rewrites every `_:label` in whole rows from the functions above as `<_:label>`. Jena needs that
+// form, because its reader drops the first character of a label without brackets.
+std::string WithBracketedBlanks(std::string_view rows);
 
 // Reads a patch that arrives in pieces. Errors and limits are those of the N-Quads reader
 // (syntax.h): InvalidArgument "line L, column C: found F, expected E", after which every call

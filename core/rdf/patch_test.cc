@@ -33,6 +33,21 @@ TA .
 
 TEST(PatchTest, EveryKindOfRowIsWrittenAsItWasRead) { EXPECT_EQ(Respelled(kEveryRow), kEveryRow); }
 
+TEST(PatchTest, JenasOtherRowsAreRead) {
+  EXPECT_EQ(Respelled("TB .\nZ .\nTC .\nZ\n"), "TX .\nTC .\n");
+  EXPECT_FALSE(ParsePatch("Z <urn:a> .").ok());
+}
+
+TEST(PatchTest, BracketsGoAroundBlankNodesOnly) {
+  EXPECT_EQ(WithBracketedBlanks(R"(A _:a <urn:_:p> "\" _:b \\" _:g .)"),
+            R"(A <_:a> <urn:_:p> "\" _:b \\" <_:g> .)");
+  const std::string bracketed = WithBracketedBlanks(kEveryRow);
+  EXPECT_EQ(bracketed.find(" _:"), std::string::npos);
+  EXPECT_EQ(Respelled(bracketed), kEveryRow);
+  EXPECT_EQ(Respelled(WithBracketedBlanks("A _:a._.b <urn:p> _:c .\n")),
+            "A _:a._.b <urn:p> _:c .\n");
+}
+
 TEST(PatchTest, InputMayBeCutAnywhere) {
   std::vector<PatchRow> rows;
   PatchReader reader([&rows](PatchRow&& row) {
