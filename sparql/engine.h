@@ -33,7 +33,8 @@ class SpillSpace;
 struct OntologySource;  // sparql/entailment/ontology_cache.h
 struct ReportedOperator;
 
-enum class ResultFormat : uint8_t { kJson, kXml, kCsv, kTsv, kNTriples, kNQuads, kTurtle, kTriG, kRdfXml, kJsonLd };
+// kBinaryTable is the format of RDF4J and Sesame for the solutions of a SELECT.
+enum class ResultFormat : uint8_t { kJson, kXml, kCsv, kTsv, kNTriples, kNQuads, kTurtle, kTriG, kRdfXml, kJsonLd, kBinaryTable };
 
 // What a query has done so far: written by its steps, read from anywhere.
 struct QueryProgress {

@@ -175,6 +175,9 @@ StatusOr<bool> ApplyDialect(const Dialect& dialect, Update* update) {
   for (UpdateOperation& operation : update->operations) {
     // This comes first: a DELETE that names the default graph, as rdf4j:nil, stays in that graph.
     if (dialect.vendor == Vendor::kRdf4j) changed |= DeleteFromEveryGraph(&operation);
+    // Jena lets CREATE pass for a graph that exists, and rdflib's Dataset relies on that.
+    if (dialect.vendor == Vendor::kFuseki && operation.kind == UpdateKind::kCreate)
+      changed |= !std::exchange(operation.silent, true);
     if (IsOnDemand(dialect.entailment) && MatchesTriples(operation)) {
       QR_ASSIGN_OR_RETURN(operation.entailment,
                           RegimeLeftBy(dialect.vendor, dialect.entailment, &operation.dataset));

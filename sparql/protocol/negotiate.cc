@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "sparql/protocol/errors.h"
@@ -21,6 +22,8 @@ constexpr Offer kTableOffers[] = {
     {"application/xml", ResultFormat::kXml},
     {"text/csv", ResultFormat::kCsv},
     {"text/tab-separated-values", ResultFormat::kTsv},
+    // This must stay the last offer, because ASK lacks it.
+    {"application/x-binary-rdf-results-table", ResultFormat::kBinaryTable},
 };
 constexpr Offer kTripleOffers[] = {
     {"text/turtle", ResultFormat::kTurtle},
@@ -43,6 +46,26 @@ constexpr Offer kQuadOffers[] = {
     {"application/n-quads", ResultFormat::kNQuads},
     {"application/trig", ResultFormat::kTriG},
     {"application/ld+json", ResultFormat::kJsonLd},
+};
+
+// The short names of formats, each with its media types for rows and for graphs. Most are Fuseki's.
+constexpr std::pair<std::string_view, std::string_view> kOutputNames[] = {
+    {"json", "application/sparql-results+json, application/ld+json"},
+    {"xml", "application/sparql-results+xml, application/rdf+xml"},
+    {"sparql", "application/sparql-results+xml"},
+    {"csv", "text/csv"},
+    {"tsv", "text/tab-separated-values"},
+    {"text", "text/turtle"},
+    {"ttl", "text/turtle"},
+    {"turtle", "text/turtle"},
+    {"nt", "application/n-triples"},
+    {"n-triples", "application/n-triples"},
+    {"nq", "application/n-quads"},
+    {"n-quads", "application/n-quads"},
+    {"trig", "application/trig"},
+    {"rdf", "application/rdf+xml"},
+    {"jsonld", "application/ld+json"},
+    {"json-ld", "application/ld+json"},
 };
 
 std::string_view Trim(std::string_view text) {
@@ -168,12 +191,33 @@ StatusOr<Agreed> Negotiate(std::span<const Offer> offers, std::string_view accep
 }  // namespace
 
 StatusOr<Agreed> NegotiateFormat(QueryForm form, std::string_view accept) {
-  if (form == QueryForm::kSelect || form == QueryForm::kAsk) return Negotiate(kTableOffers, accept);
+  const std::span<const Offer> tables = kTableOffers;
+  if (form == QueryForm::kSelect) return Negotiate(tables, accept);
+  if (form == QueryForm::kAsk) return Negotiate(tables.first(tables.size() - 1), accept);
   auto agreed = Negotiate(kTripleOffers, accept);
   if (agreed.ok()) return agreed;
   const auto instead = Negotiate(kTripleOffersForTables, accept);
   if (!instead.ok()) return agreed;
   return Agreed{instead->format, instead->format == ResultFormat::kJsonLd ? instead->media_type : "application/rdf+xml"};
+}
+
+StatusOr<Agreed> NegotiateOutput(std::string_view output, std::string_view accept,
+                                 absl::FunctionRef<StatusOr<Agreed>(std::string_view)> negotiate) {
+  StatusOr<Agreed> accepted = negotiate(accept);
+  if (output.empty()) return accepted;
+  StatusOr<Agreed> named = negotiate(output);
+  // If both give the same format, the client gets the name for it that it accepts.
+  const bool agree = named.ok() && accepted.ok() && named->format == accepted->format;
+  return named.ok() && !agree ? named : accepted;
+}
+
+std::string TypesOfOutput(std::string_view value) {
+  std::string type = MediaTypeOf(value);
+  for (const auto& [name, types] : kOutputNames) {
+    if (type == name) return std::string(types);
+  }
+  std::replace(type.begin(), type.end(), ' ', '+');  // Clients often leave the '+' unescaped.
+  return type.find('/') == std::string::npos ? std::string() : type;
 }
 
 StatusOr<Agreed> NegotiateGraphFormat(bool whole_dataset, std::string_view accept) {

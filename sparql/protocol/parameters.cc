@@ -33,6 +33,7 @@ constexpr Row kParameters[] = {
     {"dry-run", kUpdate},
     {"entailment", kQuery | kUpdate},
     {"infer", kQuery | kUpdate},
+    {"strict", kQuery | kUpdate},
     {"graph", kGraphs},
     {"default", kGraphs},
     {"all", kGraphs},
@@ -111,6 +112,12 @@ Status CheckParameter(RequestKind kind, std::string_view name) {
                          "a request like this has no parameter '", name, "'",
                          nearest.empty() ? StrCat("; it takes ", NamesFor(bit))
                                          : StrCat("; did you mean '", nearest, "'?"));
+}
+
+StatusOr<bool> DecodeBracketedBlanks(std::string_view value) {
+  if (value == "plain" || value == "bracketed") return value == "bracketed";
+  return InvalidArgument("the parameter blank-nodes is '", value,
+                         "', expected plain for _:label, or bracketed for <_:label>");
 }
 
 }  // namespace quadraft::sparql

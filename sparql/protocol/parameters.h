@@ -23,6 +23,10 @@ enum class RequestKind : uint8_t { kQuery = 1, kUpdate = 2, kGraphRead = 4, kGra
 // there are.
 Status CheckParameter(RequestKind kind, std::string_view name);
 
+// Reads the parameter `blank-nodes` of a request for a patch. Returns true if the client asks for
+// `<_:label>` (rdf::WithBracketedBlanks).
+StatusOr<bool> DecodeBracketedBlanks(std::string_view value);
+
 }  // namespace quadraft::sparql
 
 #endif  // QUADRAFT_SPARQL_PROTOCOL_PARAMETERS_H_

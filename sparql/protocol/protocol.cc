@@ -48,6 +48,7 @@ struct OwnFields {
   std::optional<bool> union_default_graph;
   bool dry_run = false;
   bool estimate = false;
+  bool strict = false;
   std::optional<Moment> at;
   std::optional<Timestamp> after;
   std::optional<Entailment> entailment;
@@ -105,7 +106,7 @@ StatusOr<bool> DecodeOption(std::string_view name, const std::string& value, Own
     }
     return InvalidArgument("the parameter explain is '", value, "', expected text, json, svg or html");
   }
-  if (name == "union-default-graph" || name == "dry-run" || name == "estimate") {
+  if (name == "union-default-graph" || name == "dry-run" || name == "estimate" || name == "strict") {
     if (value != "" && value != "true" && value != "false") {
       return InvalidArgument("the parameter ", name, " is '", value, "', expected true or false");
     }
@@ -113,6 +114,8 @@ StatusOr<bool> DecodeOption(std::string_view name, const std::string& value, Own
       fields->dry_run = value != "false";
     } else if (name == "estimate") {
       fields->estimate = value != "false";
+    } else if (name == "strict") {
+      fields->strict = value != "false";
     } else {
       fields->union_default_graph = value != "false";
     }
@@ -135,6 +138,7 @@ StatusOr<bool> DecodeOption(std::string_view name, const std::string& value, Own
 StatusOr<RequestOptions> Combine(const OwnFields& fields) {
   RequestOptions options{.timeout_ms = fields.timeout_ms, .explain = fields.explain, .dry_run = fields.dry_run, .union_default_graph = fields.union_default_graph};
   options.estimate = fields.estimate;
+  options.strict = fields.strict;
   options.entailment = fields.infers ? fields.entailment : Entailment::kSimple;
   if (options.estimate && !options.explain) options.explain = ExplainForm::kText;
   const Moment at = fields.at.value_or(Moment());
@@ -164,6 +168,7 @@ struct Parameters {
   std::vector<std::string> names;
   std::vector<std::string> queries, updates;
   Dataset query_dataset, update_dataset;
+  std::string output;
 };
 
 Status DecodeParameters(std::string_view encoded, Parameters* parameters) {
@@ -180,6 +185,8 @@ Status DecodeParameters(std::string_view encoded, Parameters* parameters) {
       parameters->updates.push_back(std::move(value));
       continue;
     }
+    if ((name == "format" || name == "output") && parameters->output.empty())
+      parameters->output = TypesOfOutput(value);
     const bool of_query = name == "default-graph-uri" || name == "named-graph-uri";
     if (!of_query && name != "using-graph-uri" && name != "using-named-graph-uri") continue;
     if (of_query && value.empty()) continue;  // Not said.
@@ -429,6 +436,7 @@ StatusOr<ProtocolRequest> DecodeRequest(const http::Request& request) {
     QR_ASSIGN_OR_RETURN(decoded.conditions, DecodePreconditions(request));
   } else {
     decoded.options.coding = http::NegotiateCoding(request.headers);
+    decoded.output = std::move(parameters.output);
   }
   return decoded;
 }

@@ -61,6 +61,8 @@ struct RequestOptions {
   Timestamp after;
   // The parameter `entailment` sets this, and `infer=false` sets it to kSimple.
   std::optional<Entailment> entailment;
+  // The parameter `strict` sets this, which becomes ParseOptions::strict.
+  bool strict = false;
 };
 
 // Reads the value of the parameter `timeout`. It returns nullopt for an empty one and for zero.
@@ -88,6 +90,8 @@ struct ProtocolRequest {
   Preconditions conditions;  // Of an update: on the whole dataset.
   std::string accept;
   std::shared_ptr<const auth::Principal> by;  // As http::Request has it.
+  // The media types that the parameter `format` or `output` asks for (TypesOfOutput), or empty.
+  std::string output = {};
 };
 
 // GET and HEAD with ?query=; POST with a form (query= or update=); POST of application/sparql-query

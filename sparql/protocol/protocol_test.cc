@@ -412,6 +412,12 @@ TEST(NegotiateTest, Triples) {
   EXPECT_EQ(HttpStatusFor(NegotiateGraphFormat(true, "application/rdf+xml").status()), 406);
 }
 
+TEST(NegotiateTest, BinaryTableIsOnlyForSelect) {
+  constexpr std::string_view kAccept = "application/x-binary-rdf-results-table, text/csv;q=0.8";
+  EXPECT_EQ(Chosen(QueryForm::kSelect, kAccept), ResultFormat::kBinaryTable);
+  EXPECT_EQ(Chosen(QueryForm::kAsk, kAccept), ResultFormat::kCsv);
+}
+
 TEST(NegotiateTest, NothingFits) {
   EXPECT_EQ(HttpStatusFor(NegotiateFormat(QueryForm::kSelect, "text/turtle").status()), 406);
   EXPECT_EQ(HttpStatusFor(NegotiateFormat(QueryForm::kSelect, "*/*;q=0").status()), 406);

@@ -50,6 +50,8 @@ std::string_view ContentType(ResultFormat format) {
       return "application/rdf+xml";
     case ResultFormat::kJsonLd:
       return "application/ld+json";
+    case ResultFormat::kBinaryTable:
+      return "application/x-binary-rdf-results-table";
   }
   return "application/octet-stream";
 }
@@ -76,11 +78,14 @@ std::string_view FormatName(ResultFormat format) {
       return "rdf";
     case ResultFormat::kJsonLd:
       return "jsonld";
+    case ResultFormat::kBinaryTable:
+      return "brt";
   }
   return "unknown";
 }
 
 bool FormatFits(ResultFormat format, QueryForm form) {
+  if (format == ResultFormat::kBinaryTable) return form == QueryForm::kSelect;
   const bool triples = form == QueryForm::kConstruct || form == QueryForm::kDescribe;
   return triples == IsTripleFormat(format);
 }
@@ -123,6 +128,8 @@ StatusOr<std::unique_ptr<ResultWriter>> ResultWriter::New(ResultFormat format, Q
       return NewCsvWriter(out);
     case ResultFormat::kTsv:
       return NewTsvWriter(out);
+    case ResultFormat::kBinaryTable:
+      return NewBinaryTableWriter(out);
     case ResultFormat::kNQuads:
       return NewTripleWriter(out, /*with_graph=*/true);
     case ResultFormat::kNTriples:

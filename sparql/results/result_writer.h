@@ -28,10 +28,11 @@ namespace quadraft::sparql {
 // The media type, with its charset where the format's registration has one: "text/csv;
 // charset=utf-8".
 std::string_view ContentType(ResultFormat format);
-// The name users type: "json", "xml", "csv", "tsv", "nt", "nq", "ttl", "trig", "rdf", "jsonld".
+// The name users type: "json", "xml", "csv", "tsv", "nt", "nq", "ttl", "trig", "rdf", "jsonld",
+// "brt".
 std::string_view FormatName(ResultFormat format);
 // Whether an answer of that form can be written so: SELECT and ASK as JSON, XML, CSV, TSV; the
-// others as triples.
+// others as triples. Only SELECT fits RDF4J's binary table.
 bool FormatFits(ResultFormat format, QueryForm form);
 
 class ResultWriter {

@@ -243,5 +243,28 @@ TEST(JsonReaderTest, Errors) {
   EXPECT_FALSE(ReadJsonResults("{\"head\":" + std::string(100'000, '[')).ok());
 }
 
+TEST(ResultWriterTest, BinaryTableSharesNamespacesAndRepeatsCells) {
+  const auto text = [](std::string_view value) {
+    return std::string(3, '\0') + static_cast<char>(value.size()) + std::string(value);
+  };
+  const auto number = [](char value) { return std::string(3, '\0') + value; };
+  std::string out;
+  const auto writer = ResultWriter::New(ResultFormat::kBinaryTable, QueryForm::kSelect, &out);
+  (*writer)->Begin({"x", "y"});
+  const Term far = Term::Iri(std::string(257, '/'));
+  const Term* const rows[][2] = {{&kIri, &kTyped}, {&kIri, &kTagged}, {nullptr, &kBlank}};
+  for (const auto& row : rows) (*writer)->Row(row);
+  EXPECT_EQ(out, "BRTR" + number(4) + number(2) + text("x") + text("y") +  // The head.
+                     '\2' + number(0) + text("http://e/") + '\3' + number(0) + text("a?b&c") +
+                     '\10' + text("x") + '\3' + number(0) + text("t") +  // The first row.
+                     '\1' + '\7' + text("chat") + text("fr-ca") + '\0' + '\5' + text("b.1"));
+  out.clear();
+  const Term* const last[] = {&far, nullptr};
+  (*writer)->Row(last);
+  (*writer)->End();
+  EXPECT_EQ(out, std::string("\4\0\0\1\1", 5) + far.value + '\0' + '\177');
+  EXPECT_FALSE(FormatFits(ResultFormat::kBinaryTable, QueryForm::kAsk));
+}
+
 }  // namespace
 }  // namespace quadraft::sparql

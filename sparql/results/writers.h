@@ -27,6 +27,7 @@ std::unique_ptr<ResultWriter> NewJsonWriter(std::string* out);
 std::unique_ptr<ResultWriter> NewXmlWriter(std::string* out);
 std::unique_ptr<ResultWriter> NewCsvWriter(std::string* out);
 std::unique_ptr<ResultWriter> NewTsvWriter(std::string* out);
+std::unique_ptr<ResultWriter> NewBinaryTableWriter(std::string* out);
 std::unique_ptr<ResultWriter> NewTripleWriter(std::string* out, bool with_graph);
 std::unique_ptr<ResultWriter> NewDocumentWriter(std::string* out, rdf::Syntax syntax);
 
