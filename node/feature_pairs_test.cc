@@ -63,8 +63,9 @@ TEST_F(FeaturePairsTest, EveryOperationStaysInTheNamedDatasetOrRefusesIt) {
   bed_.headers = {{"quadraft-dataset", "missing"}};
   std::set<std::string> ignoring;
   for (const Path& path : Paths()) {
-    const std::string target =
-        absl::StrReplaceAll(Absl(path.pattern), {{"/repositories/ID", "/repositories/ds"}});
+    const std::string target = absl::StrReplaceAll(
+        Absl(path.pattern),
+        {{"/repositories/ID", "/repositories/ds"}, {"/namespace/NAME", "/namespace/ds"}});
     for (const std::string method : {"GET", "PUT", "POST", "PATCH", "DELETE"}) {
       if (!Takes(path, method)) continue;
       SCOPED_TRACE(StrCat(method, " ", target));
@@ -83,7 +84,8 @@ TEST_F(FeaturePairsTest, EveryOperationStaysInTheNamedDatasetOrRefusesIt) {
   // No other path that changes something or reads quads may ignore the dataset.
   EXPECT_EQ(absl::StrJoin(ignoring, " "),
             "/$/datasets /$/datasets/NAME /login /logout /nodes/ID/queries/QUERY /queries/ID "
-            "/repositories/ID /rest/repositories /rest/repositories/ID /whoami/code");
+            "/repositories/ID /rest/login /rest/login/NAME /rest/repositories "
+            "/rest/repositories/ID /whoami/code");
 }
 
 TEST_F(FeaturePairsTest, RefusalInATransactionNamesThePathInItsDataset) {

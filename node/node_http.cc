@@ -13,6 +13,7 @@
 #include "node/http/routes.h"
 #include "node/http/sparql_handler.h"
 #include "node/http/transaction_handler.h"
+#include "node/http/void_summaries.h"
 #include "node/merge/merges.h"
 #include "node/monitor/cluster_view.h"
 #include "node/monitor/monitoring.h"
@@ -126,6 +127,7 @@ void Node::AddDataHandlers() {
   services_.Add<UpdateHandler>(front);
   services_.Add<SparqlHandler>(front);
   services_.Add<GraphStoreHandler>(front);
+  services_.Add<VoidSummaries>(front);
   ConnectFeeds(*context_);
 }
 

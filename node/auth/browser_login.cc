@@ -10,6 +10,7 @@
 #include "core/auth/secrets.h"
 #include "net/http/percent.h"
 #include "node/auth/cookies.h"
+#include "node/auth/graphdb_login.h"
 #include "node/auth/login_records.h"
 #include "node/base/errors.h"
 #include "node/base/service.h"
@@ -118,6 +119,8 @@ Task<http::Response> BrowserLogin::Answer(http::Request request, std::string* us
 
 Task<StatusOr<http::Response>> BrowserLogin::Do(http::Request request, std::string* user) {
   if (request.path == "/logout") co_return co_await End(std::move(request), user);
+  if (IsGraphDbLogin(request.path))
+    co_return co_await TakeGraphDbPassword(std::move(request), user);
   if (request.method == "POST") co_return co_await TakePassword(std::move(request), user);
   if (logins_.issuer().options().client.empty())
     co_return NotFound(
@@ -153,6 +156,32 @@ Task<StatusOr<http::Response>> BrowserLogin::TakePassword(http::Request request,
   }
   http::Response response{.status = 204};
   QR_CO_RETURN_IF_ERROR(co_await BeginSession(*by, request, &response));
+  *user = by->name;
+  co_return response;
+}
+
+Task<StatusOr<http::Response>> BrowserLogin::TakeGraphDbPassword(http::Request request,
+                                                                 std::string* user) {
+  QR_CO_ASSIGN_OR_RETURN(const GraphDbCredentials shown, CredentialsOfGraphDbLogin(request));
+  QR_CO_RETURN_IF_ERROR(co_await signer_.MakeKey(env_.clock().Now() + kKeyTimeout));
+  (co_await accounts_.Freshen(kAccountsTimeout)).IgnoreError();
+  // The rules for Basic credentials apply: a token may stand for the password, and a user with
+  // one-time codes is refused.
+  http::Request basic;
+  basic.client = request.client;
+  basic.headers.emplace_back(
+      "authorization",
+      StrCat("Basic ", absl::Base64Escape(StrCat(shown.user, ":", shown.password))));
+  http::Headers unused;
+  QR_CO_ASSIGN_OR_RETURN(const PrincipalPtr by, co_await logins_.Identify(basic, &unused));
+  http::Response response = GraphDbUserResponse(by, access_);
+  response.headers.emplace_back("access-control-expose-headers", "authorization");
+  if (Logins::IsByPassword(*by)) {
+    QR_CO_RETURN_IF_ERROR(co_await BeginSession(*by, request, &response));
+  } else {
+    // A session must not outlast the token that began it, so the client goes on showing the token.
+    response.headers.push_back(basic.headers.front());
+  }
   *user = by->name;
   co_return response;
 }
@@ -308,8 +337,12 @@ Task<Status> BrowserLogin::BeginSession(auth::Principal by, const http::Request&
       QR_CO_ASSIGN_OR_RETURN(cookie, SealSession(by, age));
     }
   }
-  response->headers.push_back(
-      SetCookie(SessionCookie(request.secure), cookie, age, request.secure));
+  if (IsGraphDbLogin(request.path)) {
+    response->headers.emplace_back("authorization", StrCat(kGraphDbScheme, cookie));
+  } else {
+    response->headers.push_back(
+        SetCookie(SessionCookie(request.secure), cookie, age, request.secure));
+  }
   co_return OkStatus();
 }
 
@@ -339,7 +372,7 @@ Task<StatusOr<http::Response>> BrowserLogin::End(http::Request request, std::str
   http::Response response{.status = 204};
   const std::string name = SessionCookie(request.secure);
   // A form on another site's page sends no cookie, and must not end the session either.
-  if (FindCookie(request, name).empty()) co_return response;
+  if (FindCookie(request, name).empty() && GraphDbTokenOf(request).empty()) co_return response;
   // This node may not have applied the session's record yet.
   if (!SessionOf(request)) (co_await accounts_.Freshen(kAccountsTimeout)).IgnoreError();
   QR_CO_ASSIGN_OR_RETURN(const PrincipalPtr by, Identify(request));
@@ -360,10 +393,11 @@ Task<StatusOr<http::Response>> BrowserLogin::End(http::Request request, std::str
 }
 
 std::optional<auth::Principal> BrowserLogin::SessionOf(const http::Request& request) const {
-  if (!http::Find(request.headers, "authorization").empty()) return std::nullopt;
-  const auto session =
-      OpenText(signer_.KeyFor(kSessionKey), FindCookie(request, SessionCookie(request.secure)),
-               env_.clock().WallNow());
+  const std::string_view sealed = http::Find(request.headers, "authorization").empty()
+                                      ? FindCookie(request, SessionCookie(request.secure))
+                                      : GraphDbTokenOf(request);
+  if (sealed.empty()) return std::nullopt;
+  const auto session = OpenText(signer_.KeyFor(kSessionKey), sealed, env_.clock().WallNow());
   proto::Principal by;
   if (!session || !by.ParseFromString(*session)) return std::nullopt;
   if (by.proof() == "password" && by.login() != CredentialsMarkOf(access_, by.name()))
@@ -378,8 +412,10 @@ std::optional<auth::Principal> BrowserLogin::SessionOf(const http::Request& requ
 StatusOr<PrincipalPtr> BrowserLogin::Identify(const http::Request& request) const {
   auto by = SessionOf(request);
   if (!by) return PrincipalPtr();
-  const bool reads = request.method == "GET" || request.method == "HEAD";
-  if (!reads && !auth::SameSecret(http::Find(request.headers, kCsrfHeader), CsrfToken(request)))
+  // A browser adds a cookie to the requests of other sites, but never that header.
+  const bool is_safe =
+      request.method == "GET" || request.method == "HEAD" || !GraphDbTokenOf(request).empty();
+  if (!is_safe && !auth::SameSecret(http::Find(request.headers, kCsrfHeader), CsrfToken(request)))
     return Refused(StrCat("nothing was done: in a browser's session ", request.method,
                           " needs the header ", kCsrfHeader,
                           " with the `csrf` that GET /whoami returns"));
@@ -387,7 +423,7 @@ StatusOr<PrincipalPtr> BrowserLogin::Identify(const http::Request& request) cons
 }
 
 std::string BrowserLogin::CsrfToken(const http::Request& request) const {
-  if (!SessionOf(request)) return {};
+  if (!GraphDbTokenOf(request).empty() || !SessionOf(request)) return {};
   return Derive(kCsrfKey, FindCookie(request, SessionCookie(request.secure)));
 }
 

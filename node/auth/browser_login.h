@@ -10,6 +10,7 @@
 // - POST /logout ends the session.
 // - GET /login/provider tells programs such as `quadraft login` with which provider to log in, and
 //   where.
+// - POST /rest/login begins a session for a client of GraphDB (graphdb_login.h).
 //
 // The browser has the state of a login and its session in cookies (cookies.h) that are sealed with
 // cluster-wide keys, so each step may reach a different node. A session only names the user, whose
@@ -67,8 +68,8 @@ class BrowserLogin {
   Task<http::Response> Answer(http::Request request, std::string* user);
 
   // Returns the principal of the request's session. Returns null if the request has no valid
-  // session, or has an Authorization header, which takes precedence. Returns PermissionDenied if it
-  // lacks kCsrfHeader.
+  // session, or has other credentials in its Authorization header, which take precedence. Returns
+  // PermissionDenied if the session is in a cookie and the request lacks kCsrfHeader.
   StatusOr<PrincipalPtr> Identify(const http::Request& request) const;
   // Returns the value that kCsrfHeader must have in this request's session, or "" without a
   // session.
@@ -80,6 +81,7 @@ class BrowserLogin {
  private:
   Task<StatusOr<http::Response>> Do(http::Request request, std::string* user);
   Task<StatusOr<http::Response>> TakePassword(http::Request request, std::string* user);
+  Task<StatusOr<http::Response>> TakeGraphDbPassword(http::Request request, std::string* user);
   Task<StatusOr<http::Response>> Begin(http::Request request);
   Task<StatusOr<http::Response>> Finish(http::Request request, std::string* user);
   Task<StatusOr<http::Response>> DescribeProvider();
@@ -87,11 +89,12 @@ class BrowserLogin {
   // Returns the provider's claims about the user who has presented `code`.
   Task<StatusOr<auth::Claims>> Redeem(std::string code, std::string redirect, std::string state);
   // Records a session of `by`, which replaces the session that `by` belongs to, and adds its cookie
-  // to `response`.
+  // to `response`. A client of GraphDB gets an Authorization header instead.
   Task<Status> BeginSession(auth::Principal by, const http::Request& request,
                             http::Response* response);
   StatusOr<std::string> SealSession(auth::Principal by, Duration age);
-  // Returns the principal of a request that has a valid session cookie and no Authorization header.
+  // Returns the principal of the session in the request's Authorization header, or in its cookie if
+  // it has no such header.
   std::optional<auth::Principal> SessionOf(const http::Request& request) const;
   // Derives from `text` a value that only the cluster's nodes can compute.
   std::string Derive(std::string_view purpose, std::string_view text) const;

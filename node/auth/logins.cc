@@ -136,6 +136,8 @@ Task<StatusOr<PrincipalPtr>> Logins::ByCredentials(const http::Request& request,
       co_return Unauthenticated("the ticket behind Negotiate is not in Base64 (RFC 4559)");
     co_return co_await ByTicket(std::move(token), answer);
   }
+  // BrowserLogin has found no valid session in it.
+  if (Behind("gdb", shown)) co_return Unauthenticated("this login has ended; log in again");
   if (!shown.empty())
     co_return Unauthenticated("Authorization has a scheme that is not known here");
   if (!ProxyOf(options_.proxy, request).empty()) {

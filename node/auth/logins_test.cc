@@ -119,7 +119,9 @@ TEST_F(LoginsTest, EveryPathMethodRoleAndWayOfLoggingIn) {
   for (const Path& path : Paths()) {
     std::string at(path.pattern);
     if (at.ends_with("...")) at.replace(at.size() - 3, 3, "x");
-    if (at.starts_with("/repositories/ID")) at.replace(at.find("ID"), 2, "ds");
+    if (at.starts_with("/repositories/ID") || at == "/rest/repositories/ID/size")
+      at.replace(at.find("ID"), 2, "ds");
+    if (at.ends_with("/namespace/NAME/sparql")) at.replace(at.find("NAME"), 4, "ds");
     for (const std::string method : {"GET", "POST", "PUT", "DELETE"}) {
       if (!Takes(path, method)) continue;
       // These would change what the rest of the test relies on, or never end.
@@ -156,7 +158,7 @@ TEST_F(LoginsTest, EveryPathMethodRoleAndWayOfLoggingIn) {
       }
     }
   }
-  EXPECT_EQ(open, 13u) << "the probes, the ping, the greeting, the console, and logging in and out";
+  EXPECT_EQ(open, 15u) << "the probes, the ping, the greeting, the console, and logging in and out";
   EXPECT_GT(refused, 300u);
 }
 

@@ -125,6 +125,7 @@ StatusOr<std::string> CheckText(std::string_view text, const auth::Rights& right
   sparql::ParseOptions options;
   options.base = kBase;
   options.memory_bytes_max = 0;
+  options.implies_prefixes = false;
   Needs needs;
   const auto query = sparql::ParseQuery(text, options);
   if (query.ok()) {

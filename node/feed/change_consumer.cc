@@ -97,7 +97,11 @@ StatusOr<bool> ChangeConsumer::Give(Timestamp at, Timestamp known, std::string_v
   }
   const uint64_t rows_max = reader_.rights() == nullptr ? 0 : reader_.rights()->limits.rows;
   if (rows_max != 0 && ++rows_ > rows_max) return TooManyFeedQuads(rows_max, request_.events);
-  AddRow(row);
+  if (request_.bracketed_blanks) {
+    AddRow(rdf::WithBracketedBlanks(row));
+  } else {
+    AddRow(row);
+  }
   ++context_.counts.quads;
   writer_.notes().rows = writer_.notes().rows.value_or(0) + 1;
   return true;

@@ -9,6 +9,7 @@
 #include "node/txn/marks.h"
 #include "sparql/protocol/errors.h"
 #include "sparql/protocol/form.h"
+#include "sparql/protocol/parameters.h"
 
 namespace quadraft::node {
 namespace {
@@ -38,6 +39,8 @@ Status DecodeFeedField(std::string_view name, std::string_view value, FeedReques
   } else if (name == "feed") {
     if (value.empty()) return InvalidArgument("feed is the name of a feed; GET /feeds lists them");
     request->feed = value;
+  } else if (name == "blank-nodes") {
+    QR_ASSIGN_OR_RETURN(request->bracketed_blanks, sparql::DecodeBracketedBlanks(value));
   } else if ((name == "wait" || name == "limit") && request->events) {
     return InvalidArgument(name, " applies to pages, and this request accepts an event stream");
   } else if (name == "wait") {
@@ -51,7 +54,7 @@ Status DecodeFeedField(std::string_view name, std::string_view value, FeedReques
   } else {
     return InvalidArgument(
         "/changes has no parameter '", name,
-        "'; it takes since, initial, feed, subj, pred, obj, graph, wait and limit");
+        "'; it takes since, initial, feed, subj, pred, obj, graph, blank-nodes, wait and limit");
   }
   return OkStatus();
 }

@@ -48,6 +48,8 @@ struct FeedRequest {
   Duration wait{0};
   uint64_t limit = kLimitDefault;
   std::string accept;
+  // Blank nodes are written as `<_:label>`.
+  bool bracketed_blanks = false;
 
   // The errors have the HTTP status 400 or 406.
   static StatusOr<FeedRequest> Decode(const http::Request& request);

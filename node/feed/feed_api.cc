@@ -82,7 +82,7 @@ constexpr Path kFeedPaths[] = {
          "events.",
          {OnGet(GetChanges)
               .With("since.feed initial.feed feed.feed @feed-filter wait.feed limit.feed "
-                    "Last-Event-ID").Returns("FeedChanges 400 404 406 412 FeedReset")}),
+                    "blank-nodes Last-Event-ID").Returns("FeedChanges 400 404 406 412 FeedReset")}),
     Spec("/feeds", auth::kSee,
          "Lists the caller's named feeds with their lag. Operators see all feeds.",
          {OnGet(GetFeeds).Returns("NamedFeeds 400 412")}),

@@ -7,6 +7,7 @@
 
 #include "core/rdf/text.h"
 #include "sparql/protocol/form.h"
+#include "sparql/protocol/parameters.h"
 
 namespace quadraft::node {
 namespace {
@@ -57,9 +58,12 @@ StatusOr<DiffRequest> DecodeDiffRequest(const http::Request& request) {
                           sparql::DecodeMoment(name, value));
     } else if (name == "timeout") {
       QR_ASSIGN_OR_RETURN(diff.options.timeout_ms, sparql::DecodeTimeout(value));
+    } else if (name == "blank-nodes") {
+      QR_ASSIGN_OR_RETURN(diff.bracketed_blanks, sparql::DecodeBracketedBlanks(value));
     } else if (!filters) {
       return InvalidArgument("a diff has no parameter ", rdf::DescribeText(name),
-                             "; it takes from, to, graph, default, subj, pred, obj, timeout");
+                             "; it takes from, to, graph, default, subj, pred, obj, blank-nodes, "
+                             "timeout");
     }
   }
   if (!seen.contains("from")) {

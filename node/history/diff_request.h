@@ -27,6 +27,8 @@ struct DiffRequest {
   std::vector<txn::ReadPattern> patterns;
   // Only the timeout and the coding are set.
   sparql::RequestOptions options;
+  // Blank nodes are written as `<_:label>`.
+  bool bracketed_blanks = false;
 };
 
 StatusOr<DiffRequest> DecodeDiffRequest(const http::Request& request);

@@ -44,6 +44,7 @@ struct Diffs::Patch {
       : encoder(coding, memory) {}
 
   void Append(const std::vector<Toggle>& toggles, const RequestScope& scope) {
+    const size_t begin = unsent.size();
     rdf::Quad renamed;
     for (const Toggle& toggle : toggles) {
       const rdf::Quad* const shown = scope.Shown(toggle.quad, &renamed);
@@ -51,11 +52,16 @@ struct Diffs::Patch {
       rdf::AppendPatchChange(&unsent, toggle.added != backwards, *shown);
       ++rows;
     }
+    if (bracketed_blanks) {
+      unsent.replace(begin, std::string::npos,
+                     rdf::WithBracketedBlanks(std::string_view(unsent).substr(begin)));
+    }
   }
 
   AnswerEncoder encoder;
   // The diff goes from the later moment to the earlier one.
   bool backwards = false;
+  bool bracketed_blanks = false;
   std::string unsent;
   uint64_t rows = 0;
   bool complete = false;
@@ -95,6 +101,7 @@ HttpAnswer Diffs::Serve(const Call& call) {
                .started = context_.Now(),
                .patch = std::make_shared<Patch>(request.options.coding, context_.resources.memory),
                .wakeup = std::make_shared<Wakeup>(context_.env)};
+  diff.patch->bracketed_blanks = request.bracketed_blanks;
   const auto place = running_.insert(running_.end(), &diff);
   const absl::Cleanup leave = [this, place] { running_.erase(place); };
   const Status status = co_await Answer(diff);

@@ -17,7 +17,7 @@ constexpr Path kHistoryPaths[] = {
     Spec("/diff", auth::kReadData, "Returns the net difference between two moments, as RDF Patch.",
          {OnGet(ServeDiff).Under(kUndecoded)
               .With("from.diff to.diff graph.diff default.diff subj.diff pred.diff obj.diff "
-                    "timeout Accept-Encoding").Returns("Diff 400 410 412 422 504")}),
+                    "blank-nodes timeout Accept-Encoding").Returns("Diff 400 410 412 422 504")}),
 };
 // clang-format on
 

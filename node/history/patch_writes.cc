@@ -10,7 +10,8 @@
 
 namespace quadraft::node {
 
-StatusOr<std::string> EncodedWritesOfPatch(std::string_view patch, const rdf::ReadLimits& limits) {
+StatusOr<std::string> EncodedWritesOfPatch(std::string_view patch, const rdf::ReadLimits& limits,
+                                           sparql::Vendor vendor) {
   using Kind = rdf::PatchRow::Kind;
   using Numbers = txn::WriteSetBuilder::Numbers;
   txn::WriteSetBuilder terms;
@@ -18,10 +19,12 @@ StatusOr<std::string> EncodedWritesOfPatch(std::string_view patch, const rdf::Re
   std::vector<std::pair<Numbers, bool>> rows;
   size_t before_transaction = 0;
   rdf::ReadBudget budget(patch.size(), limits);
-  rdf::PatchReader reader([&](rdf::PatchRow&& row) {
+  rdf::PatchReader reader([&](rdf::PatchRow&& row) -> Status {
     if (row.kind == Kind::kBegin) before_transaction = rows.size();
     if (row.kind == Kind::kAbort) rows.resize(before_transaction);
     if (row.kind != Kind::kAdd && row.kind != Kind::kDelete) return OkStatus();
+    const auto use = row.kind == Kind::kAdd ? sparql::GraphUse::kInsert : sparql::GraphUse::kDelete;
+    QR_RETURN_IF_ERROR(sparql::TranslateGraphName(vendor, use, &row.quad.graph).status());
     rows.emplace_back(terms.AddTerms(row.quad), row.kind == Kind::kAdd);
     return budget.CountWritten(row.quad, rows.size(), terms.term_count(),
                                terms.memory_bytes() + rows.capacity() * sizeof(rows.front()));

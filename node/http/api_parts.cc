@@ -8,10 +8,10 @@ namespace quadraft::node {
 
 std::vector<ApiPart> ApiPartsWith(std::span<const Feature* const> further) {
   // Released answers list the paths in this order. A later feature needs only Feature::api.
-  std::vector<ApiPart (*)()> makers = {CorePaths,      CorePieces, CoreSchemas,   HistoryApi,
-                                       TransactionApi, FeedApi,    SagaApi,       LedgerApi,
-                                       KeysApi,        PrivacyApi, ComplianceApi, OperationsApi,
-                                       IndexApi,       MergeApi,   ValidationApi, DatasetApi};
+  std::vector<ApiPart (*)()> makers = {
+      CorePaths,     CorePieces, CoreSchemas,   HistoryApi,    TransactionApi, FeedApi,  SagaApi,
+      LedgerApi,     KeysApi,    PrivacyApi,    ComplianceApi, OperationsApi,  IndexApi, MergeApi,
+      ValidationApi, DatasetApi, BlazegraphApi, GraphDbApi,    VoidApi};
   for (const Feature* feature : ProductFeaturesAnd(further)) {
     if (feature->api != nullptr && std::ranges::count(makers, feature->api) == 0)
       makers.push_back(feature->api);

@@ -34,6 +34,10 @@ ApiPart IndexApi();
 ApiPart MergeApi();
 ApiPart ValidationApi();
 ApiPart DatasetApi();
+// These three are in blazegraph.cc, graphdb_handler.cc and void_summaries.cc.
+ApiPart BlazegraphApi();
+ApiPart GraphDbApi();
+ApiPart VoidApi();
 
 }  // namespace quadraft::node
 

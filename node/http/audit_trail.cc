@@ -9,6 +9,7 @@
 #include "core/audit/chain.h"
 #include "core/audit/graph_set.h"
 #include "net/http/percent.h"
+#include "node/auth/graphdb_login.h"
 #include "node/base/small_json.h"
 #include "node/http/transaction_requests.h"
 
@@ -39,7 +40,7 @@ bool IsRead(std::string_view method) { return method == "GET" || method == "HEAD
 
 // Whether the body may have a password.
 bool HasSecrets(std::string_view path) {
-  return path == "/whoami" || path == "/whoami/code" || path == "/login" ||
+  return path == "/whoami" || path == "/whoami/code" || path == "/login" || IsGraphDbLogin(path) ||
          (path.starts_with("/users/") && path.find('/', 7) == std::string_view::npos);
 }
 
@@ -75,10 +76,10 @@ std::optional<std::string> WrittenBy(const http::AnswerNotes& notes) {
   return audit::GraphSet::Readable(nullptr, notes.graphs).Text();
 }
 
-// Of browsers (browser_login.h): the only open paths whose requests are recorded.
+// Logins (browser_login.h) are the only open paths whose requests are recorded.
 bool LogsIn(const http::Request& request) {
   return (request.path == "/login" && request.method == "POST") || request.path == "/login/done" ||
-         request.path == "/logout";
+         request.path == "/logout" || IsGraphDbLogin(request.path);
 }
 
 std::string WithoutSecrets(std::string_view body) {

@@ -8,11 +8,29 @@
 #include "core/auth/principal.h"
 #include "core/base/strings.h"
 #include "core/rdf/dataset_graph.h"
+#include "node/auth/access.h"
 
 namespace quadraft::node {
 namespace {
 
 constexpr std::string_view kRepositoryPaths = "/repositories/";
+// In the paths of other stores, the name of a dataset follows one of these.
+constexpr std::string_view kPathsBeforeName[] = {kRepositoryPaths, "/rest/repositories/",
+                                                 "/bigdata/namespace/", "/blazegraph/namespace/"};
+
+// Such a path in its three parts. All are empty for any other path.
+struct AroundName {
+  std::string_view before, name, after;
+};
+
+AroundName SplitAtName(std::string_view path) {
+  for (const std::string_view before : kPathsBeforeName) {
+    if (!path.starts_with(before)) continue;
+    const size_t end = std::min(path.find('/', before.size()), path.size());
+    return {before, path.substr(before.size(), end - before.size()), path.substr(end)};
+  }
+  return {};
+}
 
 std::string_view FirstSegmentOf(std::string_view path) {
   path.remove_prefix(std::min<size_t>(1, path.size()));
@@ -23,33 +41,49 @@ bool IsAmong(std::string_view segment, std::initializer_list<std::string_view> s
   return std::ranges::find(segments, segment) != segments.end();
 }
 
+// Datasets could have the names of Blazegraph's first segments before the node had those paths.
+bool IsReservedSegment(std::string_view name, const ApiTable& api) {
+  return name != rdf::kFirstDataset && api.IsOwnSegment(name) &&
+         !IsAmong(name, {"bigdata", "blazegraph"});
+}
+
+std::optional<DatasetInPath> FindInPathOfOtherStore(const AroundName& path,
+                                                    std::string_view method) {
+  // These requests are about a dataset, and not within one.
+  const bool manages = path.before == kRepositoryPaths
+                           ? path.after.empty() && (method == "PUT" || method == "DELETE")
+                           : path.after.empty();
+  if (manages || path.name == rdf::kFirstDataset || !auth::CheckDatasetName(path.name).ok())
+    return std::nullopt;
+  return DatasetInPath{std::string(path.name), StrCat(path.before, rdf::kFirstDataset, path.after)};
+}
+
 }  // namespace
 
 std::optional<DatasetInPath> FindDatasetInPath(const http::Request& request, const ApiTable& api) {
-  std::string_view path = request.path;
-  const bool is_repository = path.starts_with(kRepositoryPaths);
-  if (is_repository) path.remove_prefix(kRepositoryPaths.size() - 1);
+  const std::string_view path = request.path;
+  if (const AroundName parts = SplitAtName(path); !parts.before.empty())
+    return FindInPathOfOtherStore(parts, request.method);
   const std::string_view name = FirstSegmentOf(path);
-  const bool is_first = name == rdf::kFirstDataset;
-  if ((!is_first && !is_repository && api.IsOwnSegment(name)) || !auth::CheckDatasetName(name).ok())
-    return std::nullopt;
+  if (IsReservedSegment(name, api) || !auth::CheckDatasetName(name).ok()) return std::nullopt;
   const std::string_view rest = path.substr(1 + name.size());
-  if (is_repository) {
-    const bool creates_or_drops =
-        rest.empty() && (request.method == "PUT" || request.method == "DELETE");
-    if (is_first || creates_or_drops) return std::nullopt;
-    return DatasetInPath{std::string(name), StrCat(kRepositoryPaths, rdf::kFirstDataset, rest)};
-  }
-  if (IsAmong(rest, {"", "/sparql", "/query", "/update", "/data", "/get", "/shacl"})) {
-    if (is_first) return std::nullopt;
-    return DatasetInPath{std::string(name), StrCat("/", rdf::kFirstDataset, rest)};
+  if (IsAmong(rest, {"", "/sparql", "/query", "/update", "/data", "/get", "/shacl", "/patch"})) {
+    if (name == rdf::kFirstDataset) return std::nullopt;
+    const bool is_own_too = api.IsOwnSegment(name) && api.Find(path).path != nullptr;
+    return DatasetInPath{std::string(name), StrCat("/", rdf::kFirstDataset, rest), is_own_too};
   }
   const Path* const own = api.Find(rest).path;
   if (own == nullptr ||
       (!IsOfOneDataset(*own) && DatasetScopeOf(*own, request.method) != DatasetScope::kAllOrOne) ||
-      IsAmong(FirstSegmentOf(rest), {rdf::kFirstDataset, "repositories"}))
+      IsAmong(FirstSegmentOf(rest), {rdf::kFirstDataset, "repositories"}) ||
+      !SplitAtName(own->pattern).before.empty())
     return std::nullopt;
   return DatasetInPath{std::string(name), std::string(rest)};
+}
+
+Status CheckDatasetWasFound(std::string_view path) {
+  const std::string_view name = SplitAtName(path).name;
+  return name.empty() || name == rdf::kFirstDataset ? OkStatus() : NoSuchDataset(name);
 }
 
 Status MoveDatasetToHeader(DatasetInPath found, http::Request* request) {
@@ -100,14 +134,13 @@ Status NormalizeDatasetHeader(const Path& path, http::Request* request) {
 
 std::string PathInDataset(const http::Request& request) {
   if (request.by == nullptr || request.by->dataset.empty()) return request.path;
-  std::string_view rest = request.path;
-  if (!rest.starts_with(kRepositoryPaths)) return StrCat("/", request.by->dataset, rest);
-  rest.remove_prefix(kRepositoryPaths.size() + rdf::kFirstDataset.size());
-  return StrCat(kRepositoryPaths, request.by->dataset, rest);
+  const AroundName parts = SplitAtName(request.path);
+  if (parts.before.empty()) return StrCat("/", request.by->dataset, request.path);
+  return StrCat(parts.before, request.by->dataset, parts.after);
 }
 
 Status CheckNameIsFree(std::string_view name, const ApiTable& api) {
-  if (name == rdf::kFirstDataset || name.empty() || !api.IsOwnSegment(name)) return OkStatus();
+  if (name.empty() || !IsReservedSegment(name, api)) return OkStatus();
   return InvalidArgument("nothing was done: /", name,
                          " is one of the node's own paths; choose another name for the dataset");
 }

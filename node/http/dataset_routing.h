@@ -1,8 +1,9 @@
 // Finds the dataset that a request names by its path or by the header Quadraft-Dataset.
 //
-//   /books/sparql                   ->  /ds/sparql
-//   /books/changes                  ->  /changes
-//   /repositories/books/statements  ->  /repositories/ds/statements
+//   /books/sparql                    ->  /ds/sparql
+//   /books/changes                   ->  /changes
+//   /repositories/books/statements   ->  /repositories/ds/statements
+//   /bigdata/namespace/books/sparql  ->  /bigdata/namespace/ds/sparql
 //
 // The handlers see only the paths on the right, and find the dataset in the request's principal.
 #ifndef QUADRAFT_NODE_HTTP_DATASET_ROUTING_H_
@@ -22,6 +23,9 @@ struct DatasetInPath {
   std::string name;
   // This is the path without the dataset.
   std::string path;
+  // If this is true, the original path is also one of the node's own, such as /bigdata/sparql. It
+  // names the dataset only while that exists.
+  bool only_if_it_exists = false;
 };
 
 // Returns nullopt for the node's own paths, and for one that no dataset could have.
@@ -31,6 +35,10 @@ std::optional<DatasetInPath> FindDatasetInPath(const http::Request& request,
 // Replaces the path, and names the dataset in the header. Returns InvalidArgument if the header
 // names another one.
 Status MoveDatasetToHeader(DatasetInPath found, http::Request* request);
+
+// Returns NotFound if the path of another store still has a name other than `ds`. The router leaves
+// that name in place if no dataset can have it.
+Status CheckDatasetWasFound(std::string_view path);
 
 // Returns true if requests at that path concern one dataset.
 bool IsOfOneDataset(const Path& path);

@@ -12,33 +12,6 @@
 namespace quadraft::node {
 namespace {
 
-// The short names of formats, each with its media types for rows and for graphs.
-constexpr std::pair<std::string_view, std::string_view> kFusekiFormats[] = {
-    {"json", "application/sparql-results+json, application/ld+json"},
-    {"xml", "application/sparql-results+xml, application/rdf+xml"},
-    {"sparql", "application/sparql-results+xml"},
-    {"csv", "text/csv"},
-    {"tsv", "text/tab-separated-values"},
-    {"text", "text/turtle"},
-    {"ttl", "text/turtle"},
-    {"turtle", "text/turtle"},
-    {"nt", "application/n-triples"},
-    {"n-triples", "application/n-triples"},
-    {"n-quads", "application/n-quads"},
-    {"trig", "application/trig"},
-    {"json-ld", "application/ld+json"},
-};
-
-// Returns the media types that a value of `output` asks for, or nothing for an unknown name.
-std::string TypesOfOutput(std::string_view output) {
-  std::string type = sparql::MediaTypeOf(output);
-  for (const auto& [name, types] : kFusekiFormats) {
-    if (type == name) return std::string(types);
-  }
-  std::replace(type.begin(), type.end(), ' ', '+');  // Clients often leave the '+' unescaped.
-  return type.find('/') == std::string::npos ? std::string() : type;
-}
-
 // Replaces the Accept header of a read. Clients send one `format` with every form of query, so a
 // format that does not fit the answer gives way to the usual one.
 void AcceptOutput(http::Request* request) {
@@ -50,7 +23,8 @@ void AcceptOutput(http::Request* request) {
   for (const std::string_view encoded : {std::string_view(request->query), form}) {
     for (const auto& [name, value] : sparql::DecodeForm(encoded).value_or(sparql::FormFields())) {
       if (name == "update") return;
-      if (types.empty() && (name == "output" || name == "format")) types = TypesOfOutput(value);
+      if (types.empty() && (name == "output" || name == "format"))
+        types = sparql::TypesOfOutput(value);
     }
   }
   if (types.empty()) return;

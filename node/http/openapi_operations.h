@@ -45,7 +45,7 @@ inline constexpr Operation kFusekiGet =
         .With("query @query @target output timeout @conditions Quadraft-Transaction")
         .Returns("QueryResult NotModified 412 @read");
 inline constexpr Operation kFusekiPost =
-    OnPost("Runs a SPARQL query or update, or adds RDF data, depending on the media type.")
+    OnPost("Runs a query or an update, adds RDF data or applies a patch, by the media type.")
         .With("@query @update @target output blank-scope timeout @write")
         .Takes("SparqlOrRdf")
         .Returns("QueryOrUpdateResult GraphCreated GraphChanged @read @written");

@@ -14,8 +14,8 @@ constexpr Group kGroups[] = {
     {"@freshness", "consistency max-staleness at after"},
     {"@query",
      "default-graph-uri named-graph-uri union-default-graph explain estimate @freshness "
-     "entailment infer Accept-Encoding"},
-    {"@update", "using-graph-uri using-named-graph-uri dry-run entailment infer"},
+     "entailment infer strict output Accept-Encoding"},
+    {"@update", "using-graph-uri using-named-graph-uri dry-run entailment infer strict"},
     {"@target", "graph default all"},
     {"@conditions", "If-Match If-None-Match"},
     {"@session", "Quadraft-Session Quadraft-Sequence Quadraft-Acknowledged"},
@@ -34,7 +34,7 @@ constexpr Group kGroups[] = {
     {"@error", "text/plain application/problem+json=Problem"},
     {"@tables",
      "application/sparql-results+json=SparqlResults application/sparql-results+xml application/xml "
-     "text/csv text/tab-separated-values"},
+     "text/csv text/tab-separated-values application/x-binary-rdf-results-table"},
     {"@graphs",
      "text/turtle application/n-triples application/n-quads application/trig application/rdf+xml "
      "application/ld+json"},
@@ -58,6 +58,8 @@ constexpr Parameter kParameters[] = {
      "The inference under which a query or the WHERE of an update matches. It overrides the "
      "setting of the same name."},
     {"infer", "query", "boolean", "With `false`, patterns match only stored quads."},
+    {"strict", "query", "boolean",
+     "With `true`, the text must declare its prefixes and keep to the standard's grammar."},
     {"explain", "query", "'text'|'json'|'svg'|'html'",
      "Runs the query and returns its plan, with measured rows and times, instead of its result."},
     {"estimate", "query", "boolean",
@@ -87,8 +89,11 @@ constexpr Parameter kParameters[] = {
      "A name of 1 to 64 letters and digits. In requests with the same scope, equal blank node "
      "labels mean the same node, so that a client can send a file in several parts."},
     {"output", "query", "string",
-     "The format of the result, as a media type or one of Fuseki's short names such as `json`, "
-     "`csv` or `ttl`. It overrides `Accept`. `format` is another name for it."},
+     "The format of the result, as a media type or a short name such as `json`, `csv` or `ttl`. "
+     "It overrides `Accept` if it fits the result. `format` is another name for it."},
+    {"blank-nodes", "query", "'plain'|'bracketed'",
+     "The form of blank nodes in a patch. The default `plain` is `_:label`. Apache Jena needs "
+     "`bracketed`, which is `<_:label>`."},
     {"timeout.rdf4j", "query", "integer",
      "The time limit of the request, in seconds as in RDF4J. With 0 the node's defaults apply."},
     {"distinct.rdf4j", "query", "boolean", "Whether to remove duplicate rows of a SELECT query."},
@@ -237,8 +242,9 @@ constexpr RequestBody kRequestBodies[] = {
      "`quadraft load` sends. If a client posts triples without a target, they become a new graph. "
      "A write set names its graphs itself, and takes no target.",
      "@rdf multipart/form-data application/vnd.quadraft.write-set"},
-    {"SparqlOrRdf", "The body is a query, an update, an RDF document or a form with documents.",
-     "@sparql @rdf multipart/form-data"},
+    {"SparqlOrRdf",
+     "The body is a query, an update, an RDF document, a form with documents, or an RDF Patch.",
+     "@sparql @rdf multipart/form-data application/rdf-patch"},
     {"UpdateOrRdf", "The body is an update or an RDF document.",
      "application/sparql-update application/x-www-form-urlencoded=SparqlForm @rdf"},
     {"Namespace", "The body is the IRI of the namespace.", "text/plain"},

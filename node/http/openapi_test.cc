@@ -270,11 +270,12 @@ class OpenApiTest : public testing::Test {
     Send("POST", path, 200, "application/x-www-form-urlencoded", "query=ASK%7B%7D");
     const std::string select = StrCat(path, "?query=", http::PercentEncode(kSelection));
     for (const char* more :
-         {"", "&consistency=local", "&max-staleness=5000", "&explain=text", "&explain=json",
-          "&explain=svg", "&explain=html", "&explain=json&estimate=true"})
+         {"", "&output=csv", "&consistency=local", "&max-staleness=5000", "&explain=text",
+          "&explain=json", "&explain=svg", "&explain=html", "&explain=json&estimate=true"})
       Get(select + more);
-    for (const char* type : {kJsonType, "application/sparql-results+xml", "text/csv",
-                             "application/xml", "text/tab-separated-values"})
+    for (const char* type :
+         {kJsonType, "application/sparql-results+xml", "text/csv", "application/xml",
+          "text/tab-separated-values", "application/x-binary-rdf-results-table"})
       Get(select, 200, {{"accept", type}});
     for (const char* type : {kJsonType, "*/*", "application/ld+json", "application/rdf+xml"})
       Send("POST", path, 200, kQueryType, kConstruction, {{"accept", type}});
@@ -310,7 +311,7 @@ class OpenApiTest : public testing::Test {
 
   void UseRdf4j() {
     const std::string ds = "/repositories/ds", statements = ds + "/statements";
-    for (const char* rest : {"/size", "/contexts", "/statements"}) {
+    for (const char* rest : {"/size", "/contexts", "/statements", "/config"}) {
       Get(ds + rest);
       Get(StrCat("/repositories/other", rest), 404);
     }
@@ -346,11 +347,14 @@ class OpenApiTest : public testing::Test {
   }
 
   void UseThePast() {
-    Send("PATCH", "/store", 200, "application/rdf-patch", "A <urn:s> <urn:p> 9 .");
+    for (const char* path : {"/store", "/ds", "/ds/patch"})
+      Send("PATCH", path, 200, "application/rdf-patch", "A <urn:s> <urn:p> 9 .");
+    for (const char* path : {"/ds", "/ds/patch"})
+      Send("POST", path, 200, "application/rdf-patch", "A <urn:s> <urn:p> 9 .");
     const std::string at(http::Find(Get("/store?all").headers, "quadraft-timestamp"));
     Get(StrCat("/store?all&at=", at));
     Get("/store?all&at=2001-01-01T00:00:00Z", 410);
-    Get(StrCat("/diff?from=0&to=", at));
+    Get(StrCat("/diff?blank-nodes=bracketed&from=0&to=", at));
   }
 
   void UseFeeds() {
@@ -468,7 +472,8 @@ class OpenApiTest : public testing::Test {
     Send("PUT", "/rest/repositories/c", 201, kJsonType, R"({"id": "c"})");
     Send("PUT", "/repositories/d", 204, form, "dbName=d");
     for (const char* path : {"/$/ping", "/$/server", "/$/datasets", "/$/datasets/a",
-                             "/rest/repositories", "/rest/repositories/a", "/ds/get?default"})
+                             "/rest/repositories", "/rest/repositories/a", "/ds/get?default",
+                             "/rest/repositories/a/size", "/.well-known/void?max-staleness=1"})
       Get(path);
     Send("DELETE", "/$/datasets/a", 200);
     Send("DELETE", "/rest/repositories/b", 200);
@@ -531,6 +536,10 @@ class OpenApiTest : public testing::Test {
     Send("POST", "/login", 204, kJsonType, login);
     Send("POST", "/login", 401, kJsonType, R"({"user": "nobody", "password": "wrong"})");
     Send("POST", "/logout", 204);
+    Send("POST", "/rest/login", 200, kJsonType,
+         json{{"username", "root"}, {"password", kRootPassword}}.dump());
+    Send("POST", "/rest/login/root", 200, {}, {}, {{"x-graphdb-password", kRootPassword}});
+    Get("/rest/security/authenticated-user");
     const std::string id = json::parse(Get("/logins?user=root").body).at("logins").at(0).at("id");
     for (const int status : {200, 404}) Send("DELETE", "/logins/" + id, status);
     Get("/store?all", 200, {{"quadraft-purpose", "billing"}});
@@ -758,8 +767,10 @@ class OpenApiTest : public testing::Test {
 };
 
 TEST_F(OpenApiTest, EveryOperationAnswersAsDescribed) {
-  for (const char* path : {"/sparql", "/query", "/update", "/ds", "/ds/sparql", "/ds/query",
-                           "/ds/update", "/repositories/ds"})
+  for (const char* path :
+       {"/sparql", "/query", "/update", "/ds", "/ds/sparql", "/ds/query", "/ds/update",
+        "/repositories/ds", "/bigdata/sparql", "/bigdata/namespace/ds/sparql", "/blazegraph/sparql",
+        "/blazegraph/namespace/ds/sparql"})
     UseSparql(path);
   Get("/sparql");
   for (const char* path : {"/store", "/ds", "/ds/data", "/repositories/ds/rdf-graphs/service"})

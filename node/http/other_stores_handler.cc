@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "core/rdf/patch.h"
 #include "net/http/percent.h"
 #include "node/base/errors.h"
 #include "node/http/fuseki.h"
@@ -110,6 +111,13 @@ StatusOr<StatementPattern> StatementsNamedBy(http::Request& request) {
 }  // namespace
 
 void ServeFuseki(ServiceSet& services, http::Request request, http::ResponseWriter writer) {
+  if (request.path == "/ds" && request.method == "POST" &&
+      sparql::MediaTypeOf(http::Find(request.headers, "content-type")) == rdf::kPatchMediaType) {
+    const Dispatcher& dispatcher = services.Get<Dispatcher>();
+    const Path& row = *dispatcher.api.Find(request.path).path;
+    request.method = "PATCH";
+    return dispatcher.Serve(row, std::move(request), std::move(writer));
+  }
   request = FromFuseki(std::move(request));
   constexpr sparql::Vendor kFuseki = sparql::Vendor::kFuseki;
   if (request.path == "/sparql")

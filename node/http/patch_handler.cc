@@ -1,4 +1,4 @@
-// Serves PATCH /store, which applies an RDF Patch as one update.
+// Applies an RDF Patch as one update, for PATCH /store and at Fuseki's paths.
 #include <memory>
 #include <set>
 #include <string>
@@ -21,7 +21,7 @@ constexpr size_t kAuditedPatchGraphsMax = 64;
 struct PatchBody {
   Status Read(const rdf::ReadLimits& limits) {
     fingerprint = Fingerprint64(text, fingerprint);
-    QR_ASSIGN_OR_RETURN(write_set, EncodedWritesOfPatch(std::exchange(text, {}), limits));
+    QR_ASSIGN_OR_RETURN(write_set, EncodedWritesOfPatch(std::exchange(text, {}), limits, vendor));
     QR_ASSIGN_OR_RETURN(const txn::WriteSetParts parts, txn::ParseWriteSet(write_set));
     std::set<uint32_t> seen;
     for (const auto* quads : {&parts.deletes, &parts.inserts}) {
@@ -36,6 +36,7 @@ struct PatchBody {
   }
 
   std::string text;
+  sparql::Vendor vendor = sparql::Vendor::kNone;
   // A session refuses a sequence number that comes again with another fingerprint.
   uint64_t fingerprint = 0;
   Status status;
@@ -48,8 +49,11 @@ struct PatchBody {
 HttpAnswer PatchGraphs(const Call& call) {
   http::Request& request = call.request;
   auto& updates = call.Get<UpdateHandler>();
+  // /ds also admits users who may only read.
+  if (request.path == "/ds")
+    QR_CO_RETURN_IF_ERROR(co_await call.Get<Front>().authorizer.MayDo(auth::kWriteData, call.by()));
   const std::string_view type = http::Find(request.headers, "content-type");
-  if (request.body.empty() && type.empty()) {
+  if (request.method == "PATCH" && request.body.empty() && type.empty()) {
     // Released programs answer with 405, whose Allow tells a client the path's methods.
     const std::string allow = AllowOf(*call.node.api.Find(request.path).path);
     co_return sparql::WithAdvice(sparql::MethodNotAllowed("PATCH without a body", allow),
@@ -63,6 +67,7 @@ HttpAnswer PatchGraphs(const Call& call) {
   const UpdateTime time = updates.TimeOf(options, request.body.size(), /*evaluated=*/false);
   const auto body = std::make_shared<PatchBody>();
   body->text = std::move(request.body);
+  if (request.path != sparql::kGraphStorePath) body->vendor = sparql::Vendor::kFuseki;
   body->fingerprint = Fingerprint64(StrCat("patch if ", FingerprintOf(conditions)));
   Closure read = [body, limits = BodyLimits(call.node.env.clock(), call.Get<Front>().settings,
                                             time.deadline)] {

@@ -27,6 +27,14 @@ HttpAnswer Place(const Call& call) {
 
 constexpr FurtherRight kManagesGraph = {kAdmin, "admin or the grant to manage that graph"};
 
+constexpr api::Operation Patching(api::Method method) {
+  return method(PatchGraphs, "Applies an RDF Patch to the dataset as one update.")
+      .With("timeout dry-run @write")
+      .Takes("RdfPatch")
+      .Returns("UpdateResult @written")
+      .See("history.md");
+}
+
 // These keep the released texts of refusals.
 // clang-format off
 constexpr std::string_view
@@ -75,9 +83,7 @@ constexpr Path kPaths[] = {
     Spec("/store", kReadData, kWriteData, "Reads and writes graphs by the Graph Store Protocol.",
          {api::kReadGraph.With("@target"), api::kReplaceGraph.With("@target"),
           api::kAddToGraph.With("@target").Takes("RdfOrFilesOrWriteSet"),
-          OnPatch(PatchGraphs, "Applies an RDF Patch to the dataset as one update.")
-              .With("timeout dry-run @write").Takes("RdfPatch").Returns("UpdateResult @written")
-              .See("history.md"), api::kDeleteGraph.With("@target")})
+          Patching(OnPatch), api::kDeleteGraph.With("@target")})
         .In(kOne).Conditional().StreamedBy<&GraphStoreHandler::Store>(),
     Spec("/store/...", kReadData, kWriteData,
          "Reads and writes the graph whose name is the URL of the request.",
@@ -255,15 +261,16 @@ constexpr Path kPaths[] = {
          {OnGet(ShowAuditHeads).Returns("AuditHeads").See("audit.md")}),
     Spec("/ds", kReadData, kReadOrWrite,
          "Serves queries, updates and graphs at one URL, as a Fuseki dataset does.",
-         {api::kFusekiGet, api::kReplaceGraph.With("@target"), api::kFusekiPost,
-          api::kDeleteGraph.With("@target")}).In(kOne).Conditional().StreamedBy(ServeFuseki),
+         {api::kFusekiGet, api::kReplaceGraph.With("@target"), api::kFusekiPost, Patching(OnPatch),
+          api::kDeleteGraph.With("@target")})
+        .In(kOne).Conditional().AlsoNeeds({kWriteData, "write", "PATCH"}).StreamedBy(ServeFuseki),
     Spec("/ds/sparql", kReadData, kReadOrWrite,
          "Serves the SPARQL Protocol at Fuseki's default query URL.",
-         {api::kQueryByGet.With("output"), api::kQueryOrUpdate.With("output")})
+         {api::kQueryByGet, api::kQueryOrUpdate})
         .In(kOne).Conditional().StreamedBy(ServeFuseki),
     Spec("/ds/query", kReadData, kReadOrWrite,
          "Serves the SPARQL Protocol at Fuseki's other query URL.",
-         {api::kQueryByGet.With("output"), api::kQueryOrUpdate.With("output")})
+         {api::kQueryByGet, api::kQueryOrUpdate})
         .In(kOne).Conditional().StreamedBy(ServeFuseki),
     Spec("/ds/update", kReadOrWrite, "Serves the SPARQL Protocol at Fuseki's update URL.",
          {api::kQueryOrUpdate}).In(kOne).Conditional().StreamedBy(ServeFuseki),
@@ -273,6 +280,8 @@ constexpr Path kPaths[] = {
         .In(kOne).Conditional().StreamedBy(ServeFuseki),
     Spec("/ds/get", kReadData, "Reads graphs at Fuseki's read-only URL.",
          {api::kReadGraph.With("@target output")}).In(kOne).Conditional().StreamedBy(ServeFuseki),
+    Spec("/ds/patch", kWriteData, "Applies an RDF Patch at Fuseki's URL.",
+         {Patching(OnPost), Patching(OnPatch)}).In(kOne).Conditional(),
     Spec("/protocol", kSee, "Returns the version of the RDF4J protocol that the node speaks.",
          {OnGet(ShowRdf4jProtocol).Returns("Text")}),
     Spec("/repositories", kSee,

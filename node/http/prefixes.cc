@@ -1,5 +1,6 @@
 #include "node/http/prefixes.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -59,6 +60,34 @@ Task<StatusOr<StoredPrefixes::Table>> StoredPrefixes::Read(MonotonicTime deadlin
   VisitRecords(
       system_.state().records(), folder,
       [&table](std::string_view name, const std::string& iri) { table.emplace(name, iri); });
+  co_return table;
+}
+
+Task<StatusOr<std::shared_ptr<const sparql::PrefixTable>>> StoredPrefixes::ReadIfTheyMatter(
+    sparql::PrefixTable implied, bool linearizable, MonotonicTime deadline, PrincipalPtr by) {
+  if (system_.is_witness()) {
+    co_return Unavailable("nothing was done: this node is a witness, which keeps no prefixes; ",
+                          "ask another node, or declare ", implied.begin()->first, ": with PREFIX");
+  }
+  if (linearizable) {
+    const Status fresh = co_await system_.Freshen(deadline);
+    if (!fresh.ok())
+      co_return Unavailable("nothing was done: the stored prefixes were not read: ",
+                            Message(fresh));
+  }
+  QR_CO_ASSIGN_OR_RETURN(const std::string folder, FolderOf(by));
+  const auto& records = system_.state().records();
+  const bool matter = std::ranges::any_of(implied, [&](const auto& one) {
+    const std::string* const stored = records.Find(folder + one.first);
+    return stored != nullptr && *stored != one.second;
+  });
+  std::shared_ptr<sparql::PrefixTable> table;
+  if (matter) {
+    table = std::make_shared<sparql::PrefixTable>();
+    VisitRecords(records, folder, [&table](std::string_view name, const std::string& iri) {
+      table->emplace(name, iri);
+    });
+  }
   co_return table;
 }
 

@@ -5,13 +5,14 @@
 //
 // Each prefix is one record of the cluster metadata (core/txn/records.h), so it is replicated and
 // backed up like an account, and is written only when the upgrade rule for metadata allows it.
-// Queries do not use these prefixes: clients read them and write their own PREFIX lines. Use this
-// on the event loop only.
+// A query or update that does not declare a prefix gets it from here. Use this on the event loop
+// only.
 #ifndef QUADRAFT_NODE_HTTP_PREFIXES_H_
 #define QUADRAFT_NODE_HTTP_PREFIXES_H_
 
 #include <cstddef>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,6 +22,7 @@
 #include "node/cluster/cluster_metadata.h"
 #include "node/query/query_resources.h"
 #include "node/shard/shard.h"
+#include "sparql/parser/parser.h"
 
 namespace quadraft::node {
 
@@ -44,6 +46,12 @@ class StoredPrefixes {
   // Reads linearizably. Returns Unavailable without a quorum, and on a witness.
   // `by` names the dataset.
   Task<StatusOr<Table>> Read(MonotonicTime deadline, PrincipalPtr by = nullptr);
+
+  // A text is first parsed with the well-known prefixes alone, and `implied` is what that gave.
+  // Returns the table for a second parse, or null if the stored prefixes would change nothing.
+  // Unless `linearizable` is set, it uses the prefixes that this node has.
+  Task<StatusOr<std::shared_ptr<const sparql::PrefixTable>>> ReadIfTheyMatter(
+      sparql::PrefixTable implied, bool linearizable, MonotonicTime deadline, PrincipalPtr by);
 
   // Prefixes belong to the whole dataset. Adding one needs the insert right on all graphs, removing
   // one the delete right, and changing one both. A call that changes nothing needs neither. The

@@ -7,8 +7,10 @@
 #include "node/auth/rights_check.h"
 #include "node/base/errors.h"
 #include "node/base/traces.h"
+#include "node/http/prefixes.h"
 #include "node/query/query_reading.h"
 #include "node/query/transaction_scope.h"
+#include "sparql/algebra/walk.h"
 #include "sparql/federation/federation.h"
 #include "sparql/own_limit.h"
 #include "sparql/parser/parser.h"
@@ -30,27 +32,44 @@ void QueryHandler::Query(sparql::ProtocolRequest&& request, std::string base, bo
   TraceText(writer, "query", request.text);
   auto reading = std::make_shared<QueryReading>(node_.settings, node_.access, lookups_, &request,
                                                 std::move(base));
-  if (request.text.size() > UpdateText::kLongBytes)
-    return node_.tasks.Spawn(
-        LongQuery(std::move(request), head_only, std::move(writer), std::move(reading)));
-  const MonotonicTime began = node_.env.clock().Now();
-  StatusOr<sparql::Query> query = reading->Parse(request.text);
-  node_.queries.metrics().SecondsOf(QueryPhase::kParse).Observe(node_.env.clock().Now() - began);
-  if (!query.ok()) return RespondError(writer, query.status(), request.accept);
-  Answer(*std::move(query), std::move(request), head_only, std::move(writer), /*preamble=*/{},
+  std::optional<StatusOr<sparql::Query>> query;
+  if (request.text.size() <= UpdateText::kLongBytes) {
+    const MonotonicTime began = node_.env.clock().Now();
+    query.emplace(reading->Parse(request.text));
+    node_.queries.metrics().SecondsOf(QueryPhase::kParse).Observe(node_.env.clock().Now() - began);
+  }
+  if (!query || !reading->implied().empty()) {
+    return node_.tasks.Spawn(AwaitedQuery(std::move(query), std::move(request), head_only,
+                                          std::move(writer), std::move(reading)));
+  }
+  if (!query->ok()) return RespondError(writer, query->status(), request.accept);
+  Answer(**std::move(query), std::move(request), head_only, std::move(writer), /*preamble=*/{},
          std::move(reading));
 }
 
-Task<void> QueryHandler::LongQuery(sparql::ProtocolRequest request, bool head_only,
-                                   http::ResponseWriter writer,
-                                   std::shared_ptr<QueryReading> reading) {
+Task<void> QueryHandler::AwaitedQuery(std::optional<StatusOr<sparql::Query>> parsed,
+                                      sparql::ProtocolRequest request, bool head_only,
+                                      http::ResponseWriter writer,
+                                      std::shared_ptr<QueryReading> reading) {
   const Clock& clock = node_.env.clock();
   const MonotonicTime began = clock.Now();
   const MonotonicTime deadline =
       DeadlineOf(clock, request.options, node_.settings.Now().query_timeout);
-  StatusOr<sparql::Query> query =
-      co_await reading->ParseOnWorker(node_.env, request.text, deadline);
-  node_.queries.metrics().SecondsOf(QueryPhase::kParse).Observe(clock.Now() - began);
+  if (!parsed) {
+    parsed.emplace(co_await reading->ParseOnWorker(node_.env, request.text, deadline));
+    node_.queries.metrics().SecondsOf(QueryPhase::kParse).Observe(clock.Now() - began);
+  }
+  StatusOr<sparql::Query>& query = *parsed;
+  if (!reading->implied().empty()) {
+    const bool linearizable = request.options.consistency == sparql::Consistency::kLinearizable;
+    const auto stored = co_await node_.prefixes.ReadIfTheyMatter(reading->implied(), linearizable,
+                                                                 deadline, request.by);
+    if (!stored.ok()) co_return RespondError(writer, stored.status(), request.accept);
+    if (*stored != nullptr) {
+      reading->UsePrefixes(*stored);
+      query = co_await reading->ParseOnWorker(node_.env, request.text, deadline);
+    }
+  }
   if (!query.ok()) co_return RespondError(writer, query.status(), request.accept);
   DeductFromTimeout(clock.Now() - began, &request.options);
   Answer(*std::move(query), std::move(request), head_only, std::move(writer), /*preamble=*/{},
@@ -61,7 +80,12 @@ void QueryHandler::Answer(sparql::Query&& query, sparql::ProtocolRequest&& reque
                           http::ResponseWriter writer, std::string preamble,
                           std::shared_ptr<QueryReading> reading) {
   if (node_.audit != nullptr) writer.notes().graphs = GraphsIn(query);
-  const auto format = sparql::NegotiateFormat(query.form, request.accept);
+  const auto negotiate = [&query](std::string_view types) {
+    return sparql::ConstructsQuads(query)
+               ? sparql::NegotiateGraphFormat(/*whole_dataset=*/true, types)
+               : sparql::NegotiateFormat(query.form, types);
+  };
+  const auto format = sparql::NegotiateOutput(request.output, request.accept, negotiate);
   // What cannot be a live query gets another type if the client accepts one.
   const bool may_be_live = query.form == sparql::QueryForm::kSelect && !request.options.explain &&
                            !request.options.at && TransactionOf(writer) == nullptr;

@@ -4,6 +4,7 @@
 #define QUADRAFT_NODE_HTTP_QUERY_HANDLER_H_
 
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "node/auth/access.h"
@@ -37,8 +38,11 @@ class QueryHandler {
   void ServeLiveQueriesWith(LiveQueries serve) { live_ = std::move(serve); }
 
  private:
-  Task<void> LongQuery(sparql::ProtocolRequest request, bool head_only, http::ResponseWriter writer,
-                       std::shared_ptr<QueryReading> reading);
+  // Answers a query that must wait before it is understood: a long text, for which `parsed` is
+  // nullopt, or one that has undeclared prefixes.
+  Task<void> AwaitedQuery(std::optional<StatusOr<sparql::Query>> parsed,
+                          sparql::ProtocolRequest request, bool head_only,
+                          http::ResponseWriter writer, std::shared_ptr<QueryReading> reading);
   Task<void> ServeAboutCluster(sparql::Query query, QueryRequest request,
                                http::ResponseWriter writer);
 

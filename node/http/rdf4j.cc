@@ -292,7 +292,7 @@ void UseRegisteredTypes(http::Headers* headers) {
 }
 
 StatusOr<http::Request> SparqlFromRdf4j(http::Request request, sparql::Bindings* bindings,
-                                        sparql::ResultWindow* window) {
+                                        sparql::ResultWindow* window, bool merges_graphs) {
   const std::string type = sparql::MediaTypeOf(http::Find(request.headers, "content-type"));
   const bool form = request.method == "POST" && type == kFormType;
   std::string base;
@@ -308,7 +308,8 @@ StatusOr<http::Request> SparqlFromRdf4j(http::Request request, sparql::Bindings*
   });
   const bool queries =
       Has(url, "query") || Has(body, "query") || type == "application/sparql-query";
-  if (queries && !Has(url, "union-default-graph") && !Has(body, "union-default-graph"))
+  if (merges_graphs && queries && !Has(url, "union-default-graph") &&
+      !Has(body, "union-default-graph"))
     url.emplace_back("union-default-graph", "true");
   const std::string prologue = base.empty() ? std::string() : StrCat("BASE <", base, "> ");
   request.path = "/sparql";

@@ -38,8 +38,10 @@ void UseRegisteredTypes(http::Headers* headers);
 // Translates a query or an update into a request for /sparql. A parameter that is both in the URL
 // and in the body, as graphdb.js sends a query, counts once. The `$name` parameters go to
 // `bindings`, and `distinct`, `offset` and `limit` to `window`. They are refused if that is null.
+// With `merges_graphs`, a query matches the merge of all graphs unless it asks for something else.
 StatusOr<http::Request> SparqlFromRdf4j(http::Request request, sparql::Bindings* bindings = nullptr,
-                                        sparql::ResultWindow* window = nullptr);
+                                        sparql::ResultWindow* window = nullptr,
+                                        bool merges_graphs = true);
 
 // A body that goes to several contexts counts once for each, and may have this many bytes in all.
 inline constexpr size_t kCopiedBodyBytesMax = size_t{64} << 20;

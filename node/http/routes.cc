@@ -80,7 +80,8 @@ Routes::Routes(Parts parts) : parts_(parts), api_(parts.dispatcher.api) {}
 void Routes::Handle(http::Request request, http::ResponseWriter writer) {
   TakeForwardedScheme(parts_.settings, &request);
   std::optional<DatasetInPath> named = FindDatasetInPath(request, api_);
-  if (!named || named->name == rdf::kFirstDataset || parts_.authorizer.has_datasets()) return HandleIn(std::move(named), std::move(request), std::move(writer));
+  const bool is_settled = !named || named->name == rdf::kFirstDataset || (parts_.authorizer.has_datasets() && !named->only_if_it_exists);
+  if (is_settled) return HandleIn(std::move(named), std::move(request), std::move(writer));
   parts_.tasks.Spawn(HandleAfterCatchingUp(*std::move(named), std::move(request), std::move(writer)));
 }
 
@@ -89,14 +90,15 @@ Task<void> Routes::HandleAfterCatchingUp(DatasetInPath named, http::Request requ
   const bool is_witness = parts_.authorizer.is_witness();
   Status fresh;
   if (!is_witness) fresh = co_await parts_.authorizer.CatchUp();
+  const bool may_exist = named.only_if_it_exists ? parts_.dispatcher.access.DatasetOf(InDataset(nullptr, named.name)).has_value() : parts_.authorizer.has_datasets();
   // A 404 would tell the client that its dataset is gone.
-  if (!fresh.ok() && !parts_.authorizer.has_datasets()) {
+  if (!fresh.ok() && !may_exist) {
     writer.AlsoSend(CommonHeaders(request, parts_.settings.Now().cors_origins, api_));
     const Status unknown = Unavailable("nothing was done: this node cannot tell now whether the dataset ", named.name, " exists: ", fresh.message());
     co_return RespondError(writer, unknown, AcceptOf(request));
   }
   std::optional<DatasetInPath> followed;
-  if (parts_.authorizer.has_datasets() || (is_witness && (named.path != "/ds" || IsMeantForData(request)))) followed = std::move(named);
+  if (may_exist || (is_witness && (named.path != "/ds" || IsMeantForData(request)))) followed = std::move(named);
   HandleIn(std::move(followed), std::move(request), std::move(writer));
 }
 

@@ -47,7 +47,7 @@ class Routes {
   static std::span<const Path> Table() { return Paths(); }
 
  private:
-  // The path names a dataset, and this node has not heard of any but `ds`.
+  // The path names a dataset, and this node has not heard of any but `ds`, or the path has another meaning without that dataset.
   Task<void> HandleAfterCatchingUp(DatasetInPath named, http::Request request, http::ResponseWriter writer);
   // `named` is what the path says about a dataset, if that is to be followed.
   void HandleIn(std::optional<DatasetInPath> named, http::Request&& request, http::ResponseWriter writer);

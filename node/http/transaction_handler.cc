@@ -8,6 +8,7 @@
 #include "node/api/responses.h"
 #include "node/auth/owner_name.h"
 #include "node/base/errors.h"
+#include "node/http/blazegraph.h"
 #include "node/http/cors.h"
 #include "node/http/dataset_routing.h"
 #include "node/http/rdf4j.h"
@@ -23,7 +24,7 @@ bool RunsInTransactions(std::string_view pattern) {
     return pattern.find("/namespaces") == std::string_view::npos &&
            pattern.find("/transactions") == std::string_view::npos;
   return pattern == "/sparql" || pattern == "/query" || pattern == "/update" || pattern == "/ds" ||
-         pattern.starts_with("/ds/") || pattern.starts_with("/store");
+         pattern.starts_with("/ds/") || pattern.starts_with("/store") || IsBlazegraphPath(pattern);
 }
 
 // A client may send the header with all its requests. It is refused only where the client could

@@ -10,6 +10,8 @@
 #include "node/base/errors.h"
 #include "node/base/json.h"
 #include "node/base/traces.h"
+#include "node/http/blazegraph.h"
+#include "node/http/prefixes.h"
 #include "node/query/transaction_scope.h"
 #include "node/shard/content_tag.h"
 #include "node/shard/session_http.h"
@@ -60,7 +62,7 @@ void MoveInto(UpdateText& text, proto::MutationRequest* mutation) {
   if (!text.write_set.empty()) return mutation->set_write_set(std::move(text.write_set));
   if (text.needs_dialect) *mutation->mutable_dialect() = EncodeDialect(text.request.dialect);
   mutation->set_defaults(text.defaults);
-  mutation->set_update(std::move(text.request.text));
+  mutation->set_update(text.TakeText());
 }
 
 http::Response SuccessResponse(const proto::MutationResponse& response, const Success& success,
@@ -68,7 +70,10 @@ http::Response SuccessResponse(const proto::MutationResponse& response, const Su
   const int status = success.StatusFor(response);
   http::Response done{.status = status};
   done.headers.reserve(4);
-  if (status == 200) {
+  if (success.page) {
+    const uint64_t changed = response.inserted() + response.deleted();
+    done = success.page(counted ? std::optional(changed) : std::nullopt);
+  } else if (status == 200) {
     JsonObject body;
     if (counted) {
       body.Add("inserted", uint64_t{response.inserted()});
@@ -126,6 +131,9 @@ Task<void> UpdateHandler::Update(sparql::ProtocolRequest decoded, http::Request 
     co_return;
   }
   TraceText(writer, "update", decoded.text);
+  // Only Blazegraph's answer says how long the update took.
+  std::optional<MonotonicTime> began;
+  if (IsBlazegraphPath(request.path)) began = node_.env.clock().Now();
   const auto text = std::make_shared<UpdateText>();
   decoded.dialect.entailment = decoded.options.entailment.value_or(sparql::Entailment::kSimple);
   const uint32_t left_open = (decoded.options.entailment ? 0 : kDefaultRegime) |
@@ -138,24 +146,51 @@ Task<void> UpdateHandler::Update(sparql::ProtocolRequest decoded, http::Request 
   text->view = node_.system.state().LatestView();
   text->now = node_.env.clock().WallNow();
   text->wants_graphs = node_.audit != nullptr;
-  if (text->request.text.size() <= UpdateText::kLongBytes) {
-    text->Read();
-  } else {
-    const Clock& clock = node_.env.clock();
-    const MonotonicTime began = clock.Now();
-    const UpdateTime time =
-        TimeOf(text->request.options, text->request.text.size(), /*evaluated=*/true);
-    text->limits = BodyLimits(clock, node_.settings, time.deadline);
-    Closure read = [text] { text->Read(); };
-    co_await RunOffloaded(node_.env.executor(), std::move(read));
-    DeductFromTimeout(clock.Now() - began, &text->request.options);
+  const bool is_short = text->request.text.size() <= UpdateText::kLongBytes;
+  if (is_short) text->Read();
+  if (!is_short || !text->implied.empty()) {
+    const Status read = co_await FinishReading(text, /*is_read=*/is_short);
+    if (!read.ok()) co_return RespondError(writer, read, AcceptOf(request));
   }
-  Submit(*text, request, std::move(writer));
+  Success success;
+  if (began && text->status.ok()) success = co_await AsBlazegraphAnswers(text, *began);
+  Submit(*text, request, std::move(success), std::move(writer));
+}
+
+Task<Success> UpdateHandler::AsBlazegraphAnswers(std::shared_ptr<UpdateText> text,
+                                                 MonotonicTime began) {
+  const auto operations = std::make_shared<size_t>(0);
+  Closure count = [text, operations] { *operations = CountOperations(text->request.text); };
+  co_await RunOffloaded(node_.env.executor(), std::move(count));
+  Success success;
+  success.page = [&clock = node_.env.clock(), operations, began](std::optional<uint64_t> changed) {
+    return CommitPage({*operations, clock.Now() - began, clock.WallNow(), changed});
+  };
+  co_return success;
+}
+
+Task<Status> UpdateHandler::FinishReading(std::shared_ptr<UpdateText> text, bool is_read) {
+  const Clock& clock = node_.env.clock();
+  const MonotonicTime began = clock.Now();
+  const UpdateTime time =
+      TimeOf(text->request.options, text->request.text.size(), /*evaluated=*/true);
+  text->limits = BodyLimits(clock, node_.settings, time.deadline);
+  const auto read = [text] { text->Read(); };
+  if (!is_read) co_await RunOffloaded(node_.env.executor(), read);
+  if (!text->implied.empty()) {
+    const MonotonicTime deadline = std::min(time.deadline, clock.Now() + time.leader_timeout);
+    QR_CO_ASSIGN_OR_RETURN(text->prefixes,
+                           co_await node_.prefixes.ReadIfTheyMatter(
+                               text->implied, /*linearizable=*/true, deadline, text->request.by));
+    if (text->prefixes != nullptr) co_await RunOffloaded(node_.env.executor(), read);
+  }
+  DeductFromTimeout(clock.Now() - began, &text->request.options);
+  co_return OkStatus();
 }
 
 // The update goes on as a task of its own. The request, its text and the view are then freed at
 // once, while they are still in the processor's cache, and not after the commit.
-void UpdateHandler::Submit(UpdateText& text, const http::Request& request,
+void UpdateHandler::Submit(UpdateText& text, const http::Request& request, Success success,
                            http::ResponseWriter writer) {
   std::string accept = AcceptOf(request);
   if (!text.status.ok())
@@ -177,8 +212,8 @@ void UpdateHandler::Submit(UpdateText& text, const http::Request& request,
   if (request.by != nullptr) EncodeBy(*request.by, request.client, mutation.mutable_by());
   MoveInto(text, &mutation);
   if (!text.request.options.dry_run) {
-    return node_.tasks.Spawn(
-        Mutate(std::move(mutation), time, std::move(accept), Success(), std::move(writer)));
+    return node_.tasks.Spawn(Mutate(std::move(mutation), time, std::move(accept),
+                                    std::move(success), std::move(writer)));
   }
   const bool warns = node_.settings.Now().union_default_graph && text.matches_only_default_graph;
   node_.tasks.Spawn(Preview(std::move(mutation), request.by, time.deadline, std::move(accept),

@@ -51,8 +51,14 @@ class UpdateHandler {
   HttpAnswer ChangeSession(const Call& call, proto::SessionRequest session);
 
  private:
+  // Reads a long text on a worker, and reads any text again if stored prefixes change its meaning.
+  // An error in the text is left in its `status`.
+  Task<Status> FinishReading(std::shared_ptr<UpdateText> text, bool is_read);
+  // Returns how the update is answered at Blazegraph's paths. It began at `began`.
+  Task<Success> AsBlazegraphAnswers(std::shared_ptr<UpdateText> text, MonotonicTime began);
   // Runs the update whose text has been read, or responds with the error in it.
-  void Submit(UpdateText& text, const http::Request& request, http::ResponseWriter writer);
+  void Submit(UpdateText& text, const http::Request& request, Success success,
+              http::ResponseWriter writer);
   void NoteDuration(Duration took, const StatusOr<proto::MutationResponse>& response,
                     const std::string& text);
 

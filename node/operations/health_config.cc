@@ -17,7 +17,8 @@ namespace {
 constexpr int64_t kCheckEveryMs = 10'000, kCheckTimeoutMs = 5000, kCheckEveryMsMin = 1000;
 
 Status CheckAskQuery(const std::string& text) {
-  QR_ASSIGN_OR_RETURN(const sparql::Query query, sparql::ParseQuery(text, {}));
+  QR_ASSIGN_OR_RETURN(const sparql::Query query,
+                      sparql::ParseQuery(text, {.implies_prefixes = false}));
   if (query.form != sparql::QueryForm::kAsk) return InvalidArgument("expected an ASK query");
   if (sparql::HasService(*query.pattern))
     return InvalidArgument("a health check cannot use SERVICE");

@@ -28,6 +28,8 @@ QueryReading::QueryReading(LiveSettings& settings, Access& access, sparql::Looku
       dialect_(request->dialect) {
   options_.base = std::move(base);
   options_.dataset = std::move(request->dataset);
+  options_.strict = asked_.strict;
+  options_.implied = &implied_;
 }
 
 sparql::Entailment QueryReading::PresentRegime() const {
@@ -65,11 +67,14 @@ Task<StatusOr<sparql::Query>> QueryReading::ParseOnWorker(Env& env, std::string 
                : DeadlineExceeded("the query ran past its deadline while it was parsed");
   };
   const auto query = std::make_shared<StatusOr<sparql::Query>>();
-  Closure parse = [query, text = std::move(text), options, dialect = dialect_] {
+  const auto implied = std::make_shared<sparql::PrefixTable>();
+  options.implied = implied.get();
+  Closure parse = [query, implied, text = std::move(text), options, dialect = dialect_] {
     *query = sparql::ParseQuery(text, options);
     FinishReading(dialect, query.get());
   };
   co_await RunOffloaded(env.executor(), std::move(parse));
+  implied_ = std::move(*implied);
   co_return std::move(*query);
 }
 

@@ -6,6 +6,7 @@
 #ifndef QUADRAFT_NODE_QUERY_QUERY_READING_H_
 #define QUADRAFT_NODE_QUERY_QUERY_READING_H_
 
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -28,6 +29,13 @@ class QueryReading {
   // Returns true if the settings have changed since Parse, and the request follows them.
   bool IsOutdated() const;
 
+  // Returns the prefixes that the text has used without declaring them (ParseOptions::implied).
+  const sparql::PrefixTable& implied() const { return implied_; }
+  // Every later parse uses this table, so the query keeps its meaning while prefixes change.
+  void UsePrefixes(std::shared_ptr<const sparql::PrefixTable> prefixes) {
+    options_.prefixes = std::move(prefixes);
+  }
+
  private:
   void TakeSettings();
   sparql::Entailment PresentRegime() const;
@@ -40,6 +48,7 @@ class QueryReading {
   const sparql::RequestOptions asked_;
   sparql::ParseOptions options_;
   sparql::Dialect dialect_;
+  sparql::PrefixTable implied_;
 };
 
 }  // namespace quadraft::node

@@ -55,7 +55,8 @@ Status CheckPlaces(const Action& action, const Parameters& parameters) {
 }
 
 Status ReadStepUpdate(Action* action) {
-  QR_ASSIGN_OR_RETURN(const sparql::Update update, sparql::ParseUpdate(action->text, {}));
+  QR_ASSIGN_OR_RETURN(const sparql::Update update,
+                      sparql::ParseUpdate(action->text, {.implies_prefixes = false}));
   for (const sparql::UpdateOperation& operation : update.operations) {
     CollectPlaces(operation, action);
     if (operation.kind == sparql::UpdateKind::kLoad ||
@@ -66,7 +67,8 @@ Status ReadStepUpdate(Action* action) {
 }
 
 Status CheckStepRequirement(std::string_view text) {
-  QR_ASSIGN_OR_RETURN(const sparql::Query query, sparql::ParseQuery(text, {}));
+  QR_ASSIGN_OR_RETURN(const sparql::Query query,
+                      sparql::ParseQuery(text, {.implies_prefixes = false}));
   if (query.form != sparql::QueryForm::kAsk) return InvalidArgument("expected an ASK query");
   if (sparql::HasService(*query.pattern))
     return InvalidArgument("a step cannot use SERVICE; call other systems with \"post\"");

@@ -109,6 +109,9 @@ StatusOr<std::optional<txn::WriteSet>> UpdateText::Examine(sparql::Update* updat
 
 Status UpdateText::Parse(bool in_parts) {
   sparql::ParseOptions options{.base = base, .dataset = request.dataset, .memory_bytes_max = limits.memory_bytes_max, .check_interrupted = limits.check_interrupted};
+  options.strict = request.options.strict;
+  options.prefixes = prefixes;
+  options.implied = &implied;
   std::optional<DataWrites> parts;
   bool is_plain = true;
   const auto take = [&](sparql::Update part) -> Status {
@@ -136,7 +139,15 @@ Status UpdateText::Parse(bool in_parts) {
   return OkStatus();
 }
 
+std::string UpdateText::TakeText() {
+  std::string declarations;
+  for (const auto& [prefix, iri] : implied) StrAppend(&declarations, "PREFIX ", prefix, ": <", iri, "> ");
+  return std::move(request.text.insert(0, declarations));
+}
+
 void UpdateText::Read() {
+  implied.clear();
+  base.clear();
   if (!ReadPlainData()) status = Parse(/*in_parts=*/true);
 }
 

@@ -17,6 +17,7 @@
 #include "core/rdf/read_budget.h"
 #include "core/txn/write_set.h"
 #include "sparql/algebra/algebra.h"
+#include "sparql/parser/parser.h"
 #include "sparql/protocol/protocol.h"
 #include "store/read/read_view.h"
 
@@ -48,8 +49,15 @@ struct UpdateText {
   WallTime now;
   bool wants_graphs = false;
   rdf::ReadLimits limits;
+  // These two are ParseOptions::prefixes and ParseOptions::implied.
+  std::shared_ptr<const sparql::PrefixTable> prefixes;
+  sparql::PrefixTable implied;
 
+  // It may be called again with other `prefixes`.
   void Read();
+  // Takes the text out of the request. The result declares all of its prefixes, so it means the
+  // same whenever and wherever it is parsed.
+  std::string TakeText();
   // Does all of Read for the texts that sparql/parser/plain_data.h accepts. Returns false for others.
   bool ReadPlainData();
   // Parses the text. `in_parts` saves memory, but only if the text turns out to be plain data.

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Real nodes answer the clients of RDF4J and Fuseki: requests by curl, RDF4J's Java client and
-# rdflib's RDF4JStore. Stored prefixes reach the audit log and survive a backup.
+# rdflib's RDF4JStore. Stored prefixes reach the audit log and survive a backup. GraphDB's client
+# logs in.
 #   clients_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
@@ -112,3 +113,21 @@ expect "a prefix" "$(status -X PUT "$url/repositories/ds/namespaces/kept" -H 'Co
 start_alone 9 "$folder/restored"
 expect "the restored prefix" "$(curl -s "$(url 9)/repositories/ds/namespaces/kept")" urn:kept:
 grep -rq /repositories/ds/namespaces/kept "$folder/data1/audit" || fail "the audit log has no record of the prefix"
+
+npm_clients=${QUADRAFT_SERVERS:-}/../share/npm-clients/node_modules
+if [ -d "$npm_clients/graphdb" ]; then
+  password='correct horse'
+  echo "$password" >"$folder/password"
+  "$quadraft" user add root --role admin --password-file "$folder/password" -e "$url" >/dev/null
+  "$quadraft" config set auth required -e "$url" >/dev/null
+  needs_login() { [ "$(status "$url/whoami")" = 401 ]; }
+  eventually needs_login
+  NO_PROXY=127.0.0.1 no_proxy=127.0.0.1 NODE_PATH=$npm_clients \
+    node "$clients/graphdb_logins.js" "$url" "$password" || fail "npm's graphdb"
+  expect "a login with JSON" "$(status "$url/rest/login" -d "{\"username\": \"root\", \"password\": \"$password\"}")" 200
+  logins_are_audited() { grep -rq '"/rest/login"' "$folder/data1/audit"; }
+  eventually logins_are_audited
+  if grep -rq "$password" "$folder/data1/audit"; then fail "the audit log has the password"; fi
+else
+  skip_part "npm's graphdb is not installed"
+fi

@@ -3,6 +3,9 @@
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.StringReader;
+import java.net.URL;
+import java.net.URLConnection;
+import java.net.URLEncoder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -22,6 +25,9 @@ import org.eclipse.rdf4j.query.QueryInterruptedException;
 import org.eclipse.rdf4j.query.QueryResults;
 import org.eclipse.rdf4j.query.TupleQuery;
 import org.eclipse.rdf4j.query.Update;
+import org.eclipse.rdf4j.query.impl.TupleQueryResultBuilder;
+import org.eclipse.rdf4j.query.resultio.QueryResultIO;
+import org.eclipse.rdf4j.query.resultio.TupleQueryResultFormat;
 import org.eclipse.rdf4j.repository.RepositoryConnection;
 import org.eclipse.rdf4j.repository.http.HTTPRepository;
 import org.eclipse.rdf4j.repository.util.Connections;
@@ -145,6 +151,32 @@ public class Rdf4jClient {
     check(export().getNamespace("ex").isPresent(), "the export has no prefix ex:");
   }
 
+  static List<BindingSet> rowsAs(TupleQueryResultFormat format, String server, String text)
+      throws Exception {
+    URLConnection asked = new URL(server + "/bigdata/sparql?query=" + URLEncoder.encode(text, "UTF-8"))
+        .openConnection();
+    asked.setRequestProperty("Accept", format.getDefaultMIMEType());
+    TupleQueryResultBuilder rows = new TupleQueryResultBuilder();
+    QueryResultIO.parseTuple(asked.getInputStream(), format, rows, VALUES);
+    return QueryResults.asList(rows.getQueryResult());
+  }
+
+  // The long list has more namespaces than the binary format shares.
+  static void binaryRowsEqualThoseOfXml(String server) throws Exception {
+    String digits = "{ 0 1 2 3 4 5 6 7 8 9 10 }";
+    for (String text : List.of("SELECT * {}", "SELECT ?x { FILTER(false) }",
+        "SELECT * { VALUES ?a { <urn:a> '' 'caf\u00e9 \ud83d\ude00'@fr 1.5 'x'^^<urn:t> UNDEF }"
+            + " VALUES ?b { <urn:a> UNDEF 2 } } ORDER BY ?a ?b",
+        "SELECT ?i { VALUES ?a " + digits + " VALUES ?b " + digits + " VALUES ?c " + digits
+            + " BIND(IRI(CONCAT('urn:', STR(?a * 121 + ?b * 11 + ?c), '/x')) AS ?i) } ORDER BY ?i")) {
+      List<BindingSet> binary = rowsAs(TupleQueryResultFormat.BINARY, server, text);
+      check(binary.equals(rowsAs(TupleQueryResultFormat.SPARQL, server, text)), text + " gave " + binary);
+    }
+    Value triple = rowsAs(TupleQueryResultFormat.BINARY, server,
+        "SELECT (TRIPLE(<urn:a>, <urn:p>, <urn:g>) AS ?t) {}").get(0).getValue("t");
+    check(triple.equals(VALUES.createTriple(A, P, G)), "the triple term became " + triple);
+  }
+
   public static void main(String[] args) throws Exception {
     HTTPRepository repository = new HTTPRepository(args[0], "ds");
     try (RepositoryConnection opened = repository.getConnection()) {
@@ -158,6 +190,7 @@ public class Rdf4jClient {
       blankNodesOfAnswersCanBeAskedAbout();
       documentGoesToEveryContext();
       exportHasTheStoredPrefixes();
+      binaryRowsEqualThoseOfXml(args[0]);
     } finally {
       repository.shutDown();
     }
