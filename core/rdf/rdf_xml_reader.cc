@@ -23,7 +23,10 @@ std::string Quoted(std::string_view iri) { return StrCat("<", iri, ">"); }
 }  // namespace
 
 RdfXmlReader::RdfXmlReader(const ReaderOptions& options)
-    : graph_(options.graph), blanks_(options.blank_prefix), frames_(1) {
+    : graph_(options.graph),
+      on_prefix_(options.on_prefix),
+      blanks_(options.blank_prefix),
+      frames_(1) {
   top().base = options.base;
   InterruptWith(options.check_interrupted);
 }

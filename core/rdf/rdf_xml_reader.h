@@ -78,6 +78,9 @@ class RdfXmlReader : public Reader, private XmlDocument {
   Status OnText(std::string_view text) override;
   Status OnComment(std::string_view text) override;
   Status OnInstruction(std::string_view target, std::string_view data) override;
+  void OnNamespace(std::string_view prefix, std::string_view iri) override {
+    if (on_prefix_) on_prefix_(prefix, iri);
+  }
 
   Status ReadAttributes(const XmlElement& element);  // Into attributes_.
   Status ReadRdfAttribute(std::string_view local, const XmlAttribute& attribute);
@@ -109,6 +112,7 @@ class RdfXmlReader : public Reader, private XmlDocument {
   Frame& around() { return frames_[depth_ - 1]; }
 
   const Term graph_;
+  const decltype(ReaderOptions::on_prefix) on_prefix_;
   QuadHandler handler_;
   BlankLabels blanks_;
   std::vector<Frame> frames_;  // Up to depth_ in use; the rest is kept for its storage.

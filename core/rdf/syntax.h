@@ -16,6 +16,7 @@
 #ifndef QUADRAFT_CORE_RDF_SYNTAX_H_
 #define QUADRAFT_CORE_RDF_SYNTAX_H_
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -62,6 +63,9 @@ struct ReaderOptions {
   bool refuse_losses = false;
   // The readers of JSON-LD and RDF/XML call this, because they can work for long without a quad.
   InterruptCheck::Function check_interrupted = nullptr;
+  // Gets each prefix that the document declares, without its colon. In JSON-LD these are the terms
+  // of the outermost context whose IRIs end with '/' or '#'. The names are not checked.
+  std::function<void(std::string_view prefix, std::string_view iri)> on_prefix = nullptr;
 };
 inline constexpr size_t kStatementBytesMax = 64u << 20;  // Of an N-Triples line, a Turtle token.
 inline constexpr size_t kJsonLdBytesMax = 64u << 20;  // Of a JSON-LD document, which is held whole.

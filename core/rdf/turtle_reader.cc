@@ -198,6 +198,7 @@ Status TurtleReader::StepDirective(const Token& token) {
           return LimitAt(text_, at_, StrCat("more than ", kPrefixesMax, " prefixes"));
         }
         prefixes_[Absl(prefix_name_)] = term_.value;
+        if (options_.on_prefix) options_.on_prefix(prefix_name_, term_.value);
       }
       frame.state = needs_dot_ ? State::kDirectiveDot : State::kStatement;
       return OkStatus();

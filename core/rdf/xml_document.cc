@@ -105,6 +105,9 @@ struct XmlDocument::Callbacks {
   static void Instruction(void* self, const XML_Char* target, const XML_Char* data) {
     if (Of(self).status_.ok()) Of(self).Take(Of(self).OnInstruction(target, data));
   }
+  static void Namespace(void* self, const XML_Char* prefix, const XML_Char* iri) {
+    if (prefix != nullptr && iri != nullptr) Of(self).OnNamespace(prefix, iri);
+  }
   static void Doctype(void* self, const XML_Char*, const XML_Char*, const XML_Char*, int) {
     Of(self).has_doctype_ = true;
   }
@@ -148,6 +151,7 @@ XmlDocument::XmlDocument() : parser_(NewParser()) {
   XML_SetCharacterDataHandler(parser_, Callbacks::Text);
   XML_SetCommentHandler(parser_, Callbacks::Comment);
   XML_SetProcessingInstructionHandler(parser_, Callbacks::Instruction);
+  XML_SetStartNamespaceDeclHandler(parser_, Callbacks::Namespace);
   XML_SetStartDoctypeDeclHandler(parser_, Callbacks::Doctype);
   XML_SetEntityDeclHandler(parser_, Callbacks::Entity);
   XML_SetSkippedEntityHandler(parser_, Callbacks::Skipped);

@@ -61,6 +61,7 @@ class XmlDocument {
   virtual Status OnText(std::string_view text) = 0;
   virtual Status OnComment(std::string_view text) = 0;
   virtual Status OnInstruction(std::string_view target, std::string_view data) = 0;
+  virtual void OnNamespace(std::string_view prefix, std::string_view iri) {}
 
   // For the callbacks: "line L, column C: found F, expected E", of the piece being handed out, or
   // so many columns behind its start.

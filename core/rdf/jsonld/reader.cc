@@ -4,6 +4,24 @@
 #include "core/rdf/jsonld/to_rdf.h"
 
 namespace quadraft::rdf::jsonld {
+namespace {
+
+// `context` is an object, or an array with such objects.
+void ReportPrefixes(const Json& context, const ReaderOptions& options) {
+  if (context.is_array()) {
+    for (const Json& part : context) {
+      if (part.is_object()) ReportPrefixes(part, options);
+    }
+  }
+  if (!context.is_object()) return;
+  for (const auto& term : context.items()) {
+    if (!term.value().is_string() || term.key().starts_with('@')) continue;
+    const auto& iri = term.value().get_ref<const std::string&>();
+    if (iri.ends_with('/') || iri.ends_with('#')) options.on_prefix(term.key(), iri);
+  }
+}
+
+}  // namespace
 
 Status JsonLdReader::Feed(std::string_view bytes) {
   if (finished_) return FailedPrecondition("rdf reader: fed after Finish");
@@ -44,6 +62,8 @@ Status JsonLdReader::Read() {
   try {
     Expander expander(options_.base, options_.contexts, options_.check_interrupted);
     QR_ASSIGN_OR_RETURN(const Json expanded, expander.Run(document));
+    if (options_.on_prefix && document.contains("@context"))
+      ReportPrefixes(document.at("@context"), options_);
     is_plain_json_ = expander.found_only_plain_json();
     QuadMaker maker(options_, &handler_);
     const Status made = maker.Run(expanded);
