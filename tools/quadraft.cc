@@ -18,13 +18,16 @@
 #include "tools/cli/common/dataset_flag.h"
 #include "tools/cli/common/datasets.h"
 #include "tools/cli/common/login.h"
+#include "tools/cli/common/overview.h"
 #include "tools/cli/common/terminal.h"
 #include "tools/cli/common/usage.h"
+#include "tools/cli/common/verbs.h"
 #include "tools/cli/common/version.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/data/infer.h"
 #include "tools/cli/data/validate.h"
 #include "tools/cli/gen/command_line.h"
+#include "tools/cli/local/commands.h"
 #include "tools/cli/operations/commands.h"
 #include "tools/cli/operations/dataset_command.h"
 #include "tools/cli/operations/index_command.h"
@@ -38,7 +41,9 @@
 
 namespace {
 
+using quadraft::cli::AddFormatOption;
 using quadraft::cli::ClientCommon;
+using quadraft::cli::NotEmpty;
 
 // CLI11's own message for this check spells out the range of a double, in 309 digits.
 CLI::Validator Positive() {
@@ -107,8 +112,8 @@ void AddPartition(CLI::App* app, quadraft::cli::PartitionOptions* options) {
 void AddConvert(CLI::App* app, quadraft::cli::ConvertOptions* options) {
   CLI::App* convert = app->add_subcommand("convert", "Read RDF files and write them to standard output, without a cluster");
   AddInputs(convert, &options->input);
-  convert->add_option("--to,-t", options->to, "nt, nq, ttl, trig, rdf (RDF/XML), jsonld; canonical: RDFC-1.0, the same text for the same dataset")
-      ->capture_default_str()->check(CLI::IsMember({"nt", "nq", "ttl", "trig", "rdf", "jsonld", "canonical"}));
+  AddFormatOption(convert, &options->to, {"nt", "nq", "ttl", "trig", "rdf", "jsonld", "canonical"},
+                  "nt, nq, ttl, trig, rdf (RDF/XML), jsonld; canonical: RDFC-1.0, the same text for the same dataset", "--output,-o,--to,-t");
 }
 
 void AddLoad(CLI::App* app, quadraft::cli::LoadOptions* options) {
@@ -124,12 +129,14 @@ void AddLoad(CLI::App* app, quadraft::cli::LoadOptions* options) {
   load->add_flag("--no-resume", options->no_resume, "Send everything, even what an interrupted run of this command has stored");
   load->add_flag("--blank-nodes-by-base", options->blank_nodes_by_base, "Name blank nodes after --base instead of the file's path, to repeat a load of a release before 0c236bb1")
       ->needs("--base");
+  load->add_flag("--no-prefixes", options->no_prefixes, "Do not store the prefixes that the files declare");
   load->add_flag("--quiet", options->quiet, "Print neither progress nor a summary, only warnings and errors");
 }
 
 void AddStatus(CLI::App* app, quadraft::cli::StatusOptions* options) {
   CLI::App* status = app->add_subcommand("status", "Show every node of --endpoint");
   AddCommon(status, &options->common);
+  status->add_flag("--all", options->all, "Also show the other members, as those nodes see them");
   status->add_option("--output,-o", options->output, "table or json")
       ->capture_default_str()->check(CLI::IsMember({"table", "json"}));
 }
@@ -226,7 +233,7 @@ void AddConfig(CLI::App* app, quadraft::cli::ConfigOptions* options) {
 }
 
 void AddUpkeep(CLI::App* app, quadraft::cli::UpkeepOptions* node, quadraft::cli::UpkeepOptions* upgrade) {
-  CLI::App* command = app->add_subcommand("node", "Ask whether a node can stop; take it out of service before it is stopped, or back; list and decommission the nodes of an elastic cluster");
+  CLI::App* command = app->add_subcommand("node", "List, drain or decommission nodes, or ask whether one can stop");
   AddCommon(command, &node->common);
   command->add_option("verb", node->verb, "drain [NODE] (the node reports that it is not ready, and transfers its leaderships); undrain [NODE]; list; can-stop NODE "
                       "(exit code 1 if a shard or the system group would have no majority without it; with --wait it asks again until "
@@ -339,8 +346,8 @@ void AddGenerate(CLI::App* app, quadraft::cli::GenerateOptions* options) {
   generate->add_option("--docs", options->docs, "URL of the manual's folder, for links of alerts")->capture_default_str();
 }
 
-// A script passes an empty value when the command that should have printed it has failed.
-std::string NotEmpty(const std::string& value) { return value.empty() ? "the value is empty" : ""; }
+constexpr const char* kStrictHelp = "Accept only standard SPARQL, without undeclared prefixes or the extensions of other stores";
+constexpr const char* kUnionHelp = "Patterns outside GRAPH match in all graphs, not in the default graph alone";
 
 void AddQueryOptions(CLI::App* command, quadraft::cli::QueryOptions* options, const char* what) {
   AddCommon(command, &options->common);
@@ -348,13 +355,14 @@ void AddQueryOptions(CLI::App* command, quadraft::cli::QueryOptions* options, co
   command->add_option("--file,-f", options->file, "Read the text from a file; - is standard input");
   command->add_option("--transaction", options->transaction, "Run it inside the transaction with this id (`quadraft transaction begin`)")
       ->envname("QUADRAFT_TRANSACTION")->check(NotEmpty);
+  command->add_flag("--strict", options->strict, kStrictHelp);
 }
 
 void AddQuery(CLI::App* app, quadraft::cli::QueryOptions* query) {
-  CLI::App* query_command = app->add_subcommand("query", "Ask a SPARQL query");
+  CLI::App* query_command = app->add_subcommand("query", "Ask a SPARQL query of a cluster, or of files with --data");
   AddQueryOptions(query_command, query, "The query");
-  query_command->add_option("--output,-o", query->output, "table, json, csv, tsv, xml; nt, ttl, rdf, jsonld for CONSTRUCT; html, svg with --explain or --estimate")
-      ->capture_default_str()->check(CLI::IsMember({"table", "json", "csv", "tsv", "xml", "nt", "ttl", "rdf", "jsonld", "html", "svg"}));
+  AddFormatOption(query_command, &query->output, {"table", "json", "csv", "tsv", "xml", "nt", "nq", "ttl", "trig", "rdf", "jsonld", "html", "svg"},
+                  "table, json, csv, tsv, xml; nt, nq, ttl, trig, rdf, jsonld for CONSTRUCT; html, svg with --explain or --estimate");
   query_command->add_option("--consistency", query->consistency, "linearizable or local")
       ->capture_default_str()->check(CLI::IsMember({"linearizable", "local"}));
   query_command->add_option("--max-staleness-ms", query->max_staleness_ms,
@@ -364,9 +372,19 @@ void AddQuery(CLI::App* app, quadraft::cli::QueryOptions* query) {
       ->check(NotEmpty)->excludes("--consistency")->excludes("--max-staleness-ms");
   query_command->add_option("--after", query->after, "With a stale read: the answer must reflect at least this timestamp, such as the log_index of an update")
       ->excludes("--at");
-  query_command->add_flag("--union-default-graph", query->union_default_graph, "Patterns outside GRAPH match in all graphs, not in the default graph alone");
+  query_command->add_flag("--union-default-graph", query->union_default_graph, kUnionHelp);
   query_command->add_flag("--explain", query->explain, "Run it and show its plan: rows expected and rows seen, and the time in each operator (-o json for programs, html or svg for a picture)");
   query_command->add_flag("--estimate", query->estimate, "Show its plan with the expected rows and cost, without running it");
+}
+
+void AddShell(CLI::App* app, quadraft::cli::ShellOptions* options) {
+  CLI::App* command = app->add_subcommand("shell", "Enter queries, updates and transactions, on a cluster or on files with --data; a script on standard input stops at its first error");
+  AddCommon(command, &options->query.common);
+  AddFormatOption(command, &options->query.output, {"table", "json", "csv", "tsv", "xml", "nt", "nq", "ttl", "trig", "rdf", "jsonld"},
+                  "The format of the answers, as in `query`; only tables have shortened IRIs");
+  command->add_flag("--union-default-graph", options->query.union_default_graph, kUnionHelp);
+  command->add_flag("--strict", options->query.strict, kStrictHelp);
+  command->add_flag("--no-history", options->no_history, "Neither read nor write the history in $XDG_STATE_HOME/quadraft/history");
 }
 
 void AddInfer(CLI::App* app, quadraft::cli::InferOptions* options) {
@@ -387,7 +405,7 @@ void AddValidate(CLI::App* app, quadraft::cli::ValidateOptions* options) {
   command->add_option("--target", options->target, "Validate only the node with this IRI")->check(NotEmpty);
   command->add_option("--at", options->at, "Validate the data as it was at this time (2027-01-05T10:00:00Z) or timestamp")->check(NotEmpty);
   command->add_option("--transaction", options->transaction, "Validate the data as the transaction with this id sees it")->envname("QUADRAFT_TRANSACTION")->check(NotEmpty);
-  command->add_option("--output,-o", options->output, "table, or the report as ttl, nt, rdf or jsonld")->capture_default_str()->check(CLI::IsMember({"table", "ttl", "nt", "rdf", "jsonld"}));
+  AddFormatOption(command, &options->output, {"table", "ttl", "nt", "rdf", "jsonld"}, "table, or the report as ttl, nt, rdf or jsonld");
 }
 
 std::string DescribeCommands(CLI::App* app, std::string_view kind) {
@@ -403,6 +421,9 @@ std::string DescribeCommands(CLI::App* app, std::string_view kind) {
 // The options of every command. The parser fills those of the one that was named.
 struct AllOptions {
   quadraft::cli::SettingSources start;
+  std::vector<std::string> start_load;
+  quadraft::cli::DataFiles files;
+  quadraft::cli::ShellOptions shell;
   quadraft::cli::LoadOptions load;
   quadraft::cli::ConvertOptions convert;
   quadraft::cli::QueryOptions query, update;
@@ -433,11 +454,14 @@ struct AllOptions {
 
 void AddCommands(CLI::App* app, AllOptions* all) {
   AddStart(app, &all->start);
+  app->get_subcommand("start")->add_option("--load", all->start_load, "Load these RDF files or folders into ds before any client is answered; the node stops if that fails")
+      ->group("Files to serve");
   AddLoad(app, &all->load);
   AddConvert(app, &all->convert);
   AddQuery(app, &all->query);
   CLI::App* update_command = app->add_subcommand("update", "Run a SPARQL update");
   AddQueryOptions(update_command, &all->update, "The update");
+  AddShell(app, &all->shell);
   AddValidate(app, &all->validate);
   AddInfer(app, &all->infer);
   quadraft::cli::AddTransactionCommands(app, AddCommon, &all->others);
@@ -474,18 +498,24 @@ void AddCommands(CLI::App* app, AllOptions* all) {
   quadraft::cli::AddComplianceCommands(app, AddCommon, &all->others);
   app->add_subcommand("check", "Check a history for linearizability (quadraft check --help)");
   quadraft::cli::AddDatasetFlags(app);
+  AddDataFlags(app->get_subcommand("query"), &all->files, &all->query);
+  AddDataFlags(app->get_subcommand("validate"), &all->files, &all->validate);
+  AddDataFlags(app->get_subcommand("shell"), &all->files);
+  quadraft::cli::AddCommonVerbs(app);
   quadraft::cli::AddExamples(app);
+  quadraft::cli::UseGroupedHelp(app);
 }
 
 int RunCommand(CLI::App* app, const std::string& name, const AllOptions& all) {
   if (const auto found = all.others.find("audit " + all.audit.verb); name == "audit" && found != all.others.end()) return found->second();
   if (const auto found = all.others.find(name); found != all.others.end()) return found->second();
-  if (name == "start") return RunStart(all.start);
+  if (name == "start") return RunStart(all.start, all.start_load);
   if (name == "load") return RunLoad(all.load);
   if (name == "convert") return RunConvert(all.convert);
-  if (name == "query") return RunQuery(all.query);
+  if (name == "query") return all.files.empty() ? RunQuery(all.query) : RunQueryOnFiles(all.query, all.files);
+  if (name == "shell") return all.files.empty() ? RunShell(all.shell) : RunShellOnFiles(all.shell, all.files);
   if (name == "update") return RunUpdate(all.update);
-  if (name == "validate") return RunValidate(all.validate);
+  if (name == "validate") return all.files.empty() ? RunValidate(all.validate) : RunValidateOnFiles(all.validate, all.files);
   if (name == "infer") return RunInfer(all.infer);
   if (name == "member") return RunMember(all.member);
   if (name == "queries") return RunQueries(all.queries);
@@ -537,6 +567,6 @@ int main(int argc, char** argv) {
   if (const auto warning = quadraft::cli::DatasetWarning(command, named); !warning.empty())
     std::cerr << "Warning: the dataset " << (named.empty() ? "ds" : named) << " is named, but " << warning << ".\n";
   quadraft::cli::SelectDataset(*dataset);
-  if (name == "query" || name == "watch" || name == "convert" || name == "audit" || name == "diff" || name == "export" || name == "ledger") terminal.KeepRedirectedOutputExact();
+  if (name == "query" || name == "shell" || name == "watch" || name == "convert" || name == "audit" || name == "diff" || name == "export" || name == "ledger") terminal.KeepRedirectedOutputExact();
   return RunCommand(&app, name, all);
 }

@@ -81,7 +81,7 @@ completes 'restore rekey' backup re
 completes 'restore rekey' backup -e http : //n1 : 8001 re
 completes '' backup create re # A file: the shell's default does that.
 completes '' backup --data re
-completes 'table tsv ttl' query -o t
+completes 'table tsv ttl trig' query -o t
 completes query-timeout config explain query-ti
 if have fish; then
   for pair in 'backup res=restore' 'query -o tt=ttl' 'config set query-ti=query-timeout'; do
@@ -91,7 +91,7 @@ if have fish; then
 fi
 
 # The help of each command ends with an example of that command.
-for command in $("$quadraft" help | sed -n '/^Subcommands/,$s/^  \([a-z]*\)  .*/\1/p'); do
+for command in $("$quadraft" help | sed -n '/^Usage/,$s/^  \([a-z]*\)  .*/\1/p'); do
   [ "$command" != check ] || continue # It has a command line of its own.
   "$quadraft" help "$command" >"$folder/help" || fail "help $command"
   grep -q "quadraft $command\b" "$folder/help" && ! grep '^Example: ' "$folder/help" | grep -v "quadraft $command\b" || fail "the example in the help of $command"

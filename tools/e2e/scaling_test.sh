@@ -34,7 +34,7 @@ must_print 2 'SHARD --from NODE --to NODE' shard move 1 --from 2
 must_print 2 'expected copies, decommission' balance pause everything
 must_print 2 'one move' balance cancel
 must_print 2 '0 is not a number above 0' node decommission 0
-must_print 1 'not elastic' node list
+must_print 0 '^3 +live ' node list
 must_print 1 'cluster grow' shard split 1
 eventually prints 0 'Nothing blocks that' cluster grow --replicas 3
 must_print 1 'need as many nodes' cluster grow --replicas 4

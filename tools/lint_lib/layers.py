@@ -62,14 +62,16 @@ CLI_ROOMS = {
     "data": ["common"],
     "backup": ["common", "keys", "data"],
     "discovery": ["common", "backup"],
-    "server": ["common", "keys", "discovery"],
+    "server": ["common", "keys", "discovery", "data"],
+    "shell": ["common", "data"],
+    "local": ["common", "data", "server", "shell"],
     "applications": ["common"],
     "gen": ["common"],
     "admin": ["common", "backup", "keys"],
     "partition": ["common", "admin"],
     "security": ["common", "server", "keys"],
     "operations": ["common", "admin", "applications", "backup"],
-    "protection": ["common", "admin", "applications", "backup", "keys"],
+    "protection": ["common", "admin", "applications", "backup", "keys", "data"],
 }
 for room, below in CLI_ROOMS.items():
     LAYERS[f"tools/cli/{room}"] = ["core", "store", "sparql", "node", "net", "tools/console"] + [f"tools/cli/{one}" for one in [room, *below]]

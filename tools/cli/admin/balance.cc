@@ -144,12 +144,16 @@ Task<int> Balance(Env& env, std::vector<std::string> endpoints, http::Request re
 }  // namespace
 
 void AddCluster(CLI::App* app, const AddCommonOptions& common, GrowOptions* options) {
-  CLI::App* const command = app->add_subcommand(
-      "cluster", "Make a cluster elastic, so that more nodes hold more data (docs/scaling-out.md)");
+  CLI::App* const command =
+      app->add_subcommand("cluster",
+                          "Show all members, or make a cluster elastic, so that more nodes hold "
+                          "more data (docs/scaling-out.md)");
   common(command, &options->common);
-  command->add_option("verb", options->verb, "grow (it cannot be undone)")
+  command
+      ->add_option("verb", options->verb,
+                   "status (the same as `status --all`); grow (it cannot be undone)")
       ->required()
-      ->check(CLI::IsMember({"grow"}));
+      ->check(CLI::IsMember({"status", "grow"}));
   command->add_option("--replicas", options->replicas, "How many nodes hold each shard")
       ->capture_default_str()
       ->check(CLI::Range(1, 7));
@@ -160,6 +164,8 @@ void AddCluster(CLI::App* app, const AddCommonOptions& common, GrowOptions* opti
 }
 
 int RunCluster(const GrowOptions& options) {
+  if (options.verb == "status")
+    return RunStatus({.common = options.common, .output = options.output, .all = true});
   return RunOnCluster(options.common,
                       [&](Env& env, const auto& nodes) { return Grow(env, nodes, options); });
 }

@@ -37,8 +37,31 @@ void AddRegionColumn(const json& nodes, std::vector<std::vector<std::string>>* r
   }
 }
 
+// Every node of a classic cluster holds everything, so the table has no shares.
+Task<int> ListClassicNodes(PlacementClient& client, const UpkeepOptions& options) {
+  const StatusOr<json> page = co_await client.Get("/cluster");
+  if (!page.ok()) co_return ComplainOfRead(page.status());
+  if (PrintsJson(options.output, *page)) co_return 0;
+  const auto state = [](const json& node) -> std::string {
+    return TextAt(node, "answers") == "true" ? "live" : "silent";
+  };
+  const auto free = [](const json& node) -> std::string {
+    return node.contains("disk") ? SizeText(NumberAt(node["disk"], "free_bytes")) : "-";
+  };
+  PrintTable(std::cout, TableOf(ArrayAt(*page, "nodes"), {{"NODE", "node"},
+                                                          {"STATE", state},
+                                                          {"ROLE", "role"},
+                                                          {"VOTES", "votes"},
+                                                          {"FREE", free},
+                                                          {"ENDPOINT", "http"},
+                                                          {"ADDRESS", "address"}}));
+  co_return 0;
+}
+
 Task<int> ListNodes(PlacementClient& client, const UpkeepOptions& options) {
   const StatusOr<json> page = co_await client.Get("/nodes");
+  if (!page.ok() && Message(page.status()).starts_with("this cluster is not elastic"))
+    co_return co_await ListClassicNodes(client, options);
   if (!page.ok()) co_return ComplainOfRead(page.status());
   if (PrintsJson(options.output, *page)) co_return 0;
   std::vector<std::vector<std::string>> rows = {{"NODE", "STATE", "ZONE", "RACK", "WEIGHT",

@@ -50,7 +50,8 @@ void AddEncryption(const json& nodes, std::vector<std::vector<std::string>>* row
   auto row = rows->begin();
   row->emplace_back("FOLDER");
   for (const json& node : nodes) {
-    const bool plain = !node.contains("encryption_state") && !node.contains("error");
+    // The rows of AddOtherMembers, which have "answers", do not tell.
+    const bool plain = !node.contains("encryption_state") && !node.contains("error") && !node.contains("answers");
     (++row)->push_back(StrCat(plain ? "plain" : Cell(node, "encryption_state"), node.contains("encryption_stalled") ? ", stalled" : ""));
   }
 }
@@ -64,18 +65,39 @@ void AddTlsGroups(const json& nodes, std::vector<std::vector<std::string>>* rows
   }
 }
 
-// Asks the first of `nodes` that has the cluster's verdict, preferably one that knows a leader. Returns null if none has it, as with
-// older programs.
-Task<json> AskForVerdict(Env& env, const json& nodes, const std::vector<std::string>& endpoints, Duration timeout) {
+// Returns /cluster of the first of `nodes` that has the cluster's verdict, preferably one that knows a leader. Returns null if none has
+// it, as with older programs.
+Task<json> AskForClusterPage(Env& env, const json& nodes, const std::vector<std::string>& endpoints, Duration timeout) {
   for (const bool knows_leader : {true, false}) {
     for (size_t i = 0; i < endpoints.size(); ++i) {
       if (nodes[i].contains("error") || nodes[i].contains("leader") != knows_leader) continue;
       ClusterClient client(env, std::vector<std::string>(1, endpoints[i]));
       const auto page = co_await AskForStatusPage(client, "/cluster", timeout);
-      if (page.ok() && page->contains("health")) co_return page->at("health");
+      if (page.ok() && page->contains("health")) co_return *page;
     }
   }
   co_return json();
+}
+
+// Adds the members that have not answered for themselves, as the page /cluster describes them.
+void AddOtherMembers(const json& cluster, json* nodes) {
+  for (json member : ArrayAt(cluster, "nodes")) {
+    if (std::any_of(nodes->begin(), nodes->end(), [&member](const json& node) { return Cell(node, "node") == Cell(member, "node"); })) continue;
+    member["endpoint"] = Cell(member, "http");
+    if (Cell(member, "answers") != "true") member["role"] = "silent";
+    if (Cell(member, "witness") != "true") member.erase("witness");
+    if (Cell(member, "draining") != "true") member.erase("draining");
+    member.erase("error");
+    nodes->push_back(std::move(member));
+  }
+}
+
+// The verdict advises to start the silent nodes, which --endpoint may not name.
+void PrintSilentMembers(const json& cluster) {
+  for (const json& member : ArrayAt(cluster, "nodes")) {
+    if (Cell(member, "answers") == "false")
+      std::cerr << "quadraft: node " << Cell(member, "node") << " (" << Cell(member, "address") << ") is silent.\n";
+  }
 }
 
 // The verdict goes to standard error, so that standard output remains one table.
@@ -198,7 +220,9 @@ Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusO
     node["endpoint"] = http::UrlOf(endpoint);
     nodes.push_back(std::move(node));
   }
-  const json health = co_await AskForVerdict(env, nodes, endpoints, timeout);
+  const json cluster = co_await AskForClusterPage(env, nodes, endpoints, timeout);
+  const json health = cluster.is_object() ? cluster["health"] : json();
+  if (options.all) AddOtherMembers(cluster, &nodes);
   if (options.output == "json") {
     for (json& node : nodes) {
       if (health.is_object() && !node.contains("error")) node["health"] = health;
@@ -220,6 +244,7 @@ Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusO
       if (node.contains("error")) std::cerr << "quadraft: " << Cell(node, "endpoint") << ": " << Cell(node, "error") << "\n";
     }
     if (health.is_object()) PrintProblems(health);
+    PrintSilentMembers(cluster);
     PrintFailingMasterKeys(nodes);
     PrintSagaProblems(nodes);
     PrintStalledLedgers(nodes);

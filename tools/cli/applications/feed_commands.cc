@@ -24,7 +24,7 @@ struct NamedFeedOptions {
 };
 
 http::Request NamedFeedRequest(const NamedFeedOptions& options) {
-  if (options.verb == "list") return {.method = "GET", .path = "/feeds"};
+  if (options.verb == "list" || options.verb == "show") return {.method = "GET", .path = "/feeds"};
   const std::string path = StrCat("/feeds/", http::PercentEncode(options.name));
   if (options.verb == "drop") return {.method = "DELETE", .path = path};
   if (options.verb == "ack")
@@ -54,9 +54,14 @@ Task<StatusOr<int>> ChangeOrListFeeds(CommandClient& client, const NamedFeedOpti
     std::cout << "Dropped the feed " << options.name << ".\n";
     co_return 0;
   }
-  QR_CO_ASSIGN_OR_RETURN(const nlohmann::json page, JsonObjectOf(response));
+  QR_CO_ASSIGN_OR_RETURN(nlohmann::json page, JsonObjectOf(response));
+  if (options.verb == "show") {
+    QR_CO_ASSIGN_OR_RETURN(nlohmann::json one,
+                           OnlyNamed(ArrayAt(page, "feeds"), "feed", options.name));
+    page["feeds"] = std::move(one);
+  }
   if (PrintsJson(options.output, page)) co_return 0;
-  if (options.verb == "list") {
+  if (options.verb != "create") {
     PrintFeeds(page);
   } else {
     std::cout << "The feed " << options.name
@@ -70,7 +75,8 @@ Status CheckFeedWords(const NamedFeedOptions& options) {
   if (options.name.empty() != (options.verb == "list") ||
       options.cursor.empty() == (options.verb == "ack")) {
     return InvalidArgument(
-        "say `feed list`, `feed create NAME`, `feed ack NAME CURSOR` or `feed drop NAME`");
+        "say `feed list`, `feed show NAME`, `feed create NAME`, `feed ack NAME CURSOR` or "
+        "`feed drop NAME`");
   }
   if (options.verb != "create" && !(options.since.empty() && options.filter.Query().empty()))
     return InvalidArgument("only `feed create` takes --since and a filter");
@@ -79,7 +85,7 @@ Status CheckFeedWords(const NamedFeedOptions& options) {
 
 int RunNamedFeed(const NamedFeedOptions& options) {
   if (const Status words = CheckFeedWords(options); !words.ok()) return Complain(words), 2;
-  return RunCommand(options.common, options.verb == "list",
+  return RunCommand(options.common, options.verb == "list" || options.verb == "show",
                     [&](CommandClient& client) { return ChangeOrListFeeds(client, options); });
 }
 
@@ -120,9 +126,10 @@ void AddFeedCommands(CLI::App* app, const AddCommonOptions& common, CommandRunne
   CLI::App* const feed = app->add_subcommand(
       "feed", "Manage named feeds, whose cursors the cluster keeps (docs/feeds.md)");
   common(feed, &options->common);
-  feed->add_option("verb", options->verb, "list, create NAME, ack NAME CURSOR, or drop NAME")
+  feed->add_option("verb", options->verb,
+                   "list, show NAME, create NAME, ack NAME CURSOR, or drop NAME")
       ->capture_default_str()
-      ->check(CLI::IsMember({"list", "create", "ack", "drop"}));
+      ->check(CLI::IsMember({"list", "show", "create", "ack", "drop"}));
   feed->add_option("name", options->name, "The name of the feed");
   feed->add_option("cursor", options->cursor, "ack: the id of the last change that is processed");
   options->filter.AddTo(feed);

@@ -41,7 +41,8 @@ std::string TriggerBody(const TriggerOptions& options) {
 Task<StatusOr<int>> RunTriggerVerb(CommandClient& client, const TriggerOptions& options) {
   const std::string path = StrCat("/triggers/", http::PercentEncode(options.name));
   StatusOr<nlohmann::json> answer;
-  if (options.verb == "list") {
+  const bool reads = options.verb == "list" || options.verb == "show";
+  if (reads) {
     answer = co_await client.Send("GET", "/triggers", "");
   } else if (options.verb == "create") {
     answer = co_await client.Send("PUT", path, "", TriggerBody(options));
@@ -49,8 +50,13 @@ Task<StatusOr<int>> RunTriggerVerb(CommandClient& client, const TriggerOptions& 
     answer = co_await client.Send("DELETE", path, "");
   }
   QR_CO_RETURN_IF_ERROR(answer.status());
+  if (options.verb == "show") {
+    QR_CO_ASSIGN_OR_RETURN(nlohmann::json one,
+                           OnlyNamed(ArrayAt(*answer, "triggers"), "trigger", options.name));
+    (*answer)["triggers"] = std::move(one);
+  }
   if (PrintsJson(options.output, *answer)) co_return 0;
-  if (options.verb == "list") {
+  if (reads) {
     PrintTriggers(*answer);
   } else if (options.verb == "create") {
     std::cout << "The trigger " << options.name << " starts the saga " << options.saga
@@ -66,12 +72,12 @@ int RunTrigger(const TriggerOptions& options) {
   const bool has_pattern =
       !(options.subject + options.predicate + options.object + options.graph).empty();
   if (lists != options.name.empty() || creates == options.saga.empty() || creates != has_pattern) {
-    Complain(
-        InvalidArgument("expected `trigger list`, `trigger drop NAME`, or `trigger create NAME "
-                        "--saga SAGA` with --subject, --predicate, --object or --graph"));
+    Complain(InvalidArgument(
+        "expected `trigger list`, `trigger show NAME`, `trigger drop NAME`, or "
+        "`trigger create NAME --saga SAGA` with --subject, --predicate, --object or --graph"));
     return 2;
   }
-  return RunCommand(options.common, lists,
+  return RunCommand(options.common, lists || options.verb == "show",
                     [&options](CommandClient& client) { return RunTriggerVerb(client, options); });
 }
 
@@ -108,9 +114,9 @@ void AddTriggerCommand(CLI::App* app, const AddCommonOptions& common,
   CLI::App* const sub =
       app->add_subcommand("trigger", "Start a saga for each insert that matches a pattern");
   common(sub, &options->common);
-  sub->add_option("verb", options->verb, "create NAME; list; drop NAME")
+  sub->add_option("verb", options->verb, "create NAME; list; show NAME; drop NAME")
       ->required()
-      ->check(CLI::IsMember({"create", "list", "drop"}));
+      ->check(CLI::IsMember({"create", "list", "show", "drop"}));
   sub->add_option("name", options->name, "The name of the trigger");
   sub->add_option("--saga", options->saga, "create: the definition whose sagas it starts");
   sub->add_option("--subject", options->subject, "create: the IRI that a subject must be");

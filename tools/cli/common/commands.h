@@ -24,6 +24,8 @@ struct ClientCommon {
   std::string tls_ca;             // PEM file: whom to believe that they are the https endpoint; empty: the system's authorities.
   std::string tls_cert, tls_key;  // What to show where the nodes want a certificate.
   std::string tls_ciphers = {};   // The suites of TLS 1.2, as in the node's setting of that name.
+  // If this is set, all requests go to a node of this process (inner_link.h).
+  class InnerLink* link = nullptr;
 };
 
 // How a command waits for work that an elastic cluster does in the background.
@@ -42,6 +44,8 @@ struct LoadOptions {
   bool quiet = false;
   bool no_resume = false;         // Ignore what an interrupted run has stored.
   bool blank_nodes_by_base = false;  // As in LoadReader::Options.
+  bool no_prefixes = false;       // The prefixes that the files declare are not stored.
+  bool no_summary = false;        // Unlike `quiet`, this keeps the progress line.
 };
 int RunLoad(const LoadOptions& options);
 
@@ -63,6 +67,7 @@ struct QueryOptions {
   std::string at;                 // If set, the query reads the data of this time or timestamp.
   uint64_t after = 0;             // If set, a stale answer reflects at least this timestamp.
   std::string transaction;        // If set, the request runs inside the transaction with this id.
+  bool strict = false;            // The node accepts only standard SPARQL.
 };
 int RunQuery(const QueryOptions& options);
 int RunUpdate(const QueryOptions& options);
@@ -85,6 +90,7 @@ int RunCert(const CertOptions& options);
 struct StatusOptions {
   ClientCommon common;
   std::string output = "table";   // table json
+  bool all = false;               // The members that `common` does not name are listed, too.
 };
 int RunStatus(const StatusOptions& options);
 

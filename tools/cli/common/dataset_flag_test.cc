@@ -19,7 +19,8 @@ std::string ChoiceOf(const std::string& line, std::string_view variable = "") {
     app.add_subcommand(name)->add_option("verb");
   app.add_subcommand("grant")->add_option("--dataset");
   app.add_subcommand("user")->add_option("--role");
-  app.add_subcommand("export")->add_option("--anonymize");
+  CLI::App* const exporter = app.add_subcommand("export");
+  for (const char* const flag : {"--anonymize", "--subject"}) exporter->add_option(flag);
   for (CLI::App* const command : app.get_subcommands([](CLI::App*) { return true; }))
     command->add_option("--endpoint,-e");
   AddDatasetFlags(&app);
@@ -52,6 +53,7 @@ TEST(DatasetFlagTest, CommandsAboutTheClusterRefuseFlagAndIgnoreVariable) {
   }
   EXPECT_EQ(ChoiceOf("audit report --dataset books"), "books");
   EXPECT_EQ(ChoiceOf("export --anonymize rules", "books"), "books");
+  EXPECT_EQ(ChoiceOf("export", "books"), "books");
 }
 
 TEST(DatasetFlagTest, SagasWorkInTheChosenDataset) {
@@ -96,7 +98,7 @@ TEST(DatasetFlagTest, PathThatCannotBeObeyedIsRefused) {
 }
 
 TEST(DatasetFlagTest, TheVariableAloneLimitsNoErasureAndNoExportOfASubject) {
-  for (const std::string command : {"erase", "export"}) {
+  for (const std::string command : {"erase", "export --subject urn:a"}) {
     EXPECT_EQ(ChoiceOf(command), "") << command;
     EXPECT_EQ(ChoiceOf(command, "books"), "refused") << command;
     EXPECT_EQ(ChoiceOf(command + " --dataset ds", "books"), "") << command;

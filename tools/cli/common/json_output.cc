@@ -49,6 +49,15 @@ std::vector<std::vector<std::string>> TableOf(const nlohmann::json& rows,
   return table;
 }
 
+StatusOr<nlohmann::json> OnlyNamed(const nlohmann::json& rows, std::string_view command,
+                                   std::string_view name) {
+  for (const nlohmann::json& row : rows) {
+    if (row.contains("name") && ValueAt(row, "name") == name) return nlohmann::json::array({row});
+  }
+  return NotFound("there is no ", command, " ", name, "; `quadraft ", command,
+                  " list` shows the names");
+}
+
 void AddOutputOption(CLI::App* command, std::string* output) {
   command->add_option("--output,-o", *output, "table or json")
       ->capture_default_str()

@@ -46,7 +46,8 @@ void TablePrinter::AddLine(std::string_view line) {
   Row row;
   while (true) {
     const size_t tab = line.find('\t');
-    row.push_back(Printable(line.substr(0, tab)));
+    const std::string_view cell = line.substr(0, tab);
+    row.push_back(rewrite_ ? Printable(rewrite_(cell)) : Printable(cell));
     if (tab == std::string_view::npos) break;
     line.remove_prefix(tab + 1);
   }
@@ -76,6 +77,8 @@ void TablePrinter::PrintRow(const Row& row) {
 void TablePrinter::Finish() {
   if (!partial_.empty()) AddLine(partial_);
   partial_.clear();
+  // A header has only variables, which begin with a question mark.
+  if (measured_.size() == 1 && (measured_[0] == Row{"true"} || measured_[0] == Row{"false"})) return Print(out_, measured_[0], {});
   if (!flushed_) FlushMeasured();
   out_ << "(" << rows_ << (rows_ == 1 ? " row)\n" : " rows)\n");
 }

@@ -5,9 +5,11 @@
 #ifndef QUADRAFT_TOOLS_CLI_COMMON_TABLE_H_
 #define QUADRAFT_TOOLS_CLI_COMMON_TABLE_H_
 
+#include <functional>
 #include <ostream>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace quadraft::cli {
@@ -16,9 +18,13 @@ class TablePrinter {
  public:
   static constexpr size_t kMeasuredRows = 1000;
 
-  explicit TablePrinter(std::ostream& out) : out_(out) {}
+  // If `rewrite` is set, a cell shows what it returns for the cell's term.
+  using Rewrite = std::function<std::string(std::string_view term)>;
+  explicit TablePrinter(std::ostream& out, Rewrite rewrite = nullptr) : out_(out), rewrite_(std::move(rewrite)) {}
   void Feed(std::string_view bytes);
-  void Finish();  // With a line that counts the rows.
+  void Finish();  // With a line that counts the rows, unless the answer is that of an ASK query.
+  // Returns true if Finish has printed a table without rows.
+  bool was_empty() const { return flushed_ && rows_ == 0; }
 
  private:
   using Row = std::vector<std::string>;
@@ -27,6 +33,7 @@ class TablePrinter {
   void PrintRow(const Row& row);
 
   std::ostream& out_;
+  const Rewrite rewrite_;
   std::string partial_;
   std::vector<Row> measured_;  // Header first; until the widths are known.
   std::vector<size_t> widths_;

@@ -20,6 +20,15 @@ TEST(TableTest, AlignsByCodePointsAndCountsRows) {
             "(2 rows)\n");
 }
 
+TEST(TableTest, AnswerOfAskIsOneWord) {
+  std::ostringstream out;
+  TablePrinter printer(out);
+  printer.Feed("false\n");
+  printer.Finish();
+  EXPECT_EQ(out.str(), "false\n");
+  EXPECT_FALSE(printer.was_empty());
+}
+
 TEST(TableTest, RowsBehindTheMeasuredOnesAreWholeToo) {
   std::ostringstream out;
   TablePrinter printer(out);

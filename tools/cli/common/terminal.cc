@@ -1,5 +1,6 @@
 #include "tools/cli/common/terminal.h"
 
+#include <poll.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -57,6 +58,11 @@ std::string Printable(std::string_view text, TextLayout layout) {
     text.remove_prefix(length);
   }
   return out;
+}
+
+bool ReaderHasGone() {
+  pollfd out{.fd = STDOUT_FILENO, .events = POLLOUT, .revents = 0};
+  return poll(&out, 1, 0) == 1 && (out.revents & (POLLERR | POLLHUP)) != 0;
 }
 
 PrintableFilter::PrintableFilter(std::ostream& stream) : stream_(stream), target_(stream.rdbuf()) {

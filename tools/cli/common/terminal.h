@@ -28,6 +28,9 @@ enum class TextLayout : uint8_t {
 // inside a string of JSON, Turtle or SPARQL. Applying the function twice changes nothing more.
 std::string Printable(std::string_view text, TextLayout layout = TextLayout::kOneLine);
 
+// Returns true if the reader of standard output has gone, as `head` does. That is no failure.
+bool ReaderHasGone();
+
 // While it lives, everything that is written to `stream` passes Printable() with kLines. A
 // character may be split across writes. The stream must outlive the filter.
 class PrintableFilter final : private std::streambuf {

@@ -13,11 +13,9 @@
 
 #include "core/rdf/syntax.h"
 #include "core/rdf/turtle_writer.h"
+#include "tools/cli/common/prologue.h"
 
 namespace quadraft::cli {
-
-// What the query's PREFIX lines declare, as far as they are absolute.
-rdf::Prefixes PrefixesOf(std::string_view query);
 
 class TurtleOutput {
  public:

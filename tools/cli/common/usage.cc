@@ -4,17 +4,25 @@
 #include <algorithm>
 #include <iostream>
 #include <string_view>
+#include <utility>
 
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/base/edit_distance.h"
 #include "core/base/strings.h"
+#include "tools/cli/common/inputs.h"
 
 namespace quadraft::cli {
 namespace {
 
 constexpr std::string_view kExampleLead = "Example: quadraft ";
 constexpr size_t kCommandTyposMax = 2;  // A command that differs by more is not suggested.
+
+// These are the names that other stores have for a command.
+constexpr std::pair<std::string_view, std::string_view> kCommandSynonyms[] = {
+    {"serve", "start"},   {"server", "start"}, {"run", "start"},    {"import", "load"},
+    {"upload", "load"},   {"dump", "export"},  {"repl", "shell"},   {"sql", "shell"},
+    {"console", "shell"}, {"sparql", "query"}, {"select", "query"}, {"restore", "backup"}};
 
 // Each example begins with the name of its command.
 constexpr std::string_view kCommandExamples[] = {
@@ -27,13 +35,13 @@ constexpr std::string_view kCommandExamples[] = {
     "cluster grow --replicas 3 --yes",
     "compact --erase",
     "config explain query-timeout",
-    "convert people.ttl --to jsonld",
+    "convert people.ttl -o jsonld",
     "dataset create books --entailment rdfs",
     "debug zip cluster.zip",
     "doctor -e http://10.0.0.1:8001",
     "erase --subject http://example.org/alice",
     "events --limit 20",
-    "export --subject http://example.org/alice",
+    "export --graph http://example.org/people -o ttl >people.ttl",
     "forecast --add 3",
     "fsck /var/lib/quadraft",
     "gen haproxy -e http://10.0.0.1:8001,http://10.0.0.2:8001,http://10.0.0.3:8001",
@@ -53,6 +61,7 @@ constexpr std::string_view kCommandExamples[] = {
     "recover --data /var/lib/quadraft",
     "role limit reader --rows 100000",
     "shard explain http://example.org/alice",
+    "shell --data people.ttl",
     "status -e http://10.0.0.1:8001,http://10.0.0.2:8001,http://10.0.0.3:8001",
     "tasks",
     "update 'INSERT DATA { <http://example.org/alice> <http://example.org/age> 41 }'",
@@ -80,6 +89,9 @@ int RefuseUnknownCommand(CLI::App* app, std::string_view word) {
     if (distance >= least) continue;
     least = distance;
     nearest = command->get_name();
+  }
+  for (const auto& [synonym, command] : kCommandSynonyms) {
+    if (synonym == word) nearest = command;
   }
   std::cerr << "quadraft: there is no command '" << word << "'"
             << (nearest.empty() ? "" : StrCat("; did you mean '", nearest, "'?"))
@@ -112,6 +124,25 @@ std::vector<std::string> ChoicesOf(const CLI::Option& option) {
   if (open == std::string::npos || !type.ends_with('}')) return {};
   const std::string list = type.substr(open + 2, type.size() - open - 3);
   return absl::StrSplit(list, ',');
+}
+
+std::string NotEmpty(const std::string& value) { return value.empty() ? "the value is empty" : ""; }
+
+CLI::Option* AddFormatOption(CLI::App* command, std::string* format,
+                             const std::vector<std::string>& formats, const std::string& help,
+                             const std::string& names) {
+  const auto shorten = [formats](std::string name) {
+    const StatusOr<rdf::Syntax> syntax = SyntaxByName(name);
+    if (!syntax.ok() || std::ranges::count(formats, name) > 0) return name;
+    for (const char* const extension : {"nt", "nq", "ttl", "trig", "rdf", "jsonld"}) {
+      if (*SyntaxByName(extension) == *syntax) return std::string(extension);
+    }
+    return name;
+  };
+  return command->add_option(names, *format, help)
+      ->capture_default_str()
+      ->check(CLI::IsMember(formats))
+      ->transform(shorten);
 }
 
 void AddExamples(CLI::App* app) {

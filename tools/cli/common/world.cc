@@ -1,6 +1,9 @@
 #include "tools/cli/common/world.h"
 
+#include <sys/epoll.h>
+
 #include <iostream>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -8,6 +11,7 @@
 #include "net/env/epoll_env.h"
 #include "sparql/own_limit.h"
 #include "tools/cli/common/datasets.h"
+#include "tools/cli/common/inner_link.h"
 #include "tools/cli/common/login.h"
 
 namespace quadraft::cli {
@@ -26,7 +30,7 @@ std::string_view NextStep(const Status& status, bool reads) {
     case absl::StatusCode::kUnavailable:
       // A node that has answered is running, and has given its own advice.
       if (status.GetPayload(Absl(sparql::kHttpStatusPayload)).has_value()) return {};
-      return "is the cluster running? `quadraft status` shows the nodes; --endpoint may name several";
+      return "is the cluster running? `quadraft start` starts a node, and `quadraft status` shows the nodes; --endpoint may name several";
     case absl::StatusCode::kDeadlineExceeded:
       return reads ? "raise --timeout, or ask for less" : "raise --timeout; after an update, check whether it happened before doing it again";
     default:
@@ -50,6 +54,10 @@ Status SetClientTls(const ClientCommon& common, net::TlsOptions* tls) {
 }
 
 int RunFlow(const ClientCommon& common, absl::AnyInvocable<Task<int>(Env&)> flow) {
+  return RunInterruptibleFlow(common, /*interrupt=*/-1, std::move(flow)).value_or(1);
+}
+
+std::optional<int> RunInterruptibleFlow(const ClientCommon& common, int interrupt, absl::AnyInvocable<Task<int>(Env&)> flow) {
   if (const auto login = LoginHeaders(); !login.ok()) return Complain(login.status()), 2;
   net::EpollOptions options;
   if (const Status set = SetClientTls(common, &options.tls); !set.ok()) return Complain(set), 2;
@@ -57,9 +65,11 @@ int RunFlow(const ClientCommon& common, absl::AnyInvocable<Task<int>(Env&)> flow
   options.offload_threads = 1;
   auto env = net::EpollEnv::Create(std::move(options));
   if (!env.ok()) return Complain(env.status());
+  const std::unique_ptr<Env> linked = common.link != nullptr ? common.link->ClientEnv(**env) : nullptr;
+  const auto watch = interrupt < 0 ? nullptr : (*env)->loop().WatchFd(interrupt, EPOLLIN, [&env](uint32_t) { (*env)->Stop(); });
   std::optional<int> code;
   TaskScope tasks;
-  tasks.Spawn([](net::EpollEnv& env, absl::AnyInvocable<Task<int>(Env&)>& flow, std::optional<int>& code,
+  tasks.Spawn([](net::EventLoop& loop, Env& env, absl::AnyInvocable<Task<int>(Env&)>& flow, std::optional<int>& code,
                  const ClientCommon& common) -> Task<void> {
     const Status dataset = co_await CheckSelectedDataset(env, common.endpoint, seconds(common.timeout_s));
     if (dataset.ok()) {
@@ -67,12 +77,12 @@ int RunFlow(const ClientCommon& common, absl::AnyInvocable<Task<int>(Env&)> flow
     } else {
       code = ComplainOfRead(dataset);
     }
-    env.Stop();
-  }(**env, flow, code, common));
+    loop.Stop();
+  }((*env)->loop(), linked != nullptr ? *linked : **env, flow, code, common));
   if (!code.has_value()) (*env)->Run();
   (*env)->loop().Shutdown();
   tasks.DestroyAll();
-  return code.value_or(1);
+  return code;
 }
 
 int Complain(const Status& status) {

@@ -2,6 +2,8 @@
 //
 // LoadReader parses on threads of its own. The event loop sorts its chunks into batches and sends
 // them, so parsing, sending and the cluster's work overlap.
+#include "tools/cli/data/load.h"
+
 #include <cstdlib>
 #include <unistd.h>
 
@@ -17,6 +19,7 @@
 #include "tools/cli/common/control_group.h"
 #include "tools/cli/common/interrupt.h"
 #include "tools/cli/common/login.h"
+#include "tools/cli/common/prefixes.h"
 #include "tools/cli/common/quantity.h"
 #include "tools/cli/common/version.h"
 #include "tools/cli/common/world.h"
@@ -33,6 +36,7 @@ namespace {
 
 constexpr Duration kProgressInterval = milliseconds(500);
 constexpr Duration kShardsTimeout = seconds(5);
+constexpr Duration kPrefixTimeout = seconds(15);
 // The shards of an elastic cluster split under a load, so the client asks for them again.
 constexpr Duration kShardsInterval = seconds(2);
 // More parsers than this would only wait for the thread that fills the batches.
@@ -55,6 +59,8 @@ std::unique_ptr<LoadBatches> NewBatches(size_t batch_bytes, std::string blank_pr
 std::string DestinationOfLoad(const LoadOptions& options) {
   return SelectedDataset().empty() ? options.graph : StrCat(SelectedDataset(), " ", options.graph);
 }
+
+bool IsResumable(const LoadOptions& options) { return options.common.link == nullptr; }
 
 // Two runs share a journal if they send the same paths to the same endpoints.
 std::string JournalName(const LoadOptions& options, std::vector<std::string> endpoints) {
@@ -103,7 +109,7 @@ class Loader {
   // Returns the exit code. If it is 0, TakeFilesToRepeat says what must still be loaded again.
   Task<int> Run() {
     std::optional<InterruptNotice> notice;
-    if (sender_) {
+    if (sender_ && IsResumable(options_)) {
       notice.emplace(shows_progress_ ? "\r\x1b[Kload: stopped; " : "load: stopped; ",
                      &sender_->stored(),
                      progress_.bytes_total ? " quads are stored: run it again to go on\n"
@@ -114,6 +120,7 @@ class Loader {
       const Status finished = co_await sender_->Finish();
       status.Update(finished);
       if (status.ok()) status = co_await EndJournal();
+      if (status.ok()) co_await StorePrefixes();
     }
     ClearProgress();
     co_return to_repeat_.empty() ? Conclude(status) : 0;
@@ -151,6 +158,9 @@ class Loader {
       Warn(chunk.warning);
       QR_CO_RETURN_IF_ERROR(chunk.status);
       Warn(chunk.notes);
+      for (auto& declared : chunk.prefixes) {
+        if (prefixes_.size() < kLoadedPrefixesMax) prefixes_.insert(std::move(declared));
+      }
       lost_ = lost_ || !chunk.notes.empty();
       if (sender_ && !chunk.quads.inserts().empty())
         QR_CO_RETURN_IF_ERROR(co_await Store(std::move(chunk)));
@@ -204,7 +214,7 @@ class Loader {
     std::string name = JournalName(options_, endpoints_);
     // The journal names buckets, which mean other quads under another partitioner.
     if (!partitioner.is_hash()) name = Fingerprint(StrCat(name, partitioner.encoded())).ToHex();
-    journal_ = LoadJournal::Open(LoadJournal::DefaultFolder(), name);
+    if (IsResumable(options_)) journal_ = LoadJournal::Open(LoadJournal::DefaultFolder(), name);
     if (journal_ != nullptr && options_.no_resume) {
       journal_->Remove();
       journal_ = LoadJournal::Open(LoadJournal::DefaultFolder(), name);
@@ -286,11 +296,22 @@ class Loader {
     co_return OkStatus();
   }
 
+  // The quads are stored by now, so a failure is only worth a note.
+  Task<void> StorePrefixes() {
+    if (prefixes_.empty() || options_.no_prefixes) co_return;
+    ClusterClient client(env_, endpoints_);
+    const Status added = co_await AddPrefixes(client, std::move(prefixes_), kPrefixTimeout);
+    if (added.ok() || options_.quiet) co_return;
+    const std::string why = Message(added);
+    Warn(StrCat("load: the prefixes were not stored (--no-prefixes skips them): ", why.substr(0, why.find('\n'))));
+  }
+
   int Conclude(const Status& status) const {
+    if (!status.ok() && !IsResumable(options_)) return Complain(status);
     if (sender_ && !sender_->reached_any() && !status.ok()) return Complain(status);
     if (!status.ok()) {
       ShowTotal({start_, files_.size(), QuadsDone(), sender_ ? sender_->inserted() : std::nullopt});
-    } else if (!options_.quiet || options_.dry_run) {
+    } else if ((!options_.quiet && !options_.no_summary) || options_.dry_run) {
       ShowTotal(Totals());
     }
     if (status.ok() && lost_ && progress_.quads_read == 0)
@@ -362,6 +383,8 @@ class Loader {
   LoadProgress progress_;
   // Part of a file was left out.
   bool lost_ = false;
+  // The first declaration of each prefix counts.
+  PrefixTable prefixes_;
 
   const BlankNodeNotes blank_notes_;
   // The digests that are still to be recorded, by the position of their file.
@@ -403,37 +426,45 @@ Task<int> LoadInPasses(Env& env, const LoadOptions& options,
 
 }  // namespace
 
+StatusOr<std::unique_ptr<LoadPlan>> PlanLoad(const LoadOptions& options) {
+  auto plan = std::make_unique<LoadPlan>();
+  plan->options = options;
+  QR_ASSIGN_OR_RETURN(plan->endpoints, ParseEndpoints(options.common.endpoint));
+  if (!options.graph.empty()) QR_RETURN_IF_ERROR(Annotate(rdf::CheckedIri(options.graph).status(), "--graph"));
+  QR_ASSIGN_OR_RETURN(plan->inputs, Inputs::Find(options.input));
+  const Inputs& inputs = plan->inputs;
+  std::cerr << NotesOnFolders(inputs, "load: ");
+  plan->reading = {.file = inputs.options,
+                   .threads = std::min<size_t>(CoreLimit(), kParserThreadsMax),
+                   .identifies = !options.dry_run,
+                   .circumstances = StrCat(VersionText(), inputs.contexts.Digest().ToHex()),
+                   .blank_nodes_by_base = options.blank_nodes_by_base};
+  rdf::ReaderOptions& reader = plan->reading.file.reader;
+  reader.contexts = &inputs.contexts;
+  if (!options.graph.empty()) reader.graph = rdf::Term::Iri(options.graph);
+  QR_ASSIGN_OR_RETURN(plan->files, InspectFiles(inputs.files, plan->reading.file));
+  return plan;
+}
+
+Task<int> CarryOutLoad(Env& env, const LoadPlan& plan) {
+  return LoadInPasses(env, plan.options, plan.endpoints, plan.files, plan.reading);
+}
+
 int RunLoad(const LoadOptions& options) {
   if (std::getenv("QUADRAFT_TRANSACTION") != nullptr) {
     return Complain(InvalidArgument("a load commits each batch by itself, and cannot be part of a transaction: unset "
                                     "QUADRAFT_TRANSACTION, or send the file to /store with the header Quadraft-Transaction")), 2;
   }
-  const auto endpoints = ParseEndpoints(options.common.endpoint);
-  if (!endpoints.ok()) return Complain(endpoints.status()), 2;
-  if (const auto graph = rdf::CheckedIri(options.graph); !options.graph.empty() && !graph.ok()) {
-    return Complain(Annotate(graph.status(), "--graph")), 2;
-  }
-  const auto inputs = Inputs::Find(options.input);
-  if (!inputs.ok()) return Complain(inputs.status()), 2;
-  std::cerr << NotesOnFolders(*inputs, "load: ");
-  LoadReader::Options reading{
-      .file = inputs->options,
-      .threads = std::min<size_t>(CoreLimit(), kParserThreadsMax),
-      .identifies = !options.dry_run,
-      .circumstances = StrCat(VersionText(), inputs->contexts.Digest().ToHex()),
-      .blank_nodes_by_base = options.blank_nodes_by_base};
-  reading.file.reader.contexts = &inputs->contexts;
-  if (!options.graph.empty()) reading.file.reader.graph = rdf::Term::Iri(options.graph);
-  const auto files = InspectFiles(inputs->files, reading.file);
-  if (!files.ok()) return Complain(files.status()), 2;
+  const auto planned = PlanLoad(options);
+  if (!planned.ok()) return Complain(planned.status()), 2;
+  LoadPlan& plan = **planned;
   if (const std::string folder = LoadJournal::DefaultFolder(); !folder.empty() && !options.dry_run)
-    reading.blank_nodes = BlankNodeNotes(folder + "/blank-nodes", DestinationOfLoad(options));
+    plan.reading.blank_nodes = BlankNodeNotes(folder + "/blank-nodes", DestinationOfLoad(options));
   // A dry run needs no cluster, so it must not ask for the dataset.
   if (options.dry_run) SelectDataset("");
-  const int code = RunFlow(options.common,
-                 [&](Env& env) { return LoadInPasses(env, options, *endpoints, *files, reading); });
+  const int code = RunFlow(options.common, [&plan](Env& env) { return CarryOutLoad(env, plan); });
   if (code != 0) return code;
-  for (const LoadFile& file : *files) reading.blank_nodes.Finish(file.path);
+  for (const LoadFile& file : plan.files) plan.reading.blank_nodes.Finish(file.path);
   return 0;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <set>
 #include <system_error>
 #include <utility>
 
@@ -61,6 +62,10 @@ struct LoadReader::Source {
   std::unique_ptr<RdfFile> file;
   // The text behind the last line end that was read. Only the busy thread uses it.
   std::string rest;
+  // The names of all prefixes that were noted, and those prefixes that are in no chunk yet. Only
+  // the busy thread uses them.
+  std::set<std::string, std::less<>> prefix_names;
+  std::vector<std::pair<std::string, std::string>> new_prefixes;
 
   // The number of lines in the chunks that were taken. Only the caller uses it.
   uint64_t lines_taken = 0;
@@ -121,6 +126,11 @@ Status LoadReader::Open(Source* source, std::string* warning) const {
     reader.blank_prefix =
         StrCat("r", HexEncode(std::to_string(options_.pipe_seed + source->number)), "x");
   }
+  reader.on_prefix = [source](std::string_view prefix, std::string_view iri) {
+    if (source->prefix_names.size() < kLoadedPrefixesMax &&
+        source->prefix_names.emplace(prefix).second)
+      source->new_prefixes.emplace_back(prefix, iri);
+  };
   QR_ASSIGN_OR_RETURN(source->file, RdfFile::Open(file.path, source->options));
   return OkStatus();
 }
@@ -133,6 +143,7 @@ Status LoadReader::Read(Source* source, Slot* slot, std::string* lines) const {
                       ? ReadWholeLines(file, &source->rest, lines)
                       : ParseOn(file, &slot->chunk.quads);
   slot->chunk.identity = source->identity;
+  slot->chunk.prefixes = std::exchange(source->new_prefixes, {});
   slot->chunk.blank_prefix = source->options.reader.blank_prefix;
   slot->chunk.bytes_read = file->bytes_read() - before;
   return status;

@@ -26,6 +26,7 @@
 #include <optional>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -35,6 +36,10 @@
 #include "tools/cli/data/load_blank_nodes.h"
 
 namespace quadraft::cli {
+
+// Each stored prefix takes a commit and a record of the cluster metadata, and some generated files
+// declare thousands.
+inline constexpr size_t kLoadedPrefixesMax = 256;
 
 struct LoadFile {
   std::string path;
@@ -65,6 +70,8 @@ struct LoadChunk {
   std::string blank_prefix;
   // The file's first chunk has the warning of BlankNodeNotes::ChoosePrefix here.
   std::string warning;
+  // The prefixes that this part of the file declares, up to kLoadedPrefixesMax for the file.
+  std::vector<std::pair<std::string, std::string>> prefixes;
 };
 
 class LoadReader {

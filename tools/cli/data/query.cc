@@ -1,7 +1,9 @@
-#include <poll.h>
+#include "tools/cli/data/query.h"
+
 #include <unistd.h>
 
 #include <algorithm>
+#include <charconv>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -10,12 +12,17 @@
 #include <map>
 #include <sstream>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "core/rdf/text.h"
 #include "net/http/percent.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/login.h"
 #include "tools/cli/common/quote.h"
+#include "tools/cli/common/select.h"
 #include "tools/cli/common/table.h"
+#include "tools/cli/common/terminal.h"
 #include "tools/cli/common/turtle_output.h"
 #include "tools/cli/common/world.h"
 
@@ -24,16 +31,22 @@ namespace {
 
 // The node ends a request by itself when its time is over, and says why: it is given the time to do so.
 constexpr Duration kAnswerGrace = seconds(1);
+// A hint is not worth a longer wait.
+constexpr Duration kHintTimeout = seconds(2);
 
 StatusOr<std::string> TextOf(const QueryOptions& options) {
   if (!options.text.empty() && !options.file.empty()) return InvalidArgument("give the text or --file, not both");
+  std::error_code error;
+  // No valid text of any use lacks all of these characters.
+  if (options.text.find_first_of(" \t\n{<") == std::string::npos && std::filesystem::is_regular_file(options.text, error))
+    return InvalidArgument(options.text, " is a file, but the text itself is expected here; to read it from the file, say -f ", options.text);
   if (!options.text.empty()) return options.text;
   if (options.file.empty()) return InvalidArgument("give the text, or --file FILE (- for standard input)");
   if (options.file == "-") {
     return std::string(std::istreambuf_iterator<char>(std::cin), std::istreambuf_iterator<char>());
   }
-  std::error_code error;
   if (!std::filesystem::exists(options.file, error)) return InvalidArgument(options.file, ": no such file");
+  if (std::filesystem::is_directory(options.file, error)) return InvalidArgument(options.file, " is a folder");
   std::ifstream in(options.file, std::ios::binary);
   if (!in) return InvalidArgument("cannot read ", options.file);
   return std::string(std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>());
@@ -47,29 +60,25 @@ std::string_view PlanForm(std::string_view output) {
 
 std::string_view AcceptHeader(std::string_view output) {
   static const std::map<std::string_view, std::string_view> kAccept = {
-      {"table", "text/tab-separated-values, application/n-triples;q=0.9"},
+      {"table", "text/tab-separated-values, application/n-triples;q=0.9, application/n-quads;q=0.8"},
       {"tsv", "text/tab-separated-values, application/n-triples;q=0.9"},
       {"json", "application/sparql-results+json, application/n-triples;q=0.9"},
       {"csv", "text/csv, application/n-triples;q=0.9"},
       {"xml", "application/sparql-results+xml, application/n-triples;q=0.9"},
       {"nt", "application/n-triples"},
+      {"nq", "application/n-quads"},
       {"ttl", "text/turtle"},
+      {"trig", "application/trig"},
       {"rdf", "application/rdf+xml"},
       {"jsonld", "application/ld+json"},
   };
   return kAccept.at(output);
 }
 
-// Whoever read our output has gone, as `head` does: that is no failure.
-bool ReaderHasGone() {
-  pollfd out{.fd = STDOUT_FILENO, .events = POLLOUT, .revents = 0};
-  return poll(&out, 1, 0) == 1 && (out.revents & (POLLERR | POLLHUP)) != 0;
-}
-
 // Writes the answer as it comes in; an answer of an error status is kept as text.
 class Output {
  public:
-  explicit Output(const QueryOptions& options, std::string_view text) : options_(options), text_(text) {}
+  Output(const QueryOptions& options, const Statement& statement) : options_(options), statement_(statement) {}
 
   void Head(const http::Response& head) {
     ok_ = head.status >= 200 && head.status < 300;
@@ -79,8 +88,16 @@ class Output {
                http::Find(head.headers, "quadraft-outcome") != "pending";
     ok_ = ok_ && !ignored_;
     const std::string_view type = http::Find(head.headers, "content-type");
-    if (ok_ && options_.output == "table" && type.starts_with("text/tab-separated")) printer_.emplace(std::cout);
-    if (ok_ && options_.output == "ttl" && type.starts_with("text/turtle")) turtle_.emplace(PrefixesOf(text_), std::cout);
+    const PrefixTable* const prefixes = statement_.prefixes;
+    const bool table = options_.output == "table";
+    if (ok_ && table && type.starts_with("text/tab-separated")) {
+      const auto shorten = [prefixes](std::string_view term) { return ShortenIris(term, *prefixes); };
+      printer_.emplace(std::cout, prefixes != nullptr ? TablePrinter::Rewrite(shorten) : nullptr);
+    }
+    const bool shortens_triples = table && prefixes != nullptr && type.starts_with("application/n-triples");
+    if (ok_ && (shortens_triples || (options_.output == "ttl" && type.starts_with("text/turtle")))) {
+      turtle_.emplace(prefixes != nullptr ? rdf::Prefixes(prefixes->begin(), prefixes->end()) : PrefixesOf(statement_.text), std::cout);
+    }
   }
   void Body(std::string_view piece) {
     if (!ok_) {
@@ -105,19 +122,37 @@ class Output {
   const std::string& error() const { return error_; }
   bool began() const { return ok_; }
   bool ignored_options() const { return ignored_; }
+  bool was_empty_table() const { return printer_ && printer_->was_empty(); }
 
  private:
   static constexpr size_t kErrorBytesMax = 64 << 10;
   const QueryOptions& options_;
-  const std::string_view text_;
+  const Statement& statement_;
   bool ok_ = false, ignored_ = false;
   std::string error_;
   std::optional<TablePrinter> printer_;
   std::optional<TurtleOutput> turtle_;
 };
 
+// Takes the line of Statement::prologue out of a message that begins with "line L".
+std::string WithoutPrologueLine(std::string_view message) {
+  constexpr std::string_view kLead = "line ";
+  if (!message.starts_with(kLead)) return std::string(message);
+  uint64_t line = 0;
+  const char* const end = message.data() + message.size();
+  const char* const rest = std::from_chars(message.data() + kLead.size(), end, line).ptr;
+  return line < 2 ? std::string(message) : StrCat(kLead, line - 1, std::string_view(rest, end));
+}
+
+std::string_view AdviceOnCommand(const Statement& statement) {
+  const TextKind kind = KindOfText(statement.text);
+  if (statement.is_update) return kind == TextKind::kQuery ? "\nThis is a query; send it with `quadraft query`." : "";
+  return kind == TextKind::kUpdate ? "\nThis is an update; send it with `quadraft update`." : "";
+}
+
 // A failure in the user's terms: the place in the text, and for reads no word of outcomes that nobody knows.
-Status Explained(const StatusOr<http::Response>& response, std::string_view text, const QueryOptions& options, bool update) {
+Status Explained(const StatusOr<http::Response>& response, const Statement& statement) {
+  const bool update = statement.is_update;
   if (!response.ok()) {
     if (update || !absl::IsDeadlineExceeded(response.status())) return response.status();
     std::string_view why = Std(response.status().message());
@@ -130,18 +165,36 @@ Status Explained(const StatusOr<http::Response>& response, std::string_view text
   const Failure failure = FailureOf(*response);
   if (IsCancelled(*response)) return Cancelled("cancelled: ", failure.detail);
   if (response->status == 504 && !update) return DeadlineExceeded(failure.detail);
-  std::istringstream lines{std::string(text)};
-  const std::string quote = response->status == 400 ? QuoteOf(failure.detail, lines) : "";
-  return quote.empty() ? status : InvalidArgument(failure.detail, quote);
+  if (response->status != 400) return status;
+  const std::string detail = statement.prologue.empty() ? failure.detail : WithoutPrologueLine(failure.detail);
+  std::istringstream lines(statement.text);
+  const std::string quote = QuoteOf(detail, lines);
+  return quote.empty() ? status : InvalidArgument(detail, quote, AdviceOnCommand(statement));
+}
+
+// Explains an empty table if the data is all in named graphs. That takes another query, which would appear in a cluster's audit log and
+// statistics, so a script's query does not cause one.
+Task<void> HintAtNamedGraphs(Env& env, std::string endpoint, const QueryOptions& options, const Statement& statement) {
+  if (options.common.link == nullptr && isatty(STDERR_FILENO) != 1) co_return;
+  if (options.union_default_graph || !options.at.empty() || !options.transaction.empty()) co_return;
+  const std::string text = absl::AsciiStrToUpper(statement.text);
+  if (absl::StrContains(text, "GRAPH ") || absl::StrContains(text, "FROM ")) co_return;
+  ClusterClient client(env, std::vector<std::string>(1, std::move(endpoint)));
+  std::string probe = "SELECT ?g { { SELECT ?g { GRAPH ?g { ?s ?p ?o } } LIMIT 1 } UNION { SELECT ?s { ?s ?p ?o } LIMIT 1 } }";
+  const auto rows = co_await Select(client, std::move(probe), kHintTimeout);
+  if (!rows.ok() || rows->size() != 1 || BoundValue(rows->front(), "g").empty()) co_return;
+  std::cerr << "quadraft: All data is in named graphs. A pattern outside GRAPH looks there only with "
+            << (statement.prefixes != nullptr ? "`\\union on`" : "--union-default-graph") << ".\n";
 }
 
 // One request, answered in pieces, at the first endpoint that takes it.
-Task<int> Ask(Env& env, std::vector<std::string> endpoints, http::Request request, const QueryOptions& options, bool update) {
+Task<int> Ask(Env& env, std::vector<std::string> endpoints, http::Request request, const QueryOptions& options, Statement statement) {
+  const bool update = statement.is_update;
   const auto complain = [update](const Status& status) { return update ? Complain(status) : ComplainOfRead(status); };
   EndpointFailures failures;
   for (const std::string& endpoint : endpoints) {
     http::HttpClient client(env, endpoint, ClientOptionsWithLogin(endpoint));
-    Output output(options, request.body);
+    Output output(options, statement);
     http::SendOptions send;
     send.timeout = seconds(options.common.timeout_s) + kAnswerGrace;
     send.on_head = [&](const http::Response& head) { output.Head(head); };
@@ -155,9 +208,10 @@ Task<int> Ask(Env& env, std::vector<std::string> endpoints, http::Request reques
                                             update ? ". It has applied the update at once" : "", "; upgrade that node, or ask another"));
     }
     if (response.ok()) response->body = output.error();
-    Status last = Explained(response, request.body, options, update);
+    Status last = Explained(response, statement);
     if (last.ok() && !written.ok()) last = Annotate(written, "the node's answer cannot be read");
     if (last.ok() && !std::cout && !ReaderHasGone()) last = Internal("the output cannot be written");
+    if (last.ok() && output.was_empty_table()) co_await HintAtNamedGraphs(env, endpoint, options, statement);
     if (last.ok()) co_return 0;
     if (output.began()) co_return complain(Annotate(last, "the answer broke off, so the output is INCOMPLETE"));
     // A mistake in the text has nothing to do with the endpoints that were tried before.
@@ -168,19 +222,8 @@ Task<int> Ask(Env& env, std::vector<std::string> endpoints, http::Request reques
   co_return complain(failures.Summary());
 }
 
-int RunRequest(const QueryOptions& options, bool update) {
-  const bool wants_plan = options.explain || options.estimate;
-  if (IsPicture(options.output) && !wants_plan) {
-    return Complain(InvalidArgument("-o ", options.output, " shows a plan: say --explain or --estimate, too")), 2;
-  }
-  if (options.transaction.empty() && std::getenv("QUADRAFT_TRANSACTION") != nullptr)
-    return Complain(InvalidArgument("QUADRAFT_TRANSACTION is set but empty: give it an id, or unset it")), 2;
-  if (!std::ranges::all_of(options.transaction, [](char c) { return c > ' ' && c <= '~'; }))
-    return Complain(InvalidArgument("--transaction: give the id that `quadraft transaction begin` has printed")), 2;
-  auto text = TextOf(options);
-  if (!text.ok()) return Complain(text.status()), 2;
-  auto endpoints = ParseEndpoints(options.common.endpoint);
-  if (!endpoints.ok()) return Complain(endpoints.status()), 2;
+http::Request RequestOfStatement(const QueryOptions& options, const Statement& statement) {
+  const bool update = statement.is_update, wants_plan = options.explain || options.estimate;
   http::Request request;
   request.method = "POST";
   request.path = "/sparql";
@@ -195,14 +238,39 @@ int RunRequest(const QueryOptions& options, bool update) {
   if (!update && options.union_default_graph) request.query += "&union-default-graph=true";
   if (!update && wants_plan) StrAppend(&request.query, "&explain=", PlanForm(options.output));
   if (!update && options.estimate) request.query += "&estimate=true";
+  if (options.strict) request.query += "&strict=true";
   request.headers = {{"content-type", update ? "application/sparql-update" : "application/sparql-query"}};
   if (!update) request.headers.emplace_back("accept", IsPicture(options.output) ? "*/*" : AcceptHeader(options.output));
   if (!options.transaction.empty()) request.headers.emplace_back("quadraft-transaction", options.transaction);
-  request.body = *std::move(text);
-  return RunFlow(options.common, [&](Env& env) { return Ask(env, *endpoints, request, options, update); });
+  request.body = statement.prologue.empty() ? statement.text : StrCat(statement.prologue, "\n", rdf::WithoutByteOrderMark(statement.text));
+  return request;
+}
+
+int RunRequest(const QueryOptions& options, bool update) {
+  if (options.transaction.empty() && std::getenv("QUADRAFT_TRANSACTION") != nullptr)
+    return Complain(InvalidArgument("QUADRAFT_TRANSACTION is set but empty: give it an id, or unset it")), 2;
+  auto text = CheckedTextOf(options);
+  if (!text.ok()) return Complain(text.status()), 2;
+  if (const auto endpoints = ParseEndpoints(options.common.endpoint); !endpoints.ok()) return Complain(endpoints.status()), 2;
+  return RunFlow(options.common, [&](Env& env) { return SendStatement(env, options, {.text = *std::move(text), .is_update = update}); });
 }
 
 }  // namespace
+
+StatusOr<std::string> CheckedTextOf(const QueryOptions& options) {
+  if (IsPicture(options.output) && !options.explain && !options.estimate)
+    return InvalidArgument("-o ", options.output, " shows a plan: say --explain or --estimate, too");
+  if (!std::ranges::all_of(options.transaction, [](char c) { return c > ' ' && c <= '~'; }))
+    return InvalidArgument("--transaction: give the id that `quadraft transaction begin` has printed");
+  return TextOf(options);
+}
+
+Task<int> SendStatement(Env& env, const QueryOptions& options, Statement statement) {
+  auto endpoints = ParseEndpoints(options.common.endpoint);
+  if (!endpoints.ok()) co_return Complain(endpoints.status()), 2;
+  http::Request request = RequestOfStatement(options, statement);
+  co_return co_await Ask(env, *std::move(endpoints), std::move(request), options, std::move(statement));
+}
 
 int RunQuery(const QueryOptions& options) { return RunRequest(options, /*update=*/false); }
 

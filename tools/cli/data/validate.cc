@@ -11,6 +11,7 @@
 #include "sparql/shacl/paths.h"
 #include "sparql/shacl/vocabulary.h"
 #include "tools/cli/common/cluster_client.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/table.h"
 #include "tools/cli/common/world.h"
 
@@ -34,28 +35,6 @@ constexpr ReportFormat kReportFormats[] = {{"table", rdf::Syntax::kNTriples},
 
 rdf::Syntax SyntaxOfReport(const ValidateOptions& options) {
   return std::ranges::find(kReportFormats, options.output, &ReportFormat::output)->syntax;
-}
-
-// The files are read here, so that errors name a file and a line, and any syntax can be mixed.
-StatusOr<http::Request> RequestOf(const ValidateOptions& options) {
-  http::Request request{.method = "POST",
-                        .path = "/ds/shacl",
-                        .query = StrCat("timeout=", options.common.timeout_s * 1000)};
-  const std::pair<std::string_view, const std::string&> parameters[] = {
-      {"graph", options.graph}, {"target", options.target}, {"at", options.at}};
-  for (const auto& [name, value] : parameters) {
-    if (!value.empty()) StrAppend(&request.query, "&", name, "=", http::PercentEncode(value));
-  }
-  request.headers = {{"content-type", "application/n-quads"},
-                     {"accept", std::string(rdf::MediaType(SyntaxOfReport(options)))}};
-  if (!options.transaction.empty())
-    request.headers.emplace_back("quadraft-transaction", options.transaction);
-  QR_ASSIGN_OR_RETURN(const Inputs inputs, Inputs::Find(options.input));
-  QR_RETURN_IF_ERROR(ReadAllQuads(inputs, [&request](rdf::Quad&& quad) {
-    rdf::AppendNQuad(&request.body, quad);
-    return OkStatus();
-  }));
-  return request;
 }
 
 StatusOr<std::vector<rdf::Quad>> ReadReport(rdf::Syntax syntax, std::string_view text) {
@@ -145,13 +124,38 @@ Task<int> Validate(Env& env, std::vector<std::string> endpoints, http::Request r
 
 }  // namespace
 
+// The files are read here, so that errors name a file and a line, and any syntax can be mixed.
+StatusOr<http::Request> ValidationRequest(const ValidateOptions& options) {
+  http::Request request{.method = "POST",
+                        .path = "/ds/shacl",
+                        .query = StrCat("timeout=", options.common.timeout_s * 1000)};
+  const std::pair<std::string_view, const std::string&> parameters[] = {
+      {"graph", options.graph}, {"target", options.target}, {"at", options.at}};
+  for (const auto& [name, value] : parameters) {
+    if (!value.empty()) StrAppend(&request.query, "&", name, "=", http::PercentEncode(value));
+  }
+  request.headers = {{"content-type", "application/n-quads"},
+                     {"accept", std::string(rdf::MediaType(SyntaxOfReport(options)))}};
+  if (!options.transaction.empty())
+    request.headers.emplace_back("quadraft-transaction", options.transaction);
+  QR_ASSIGN_OR_RETURN(const Inputs inputs, Inputs::Find(options.input));
+  QR_RETURN_IF_ERROR(ReadAllQuads(inputs, [&request](rdf::Quad&& quad) {
+    rdf::AppendNQuad(&request.body, quad);
+    return OkStatus();
+  }));
+  return request;
+}
+
+int SendValidation(const ValidateOptions& options, const http::Request& request) {
+  return RunOnCluster(options.common, [&](Env& env, std::vector<std::string> endpoints) {
+    return Validate(env, std::move(endpoints), request, options);
+  });
+}
+
 int RunValidate(const ValidateOptions& options) {
-  const StatusOr<std::vector<std::string>> endpoints = ParseEndpoints(options.common.endpoint);
-  if (!endpoints.ok()) return Complain(endpoints.status()), 2;
-  const StatusOr<http::Request> request = RequestOf(options);
+  const StatusOr<http::Request> request = ValidationRequest(options);
   if (!request.ok()) return Complain(request.status()), 2;
-  return RunFlow(options.common,
-                 [&](Env& env) { return Validate(env, *endpoints, *request, options); });
+  return SendValidation(options, *request);
 }
 
 }  // namespace quadraft::cli

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "core/http/message.h"
 #include "tools/cli/common/commands.h"
 
 namespace quadraft::cli {
@@ -23,6 +24,10 @@ struct ValidateOptions {
 
 // Returns 0 if the graph conforms, and 1 if the report has a result or the node refuses.
 int RunValidate(const ValidateOptions& options);
+
+// These are its two steps. The first reads the shapes, and its error is one of usage.
+StatusOr<http::Request> ValidationRequest(const ValidateOptions& options);
+int SendValidation(const ValidateOptions& options, const http::Request& request);
 
 }  // namespace quadraft::cli
 

@@ -25,7 +25,12 @@ nlohmann::ordered_json DatasetRow(std::string_view name, std::string_view entail
 }
 
 int PrintDatasets(std::string_view answer, const DatasetOptions& options) {
-  const StatusOr<nlohmann::ordered_json> rows = DatasetRowsIn(answer);
+  StatusOr<nlohmann::ordered_json> rows = DatasetRowsIn(answer);
+  if (rows.ok() && options.verb == "show") {
+    const auto one = OnlyNamed(nlohmann::json(*rows), "dataset", options.name);
+    if (!one.ok()) return ComplainOfRead(one.status());
+    rows = nlohmann::ordered_json(*one);
+  }
   if (!rows.ok()) return ComplainOfRead(rows.status());
   if (options.output == "json") {
     std::cout << rows->dump(2) << "\n";
@@ -33,6 +38,11 @@ int PrintDatasets(std::string_view answer, const DatasetOptions& options) {
   }
   PrintTable(std::cout,
              TableOf(nlohmann::json(*rows), {{"NAME", "name"}, {"ENTAILMENT", "entailment"}}));
+  if (options.verb == "show") {
+    std::cout << "Its SPARQL endpoint is /" << options.name
+              << "/sparql. `quadraft graph list --dataset " << options.name
+              << "` counts its quads.\n";
+  }
   return 0;
 }
 
@@ -62,7 +72,8 @@ void PrintDatasetOutcome(const DatasetOptions& options) {
 Task<StatusOr<int>> SendDatasetCommand(CommandClient& client, http::Request request,
                                        const DatasetOptions& options) {
   QR_CO_ASSIGN_OR_RETURN(const http::Response response, co_await client.Fetch(std::move(request)));
-  if (options.verb == "list") co_return PrintDatasets(response.body, options);
+  if (options.verb == "list" || options.verb == "show")
+    co_return PrintDatasets(response.body, options);
   PrintDatasetOutcome(options);
   co_return 0;
 }
@@ -81,13 +92,13 @@ StatusOr<http::Request> RequestOfDatasetCommand(const DatasetOptions& options) {
   const std::string& verb = options.verb;
   if (options.name.empty() != (verb == "list") || (verb == "set" && options.entailment.empty())) {
     return InvalidArgument(
-        "say `dataset list`, `dataset create NAME`, `dataset set NAME --entailment RULES` or "
-        "`dataset drop NAME`");
+        "say `dataset list`, `dataset show NAME`, `dataset create NAME`, "
+        "`dataset set NAME --entailment RULES` or `dataset drop NAME`");
   }
   if (!options.entailment.empty() && verb != "create" && verb != "set")
     return InvalidArgument("only `dataset create` and `dataset set` take --entailment");
   if (options.yes && verb != "drop") return InvalidArgument("only `dataset drop` takes --yes");
-  if (verb == "list") return DatasetRequest("GET", "");
+  if (verb == "list" || verb == "show") return DatasetRequest("GET", "");
   QR_RETURN_IF_ERROR(CheckDatasetArgument(options.name));
   const std::string entailment =
       options.entailment == kEntailmentOfCluster ? std::string() : options.entailment;
@@ -119,9 +130,9 @@ void AddDatasetCommand(CLI::App* app, const AddCommonOptions& common, CommandRun
   common(command, &options->common);
   command
       ->add_option("verb", options->verb,
-                   "list, create NAME, set NAME --entailment RULES, or drop NAME")
+                   "list, show NAME, create NAME, set NAME --entailment RULES, or drop NAME")
       ->capture_default_str()
-      ->check(CLI::IsMember({"list", "create", "set", "drop"}));
+      ->check(CLI::IsMember({"list", "show", "create", "set", "drop"}));
   command->add_option("name", options->name, "The name of the dataset");
   command
       ->add_option("--entailment", options->entailment,

@@ -126,12 +126,12 @@ Task<int> DropIndex(Env& env, ClusterClient& client, const IndexOptions& options
 }
 
 Task<int> ListOrVerifyIndexes(ClusterClient& client, const IndexOptions& options) {
-  const bool lists = options.verb == "list";
+  const bool lists = options.verb != "verify";
   http::Request request = RequestTo("GET", "/indexes");
   if (!lists) request = RequestTo("POST", StrCat("/indexes/", options.name, "/verify"));
   const Duration timeout = seconds(lists ? options.common.timeout_s : options.wait.wait_s);
-  const StatusOr<nlohmann::json> page =
-      co_await AskAboutIndexes(client, std::move(request), timeout);
+  StatusOr<nlohmann::json> page = co_await AskAboutIndexes(client, std::move(request), timeout);
+  if (page.ok() && options.verb == "show") page = OnlyNamed(*page, "index", options.name);
   if (!page.ok()) co_return ComplainOfRead(page.status());
   if (!PrintsJson(options.output, *page))
     lists ? PrintIndexes(*page) : PrintIndexVerification(*page);

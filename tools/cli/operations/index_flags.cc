@@ -59,7 +59,8 @@ Status CheckIndexWords(const CLI::App& command, const IndexOptions& options) {
   const bool creates = options.verb == "create";
   if (options.name.empty() != (options.verb == "list")) {
     return InvalidArgument(
-        "say `index list`, `index create NAME`, `index drop NAME` or `index verify NAME`");
+        "say `index list`, `index show NAME`, `index create NAME`, `index drop NAME` or "
+        "`index verify NAME`");
   }
   if (options.verb != "list") QR_RETURN_IF_ERROR(node::CheckIndexName(options.name));
   for (const CLI::Option* const option : command.get_options()) {
@@ -97,10 +98,11 @@ void AddIndexCommand(CLI::App* app, const AddCommonOptions& common, CommandRunne
       "index", "Manage the indexes for text, spatial and vector search (docs/indexes.md)");
   common(command, &options->common);
   command
-      ->add_option("verb", options->verb,
-                   "list, create NAME, drop NAME, or verify NAME (compare it with the data)")
+      ->add_option(
+          "verb", options->verb,
+          "list, show NAME, create NAME, drop NAME, or verify NAME (compare it with the data)")
       ->capture_default_str()
-      ->check(CLI::IsMember({"list", "create", "drop", "verify"}));
+      ->check(CLI::IsMember({"list", "show", "create", "drop", "verify"}));
   command->add_option("name", options->name, "The name of the index");
   command->add_flag("--dry-run", options->dry_run, "create, drop: only say what would happen");
   CLI::Option* const limit =

@@ -15,6 +15,7 @@
 #include "tools/cli/common/json_output.h"
 #include "tools/cli/common/json_request.h"
 #include "tools/cli/common/world.h"
+#include "tools/cli/data/graphs.h"
 
 namespace quadraft::cli {
 namespace {
@@ -22,7 +23,7 @@ namespace {
 struct GraphOptions {
   ClientCommon common;
   std::string verb, iri, after;
-  bool erase = false, cancel = false;
+  bool erase = false, cancel = false, yes = false;
   std::string output = "table";
 };
 
@@ -70,7 +71,25 @@ Task<StatusOr<int>> SendGraphCommand(CommandClient& client, const GraphOptions& 
   co_return 0;
 }
 
+int ListOrDropGraphs(const GraphOptions& options) {
+  const bool lists = options.verb == "list";
+  if (options.iri.empty() != lists || !options.after.empty() || options.cancel) {
+    return ComplainOfPrivacyUse(
+        InvalidArgument("say `graph list`, `graph show IRI` or `graph drop IRI`"));
+  }
+  const StatusOr<std::string> iri = lists ? std::string() : IriOfArgument(options.iri);
+  if (!iri.ok()) return ComplainOfPrivacyUse(iri.status());
+  const Duration timeout = seconds(options.common.timeout_s);
+  return RunCommand(options.common, !options.yes, [&](CommandClient& client) {
+    return options.verb == "drop" ? DropGraph(client, *iri, options.yes, timeout, options.output)
+                                  : ListGraphs(client, *iri, timeout, options.output);
+  });
+}
+
 int RunGraphCommand(const GraphOptions& options) {
+  if (options.yes && options.verb != "drop")
+    return ComplainOfPrivacyUse(InvalidArgument("only `graph drop` takes --yes"));
+  if (options.verb != "expire" && options.verb != "rules") return ListOrDropGraphs(options);
   const StatusOr<std::string> query = ExpiryQueryOf(options);
   if (!query.ok()) return ComplainOfPrivacyUse(query.status());
   return RunCommand(options.common, query->empty(), [&](CommandClient& client) {
@@ -80,19 +99,23 @@ int RunGraphCommand(const GraphOptions& options) {
 
 void AddGraphCommand(CLI::App* app, const AddCommonOptions& common, CommandRunners* runners) {
   const auto options = std::make_shared<GraphOptions>();
-  CLI::App* const graph =
-      app->add_subcommand("graph", "Give a graph a time to live (docs/privacy.md)");
+  CLI::App* const graph = app->add_subcommand(
+      "graph", "List or drop graphs, or give one a time to live (docs/privacy.md)");
   common(graph, &options->common);
-  graph->add_option("verb", options->verb, "expire; rules (lists the graphs that expire)")
+  graph
+      ->add_option("verb", options->verb,
+                   "list; show IRI; drop IRI; expire IRI; rules (lists the graphs that expire)")
       ->required()
-      ->check(CLI::IsMember({"expire", "rules"}));
-  graph->add_option("iri", options->iri, "expire: the name of the graph");
+      ->check(CLI::IsMember({"list", "show", "drop", "expire", "rules"}));
+  graph->add_option("iri", options->iri, "The name of the graph");
   graph->add_option("--after", options->after,
                     "expire: drop the whole graph after this time from now, such as 15m (minutes), "
                     "12h, 30d or 2y");
   graph->add_flag("--erase", options->erase, "expire: erase the graph, also from later restores")
       ->needs("--after");
   graph->add_flag("--cancel", options->cancel, "expire: remove the graph's rule");
+  graph->add_flag("--yes", options->yes,
+                  "drop: delete the graph; without this flag, only say what would happen");
   AddOutputOption(graph, &options->output);
   (*runners)["graph"] = [options] { return RunGraphCommand(*options); };
 }

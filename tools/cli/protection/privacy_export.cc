@@ -1,4 +1,5 @@
-// `quadraft export` prints the quads of one subject, or an anonymized copy of the dataset.
+// `quadraft export` prints the quads of one subject, or an anonymized copy of the dataset. Without
+// those flags it prints a plain dump (tools/cli/data/dump.h).
 #include <CLI/CLI.hpp>
 #include <cstdlib>
 #include <fstream>
@@ -16,7 +17,9 @@
 #include "tools/cli/common/download.h"
 #include "tools/cli/common/json_request.h"
 #include "tools/cli/common/quantity.h"
+#include "tools/cli/common/usage.h"
 #include "tools/cli/common/world.h"
+#include "tools/cli/data/dump.h"
 #include "tools/cli/protection/privacy_commands.h"
 #include "tools/cli/protection/privacy_spool.h"
 
@@ -29,6 +32,7 @@ struct ExportOptions {
   ClientCommon common;
   std::string subject, dataset, rules_file, key_file, scratch;
   uint32_t wait_s = WaitOptions().wait_s;
+  DumpOptions dump;
 };
 
 Status FlushExport() {
@@ -157,12 +161,41 @@ Task<int> RunExport(Env& env, const ExportOptions& options) {
   co_return exported.ok() ? 0 : ComplainOfRead(exported);
 }
 
+Task<int> RunDump(Env& env, std::vector<std::string> endpoints, const ExportOptions& options) {
+  DumpOptions dump = options.dump;
+  if (!dump.graph.empty() && dump.graph != "default") {
+    const StatusOr<std::string> iri = IriOfArgument(dump.graph);
+    if (!iri.ok()) co_return ComplainOfPrivacyUse(Annotate(iri.status(), "--graph"));
+    dump.graph = *iri;
+  }
+  const Status dumped = co_await Dump(env, std::move(endpoints), dump,
+                                      seconds(options.common.timeout_s), seconds(options.wait_s));
+  co_return dumped.ok() ? 0 : ComplainOfRead(dumped);
+}
+
+void AddDumpFlags(CLI::App* command, DumpOptions* options) {
+  const auto flags = {
+      command
+          ->add_option("--graph", options->graph,
+                       "Print only the triples of the graph with this IRI, or of `default`")
+          ->check(NotEmpty),
+      AddFormatOption(command, &options->syntax, {"nq", "trig", "jsonld", "nt", "ttl", "rdf"},
+                      "The syntax; nt, ttl and rdf cannot express named graphs"),
+      command
+          ->add_option("--at", options->at,
+                       "Print the data as it was at this time (2027-01-05T10:00:00Z) or timestamp")
+          ->check(NotEmpty),
+      command->add_flag("--quiet", options->quiet, "Print neither progress nor a summary")};
+  for (CLI::Option* const flag : flags) flag->excludes("--subject", "--anonymize");
+}
+
 }  // namespace
 
 void AddExportCommand(CLI::App* app, const AddCommonOptions& common, CommandRunners* runners) {
   const auto options = std::make_shared<ExportOptions>();
-  CLI::App* const command = app->add_subcommand(
-      "export", "Print one subject's data, or an anonymized dataset, as N-Quads (docs/privacy.md)");
+  CLI::App* const command = app->add_subcommand("export",
+                                                "Print a dataset or a graph; or one subject's "
+                                                "data, or an anonymized dataset (docs/privacy.md)");
   common(command, &options->common);
   command->add_option("--subject", options->subject,
                       "Print the quads that `erase --subject` would delete for this IRI");
@@ -178,7 +211,14 @@ void AddExportCommand(CLI::App* app, const AddCommonOptions& common, CommandRunn
       ->needs("--anonymize");
   command->add_option("--wait", options->wait_s, "Seconds to wait for the whole export")
       ->capture_default_str();
+  AddDumpFlags(command, &options->dump);
   (*runners)["export"] = [options, command] {
+    // An empty value of these flags must not disclose the whole dataset.
+    if (command->count("--subject") + command->count("--anonymize") == 0) {
+      return RunOnCluster(options->common, [&](Env& env, std::vector<std::string> endpoints) {
+        return RunDump(env, std::move(endpoints), *options);
+      });
+    }
     options->dataset = DatasetArgumentOf(*command);
     return RunFlow(options->common, [&](Env& env) { return RunExport(env, *options); });
   };

@@ -127,7 +127,7 @@ Task<Status> CheckIsThere(Env& env, const AccountOptions& options) {
 
 Task<int> ChangeAccount(Env& env, const AccountOptions& options) {
   http::Request request{.method = "GET", .path = StrCat("/", options.command, "s")};
-  if (options.verb != "list") {
+  if (options.verb != "list" && options.verb != "show") {
     request.method = options.verb == "remove" ? "DELETE" : "PUT";
     StrAppend(&request.path, "/", http::PercentEncode(options.name));
   }
@@ -146,6 +146,10 @@ Task<int> ChangeAccount(Env& env, const AccountOptions& options) {
   const json answer = json::parse(response->body, nullptr, /*allow_exceptions=*/false);
   if (options.verb == "list") {
     Print(answer, options);
+  } else if (options.verb == "show") {
+    const StatusOr<json> one = OnlyNamed(answer, options.command, options.name);
+    if (!one.ok()) co_return Complain(one.status());
+    Print(*one, options);
   } else if (answer.is_object() && answer.contains("token")) {
     // Alone on standard output, for scripts.
     std::cerr << "This token is shown now and never again:\n";
@@ -321,19 +325,19 @@ void AddAccount(CLI::App* app, const AddCommonOptions& common, AccountOptions* o
   sub->parse_complete_callback([options, command] { options->command = command; });
   common(sub, &options->common);
   const std::string make = command == "token" ? "create" : "add";
-  std::vector<std::string> verbs = {"list", make, "remove"};
+  std::vector<std::string> verbs = {"list", "show", make, "remove"};
   if (command != "token") verbs.emplace_back("change");
   if (command == "user") verbs.insert(verbs.end(), {"logins", "logout"});
   const std::string_view of_logins =
       command == "user" ? "; logins [NAME] (list browser logins); logout ID (end one)" : "";
   sub->add_option("verb", options->verb,
-                  StrCat("list; ", make, " NAME; ", command == "token" ? "" : "change NAME; ",
-                         "remove NAME", of_logins))
+                  StrCat("list; show NAME; ", make, " NAME; ",
+                         command == "token" ? "" : "change NAME; ", "remove NAME", of_logins))
       ->required()
       ->check(CLI::IsMember(verbs));
   sub->add_option("name", options->name, "The name of the " + command);
   sub->add_option("--role", options->role, RolesInWords())->check(CLI::IsMember(RoleNames()));
-  sub->add_option("--output,-o", options->output, "list: table or json")
+  sub->add_option("--output,-o", options->output, "list, show: table or json")
       ->capture_default_str()
       ->check(CLI::IsMember({"table", "json"}));
   if (command == "user") {

@@ -52,8 +52,10 @@ Task<int> Run(Env& env, const RoleOptions& options) {
   http::Request list{.method = "GET", .path = "/roles"};
   const auto response = co_await client.Fetch(std::move(list));
   if (!response.ok()) co_return ComplainOfRead(response.status());
-  const json roles = json::parse(response->body, nullptr, /*allow_exceptions=*/false);
-  if (!PrintsJson(options.output, roles)) Print(roles);
+  StatusOr<json> roles = json::parse(response->body, nullptr, /*allow_exceptions=*/false);
+  if (options.verb == "show") roles = OnlyNamed(*roles, "role", options.name);
+  if (!roles.ok()) co_return Complain(roles.status());
+  if (!PrintsJson(options.output, *roles)) Print(*roles);
   co_return 0;
 }
 
@@ -66,9 +68,9 @@ void AddRoles(CLI::App* app, const AddCommonOptions& common, RoleOptions* option
   std::vector<std::string> names;
   for (const auth::Role& role : auth::Roles()) names.emplace_back(role.name);
   sub->add_option("verb", options->verb,
-                  "list; limit ROLE (with one of the flags below; 0 lifts a limit)")
+                  "list; show ROLE; limit ROLE (with one of the flags below; 0 lifts a limit)")
       ->required()
-      ->check(CLI::IsMember({"list", "limit"}));
+      ->check(CLI::IsMember({"list", "show", "limit"}));
   sub->add_option("name", options->name, "Which role")->check(CLI::IsMember(names));
   for (const auth::LimitField& field : auth::LimitFields()) {
     sub->add_option_function<uint64_t>(
@@ -82,6 +84,8 @@ void AddRoles(CLI::App* app, const AddCommonOptions& common, RoleOptions* option
 }
 
 int RunRoles(const RoleOptions& options) {
+  if (options.verb == "show" && options.name.empty())
+    return Complain(InvalidArgument("role show: the ROLE is missing")), 2;
   if (options.verb == "limit" && (options.name.empty() || options.limits.empty()))
     return Complain(InvalidArgument(
                "role limit: say which role, and a limit: quadraft role limit reader --seconds 30")),

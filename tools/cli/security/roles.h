@@ -13,7 +13,7 @@ namespace quadraft::cli {
 
 struct RoleOptions {
   ClientCommon common;
-  std::string verb;  // list limit
+  std::string verb;  // list show limit
   std::string name;
   std::map<std::string, uint64_t> limits;  // By the names of auth::LimitFields.
   std::string output = "table";            // table json

@@ -12,11 +12,15 @@
 #include "absl/strings/str_join.h"
 #include "core/settings/usable.h"
 #include "net/env/file_disk.h"
+#include "net/http/percent.h"
 #include "node/cluster/runtime_settings.h"
 #include "node/keys/sealed_env.h"
 #include "tools/cli/common/commands.h"
+#include "tools/cli/common/inner_link.h"
+#include "tools/cli/common/login.h"
 #include "tools/cli/common/signal_watch.h"
 #include "tools/cli/common/world.h"
+#include "tools/cli/data/load.h"
 #include "tools/cli/keys/command_provider.h"
 #include "tools/cli/keys/providers.h"
 #include "tools/cli/server/discovery.h"
@@ -30,6 +34,9 @@
 
 namespace quadraft::cli {
 namespace {
+
+// The first batch of --load also waits for the other founders to start.
+constexpr uint64_t kStartLoadTimeoutSeconds = 600;
 
 // Returns null if the setting is empty.
 StatusOr<std::shared_ptr<keys::KeyProvider>> ProviderOf(const SettingInForce& setting, const std::string& data) {
@@ -57,6 +64,8 @@ class Running {
  public:
   Running(const SettingSources& sources, SettingsInForce settings) : sources_(sources), settings_(std::move(settings)) {}
 
+  // Finds the files of --load, before Run.
+  Status PlanLoading(const std::vector<std::string>& paths);
   // The exit code.
   int Run(SignalWatch& signals);
 
@@ -67,7 +76,10 @@ class Running {
   // the rotation of the log depends on them.
   StatusOr<std::string> ReloadForClient();
   void OnSignal(uint32_t signal);
+  void BeginToStop();
   Task<void> Stop();
+  Task<void> LoadFiles();
+  void AnnounceReadiness();
   Task<void> RelieveMemory();
   node::MachineStats Machine() const;  // For /metrics.
 
@@ -75,6 +87,10 @@ class Running {
   SettingsInForce settings_;
   std::shared_ptr<const alerts::Config> alerts_;
   std::unique_ptr<net::EpollEnv> env_;
+  // These three are null without --load.
+  std::unique_ptr<LoadPlan> load_;
+  std::unique_ptr<InnerLink> link_;
+  std::unique_ptr<Env> load_env_;
   std::unique_ptr<node::Node> node_;
   std::unique_ptr<Discovery> discovery_;
   TaskScope tasks_;
@@ -160,10 +176,50 @@ void Running::OnSignal(uint32_t signal) {
     }
     return;
   }
-  if (std::exchange(stopping_, true)) return env_->Stop();  // Told twice: now.
-  TellServiceManager("STOPPING=1");
+  if (stopping_) return env_->Stop();  // Told twice: now.
   env_->Log(LogLevel::kInfo, "told to stop; finishing what is under way");
+  BeginToStop();
+}
+
+void Running::BeginToStop() {
+  stopping_ = true;
+  TellServiceManager("STOPPING=1");
   tasks_.Spawn(Stop());
+}
+
+Status Running::PlanLoading(const std::vector<std::string>& paths) {
+  if (paths.empty()) return OkStatus();
+  if (OptionsOf(settings_).join) return InvalidArgument("--load and --join: add the node first, and then run `quadraft load`");
+  QR_RETURN_IF_ERROR(LoginHeaders().status());
+  LoadOptions options;
+  options.common = {.endpoint = kInnerEndpoint, .timeout_s = kStartLoadTimeoutSeconds};
+  options.input.paths = paths;
+  options.batch_bytes = 0;
+  options.quiet = OptionsOf(settings_).log_format == "json";
+  QR_ASSIGN_OR_RETURN(load_, PlanLoad(options));
+  return OkStatus();
+}
+
+Task<void> Running::LoadFiles() {
+  load_->options.common.link = link_.get();
+  load_env_ = link_->ClientEnv(*env_);
+  const int code = co_await CarryOutLoad(*load_env_, *load_);
+  if (stopping_) co_return;
+  if (code != 0) {
+    exit_code_ = code;
+    env_->Log(LogLevel::kError, "--load has failed, so the node stops; the batches that were stored stay in its folder");
+    co_return BeginToStop();
+  }
+  link_->Admit();
+  AnnounceReadiness();
+}
+
+void Running::AnnounceReadiness() {
+  if (!node_->converts() && !node_->awaits_key()) TellServiceManager("READY=1");
+  if (!node_->started() || node_->storage().is_witness()) return;
+  const std::string url = http::UrlOf(node_->http_address());
+  env_->Log(LogLevel::kInfo, StrCat("SPARQL endpoint: ", url, "/sparql"));
+  if (!ConsoleFiles().empty()) env_->Log(LogLevel::kInfo, StrCat("console: ", url, "/console/"));
 }
 
 // Each thread's heap keeps the most that it has ever held, so loads and queries that take turns would add up.
@@ -241,7 +297,8 @@ int Running::Run(SignalWatch& signals) {
   plan->node.conversion.on_serving = [] { TellServiceManager("READY=1\nSTATUS="); };
   const NodeId id = plan->node.id;
   DiscoverySelf self{id, plan->node.peer_address, env_->cluster(), "", [this] { return node_->ReadyResponse(); }};
-  node_ = std::make_unique<node::Node>(*env_, std::move(plan->node));
+  if (load_ != nullptr) link_ = std::make_unique<InnerLink>(*env_, /*disk=*/nullptr, InnerLink::Outsiders::kHeldBack);
+  node_ = std::make_unique<node::Node>(link_ != nullptr ? link_->node_env() : *env_, std::move(plan->node));
   if (const Status started = node_->Start(); !started.ok()) {
     return Complain(Annotate(started, StrCat("node ", id, " cannot start (data: ", data, ")"))), ExitCodeOf(started, settings_);
   }
@@ -251,7 +308,7 @@ int Running::Run(SignalWatch& signals) {
   const auto watch = env_->loop().WatchFd(signals.fd(), EPOLLIN, [&](uint32_t) { OnSignal(signals.Next()); });
   tasks_.Spawn(discovery_->Run());
   tasks_.Spawn(RelieveMemory());
-  if (!node_->converts() && !node_->awaits_key()) TellServiceManager("READY=1");
+  load_ != nullptr ? tasks_.Spawn(LoadFiles()) : AnnounceReadiness();
   env_->Run();
   env_->loop().Shutdown();  // No worker may touch the node while it is destroyed.
   tasks_.DestroyAll();
@@ -261,12 +318,16 @@ int Running::Run(SignalWatch& signals) {
 
 }  // namespace
 
-int RunStart(const SettingSources& sources) {
+int RunStart(const SettingSources& sources) { return RunStart(sources, {}); }
+
+int RunStart(const SettingSources& sources, const std::vector<std::string>& load) {
   TuneAllocator();
   SignalWatch signals;
   auto settings = sources.Read();
   if (!settings.ok()) return Complain(settings.status()), 2;
-  return Running(sources, *std::move(settings)).Run(signals);
+  Running running(sources, *std::move(settings));
+  if (const Status planned = running.PlanLoading(load); !planned.ok()) return Complain(planned), 2;
+  return running.Run(signals);
 }
 
 }  // namespace quadraft::cli

@@ -18,6 +18,9 @@ namespace quadraft::cli {
 void AddStart(CLI::App* app, SettingSources* sources);
 // Returns the exit code, as the commands of tools/cli/common/commands.h do.
 int RunStart(const SettingSources& sources);
+// Does the same, and loads these files or folders before the node answers any client. If that
+// fails, the node stops.
+int RunStart(const SettingSources& sources, const std::vector<std::string>& load);
 
 StatusOr<net::LogOptions> LogOptionsOf(const StartOptions& options);
 

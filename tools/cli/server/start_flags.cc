@@ -59,6 +59,8 @@ void AddStart(CLI::App* app, SettingSources* sources) {
       "Examples:\n"
       "  One node at http://127.0.0.1:8001, with its data in ./quadraft-data:\n"
       "    quadraft start\n"
+      "  The same, with the data of two files:\n"
+      "    quadraft start --load people.ttl places.nq.gz\n"
       "  The first of three founders; the other two get the same --peers:\n"
       "    quadraft start --node 1 --peers 1=10.0.0.1:7001,2=10.0.0.2:7001,3=10.0.0.3:7001 \\\n"
       "      --http 10.0.0.1:8001 --data /var/lib/quadraft\n"
