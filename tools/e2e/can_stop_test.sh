@@ -29,6 +29,8 @@ must_print 1 "^shards? 1.* would have no majority: node $first does not answer" 
 must_print 1 '"can_stop": false' node can-stop "$second" --wait 1 -o json -e "$all"
 must_print 1 'it is not known whether' node can-stop "$second" -e "$(url "$first")"
 await_status '^quadraft: the cluster is degraded'
+await_status "^quadraft: node $first .* is silent"
+await_status "^$first +- +silent" --all
 
 "$quadraft" node can-stop "$second" --wait 60 -e "$all" >"$folder/waiter.log" 2>&1 &
 waiter=$!

@@ -30,8 +30,12 @@ INTENDED = [
     (r" in (b|missing)$", ONLY_IN_DS, rf"(?s)^503(?!.*({ONLY_IN_DS})).* is a witness"),
     # A moment before the creation of a dataset looked empty.
     (r"^GET /diff.* in b", "^200", "the dataset was created after that moment"),
+    # These commands now have the verb.
+    (r"^RUN (graph|merge) list", r"^002\nverb: list not in", "^000"),
     # An export now takes a dataset.
     (r"^POST /export\?", "takes no parameters in its URL", "from these: dataset\n"),
+    # Fuseki's dataset URL now takes patches, and refuses only an empty one.
+    (r"^PATCH /ds ", "^405", "(?s)^405.*PATCH without a body"),
 ]
 # The release ignored the dataset and changed the whole cluster. It is spared such requests, so that
 # both clusters keep the same state.
@@ -41,8 +45,6 @@ NOW_LIMITED = r"^POST /(erasures|export).* in \w"
 IGNORED = [
     # An erasure now takes a dataset.
     (r"^POST /erasures", r"(?<=force, dry-run), dataset"),
-    # An update now has a strict mode.
-    (r"^POST /repositories/", r"(?<=entailment, infer, )strict, "),
     # The feed and the diff now have another form of blank nodes.
     (r"^GET /(changes|diff)", r"blank-nodes, "),
     # A service description now names the vendor's path, with the rules of that path.

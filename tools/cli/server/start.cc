@@ -93,7 +93,8 @@ class Running {
   std::unique_ptr<Env> load_env_;
   std::unique_ptr<node::Node> node_;
   std::unique_ptr<Discovery> discovery_;
-  TaskScope tasks_;
+  TaskScope tasks_, loading_;
+  bool load_is_running_ = false;
   WallTime began_;
   const uint64_t memory_limit_ = MemoryLimit();
   uint64_t cores_ = 1;
@@ -178,6 +179,8 @@ void Running::OnSignal(uint32_t signal) {
   }
   if (stopping_) return env_->Stop();  // Told twice: now.
   env_->Log(LogLevel::kInfo, "told to stop; finishing what is under way");
+  if (load_is_running_) env_->Log(LogLevel::kWarning, "--load has not finished, so the folder has only a part of the data");
+  loading_.DestroyAll();
   BeginToStop();
 }
 
@@ -203,8 +206,9 @@ Status Running::PlanLoading(const std::vector<std::string>& paths) {
 Task<void> Running::LoadFiles() {
   load_->options.common.link = link_.get();
   load_env_ = link_->ClientEnv(*env_);
+  load_is_running_ = true;
   const int code = co_await CarryOutLoad(*load_env_, *load_);
-  if (stopping_) co_return;
+  load_is_running_ = false;
   if (code != 0) {
     exit_code_ = code;
     env_->Log(LogLevel::kError, "--load has failed, so the node stops; the batches that were stored stay in its folder");
@@ -308,9 +312,10 @@ int Running::Run(SignalWatch& signals) {
   const auto watch = env_->loop().WatchFd(signals.fd(), EPOLLIN, [&](uint32_t) { OnSignal(signals.Next()); });
   tasks_.Spawn(discovery_->Run());
   tasks_.Spawn(RelieveMemory());
-  load_ != nullptr ? tasks_.Spawn(LoadFiles()) : AnnounceReadiness();
+  load_ != nullptr ? loading_.Spawn(LoadFiles()) : AnnounceReadiness();
   env_->Run();
   env_->loop().Shutdown();  // No worker may touch the node while it is destroyed.
+  loading_.DestroyAll();
   tasks_.DestroyAll();
   discovery_.reset();
   return exit_code_;

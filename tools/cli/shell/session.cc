@@ -165,6 +165,8 @@ std::optional<int> ShellSession::Send(const std::string& text, bool is_update) {
 bool ShellSession::RunStatement(const std::string& text) {
   const TextKind kind = KindOfText(text);
   if (kind == TextKind::kEmpty) return Declare(text);
+  if (kind == TextKind::kUpdate && options_.explain)
+    return RefuseInShell("an update has no plan to show; say `\\explain off` to run it");
   const std::string words = kind != TextKind::kUnknown
                                 ? std::string()
                                 : absl::AsciiStrToUpper(absl::StrJoin(ShellWordsOf(text), " "));
