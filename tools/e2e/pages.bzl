@@ -19,5 +19,6 @@ FIRST_TIER_PAGES = [
     "docs/secure/access-control.md",
     "docs/secure/authentication.md",
     "docs/secure/certificates.md",
+    "docs/start/files.md",
     "docs/start/scaling-tutorial.md",
 ]

@@ -11,4 +11,4 @@ set_up() {
   echo '{"@context": {"name": "urn:name"}}' >schema.json
 }
 
-prepare() { replace http://schema.org/ "$(url 9)/"; }
+prepare() { [[ $1 != *--context* ]] || replace http://schema.org/ "$(url 9)/"; }

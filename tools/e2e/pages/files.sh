@@ -1,0 +1,2 @@
+# The page needs no node.
+set_up() { :; }
