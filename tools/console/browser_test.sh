@@ -19,7 +19,7 @@ if [ "$shards" -eq 1 ]; then
   names=$(basename -s _test.mjs "$here"/test/*_test.mjs | grep -vx shards)
   cases=.
 else
-  names="shards cluster query explore import validate login alerts applications merging protection manage"
+  names="shards cluster query explore import validate login alerts applications merging protection manage workbench"
   # A case also runs if the name of its parent matches, and that is <root>.
   cases='^(?!.*(<root>|phone|million rows|large file|windows|tab|link brings|licences|markup|formulas|typing|going back|one-time codes|charts|open pages|is split|is drained|is finalized))'
 fi

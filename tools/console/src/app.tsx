@@ -5,6 +5,7 @@ import { useEffect, useState } from "preact/hooks";
 import { chooseDataset, dataset } from "./api/dataset_choice";
 import { datasetChoices, hasOtherDatasets, missedDataset } from "./api/datasets";
 import { needsLogin } from "./api/http";
+import { refreshPrefixes } from "./api/prefixes";
 import { logOut, refreshWho, who } from "./api/session";
 import { refreshSimulated, simulated } from "./api/simulation";
 import { place, linkTo } from "./router";
@@ -15,11 +16,13 @@ interface Page {
   title: string;
   load: () => Promise<{ default: ComponentType }>; // Each is fetched when it is first opened.
 }
+// A page that works with the data waits a moment for the stored prefixes.
+const withPrefixes = async <T,>(module: Promise<T>): Promise<T> => (await Promise.all([module, refreshPrefixes()]))[0];
 const pages: Page[] = [
-  { name: "query", title: "Query", load: () => import("./pages/query/page") },
-  { name: "explore", title: "Explore", load: () => import("./pages/explore/page") },
+  { name: "query", title: "Query", load: () => withPrefixes(import("./pages/query/page")) },
+  { name: "explore", title: "Explore", load: () => withPrefixes(import("./pages/explore/page")) },
   { name: "import", title: "Import", load: () => import("./pages/import/page") },
-  { name: "validate", title: "Validate", load: () => import("./pages/validate/page") },
+  { name: "validate", title: "Validate", load: () => withPrefixes(import("./pages/validate/page")) },
   { name: "cluster", title: "Cluster", load: () => import("./pages/cluster/page") },
   { name: "manage", title: "Manage", load: () => import("./pages/manage/page") },
 ];
@@ -39,8 +42,8 @@ export function App() {
   const [asked, setAsked] = useState(false);
   useEffect(() => {
     void Promise.all([askWho(), refreshSimulated()]).then(() => setAsked(true));
-    // Somebody may have logged in or out in another tab.
-    const seen = () => void (document.hidden || needsLogin.value || askWho());
+    // Somebody may have logged in or out, or stored a prefix, in another tab.
+    const seen = () => void (document.hidden || needsLogin.value || askWho().then(refreshPrefixes));
     document.addEventListener("visibilitychange", seen);
     return () => document.removeEventListener("visibilitychange", seen);
   }, []);

@@ -13,6 +13,26 @@ async function send(method, path, body) {
 
 const rowOf = (page, table, text) => page.getByRole("table", { name: table }).getByRole("row").filter({ hasText: text });
 
+test("only the parts that have something to show are offered", async () => {
+  const page = await open("#/cluster?part=merging");
+  const optional = page.locator('nav[aria-busy="false"]').getByRole("link", { name: /Applications|Merging|Protection/ });
+  // A part is also offered if the node does not answer in time, until the page asks again.
+  const offers = async (names) => {
+    for (let tries = 1; ; ++tries) {
+      await optional.first().waitFor({ timeout: 60_000 });
+      const found = await optional.allInnerTexts();
+      if (tries === 3 || found.join() === names.join()) return assert.deepEqual(found, names);
+      await page.reload();
+    }
+  };
+  await offers(["Merging"]); // The part that a link has opened stays.
+  await send("PUT", "/feeds/first");
+  await page.goto(`${base}#/cluster?part=members`);
+  await page.reload();
+  await offers(["Applications"]);
+  await send("DELETE", "/feeds/first");
+});
+
 test("the page lists what applications have open", async () => {
   const page = await open("#/cluster?part=applications");
   for (const text of ["No transaction is open.", "There is no named feed.", "No saga is stuck.", "There is no trigger."])

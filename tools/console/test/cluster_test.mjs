@@ -83,6 +83,22 @@ test("a running query of any node is seen with what it takes, and cancelled", as
   await accessible(page);
 });
 
+test("queries of one shape are counted together on all nodes, until a reset", async () => {
+  for (const node of [1, 2, 3]) {
+    const query = `SELECT ?who${node} { ?who${node} <http://xmlns.com/foaf/0.1/age> ${node} }`;
+    await (await fetch(`${nodes.http(node)}/sparql?${new URLSearchParams({ query })}`)).text();
+  }
+  const page = await open("#/cluster?part=queries", { at: consoles[0] });
+  const rows = page.getByRole("table", { name: "Statements" }).getByRole("row");
+  await Promise.all([page.waitForResponse(/shapes\?sort=calls/), page.getByLabel("Order by").selectOption("calls")]);
+  await rows.filter({ hasText: "?v1 foaf:age _" }).locator('[data-title="Calls"]').getByText("3", { exact: true }).waitFor({ timeout: 30_000 });
+  await shot(page, "cluster-statements");
+  await page.getByRole("button", { name: "Reset the statistics" }).click();
+  await page.getByRole("dialog").getByText("All nodes forget their counts").waitFor();
+  await page.getByRole("dialog").getByRole("button", { name: "Reset" }).click();
+  await page.getByText("No query has been counted yet.").waitFor();
+});
+
 test("the charts of all nodes and of one fill", async () => {
   const page = await open("#/cluster?part=charts", { at: consoles[0] });
   await page.getByRole("slider", { name: "Queries a second" }).waitFor({ timeout: 40_000 }); // A rate needs two samples.
@@ -112,17 +128,21 @@ test("a node is added, and the change is undone after a dry run", async () => {
 
 test("members are changed by commands that are ready to copy", async () => {
   const page = await open("#/cluster?part=members", { at: consoles[0] });
+  const listed = page.getByRole("table", { name: "Members" }).getByRole("row");
+  await listed.filter({ hasText: nodes.http(await leader()) }).getByText("leader").waitFor();
+  assert.equal(await listed.filter({ hasText: /voter.*in service/ }).count(), 2);
+  await shot(page, "cluster-members");
   await page.getByLabel("What to do with").selectOption("node 3");
   await page.getByRole("button", { name: "Copy: Remove it for good" }).click();
   await page.getByRole("button", { name: "Copied: Remove it for good" }).waitFor();
   assert.match(await page.evaluate(() => navigator.clipboard.readText()), /^quadraft member remove 3 -e http:\/\/127\.0\.0\.1:\d+,/);
-  await shot(page, "cluster-members");
   await accessible(page);
 });
 
 test("many open pages ask for little, and hidden ones for nothing", async () => {
   const page = await open("#/cluster", { at: consoles[0] });
   await verdict(page).getByText("All is well").waitFor();
+  await page.locator('nav[aria-busy="false"]').waitFor(); // It has found out which parts are in use.
   const asked = [];
   page.on("request", (request) => asked.push(new URL(request.url()).pathname));
   const hide = (hidden) => page.evaluate((value) => {
@@ -152,6 +172,21 @@ test("it fits a phone, in the dark", async () => {
     await shot(page, `cluster-${part}-phone`);
     await accessible(page);
   }
+});
+
+test("the past of a restarted node is marked as missing from the totals", async () => {
+  const first = await leader();
+  const restarted = [1, 2, 3].find((node) => node !== first);
+  const rates = async () => (await (await fetch(`${nodes.http(first)}/cluster/history?seconds=900&names=quadraft_queries_total&node=${first}`)).json()).series;
+  // The restarted node may take a sample at once, so the leader needs two rates to have an older one.
+  while (!(await rates()).some(({ values }) => values.filter((value) => value !== null).length >= 2)) await new Promise((done) => setTimeout(done, 500));
+  await nodes.kill(restarted);
+  await nodes.start(restarted);
+  const page = await open("#/cluster?part=charts&topic=resources", { at: consoles[first - 1] });
+  await page.getByRole("note").getByText(new RegExp(`lack the samples of nodes? [^.]*${restarted}`)).waitFor({ timeout: 60_000 });
+  await shot(page, "cluster-incomplete");
+  await page.getByRole("combobox", { name: /^of/ }).selectOption(`node ${first}`);
+  await page.getByRole("note").waitFor({ state: "detached" });
 });
 
 test("a dead leader's successor is there after the next poll, and without a quorum the page says what to do", async () => {

@@ -44,7 +44,28 @@ test("a file with an error is mended and imported, and its graph explored", asyn
   await shot(page, "import-done");
   await page.getByRole("link", { name: "Explore the graph" }).click();
   const graphs = page.getByRole("region", { name: "Graphs" });
-  await graphs.locator("li", { hasText: graph }).getByText("4", { exact: true }).first().waitFor();
+  await graphs.locator("li", { hasText: ":graph" }).getByText("4", { exact: true }).first().waitFor();
+});
+
+test("the prefixes of documents are stored, and none is overwritten", async () => {
+  const namespaces = new URL("/repositories/ds/namespaces", base);
+  assert.ok((await fetch(`${namespaces}/taken`, { method: "PUT", body: "urn:first:" })).ok);
+  const turtle = `@prefix taken: <urn:second:> . PREFIX fresh: <urn:fresh:>
+    # @prefix commented: <urn:no:> .
+    fresh:a taken:b """@prefix quoted: <urn:no:> .""" .`;
+  const xml = `<?xml version="1.0"?><!-- <a xmlns:commented="urn:no:"> -->
+    <r:RDF xmlns:r="http://www.w3.org/1999/02/22-rdf-syntax-ns#" xmlns:fresh="urn:later:"><r:Description r:about="urn:x" fresh:p="1"/></r:RDF>`;
+  const jsonLd = JSON.stringify({ "@context": { json: "urn:json:", term: "urn:json:term" }, "@id": "json:a", "term": "urn:no:" });
+  const page = await open("#/import");
+  await choose(page, [{ ...file("a.ttl.gz", ""), buffer: gzipSync(turtle) }, file("b.rdf", xml), file("c.jsonld", jsonLd)], `${graph}/prefixes`);
+  await page.getByRole("button", { name: "Import" }).click();
+  await page.getByText("The dataset has these new prefixes: fresh: r: json:").waitFor();
+  await page.getByText("that the dataset has for them: taken:").waitFor();
+  await shot(page, "import-prefixes");
+  const stored = await (await fetch(namespaces, { headers: { accept: "text/csv" } })).text();
+  assert.deepEqual(stored.match(/\w+,urn:\S*/g), ["fresh,urn:fresh:", "json,urn:json:", "taken,urn:first:"]);
+  await page.getByRole("link", { name: "Explore the graph" }).click();
+  await page.getByRole("region", { name: "Predicates" }).getByText("json:term", { exact: true }).waitFor();
 });
 
 test("replacing asks first, and says what will be gone", async () => {

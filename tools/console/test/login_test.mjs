@@ -60,6 +60,27 @@ test("what somebody may not do is said with the right that is missing", async ()
   await accessible(page);
 });
 
+test("a reader opens what a writer has saved, and is offered no change", async () => {
+  const writer = await open(`#/query?name=Everything&query=${encodeURIComponent("ASK { ?s ?p ?o }")}`, { at });
+  await logIn(writer, "walter");
+  await writer.getByRole("button", { name: "Saved" }).click();
+  await writer.getByRole("button", { name: "Save this query" }).click();
+  for (const name of ["Preview", "Save this query"]) await writer.getByRole("dialog").getByRole("button", { name }).click();
+  await writer.getByRole("dialog").waitFor({ state: "detached" });
+
+  const page = await open("#/query", { at });
+  await logIn(page, "rita");
+  await page.getByRole("button", { name: "Saved" }).click();
+  await page.getByRole("button", { name: /^Everything/ }).click();
+  await page.getByRole("textbox", { name: "Query" }).getByText("ASK").waitFor();
+  await page.getByRole("button", { name: "Saved" }).click();
+  await page.getByRole("button", { name: /^Everything/ }).waitFor();
+  assert.equal(await page.getByRole("group", { name: "Saved" }).getByRole("button").count(), 1);
+  await page.goto(`${at}#/explore?graph=urn:quadraft:queries`);
+  await page.getByRole("button", { name: "Export" }).waitFor();
+  assert.equal(await page.getByRole("button", { name: /^Drop/ }).count(), 0);
+});
+
 // Codes by RFC 6238. Each is good once, and the node takes those of the last, the present and the next half minute.
 const base32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 let lastStep = 0;

@@ -42,12 +42,12 @@ addEventListener("hashchange", () => {
 });
 
 // The other paths concern the whole cluster.
-const inDataset = /^\/(sparql|update|store|ds|transactions|changes|feeds|sagas|triggers|diff|expiry|indexes|ledgers|merges|whoami|repositories\/ds)([/?]|$)/;
+const inDataset = /^\/(sparql|update|store|ds|transactions|changes|feeds|sagas|triggers|diff|expiry|indexes|ledgers|merges|whoami|\.well-known\/void|repositories\/ds)([/?]|$)/;
 
 export function datasetHeaders(path: string): Record<string, string> {
   return dataset.value !== firstDataset && inDataset.test(path) ? { "quadraft-dataset": dataset.value } : {};
 }
 
 // These two select the dataset in the URLs and commands that the console shows.
-export const datasetPath = () => (dataset.value === firstDataset ? "" : `/${dataset.value}`);
+export const datasetPath = (name = dataset.value) => (name === firstDataset ? "" : `/${name}`);
 export const datasetFlags = () => (dataset.value === firstDataset ? [] : [`--dataset ${dataset.value}`]);

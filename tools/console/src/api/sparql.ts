@@ -13,6 +13,7 @@ export interface QueryOptions extends Options {
   // An answer that may be old comes from any node, also from one without a leader.
   local?: boolean;
   unionDefaultGraph?: boolean; // Undefined: as the operator set it.
+  storedOnly?: boolean; // This turns inference off.
 }
 
 export function queryPath(options: QueryOptions): string {
@@ -20,6 +21,7 @@ export function queryPath(options: QueryOptions): string {
   if (options.timeoutMs) params.set("timeout", String(options.timeoutMs));
   if (options.local) params.set("consistency", "local");
   if (options.unionDefaultGraph !== undefined) params.set("union-default-graph", String(options.unionDefaultGraph));
+  if (options.storedOnly) params.set("infer", "false");
   const text = params.toString();
   return text ? `/sparql?${text}` : "/sparql";
 }
@@ -32,6 +34,12 @@ export async function select(query: string, options: QueryOptions = {}): Promise
   });
   const body = (await response.json()) as { results: { bindings: Row[] } };
   return body.results.bindings;
+}
+
+// Runs an update without inference. The counts are absent if the user may not read what it writes to.
+export async function update(text: string, { dryRun = false } = {}): Promise<api.UpdateResult> {
+  const response = await send("POST", `/update?infer=false${dryRun ? "&dry-run=true" : ""}`, { body: text, headers: { "content-type": "application/sparql-update" } });
+  return (await response.json()) as api.UpdateResult;
 }
 
 // An IRI or a text as it stands in a query. Data comes from anybody, so nothing goes into a query without these.

@@ -1,6 +1,6 @@
 // Lines over time, with their values as text: the latest ones, or those under the cursor, which the arrow keys move as well.
 //
-//   <Chart title="Queries a second" span={3600} times={seconds} lines={[{ label: "queries", values }]} format={(value) => value.toFixed(1)} />
+//   <Chart title="Queries a second" span={3600} times={seconds} incomplete={[]} lines={[{ label: "queries", values }]} format={(value) => value.toFixed(1)} />
 import { useEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
@@ -17,6 +17,8 @@ export interface ChartProps {
   times: number[]; // Seconds since 1970, growing.
   lines: Line[];
   format: (value: number) => string;
+  // For each time, this says what its values lack, or is empty. Times with such a text are shaded.
+  incomplete: string[];
 }
 
 const height = 130;
@@ -24,18 +26,20 @@ const colours = ["--accent", "--iri", "--literal", "--soft"];
 const dashes = [[], [6, 3], [2, 3], [10, 3, 2, 3]]; // Lines differ without their colours, too.
 const look = (i: number) => ({ colour: colours[i % colours.length]!, dash: dashes[(i + Math.floor(i / colours.length)) % dashes.length]! });
 
-export function Chart({ title, span, times, lines, format }: ChartProps) {
+export function Chart({ title, span, times, lines, format, incomplete }: ChartProps) {
   const place = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | undefined>(undefined);
   const [at, setAt] = useState<number | null>(null); // The place under the cursor; null: none.
   const known = lines.some(({ values }) => values.some((value) => value !== null));
   const width = useRef(span);
   width.current = span;
+  const shaded = useRef(incomplete);
+  shaded.current = incomplete;
   const labels = lines.map(({ label }) => label).join("\n");
 
   useEffect(() => {
     if (!known || !place.current) return undefined;
-    const made = new uPlot(options(place.current, width, lines, format, setAt), [times, ...lines.map(({ values }) => values)], place.current);
+    const made = new uPlot(options(place.current, width, shaded, lines, format, setAt), [times, ...lines.map(({ values }) => values)], place.current);
     plot.current = made;
     const ended = follow(made, place.current);
     return () => {
@@ -44,7 +48,7 @@ export function Chart({ title, span, times, lines, format }: ChartProps) {
       plot.current = undefined;
     };
   }, [known, labels]);
-  useEffect(() => plot.current?.setData([times, ...lines.map(({ values }) => values)]), [times, lines]);
+  useEffect(() => plot.current?.setData([times, ...lines.map(({ values }) => values)]), [times, lines, incomplete]);
 
   const move = (event: KeyboardEvent) => {
     const last = times.length - 1;
@@ -57,12 +61,13 @@ export function Chart({ title, span, times, lines, format }: ChartProps) {
     plot.current.setCursor({ left: plot.current.valToPos(times[index]!, "x"), top: 0 });
   };
   const shown = at !== null && at < times.length ? at : null;
+  const moment = (index: number) => [timeText(times[index]!), incomplete[index]].filter(Boolean).join(", ");
   const said = lines.map(({ label, values }) => `${label} ${text(shown === null ? latest(values) : values[shown], format)}`).join(", ");
   return (
     <figure class="chart">
       <figcaption>
         <strong>{title}</strong>
-        <span class="time">{shown === null ? "" : timeText(times[shown]!)}</span>
+        <span class="time">{shown === null ? "" : moment(shown)}</span>
       </figcaption>
       {known ? (
         <>
@@ -76,7 +81,7 @@ export function Chart({ title, span, times, lines, format }: ChartProps) {
           </ul>
           <div
             ref={place} class="plot" role="slider" tabIndex={0} onKeyDown={move} aria-label={title} aria-valuemin={0} aria-valuemax={times.length - 1}
-            aria-valuenow={shown ?? times.length - 1} aria-valuetext={`${timeText(times[shown ?? times.length - 1]!)}: ${said}`}
+            aria-valuenow={shown ?? times.length - 1} aria-valuetext={`${moment(shown ?? times.length - 1)}: ${said}`}
           />
           <p class="hidden">{lines.map((line) => summary(line, format)).join(" ")}</p>
         </>
@@ -116,7 +121,22 @@ function colourOf(name: string, near: HTMLElement): string {
   return color;
 }
 
-function options(place: HTMLElement, span: { current: number }, lines: Line[], format: ChartProps["format"], setAt: (at: number | null) => void): uPlot.Options {
+// Fills the background of each incomplete point, halfway to its neighbours.
+function shade(plot: uPlot, incomplete: string[], place: HTMLElement): void {
+  const { ctx, bbox, data: [times] } = plot;
+  const half = ((times[1] ?? 0) - (times[0] ?? 0)) / 2;
+  const xOf = (time: number) => Math.round(Math.max(bbox.left, Math.min(bbox.left + bbox.width, plot.valToPos(time, "x", true))));
+  ctx.save();
+  ctx.fillStyle = colourOf("--warn", place);
+  ctx.globalAlpha = 0.18;
+  for (let i = 0; i < times.length; ++i)
+    if (incomplete[i]) ctx.fillRect(xOf(times[i]! - half), bbox.top, xOf(times[i]! + half) - xOf(times[i]! - half), bbox.height);
+  ctx.restore();
+}
+
+function options(
+  place: HTMLElement, span: { current: number }, incomplete: { current: string[] }, lines: Line[], format: ChartProps["format"], setAt: (at: number | null) => void,
+): uPlot.Options {
   const axis = { stroke: () => colourOf("--soft", place), font: "12px system-ui, sans-serif", ticks: { show: false } };
   const grid = { stroke: () => colourOf("--line", place), width: 1 };
   const hours = (seconds: number) => new Date(seconds * 1000).toLocaleTimeString("en-GB", { hour: "2-digit", minute: "2-digit" });
@@ -139,7 +159,7 @@ function options(place: HTMLElement, span: { current: number }, lines: Line[], f
         points: { filter: (u, series) => alone(u.data[series] ?? []), show: true, size: 4 },
       })),
     ],
-    hooks: { setCursor: [(u) => setAt(u.cursor.idx ?? null)] },
+    hooks: { drawClear: [(u) => shade(u, incomplete.current, place)], setCursor: [(u) => setAt(u.cursor.idx ?? null)] },
   };
 }
 

@@ -1,7 +1,7 @@
 // One RDF term, as text and never as markup. IRIs lead to their page; what is cut off is in the tooltip.
 import type { Term } from "../api/sparql";
 import { linkTo } from "../router";
-import { shorten } from "./prefixes";
+import { known, shorten } from "./prefixes";
 import { Blanks } from "./visible";
 
 export function TermView({ term, plain = false }: { term: Term | undefined; plain?: boolean }) {
@@ -22,11 +22,11 @@ export function TermView({ term, plain = false }: { term: Term | undefined; plai
     );
   }
   const language = term["xml:lang"];
-  const type = term.datatype && shorten(term.datatype);
+  const type = term.datatype && term.datatype !== `${known["xsd"]}string` && shorten(term.datatype);
   return (
     <span class="term literal" title={term.value}>
       <bdi><Blanks text={term.value} /></bdi>
-      {language ? <small class="tag">{language}</small> : type && type !== "xsd:string" ? <small class="tag">{type}</small> : null}
+      {language ? <small class="tag">{language}</small> : type ? <small class="tag">{type}</small> : null}
     </span>
   );
 }

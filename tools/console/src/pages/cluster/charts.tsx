@@ -6,8 +6,10 @@ import { Chart } from "../../ui/chart";
 import { usePoll } from "../../ui/poll";
 import { ask, type Cluster } from "./api";
 import { chartsOf, namesOf, timesOf, topics } from "./charts_table";
+import { askCoverage, lackingAt } from "./coverage";
 import { Missing, Unanswered, Waiting } from "./missing";
 import { NodeChoice } from "./node_choice";
+import { clock, nodes } from "./text";
 
 const spans = [
   { hours: "0.25", title: "15 minutes", everyMs: 10_000 },
@@ -24,10 +26,16 @@ export function Charts({ cluster, params }: { cluster: Cluster | undefined; para
   const node = Number(params["node"]) || 0;
   const seconds = Number(span.hours) * 3600;
   const path = `/cluster/history?seconds=${seconds}&names=${namesOf(chosen.rows).join(",")}${node ? `&node=${node}` : ""}`;
-  const { value, error } = usePoll(async (ended) => ({ path, history: await ask<api.ClusterHistory>(path, ended, timeoutMs) }), span.everyMs, [path]);
+  const { value, error } = usePoll(async (ended) => {
+    const [history, coverage] = await Promise.all([ask<api.ClusterHistory>(path, ended, timeoutMs), node ? undefined : askCoverage(seconds, ended, timeoutMs)]);
+    return { path, history, coverage };
+  }, span.everyMs, [path]);
   const history = value?.path === path ? value.history : undefined;
   const times = useMemo(() => (history ? timesOf(history) : []), [history]);
   const charts = useMemo(() => (history ? chartsOf(chosen.rows, history) : []), [history]);
+  const members = cluster?.nodes.map((one) => one.node) ?? [];
+  const lacking = useMemo(() => (value?.coverage ? lackingAt(times, value.coverage, members) : []), [times, members.join()]);
+  const incomplete = useMemo(() => lacking.map((list) => (list.length > 0 ? `without ${nodes(list)}` : "")), [lacking]);
   // A young cluster has less than was asked for.
   const first = Math.min(...(history?.series ?? []).map(({ values }) => values.findIndex((one) => one !== null)).filter((at) => at >= 0));
   const width = Math.min(seconds, Math.max(narrowest, (times.at(-1) ?? 0) - (times[first] ?? 0)));
@@ -45,7 +53,19 @@ export function Charts({ cluster, params }: { cluster: Cluster | undefined; para
         <nav aria-label="Time" class="choice">{spans.map((one) => choice("hours", one.hours, one.title, one === span))}</nav>
       </div>
       {error ? <Missing what="charts" error={error} /> : !history ? <Waiting /> : <Unanswered page={history} />}
-      <div class="charts">{charts.map((one) => <Chart key={one.title} span={width} times={times} {...one} />)}</div>
+      <Shaded times={times} lacking={lacking} />
+      <div class="charts">{charts.map((one) => <Chart key={one.title} span={width} times={times} incomplete={incomplete} {...one} />)}</div>
     </section>
+  );
+}
+
+function Shaded({ times, lacking }: { times: number[]; lacking: number[][] }) {
+  const last = lacking.findLastIndex((list) => list.length > 0);
+  if (last < 0) return null;
+  const all = [...new Set(lacking.flat())].sort((a, b) => a - b);
+  return (
+    <p role="note">
+      The shaded periods, up to {clock(times[last]!)}, lack the samples of {nodes(all)}. A node has none from before its last start, so the totals there may be too low.
+    </p>
   );
 }

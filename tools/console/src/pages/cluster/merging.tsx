@@ -1,5 +1,6 @@
 // Lists the mergeable graphs with the lag of their peers and visitors, and runs rounds on request.
 import { send } from "../../api/http";
+import { useStoredPrefixes } from "../../api/prefixes";
 import type * as api from "../../api/types";
 import { linkTo } from "../../router";
 import { ActionButton, changes, type Action } from "../../ui/action";
@@ -16,6 +17,7 @@ const visitorsMax = 200;
 
 // `conflictsOf` names the graph whose conflicts the user has asked for.
 export function Merging({ conflictsOf }: { conflictsOf: string | undefined }) {
+  useStoredPrefixes();
   return (
     <>
       {conflictsOf && <Conflicts key={conflictsOf} graph={conflictsOf} />}

@@ -5,6 +5,7 @@ import type * as api from "../../api/types";
 import { changes } from "../../ui/action";
 import { count } from "../../ui/format";
 import type { Polled } from "../../ui/poll";
+import { shortenAll } from "../../ui/prefixes";
 import { Missing, Waiting } from "./missing";
 import { Cell, Row, Table } from "./table";
 
@@ -40,13 +41,13 @@ function List({ total, conflicts }: api.MergeConflicts) {
       <Table label="Conflicts" columns={columns}>
         {conflicts.map(({ subject, predicate, values }) => (
           <Row key={`${subject} ${predicate}`}>
-            <Cell title="Subject" wide><code class="breaks">{subject}</code></Cell>
-            <Cell title="Predicate" wide><code class="breaks">{predicate}</code></Cell>
+            <Cell title="Subject" wide><code class="breaks" title={subject}>{shortenAll(subject)}</code></Cell>
+            <Cell title="Predicate" wide><code class="breaks" title={predicate}>{shortenAll(predicate)}</code></Cell>
             <Cell title="Values" wide>
               <div>
                 {values.map(({ object, site, shown }) => (
                   <div key={`${site} ${object}`}>
-                    <code class="breaks">{object}</code> <small class="soft">from site {site}{!shown && ", hidden by a later value"}</small>
+                    <code class="breaks" title={object}>{object.startsWith('"') ? object : shortenAll(object)}</code> <small class="soft">from site {site}{!shown && ", hidden by a later value"}</small>
                   </div>
                 ))}
               </div>

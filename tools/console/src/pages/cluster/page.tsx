@@ -14,6 +14,7 @@ import "./cluster.css";
 import { Doctor, doctorEveryMs, FirstFinding } from "./doctor";
 import { Events } from "./events";
 import { Log } from "./log";
+import { MemberList } from "./member_list";
 import { Members } from "./members";
 import { Merging } from "./merging";
 import { Nodes } from "./nodes";
@@ -24,8 +25,10 @@ import { ShardPage } from "./shard";
 import { ShardList } from "./shard_list";
 import { Shards } from "./shards";
 import { Slow } from "./slow";
+import { Statements } from "./statements";
 import { Summary } from "./summary";
 import { Tasks } from "./tasks";
+import { isOptional, usedParts } from "./used_parts";
 import { Verdict, type Seen } from "./verdict";
 
 const parts = [
@@ -33,19 +36,21 @@ const parts = [
   { part: "doctor", title: "Doctor" },
   { part: "alerts", title: "Alerts" },
   { part: "queries", title: "Queries" },
-  { part: "applications", title: "Applications" },
-  { part: "merging", title: "Merging" },
-  { part: "protection", title: "Protection" },
   { part: "charts", title: "Charts" },
   { part: "capacity", title: "Capacity" },
   { part: "events", title: "Events" },
   { part: "log", title: "Log" },
   { part: "members", title: "Members" },
+  // These appear once they have something to show, so they come last and move no other tab.
+  { part: "applications", title: "Applications" },
+  { part: "merging", title: "Merging" },
+  { part: "protection", title: "Protection" },
 ];
 const everyMs = 1000;
 // The node waits up to a second for others that are silent before it describes the cluster. Of its shards it tells at once who leads
 // them, so a dead leader's successor is seen earlier there.
 const shardsEveryMs = 700;
+const usedPartsEveryMs = 30_000;
 const alertsEveryMs = 5000;
 const alertsTimeoutMs = 5000; // Without a leader the node first waits for the newest accounts.
 const placementTimeoutMs = 4000; // A node of an elastic cluster asks the leader before it answers by itself.
@@ -91,13 +96,15 @@ export default function ClusterPage() {
   const part = params["part"] === "shard" && elastic ? "shard" : now.part;
   const examines = may("operate") && part === "nodes";
   const doctor = usePoll(async (ended) => (examines ? ask<api.Diagnosis>("/doctor", ended, doctorTimeoutMs) : undefined), slowdown * doctorEveryMs, [examines, slowdown]);
+  const used = usePoll(usedParts, slowdown * usedPartsEveryMs, [slowdown]).value;
+  const tabs = parts.filter((one) => one === now || !isOptional(one.part) || used?.includes(one.part));
   const fitsMap = (cluster?.nodes.length ?? 0) <= mapNodesMax && (shards?.length ?? 0) <= mapShardsMax;
   return (
     <div class="cluster">
       <header class="row">
         <h1>Cluster</h1>
-        <nav aria-label="Parts of this page" class="choice">
-          {parts.map((one) => (
+        <nav aria-label="Parts of this page" class="choice" aria-busy={!used}>
+          {tabs.map((one) => (
             <a key={one.part} href={linkTo("cluster", { part: one.part })} aria-current={one === now ? "page" : undefined}>{one.title}</a>
           ))}
         </nav>
@@ -120,6 +127,7 @@ export default function ClusterPage() {
       {part === "queries" && (
         <>
           <Queries everyMs={slowdown * everyMs} />
+          <Statements />
           <Slow />
         </>
       )}
@@ -131,7 +139,7 @@ export default function ClusterPage() {
       {part === "capacity" && <Capacity />}
       {part === "events" && <Events before={Number(params["before"]) || 0} />}
       {part === "log" && cluster && <Log cluster={cluster} node={Number(params["node"]) || cluster.node} />}
-      {part === "members" && cluster && <><Members cluster={cluster} placed={placement?.nodes} /><Tasks /></>}
+      {part === "members" && cluster && <><MemberList cluster={cluster} placed={placement?.nodes} /><Members cluster={cluster} placed={placement?.nodes} /><Tasks /></>}
     </div>
   );
 }

@@ -26,8 +26,11 @@ export function Protection() {
 
 const keyColumns = [{ title: "Node" }, { title: "Folder" }, { title: "Files left", number: true }, { title: "Next rotation" }, { title: "Master key" }];
 
-function encryption({ encryption: setting, nodes, destroyable }: api.Keys) {
-  if (setting !== "on" && nodes.every(({ state }) => state === "plain"))
+export const isUnencrypted = (keys: api.Keys): boolean => keys.encryption !== "on" && keys.nodes.every(({ state }) => state === "plain");
+
+function encryption(keys: api.Keys) {
+  const { nodes, destroyable } = keys;
+  if (isUnencrypted(keys))
     return <p class="soft">No folder is encrypted. Start the nodes with <code>--master-key</code>, and run <code>quadraft config set encryption on</code>.</p>;
   return (
     <>

@@ -1,9 +1,11 @@
 // What there is: graphs, classes and predicates with their sizes, each asked for beside the others.
 import type { ComponentChildren } from "preact";
 import { linkTo } from "../../router";
+import { ActionHost, changes } from "../../ui/action";
 import { count } from "../../ui/format";
 import { Rest, useAsk, usePages, type Pages } from "./ask";
 import { classes, namedGraphs, predicates, sizeOf, superclasses, type Counted } from "./counts";
+import { GraphActions } from "./graph_actions";
 import { Name } from "./name";
 import { params, within, type Scope } from "./scope";
 import { treeOf, type Branch } from "./tree";
@@ -14,7 +16,8 @@ export function Overview({ graph }: { graph: Scope }) {
   return (
     <>
       <Where graph={graph} />
-      <div class="overview">
+      <ActionHost />
+      <div class="overview" key={changes.value}>
         <Graphs chosen={graph} />
         <Classes graph={graph} />
         <Predicates graph={graph} />
@@ -29,11 +32,12 @@ function Where({ graph }: { graph: Scope }) {
     <header>
       {graph && <p class="kind">Graph</p>}
       <h1>{graph ? <Name iri={graph} /> : "Default graph"}</h1>
-      <p class="row facts">
+      <div class="row facts">
         <a href={linkTo("query", { query: `SELECT * ${within(graph, "?subject ?predicate ?object").where} LIMIT 100` })}>Ask as a query</a>
         <a href={linkTo("import", graph ? { graph } : {})}>Import into it</a>
         <a href={linkTo("explore")}>Show all graphs</a>
-      </p>
+        <GraphActions key={graph} graph={graph} />
+      </div>
     </header>
   );
 }

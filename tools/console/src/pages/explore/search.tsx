@@ -2,7 +2,7 @@
 import { useState } from "preact/hooks";
 import type { QueryOptions, Term } from "../../api/sparql";
 import { go } from "../../router";
-import { known, shorten } from "../../ui/prefixes";
+import { namespaceOf, shorten } from "../../ui/prefixes";
 import { Rest, usePages } from "./ask";
 import { groupBy } from "./group";
 import { findLabels, sourcesFor, type Label, type Source } from "./label_search";
@@ -13,10 +13,10 @@ import { Value } from "./value";
 // "foaf:Person", "<http://example.org/a>" and "urn:x:1" are IRIs; "note: broken" is not.
 export function iriIn(text: string): string | undefined {
   const bare = text.trim().replace(/^<(.*)>$/, "$1");
-  const parts = /^([a-z][a-z0-9+.-]*):(\S+)$/i.exec(bare);
-  if (!parts) return undefined;
-  const namespace = known[parts[1]!];
-  return namespace && !parts[2]!.startsWith("//") ? namespace + parts[2] : bare;
+  const [, prefix, rest] = /^([^\s:<]*):(?!\/\/)(\S+)$/.exec(text.trim()) ?? [];
+  const namespace = prefix === undefined ? undefined : namespaceOf(prefix);
+  if (namespace) return namespace + rest;
+  return /^[a-z][a-z0-9+.-]*:\S+$/i.test(bare) ? bare : undefined;
 }
 
 export function SearchBox({ words }: { words: string }) {

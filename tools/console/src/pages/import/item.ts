@@ -11,13 +11,13 @@ export interface Item {
   size: number | undefined; // Unpacked, as far as that is known.
 }
 
-const headBytes = 4096;
+const headCharacters = 4096;
 let lastId = 0;
 
 export async function itemOf(name: string, blob: Blob, syntax?: Syntax): Promise<Item> {
   const coding = await codingOf(blob);
   const item = { id: ++lastId, name, blob, coding, head: undefined, size: await sizeOf(blob, coding) };
-  const head = await headOf(item).catch(() => undefined);
+  const head = await headOf(item, headCharacters).catch(() => undefined);
   return { ...item, head, syntax: syntax ?? byName(name) ?? byContent(head ?? "") };
 }
 
@@ -52,17 +52,17 @@ export function contentOf(item: Pick<Item, "blob" | "coding">, from = 0): Readab
   );
 }
 
-async function headOf(item: Pick<Item, "blob" | "coding">): Promise<string> {
+export async function headOf(item: Pick<Item, "blob" | "coding">, characters: number): Promise<string> {
   const reader = contentOf(item).getReader();
   const decoder = new TextDecoder();
   let text = "";
-  while (text.length < headBytes) {
+  while (text.length < characters) {
     const { done, value } = await reader.read();
     if (done) break;
-    text += decoder.decode(value.subarray(0, headBytes), { stream: true });
+    text += decoder.decode(value, { stream: true });
   }
   void reader.cancel().catch(() => undefined);
-  return text.slice(0, headBytes);
+  return text.slice(0, characters);
 }
 
 export interface Line {

@@ -4,7 +4,9 @@ import { linkTo } from "../../router";
 import { bytes, count } from "../../ui/format";
 import { messageOf } from "../../ui/notice";
 import { ApiError } from "../../api/http";
+import { capital } from "../cluster/text";
 import type { Item } from "./item";
+import type { PrefixReport } from "./prefixes";
 import { Problem, type Position } from "./problem";
 import { insertedBy, type Run } from "./run";
 import type { Target } from "./send";
@@ -16,6 +18,8 @@ interface Props {
   onResume: () => void;
   onEdit: (item: Item, at: Position) => void;
 }
+
+const prefixesNamedMax = 20;
 
 function quads(number: number): string {
   return `${count(number)} ${number === 1 ? "quad" : "quads"}`;
@@ -95,8 +99,20 @@ function Done({ run }: { run: Run }) {
   return (
     <div class="notice good" role="status">
       <p>{Number.isNaN(added) ? "It is stored. There is no count, because it went into graphs that you may not read." : added > 0 ? `${quads(added)} ${added === 1 ? "was" : "were"} added.` : "Nothing was added: all of it is there already, or there is no statement in it."}</p>
+      {run.prefixes && <Prefixes {...run.prefixes} />}
       <p class="row"><Links target={run.plan.target} /></p>
     </div>
+  );
+}
+
+function Prefixes({ stored, kept, problem }: PrefixReport) {
+  const names = (list: string[]) => list.slice(0, prefixesNamedMax).map((name) => `${name}:`).join(" ") + (list.length > prefixesNamedMax ? ` and ${count(list.length - prefixesNamedMax)} more` : "");
+  return (
+    <>
+      {stored.length > 0 && <p>The dataset has these new prefixes: <code>{names(stored)}</code></p>}
+      {kept.length > 0 && <p>These prefixes keep the other namespace that the dataset has for them: <code>{names(kept)}</code></p>}
+      {problem && <p>{stored.length > 0 ? "The other" : "The"} prefixes were not stored. {capital(problem)}</p>}
+    </>
   );
 }
 

@@ -2,6 +2,7 @@
 import { useRef, useState } from "preact/hooks";
 import { forgetLabels } from "../explore/labels";
 import type { Item } from "./item";
+import { storePrefixesOf, type PrefixReport } from "./prefixes";
 import { loadRemote, type Remote } from "./remote";
 import { nothingStored, sendItem, type Stored, type Target } from "./send";
 
@@ -16,6 +17,7 @@ export interface Run {
   plan: Plan;
   at: number; // Documents before this one are stored.
   stored: Stored[]; // Of each document that was begun.
+  prefixes?: PrefixReport; // This is present once all documents are stored.
   error?: unknown;
 }
 
@@ -42,7 +44,8 @@ export function useRun() {
         else if (!(await sendItem(item, target, replaces, now.stored[at] ?? nothingStored, onStored, signal))) break;
         change({ at: at + 1 });
       }
-      change({ state: now.at === items.length ? "done" : "stopped" });
+      if (now.at < items.length) change({ state: "stopped" });
+      else change({ state: "done", prefixes: await storePrefixesOf(items.filter((item) => "blob" in item)) });
     } catch (error) {
       change({ state: "failed", error });
     }

@@ -6,6 +6,9 @@ import { clearHistory, history } from "./history";
 const shownMax = 50;
 const when = new Intl.DateTimeFormat(undefined, { dateStyle: "short", timeStyle: "short" });
 
+// Returns the beginning of a text on one line, without its declarations.
+export const gistOf = (text: string): string => text.replace(/^\s*(prefix|base)\b[^>\n]*>/gim, "").replace(/\s+/g, " ").trim().slice(0, 160);
+
 export function HistoryList({ choose }: { choose: (text: string) => void }) {
   const [words, setWords] = useState("");
   const asked = words.toLowerCase().split(/\s+/);
@@ -15,7 +18,7 @@ export function HistoryList({ choose }: { choose: (text: string) => void }) {
       <input type="search" aria-label="Search the history" placeholder="Search" value={words} onInput={(event) => setWords(event.currentTarget.value)} />
       {found.slice(0, shownMax).map((one) => (
         <button key={one.when} class="q-item" onClick={() => choose(one.text)} title={one.text.slice(0, 2000)}>
-          <span class="q-code">{one.text.replace(/^\s*(prefix|base)\b.*$/gim, "").replace(/\s+/g, " ").trim().slice(0, 160)}</span>
+          <span class="q-code">{gistOf(one.text)}</span>
           <small>{when.format(one.when)} · {one.outcome} · {duration(one.ms)}</small>
         </button>
       ))}

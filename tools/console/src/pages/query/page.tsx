@@ -2,11 +2,12 @@
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { leaving } from "../../api/dataset_choice";
 import { go, place } from "../../router";
+import { ActionHost } from "../../ui/action";
 import { said, say } from "./copy";
 import { Editor } from "./editor/editor";
 import type { Verdict } from "./editor/server_error";
 import { examples } from "./examples";
-import { options } from "./options";
+import { isEntailment, options } from "./options";
 import { Plan, type PlanRequest } from "./plan";
 import "./query.css";
 import { Result } from "./result/result";
@@ -17,13 +18,14 @@ import { Toolbar } from "./toolbar";
 
 // A link brings a text along. It waits for its reader to run it: nobody wants to run what he has not seen.
 function useLink(): void {
-  const { query, name, union } = place.value.params;
+  const { query, name, union, entailment } = place.value.params;
   useEffect(() => {
     if (!query || leaving.value) return;
     const same = tabs.value.find((tab) => tab.text === query);
     if (same) choose(same.id);
     else if (!openNew(query, name?.slice(0, 60))) say(`No more than ${tabsMax} tabs: close one, then open the link again`);
     if (union === "true") options.value = { ...options.value, union: true };
+    if (isEntailment(entailment)) options.value = { ...options.value, entailment };
     go("query");
   }, [query]);
 }
@@ -61,6 +63,7 @@ export default function QueryPage() {
       ) : (
         <Start put={put} />
       )}
+      <ActionHost />
       <div class="q-said" role="status">{said.value}</div>
     </div>
   );

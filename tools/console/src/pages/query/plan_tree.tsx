@@ -1,8 +1,7 @@
 // A plan as a tree whose branches fold. A fragment begins folded, since it has a row for each shard.
 import type * as api from "../../api/types";
 import { bytes, count } from "../../ui/format";
-import { shorten } from "../../ui/prefixes";
-import type { Prefixes } from "./result/cell";
+import { shortenAll, type Prefixes } from "../../ui/prefixes";
 
 // The schema Plan of docs/http.md. An estimate has no measurements.
 export type Operator = Partial<Omit<api.Plan, "children">> & Pick<api.Plan, "operator" | "details"> & { children: Operator[] };
@@ -25,10 +24,9 @@ function figuresOf(one: Operator): string {
 }
 
 export function PlanTree({ one, own }: { one: Operator; own: Prefixes }) {
-  const short = (whole: string, iri: string) => (shorten(iri, own) === iri ? whole : shorten(iri, own));
   const line = (
     <span class="q-operator">
-      <span><b>{one.operator}</b> <code>{one.details.replace(/<([^<>\s]+)>/g, short)}</code></span>
+      <span><b>{one.operator}</b> <code>{shortenAll(one.details, own)}</code></span>
       <span class="soft">{figuresOf(one)}</span>
     </span>
   );

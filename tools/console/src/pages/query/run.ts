@@ -3,9 +3,10 @@ import { signal } from "@preact/signals";
 import { ApiError, send } from "../../api/http";
 import type * as api from "../../api/types";
 import { messageOf } from "../../ui/notice";
+import { constructsQuads } from "./editor/dialect";
 import { formOf, placeOf, type Form } from "./editor/syntax";
 import { remember } from "./history";
-import { options, parameters, type Options } from "./options";
+import { forUpdates, options, parameters, type Options } from "./options";
 import { answerBytesMax, Rows } from "./result/rows";
 import { tabs } from "./tabs";
 
@@ -21,6 +22,7 @@ export interface Run {
   rows?: Rows;
   seen: number; // Rows that were there when the page was last told.
   triples?: boolean; // The rows are triples.
+  quads?: boolean; // These triples may have a graph as their fourth term.
   answer?: boolean; // Of ASK.
   sent?: boolean; // The update itself is under way, and cannot be called back.
   changes?: Changes | undefined; // Made, or to be made. Without them the node does not tell.
@@ -32,7 +34,6 @@ export const runs = signal<Record<string, Run>>({});
 const aborts = new Map<string, AbortController>();
 const tellMs = 120;
 const keptBytesMax = 1 << 30; // Of the answers of all tabs.
-const readAnswer = "text/tab-separated-values, application/n-triples;q=0.9, application/problem+json;q=0.1";
 
 function tell(tab: string, run: Run, part: Partial<Run>): void {
   Object.assign(run, part);
@@ -112,19 +113,24 @@ async function guarded(tab: string, run: Run, work: (signal: AbortSignal) => Pro
   if (run.phase !== "confirm") remember({ text: run.text, when: Date.now(), ms: Math.round(run.ms), outcome: outcomeOf(run) });
 }
 
+export const unitOf = (run: Run): string => (run.quads ? "quad" : run.triples ? "triple" : "row");
+
 function outcomeOf(run: Run): string {
   if (run.phase !== "done") return run.phase;
   if (run.changes) return `+${run.changes.inserted} −${run.changes.deleted}`;
   if (run.form === "update") return "done";
-  return run.answer === undefined ? `${run.seen} ${run.triples ? "triples" : "rows"}` : run.answer ? "yes" : "no";
+  return run.answer === undefined ? `${run.seen} ${unitOf(run)}s` : run.answer ? "yes" : "no";
 }
 
 async function ask(run: Run, signal: AbortSignal): Promise<void> {
+  run.quads = run.form === "construct" && constructsQuads(run.text);
+  const graphType = run.quads ? "application/n-quads" : "application/n-triples";
+  const accept = `text/tab-separated-values, ${graphType};q=0.9, application/problem+json;q=0.1`;
   const response = await send("POST", `/sparql${parameters(run.options)}`, {
-    body: run.text, signal, headers: { "content-type": "application/sparql-query", accept: readAnswer },
+    body: run.text, signal, headers: { "content-type": "application/sparql-query", accept },
   });
-  run.triples = response.headers.get("content-type")?.startsWith("application/n-triples") ?? false;
-  const rows = new Rows(run.triples ? ["subject", "predicate", "object"] : undefined);
+  run.triples = response.headers.get("content-type")?.startsWith(graphType) ?? false;
+  const rows = new Rows(run.triples ? ["subject", "predicate", "object", ...(run.quads ? ["graph"] : [])] : undefined);
   run.rows = rows;
   const reader = response.body!.getReader();
   for (;;) {
@@ -151,7 +157,7 @@ async function changesIn(response: Response): Promise<Changes | undefined> {
 // Asks what an update would change.
 async function foresee(run: Run, signal: AbortSignal): Promise<void> {
   try {
-    const response = await send("POST", `/update${parameters(timeOnly(run.options), { "dry-run": "true" })}`, {
+    const response = await send("POST", `/update${parameters(forUpdates(run.options), { "dry-run": "true" })}`, {
       body: run.text, signal, headers: { "content-type": "application/sparql-update" },
     });
     run.changes = await changesIn(response);
@@ -163,12 +169,8 @@ async function foresee(run: Run, signal: AbortSignal): Promise<void> {
 }
 
 async function update(run: Run): Promise<void> {
-  const response = await send("POST", `/update${parameters(timeOnly(run.options))}`, {
+  const response = await send("POST", `/update${parameters(forUpdates(run.options))}`, {
     body: run.text, headers: { "content-type": "application/sparql-update" },
   });
   run.changes = await changesIn(response);
-}
-
-function timeOnly({ timeoutMs }: Options): Options {
-  return { timeoutMs, freshness: "", union: false };
 }

@@ -1,11 +1,14 @@
 // Run and cancel, how the node is asked, and what else can be done with a text.
+import { may } from "../../api/session";
 import { Menu } from "./menu";
 import { copyText } from "./copy";
 import { formOf } from "./editor/syntax";
 import { examples } from "./examples";
 import { HistoryList } from "./history_list";
-import { freshnesses, options, timeouts, type Options } from "./options";
+import { entailments, freshnesses, options, timeouts, type Options } from "./options";
 import { cancel, type Run } from "./run";
+import type { Saved } from "./saved";
+import { SavedList } from "./saved_list";
 import { commandOf, curlOf, linkOf } from "./share";
 import type { Tab } from "./tabs";
 
@@ -25,11 +28,16 @@ export function Toolbar({ tab, now, run, explain, put }: Props) {
   const share = (what: string) => void copyText(what);
   const shared = (): [string, string][] => {
     const form = formOf(tab.text);
-    return [
+    const ways: [string, string][] = [
       ["Copy a link to this query", linkOf(tab.text, tab.name, options.value)],
       ["Copy as curl", curlOf(tab.text, form, options.value)],
-      ["Copy as quadraft command", commandOf(tab.text, form, options.value)],
     ];
+    // The commands have no flag for inference, so they would ask something else.
+    return options.value.entailment ? ways : [...ways, ["Copy as quadraft command", commandOf(tab.text, form, options.value)]];
+  };
+  const openSaved = ({ text, name, union, entailment }: Saved) => {
+    options.value = { ...options.value, union, entailment };
+    put(text, name, false);
   };
   return (
     <div class="q-bar" role="toolbar" aria-label="Query">
@@ -46,6 +54,7 @@ export function Toolbar({ tab, now, run, explain, put }: Props) {
         ))}
       </Menu>
       <Menu label="History">{(close) => <HistoryList choose={(text) => (close(), put(text, "", false))} />}</Menu>
+      {may("read") && <Menu label="Saved">{(close) => <SavedList tab={tab} choose={openSaved} close={close} />}</Menu>}
       <Menu label="Share" disabled={empty}>
         {(close) => shared().map(([name, text]) => (
           <button key={name} class="q-item" onClick={() => (share(text), close())}>{name}<small class="q-code">{text.slice(0, 120)}</small></button>
@@ -71,6 +80,12 @@ function Choices() {
         Data{" "}
         <select value={chosen.freshness} onChange={(event) => set({ freshness: event.currentTarget.value })}>
           {freshnesses.map(([value, name]) => <option key={value} value={value}>{name}</option>)}
+        </select>
+      </label>
+      <label title="Patterns also match what follows from the data. By default, the dataset or the cluster decides">
+        Inference{" "}
+        <select value={chosen.entailment} onChange={(event) => set({ entailment: event.currentTarget.value })}>
+          {entailments.map(([value, name]) => <option key={value} value={value}>{name}</option>)}
         </select>
       </label>
       <label title="Patterns outside GRAPH match in all graphs, not in the default graph alone">

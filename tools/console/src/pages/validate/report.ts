@@ -57,7 +57,7 @@ function bestMessage(messages: Term[]): string {
 
 function resultOf(graph: Graph, node: string): Result {
   const term = (name: string): Term | undefined => parseTerm(objects(graph, node, sh + name)[0] ?? "");
-  const localName = (name: string): string => shorten(term(name)?.value ?? "").replace(/^sh:/, "");
+  const localName = (name: string): string => shorten(term(name)?.value ?? "", { sh }).replace(/^sh:/, "");
   const path = objects(graph, node, `${sh}resultPath`)[0];
   return {
     severity: localName("resultSeverity"),

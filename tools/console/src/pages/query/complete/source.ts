@@ -5,7 +5,7 @@ import {
 import { Prec, type Extension } from "@codemirror/state";
 import { EditorView, keymap } from "@codemirror/view";
 import { count } from "../../../ui/format";
-import { declaredPrefixes, known, missingPrefixes } from "../../../ui/prefixes";
+import { declaredPrefixes, missingPrefixes, namespaces, shorten, type Prefixes } from "../../../ui/prefixes";
 import { prefixChange } from "../editor/auto_prefix";
 import { propose, type Proposal } from "./live";
 import { spotAt } from "./spot";
@@ -25,8 +25,8 @@ function fixed(context: CompletionContext): CompletionResult | null {
   if (!word && !context.explicit) return null;
   const from = word?.from ?? context.pos;
   if (from > 0 && /[:<@"\w?$]/.test(context.state.sliceDoc(from - 1, from))) return null;
-  const prefixes = Object.keys({ ...known, ...declaredPrefixes(text) }).map((name): Completion => ({
-    label: `${name}:`, type: "namespace", detail: declaredPrefixes(text)[name] ?? known[name]!, boost: -1, apply: withPrefix(`${name}:`),
+  const prefixes = [...new Map([...namespaces.value, ...Object.entries(declaredPrefixes(text))])].map(([name, detail]): Completion => ({
+    label: `${name}:`, type: "namespace", detail, boost: -1, apply: withPrefix(`${name}:`),
   }));
   return { from, options: [...words, ...prefixes], validFor: /^[\w-]*$/ };
 }
@@ -42,18 +42,16 @@ function withPrefix(insert: string) {
   };
 }
 
-function written(iri: string, prefixes: [string, string][]): string {
-  for (const [name, namespace] of prefixes) {
-    if (namespace && iri.startsWith(namespace) && /^[A-Za-z0-9_]([\w-]*\w)?$/.test(iri.slice(namespace.length))) return `${name}:${iri.slice(namespace.length)}`;
-  }
-  return `<${iri}>`;
+function written(iri: string, own: Prefixes): string {
+  const short = shorten(iri, own);
+  return short === iri ? `<${iri}>` : short;
 }
 
-function ranked(found: Proposal[], typed: string, prefixes: [string, string][]): Completion[] {
+function ranked(found: Proposal[], typed: string, own: Prefixes): Completion[] {
   const asked = typed.toLowerCase().replace(/^</, "");
   const options: (Completion & { rank: number })[] = [];
   for (const one of found) {
-    const label = written(one.iri, prefixes);
+    const label = written(one.iri, own);
     const name = label.toLowerCase();
     const local = name.slice(name.indexOf(":") + 1);
     const places = [name.startsWith(asked), local.startsWith(asked), one.label.toLowerCase().includes(asked), name.includes(asked)];
@@ -73,8 +71,7 @@ async function live(context: CompletionContext, union: () => boolean): Promise<C
   if (/^[?$"]/.test(typed)) return null;
   const found = await propose(spot, text, union(), (leave) => context.addEventListener("abort", leave, { onDocChange: true })).catch(() => []);
   if (context.aborted) return null;
-  const prefixes = Object.entries({ ...known, ...declaredPrefixes(text) }).sort((a, b) => b[1].length - a[1].length);
-  const options = ranked(found, typed, prefixes);
+  const options = ranked(found, typed, declaredPrefixes(text));
   return options.length ? { from: spot.from, options, filter: false } : null;
 }
 

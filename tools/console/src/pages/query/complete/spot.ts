@@ -3,6 +3,8 @@
 //
 //   spotAt("SELECT * { ?s a foaf:Person ; foa", 33)
 //   { kind: "predicate", from: 30, subject: "?s", patterns: ["?s a foaf:Person"], graph: undefined }
+import { token } from "../editor/dialect";
+
 export interface Spot {
   kind: "predicate" | "class" | "object" | "graph" | "other";
   from: number; // Where the word that is being typed begins; the cursor, if there is none.
@@ -11,8 +13,6 @@ export interface Spot {
   graph: string | undefined; // What stands behind the GRAPH around it.
 }
 
-const token =
-  /#.*|<[^<>\s]*>?|"""[\s\S]*?"""|'''[\s\S]*?'''|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|@[\w-]+|\^\^|[?$]\w+|_?[\w-]*:[\w.%\\/-]*[\w%-]|[\w-]*:|[\w-]+|[^\s]/g;
 const textMax = 100_000;
 
 type State = "subject" | "predicate" | "object" | "done" | "lost"; // Lost: until the next sentence.
@@ -109,6 +109,7 @@ function take(top: Frame, term: string): void {
 
 function read(top: Frame, word: string): void {
   if (word === ".") top.state = top.open === "{" ? "subject" : top.state;
+  else if (word.startsWith("%")) top.state = "subject"; // This name ends an INCLUDE.
   else if (word === ";") top.state = top.subject ? "predicate" : "lost";
   else if (word === ",") top.state = top.state === "done" ? "object" : top.state;
   else if (top.state === "predicate") {
@@ -119,6 +120,6 @@ function read(top: Frame, word: string): void {
     top.predicate += word;
     top.joined = /^[/|^]$/.test(word);
   } else if ((top.state === "subject" || top.state === "done") && /^[a-z]+$/i.test(word)) {
-    top.state = /^(optional|minus|graph|union|exists|not|service|silent)$/i.test(word) ? "subject" : "lost";
+    top.state = /^(optional|lateral|minus|graph|union|exists|not|service|silent)$/i.test(word) ? "subject" : "lost";
   } else take(top, word);
 }

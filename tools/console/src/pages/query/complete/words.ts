@@ -4,7 +4,7 @@ import type { Completion } from "@codemirror/autocomplete";
 const keywords =
   "SELECT CONSTRUCT DESCRIBE ASK WHERE DISTINCT REDUCED FROM NAMED PREFIX BASE OPTIONAL UNION MINUS GRAPH SERVICE SILENT FILTER BIND AS " +
   "VALUES UNDEF GROUP BY HAVING ORDER ASC DESC LIMIT OFFSET EXISTS NOT IN INSERT DELETE DATA WITH USING LOAD INTO CLEAR DROP CREATE ADD MOVE " +
-  "COPY TO DEFAULT ALL true false";
+  "COPY TO DEFAULT ALL LATERAL INCLUDE true false";
 const functions: Record<string, string> = {
   STR: "text of a term", LANG: "language tag", LANGMATCHES: "tag, range", DATATYPE: "type of a literal", BOUND: "has a value", IRI: "makes an IRI",
   BNODE: "makes a blank node", RAND: "0 to 1", ABS: "number", CEIL: "number", FLOOR: "number", ROUND: "number", CONCAT: "texts", STRLEN: "length",

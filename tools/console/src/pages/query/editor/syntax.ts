@@ -1,54 +1,48 @@
 // What a text asks for, and where it breaks the grammar. The editor's grammar is that of SPARQL 1.1; nodes take more, so what it
 // complains of is a hint and never keeps anybody from running the text.
-import { ensureSyntaxTree, syntaxTree } from "@codemirror/language";
+import { ensureSyntaxTree } from "@codemirror/language";
 import type { Diagnostic } from "@codemirror/lint";
 import { EditorState } from "@codemirror/state";
 import { sparql } from "codemirror-lang-sparql";
+import { standardTexts, tokensOf } from "./dialect";
 
-export type Form = "select" | "ask" | "construct" | "describe" | "update";
-const forms: Record<string, Form> = {
-  SelectQuery: "select", AskQuery: "ask", ConstructQuery: "construct", DescribeQuery: "describe", Update: "update", Update1: "update",
-};
-const words: Record<string, Form> = { select: "select", ask: "ask", construct: "construct", describe: "describe" };
+const queryForms = ["select", "ask", "construct", "describe"] as const;
+export type Form = (typeof queryForms)[number] | "update";
 const marksMax = 20;
-const parseMs = 50;
+const parseMs = 200;
+// Longer texts are generated, and only the node checks them.
+const checkedCharactersMax = 100_000;
 
+// The first keyword that begins a query or an update decides.
 export function formOf(text: string): Form {
-  const state = EditorState.create({ doc: text, extensions: sparql() });
-  let form: Form | undefined;
-  (ensureSyntaxTree(state, state.doc.length, parseMs) ?? syntaxTree(state)).iterate({
-    enter: (node) => {
-      // What stands in braces is a part of something whose form is known by then.
-      if (!form && node.to > node.from) form = forms[node.name];
-      return !form;
-    },
-  });
-  if (form) return form;
-  // Text that the grammar cannot place: the first word that begins a query or an update.
-  const bare = text.replace(/<[^<>\s]*>|#.*/g, " ");
-  const word = /\b(select|ask|construct|describe|insert|delete|load|clear|drop|create|add|move|copy|with)\b/i.exec(bare)?.[1];
-  return word ? (words[word.toLowerCase()] ?? "update") : "select";
+  for (const { word } of tokensOf(text)) {
+    const form = queryForms.find((one) => one === word);
+    if (form) return form;
+    if (/^(insert|delete|load|clear|drop|create|add|move|copy|with)$/.test(word)) return "update";
+  }
+  return "select";
 }
 
 export function syntaxErrors(state: EditorState): Diagnostic[] {
-  const found: Diagnostic[] = [];
-  syntaxTree(state).iterate({
-    enter: (node) => {
-      if (!node.type.isError || found.length >= marksMax) return;
-      if (found.some((one) => one.from === node.from)) return;
-      const text = state.sliceDoc(node.from, Math.min(node.to, node.from + 40)).trim();
-      // Where something is missing there is nothing to underline but the last thing before it.
-      let from = node.from;
-      if (!text) while (from > 0 && /\s/.test(state.sliceDoc(from - 1, from))) --from;
-      found.push({
-        from: text ? node.from : Math.max(0, from - 1),
-        to: text ? node.to : from,
-        severity: "warning",
-        message: text ? `“${text}” is not expected here.` : "Something is missing after this.",
-      });
-    },
-  });
-  return found;
+  if (state.doc.length > checkedCharactersMax) return [];
+  const found = new Map<number, Diagnostic>();
+  for (const { from, text } of standardTexts(state.doc.toString())) {
+    ensureSyntaxTree(EditorState.create({ doc: text, extensions: sparql() }), text.length, parseMs)?.iterate({
+      enter: (node) => {
+        const [start, end] = [Math.min(from + node.from, state.doc.length), Math.min(from + node.to, state.doc.length)];
+        if (node.type.isError && found.size < marksMax && !found.has(start)) found.set(start, markOf(state, start, end));
+      },
+    });
+  }
+  return [...found.values()];
+}
+
+function markOf(state: EditorState, from: number, to: number): Diagnostic {
+  const text = state.sliceDoc(from, Math.min(to, from + 40)).trim();
+  if (text) return { from, to, severity: "warning", message: `“${text}” is not expected here.` };
+  // Where something is missing there is nothing to underline but the last thing before it.
+  const end = state.sliceDoc(0, from).trimEnd().length;
+  return { from: Math.max(0, end - 1), to: end, severity: "warning", message: "Something is missing after this." };
 }
 
 // "line 2, column 5: ..." as nodes say it; columns count characters, not UTF-16 units.

@@ -1,13 +1,11 @@
 // One term in a row of a table: short, with all of it in the tooltip.
 import type { Term } from "../../../api/sparql";
 import { linkTo } from "../../../router";
-import { shorten } from "../../../ui/prefixes";
+import { shorten, type Prefixes } from "../../../ui/prefixes";
 import { Blanks } from "../../../ui/visible";
 
 const shownMax = 300; // Characters in a cell.
 const tooltipMax = 2000;
-
-export type Prefixes = Record<string, string>;
 
 export function Cell({ term, own }: { term: Term | undefined; own: Prefixes }) {
   if (!term) return null;

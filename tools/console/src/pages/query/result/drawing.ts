@@ -1,8 +1,7 @@
 // Draws a network. A force layout keeps linked things together, and each then takes the nearest free cell.
 import type { Core } from "cytoscape";
 import { graphCanvas, placeInCells, shortLabel } from "../../../ui/graph_canvas";
-import { shorten } from "../../../ui/prefixes";
-import type { Prefixes } from "./cell";
+import { shorten, type Prefixes } from "../../../ui/prefixes";
 import type { Network } from "./network";
 
 // With more links than this, a link shows its predicate only while one of its ends is chosen.

@@ -6,7 +6,7 @@ import { Notice } from "../../../ui/notice";
 import { findLiterals } from "../map/literals";
 import { MapView } from "../map/map";
 import { Switch } from "../plan";
-import { confirm, forget, type Run } from "../run";
+import { confirm, forget, unitOf, type Run } from "../run";
 import type { Tab } from "../tabs";
 import { Download } from "./download";
 import { Empty } from "./empty";
@@ -41,7 +41,7 @@ export function Result({ tab, run, runInAll, show }: Props) {
   const rows = run.rows;
   if (!rows) return <Waiting>{run.phase === "cancelled" ? "Cancelled before any result arrived." : `Running… ${duration(run.ms)}`}</Waiting>;
   const whole = run.phase === "done";
-  const views: [View, string][] = [["table", "Table"], ["text", run.triples ? "Turtle" : "Text"]];
+  const views: [View, string][] = [["table", "Table"], ["text", run.triples && !run.quads ? "Turtle" : "Text"]];
   if (run.triples) views.unshift(["graph", "Graph"]);
   if (hasGeometries) views.push(["map", "Map"]);
   const [view] = views.find(([one]) => one === wanted) ?? views[0]!;
@@ -50,7 +50,7 @@ export function Result({ tab, run, runInAll, show }: Props) {
     <section class="q-result" aria-label="Answer">
       <div class="q-head">
         <span role="status">
-          {run.answer === undefined && <><strong>{count(run.seen)}</strong> {run.triples ? "triple" : "row"}{run.seen === 1 ? "" : "s"} · </>}
+          {run.answer === undefined && <><strong>{count(run.seen)}</strong> {unitOf(run)}{run.seen === 1 ? "" : "s"} · </>}
           {duration(run.ms)} · {bytes(rows.bytes)}
           {run.phase === "running" && " · still coming"}
         </span>

@@ -3,12 +3,12 @@ import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Term } from "../../../api/sparql";
 import { linkTo } from "../../../router";
 import { count } from "../../../ui/format";
-import { declaredPrefixes, known, shorten } from "../../../ui/prefixes";
+import { declaredPrefixes, namespaceOf, shorten, type Prefixes } from "../../../ui/prefixes";
 import { VirtualTable, type Cell as Place } from "../../../ui/virtual_table";
 import { Blanks } from "../../../ui/visible";
 import { copyText } from "../copy";
 import type { Run } from "../run";
-import { Cell, tagOf, type Prefixes } from "./cell";
+import { Cell, tagOf } from "./cell";
 import { arrange, numberRank, type Key } from "./order";
 import type { Rows } from "./rows";
 import { parseTerm, splitTriple } from "./terms";
@@ -44,7 +44,7 @@ function keeper(rows: Rows, filter: string, own: Prefixes): ((row: number) => bo
   const text = filter.trim().toLowerCase();
   if (!text) return undefined;
   const [, prefix, local] = /^([\w-]*):(.*)$/.exec(filter.trim()) ?? [];
-  const namespace = prefix === undefined ? undefined : (own[prefix] ?? known[prefix]);
+  const namespace = prefix === undefined ? undefined : namespaceOf(prefix, own);
   const other = namespace && `${namespace}${local}`.toLowerCase();
   return (row) => {
     const line = rows.line(row).toLowerCase();

@@ -38,20 +38,21 @@ export function parseTerm(text: string): Term | undefined {
 // Strings and IRIs may hold what else ends a term, so they are taken whole.
 const pieces = /<<\(|\)>>|<[^>]*>|"(?:[^"\\]|\\.)*"(?:@[\w-]+|\^\^<[^>]*>)?|[^\s<>"]+/gy;
 
-export function splitTriple(line: string): [string, string, string] {
+// The fourth text is the graph of a quad, and is empty for a triple.
+export function splitTriple(line: string): [string, string, string, string] {
   const terms: string[] = [];
   let depth = 0;
   let start = 0;
   pieces.lastIndex = 0;
-  while (terms.length < 3) {
+  while (terms.length < 4) {
     while (line[pieces.lastIndex] === " ") ++pieces.lastIndex;
     const at = pieces.lastIndex;
     const match = pieces.exec(line);
-    if (!match) break;
+    if (!match || match[0] === ".") break;
     if (depth === 0) start = at;
     if (match[0] === "<<(") ++depth;
     if (match[0] === ")>>") --depth;
     if (depth === 0) terms.push(line.slice(start, pieces.lastIndex));
   }
-  return [terms[0] ?? "", terms[1] ?? "", terms[2] ?? ""];
+  return [terms[0] ?? "", terms[1] ?? "", terms[2] ?? "", terms[3] ?? ""];
 }

@@ -11,18 +11,19 @@ const triplesMax = 5000;
 
 export function AnswerText({ run }: { run: Run }) {
   const rows = run.rows!;
+  const asTurtle = run.triples && !run.quads;
   const text = useMemo(
-    () => (run.triples ? turtleOf(rows, declaredPrefixes(run.text), triplesMax) : rows.head(shownBytesMax)),
+    () => (asTurtle ? turtleOf(rows, declaredPrefixes(run.text), triplesMax) : rows.head(shownBytesMax)),
     [rows, run.phase],
   );
-  const cut = run.triples ? rows.count > triplesMax : rows.bytes > shownBytesMax;
+  const cut = asTurtle ? rows.count > triplesMax : rows.bytes > shownBytesMax;
   return (
     <div class="q-text">
       <div class="q-filter">
         <button class="quiet" onClick={() => void copyText(text)}>Copy</button>
         {cut && (
           <span role="note">
-            {run.triples ? `These are the first ${count(triplesMax)} of ${count(rows.count)} triples.` : `This is the beginning of ${bytes(rows.bytes)}.`} Download the
+            {asTurtle ? `These are the first ${count(triplesMax)} of ${count(rows.count)} triples.` : `This is the beginning of ${bytes(rows.bytes)}.`} Download the
             answer to have all of it.
           </span>
         )}

@@ -1,6 +1,5 @@
 // Triples as people write them: what is said of one subject together, with prefixes.
-import { known, shorten } from "../../../ui/prefixes";
-import type { Prefixes } from "./cell";
+import { namespaceOf, shorten, type Prefixes } from "../../../ui/prefixes";
 import type { Rows } from "./rows";
 import { parseTerm, splitTriple } from "./terms";
 
@@ -34,6 +33,6 @@ export function turtleOf(rows: Rows, own: Prefixes, triplesMax: number): string 
     const said = [...about].map(([predicate, objects]) => `${predicate === rdfType ? "a" : write(predicate)} ${objects.map(write).join(", ")}`);
     return `${write(subject)} ${said.join(" ;\n  ")} .\n`;
   });
-  const prefixes = [...used].sort().map((name) => `PREFIX ${name}: <${own[name] ?? known[name]}>\n`).join("");
+  const prefixes = [...used].sort().map((name) => `PREFIX ${name}: <${namespaceOf(name, own)}>\n`).join("");
   return `${prefixes}${prefixes && "\n"}${blocks.join("\n")}`;
 }
