@@ -1,6 +1,7 @@
 // An import under way: one document after the other, with what is stored already, so that it can go on after a fault.
 import { useRef, useState } from "preact/hooks";
 import { forgetLabels } from "../explore/labels";
+import { forgetProposals } from "../query/complete/live";
 import type { Item } from "./item";
 import { storePrefixesOf, type PrefixReport } from "./prefixes";
 import { loadRemote, type Remote } from "./remote";
@@ -50,6 +51,7 @@ export function useRun() {
       change({ state: "failed", error });
     }
     forgetLabels();
+    forgetProposals();
   };
   return {
     run,

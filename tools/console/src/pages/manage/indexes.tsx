@@ -3,6 +3,7 @@ import { useState } from "preact/hooks";
 import { dryRun } from "../../api/dry_run";
 import { send } from "../../api/http";
 import { readIndexes, type IndexDefinition, type IndexKind } from "../../api/indexes";
+import { useStoredPrefixes } from "../../api/prefixes";
 import type * as api from "../../api/types";
 import { ActionButton, changes, type Action } from "../../ui/action";
 import { CheckFields, ChoiceField, choicesOf, LinesField, NumberField, textOf, TextField } from "../../ui/fields";
@@ -98,6 +99,7 @@ function Progress({ index: { name, progress, nodes = [], unknown = [] } }: { ind
 }
 
 export function Indexes() {
+  useStoredPrefixes();
   const { value: indexes, error } = usePoll((ended) => readIndexes(true, ended), everyMs, [changes.value]);
   if (error) return <Missing what="indexes" error={error} />;
   if (!indexes) return <Waiting />;

@@ -2,7 +2,7 @@
 import { iriRef, select, type Row } from "../../../api/sparql";
 import { declaredPrefixes, known, missingPrefixes, namespaceOf, type Prefixes } from "../../../ui/prefixes";
 import type { Spot } from "./spot";
-import { summaryWithin } from "./summary";
+import { forgetSummary, summaryWithin } from "./summary";
 
 export interface Proposal {
   iri: string;
@@ -94,6 +94,12 @@ async function fromSummary({ list, ofClass }: Exclude<Question, string>, signal:
 
 const answers = new Map<string, Promise<Proposal[]>>();
 let current = { key: "", asking: 0, abort: new AbortController() };
+
+// This is called after an import, which may have brought new classes and properties.
+export function forgetProposals(): void {
+  answers.clear();
+  forgetSummary();
+}
 
 function withPrefixes(query: string, own: Prefixes): string {
   const text = [...Object.entries(own).map(([name, iri]) => `PREFIX ${name}: <${iri}>`), query].join("\n");

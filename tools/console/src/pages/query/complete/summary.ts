@@ -12,7 +12,9 @@ export interface Summary {
   propertiesByClass: Map<string, Uses>;
 }
 
-const keptMs = 60_000;
+const keptMsMin = 60_000;
+// A summary reads the whole dataset, so it is kept at least so many times as long as it took.
+const keptPerTaken = 20;
 const timeoutMs = 60_000;
 
 function parseSummary(text: string): Summary {
@@ -52,10 +54,19 @@ async function read(): Promise<Summary> {
   return parseSummary(await response.text());
 }
 
-let kept: { summary: Promise<Summary | undefined>; until: number } | undefined;
+let kept: { summary: Promise<Summary | undefined>; asked: number; until: number } | undefined;
 
-// Returns undefined if the node has no summary within `waitMs`. The request then goes on for a later call.
+// Returns undefined if the node has no summary within `waitMs` of being asked. The request then goes on for a later call.
 export function summaryWithin(waitMs: number): Promise<Summary | undefined> {
-  if (!kept || performance.now() > kept.until) kept = { summary: read().catch(() => undefined), until: performance.now() + keptMs };
-  return Promise.race([kept.summary, new Promise<undefined>((done) => setTimeout(done, waitMs))]);
+  const now = performance.now();
+  if (!kept || now > kept.until) {
+    const made = (kept = { summary: read().catch(() => undefined), asked: now, until: Infinity });
+    void made.summary.then(() => (made.until = now + Math.max(keptMsMin, keptPerTaken * (performance.now() - now))));
+  }
+  const left = kept.asked + waitMs - now;
+  return Promise.race([kept.summary, new Promise<undefined>((done) => setTimeout(done, left))]);
+}
+
+export function forgetSummary(): void {
+  kept = undefined;
 }

@@ -7,7 +7,7 @@
 
 // This matches comments, IRIs, strings, variables, names and words whole, and other characters singly.
 export const token =
-  /#.*|<[^<>\s{}]*>?|"""[\s\S]*?"""|'''[\s\S]*?'''|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|@[\w-]+|\^\^|[?$]\w+|%[\w-]+|_?[\w-]*:[\w.%\\/-]*[\w%-]|[\w-]*:|[\w-]+|[^\s]/g;
+  /#.*|<[^<>\s{}]*>?|"""[\s\S]*?"""|'''[\s\S]*?'''|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|@[\w-]+|\^\^|[?$]\w+|%[^\s{}.#]+|_?[\w-]*:[\w.%\\/-]*[\w%-]|[\w-]*:|[\w-]+|[^\s]/g;
 
 interface Token {
   word: string; // This is in lower case.
