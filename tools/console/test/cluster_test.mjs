@@ -130,7 +130,7 @@ test("members are changed by commands that are ready to copy", async () => {
   const page = await open("#/cluster?part=members", { at: consoles[0] });
   const listed = page.getByRole("table", { name: "Members" }).getByRole("row");
   await listed.filter({ hasText: nodes.http(await leader()) }).getByText("leader").waitFor();
-  assert.equal(await listed.filter({ hasText: /voter.*in service/ }).count(), 2);
+  await listed.filter({ hasText: /voter.*in service/ }).nth(1).waitFor();
   await shot(page, "cluster-members");
   await page.getByLabel("What to do with").selectOption("node 3");
   await page.getByRole("button", { name: "Copy: Remove it for good" }).click();

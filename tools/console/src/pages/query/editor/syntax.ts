@@ -1,17 +1,15 @@
 // What a text asks for, and where it breaks the grammar. The editor's grammar is that of SPARQL 1.1; nodes take more, so what it
 // complains of is a hint and never keeps anybody from running the text.
-import { ensureSyntaxTree } from "@codemirror/language";
 import type { Diagnostic } from "@codemirror/lint";
-import { EditorState } from "@codemirror/state";
+import type { EditorState } from "@codemirror/state";
 import { sparql } from "codemirror-lang-sparql";
 import { standardTexts, tokensOf } from "./dialect";
 
 const queryForms = ["select", "ask", "construct", "describe"] as const;
 export type Form = (typeof queryForms)[number] | "update";
 const marksMax = 20;
-const parseMs = 200;
 // Longer texts are generated, and only the node checks them.
-const checkedCharactersMax = 100_000;
+const checkedCharactersMax = 50_000;
 
 // The first keyword that begins a query or an update decides.
 export function formOf(text: string): Form {
@@ -27,7 +25,7 @@ export function syntaxErrors(state: EditorState): Diagnostic[] {
   if (state.doc.length > checkedCharactersMax) return [];
   const found = new Map<number, Diagnostic>();
   for (const { from, text } of standardTexts(state.doc.toString())) {
-    ensureSyntaxTree(EditorState.create({ doc: text, extensions: sparql() }), text.length, parseMs)?.iterate({
+    sparql().language.parser.parse(text).iterate({
       enter: (node) => {
         const [start, end] = [Math.min(from + node.from, state.doc.length), Math.min(from + node.to, state.doc.length)];
         if (node.type.isError && found.size < marksMax && !found.has(start)) found.set(start, markOf(state, start, end));
