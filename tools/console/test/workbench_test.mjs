@@ -36,7 +36,7 @@ const button = (name, on = page) => on.getByRole("button", { name, exact: true }
 const press = (name, on = page) => button(name, on.getByRole("dialog")).click();
 
 async function write(text) {
-  await editor().click();
+  await editor().focus(); // A list of proposals may cover the place of a click.
   await page.keyboard.press("ControlOrMeta+a");
   await page.keyboard.press("Delete");
   await page.keyboard.insertText(text);
@@ -103,6 +103,7 @@ test("classes and the properties of a class come from the dataset's summary", as
   await proposed("SELECT * { ?s ?p ?o LATERAL { ?d a voc:Droid ; voc:", /voc:P1/);
   assert.equal(await page.getByRole("option", { name: /climate/ }).count(), 0);
   await shot(page, "query-summary");
+  await page.keyboard.press("Escape");
   await page.unroute("**/sparql**");
 });
 
