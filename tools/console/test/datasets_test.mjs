@@ -49,7 +49,7 @@ test("a link selects its dataset, and the console says if that is missing", asyn
   const query = encodeURIComponent("SELECT * { ?s a <urn:books:Book> }");
   const linked = await open(`#/query?dataset=books&query=${query}`);
   await linked.getByRole("button", { name: "Run", exact: true }).click();
-  await linked.getByRole("grid").getByText(/urn:books:1/).first().waitFor();
+  await linked.getByRole("grid").getByTitle("urn:books:1").getByText("bk:1").waitFor();
 
   const lost = await open("#/query?dataset=films");
   await lost.getByText("There is no dataset films").waitFor();
