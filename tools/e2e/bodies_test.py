@@ -156,7 +156,8 @@ def operations_of(api, timeout):
             names = [resolved(one, "parameters")["name"] for one in operation.get("parameters", [])]
             query = ["default"] if "default" in names and method != "patch" else []
             if "timeout" in names:
-                query.append(f"timeout={timeout * (1 if path.startswith('/repositories') else 1000)}")
+                in_seconds = path.startswith(("/repositories", "/bigdata", "/blazegraph"))
+                query.append(f"timeout={timeout * (1 if in_seconds else 1000)}")
             for media_type in resolved(operation["requestBody"], "requestBodies")["content"]:
                 yield media_type, method.upper(), re.sub(r"\{\w+\}", "ds", path) + "?" + "&".join(query)
 
