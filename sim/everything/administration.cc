@@ -17,10 +17,12 @@ Task<Workload::Answer> Workload::AsAdmin(Client& client, std::string method, std
                                          std::string body, bool may_await_upgrade) {
   const Caller admin;
   // A cluster writes its first record only once its leader knows that every member can read it.
-  may_await_upgrade |= !metadata_.has_records();
+  const bool is_first_record = !metadata_.has_records();
   const Answer answer =
       co_await Send(client, RequestOf(admin, std::move(method), target, std::move(body)));
-  const bool awaits_upgrade = may_await_upgrade && answer.status == 412;
+  const bool awaits_members =
+      is_first_record && answer.body.find("or has not answered yet") != std::string::npos;
+  const bool awaits_upgrade = (may_await_upgrade || awaits_members) && answer.status == 412;
   // Another client may have removed what this request is about.
   if (!answer.ok() && answer.status != 404 && !awaits_upgrade) CheckRefusal(Begin(admin), answer);
   co_return answer;

@@ -32,6 +32,7 @@ std::string DrawTriple(const std::string& subject, Random& random) {
     case 1:
       return StrCat(s, ":link <", DrawSubject(random), ">");
     case 2:
+      if (random.OneIn(4)) return StrCat(s, "rdfs:label 'known'@en");
       return StrCat(s, ":label '", kLabels[random.Below(std::size(kLabels))], "'");
     case 3:
       return ":A rdfs:subClassOf :Top";
@@ -50,6 +51,24 @@ std::string DeletionInOrdinaryGraphs(std::string_view predicate) {
   const std::string quads = StrCat("GRAPH ?g { ?s ", predicate, " ?o }");
   return StrCat("DELETE { ", quads, " } WHERE { ", quads, " FILTER(?g != <", kMergeableGraph,
                 ">) }");
+}
+
+// Binds ?t to the first resource to which ?s links, with the extensions and without them.
+Text FirstLinks(std::string_view graph) {
+  return {StrCat("WITH { SELECT DISTINCT ?s {", In(graph, "?s :link []"), "} } AS %linking ",
+                 "WHERE { INCLUDE %linking LATERAL { SELECT ?s ?t {", In(graph, "?s :link ?t"),
+                 "} ORDER BY ?t LIMIT 1 }"),
+          StrCat("WHERE {", In(graph, "?s :link ?t"), "FILTER NOT EXISTS {",
+                 In(graph, "?s :link ?u"), "FILTER(STR(?u) < STR(?t)) }")};
+}
+
+// This query leaves two prefixes undeclared.
+Text QueryWithExtensions(std::string_view graph) {
+  const Text links = FirstLinks(graph);
+  return {StrCat("SELECT ?s ?t ?tLabel ", links.sent,
+                 "SERVICE wikibase:label { bd:serviceParam wikibase:language 'de,en' } }"),
+          StrCat("SELECT ?s ?t (COALESCE(?name, STR(?t)) AS ?tLabel) ", links.plain,
+                 "OPTIONAL { ?t rdfs:label ?name } }")};
 }
 
 Update OfAdmin(std::string text) { return {{std::move(text)}, "", "urn:e:s0"}; }
@@ -103,6 +122,11 @@ Update DrawUpdate(const std::string& graph, Random& random) {
       return made({StrCat("INSERT DATA {", In(graph, ":doc :gone true"), "}")});
     case 10:
       return made({StrCat("DELETE DATA {", In(graph, ":doc a :Top"), "}")});
+    case 11: {
+      const std::string head = StrCat("INSERT {", In(graph, "?s :first ?t"), "} ");
+      const Text links = FirstLinks(source);
+      return made({StrCat(head, links.sent, "}"), StrCat(head, links.plain, "}")});
+    }
     case 9:
       if (!graph.empty() && random.OneIn(2))
         return made({StrCat("DROP SILENT GRAPH <", graph, ">")});
@@ -117,7 +141,9 @@ Update DrawMergeableUpdate(uint64_t mark, Random& random) {
   const std::string insertion = StrCat(
       " ; INSERT DATA {", In(update.graph, StrCat("<", update.subject, "> :mark ", mark)), "}");
   update.text.sent += insertion;
-  if (!update.text.inferred.empty()) update.text.inferred += insertion;
+  for (std::string* const meaning : {&update.text.plain, &update.text.inferred}) {
+    if (!meaning->empty()) *meaning += insertion;
+  }
   return update;
 }
 
@@ -184,7 +210,9 @@ Text QueryOfInstances(const std::string& graph) {
 
 Text DrawQuery(Random& random) {
   const std::string graph = DrawGraph(random);
-  switch (random.Below(7)) {
+  switch (random.Below(8)) {
+    case 7:
+      return QueryWithExtensions(graph);
     case 6:
       return {StrCat("SELECT * {",
                      In(graph, StrCat("<", DrawSubject(random), "> :link ?t . ?t :value ?v")),
