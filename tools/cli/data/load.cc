@@ -16,6 +16,7 @@
 #include "core/rdf/checked_term.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
+#include "sparql/protocol/errors.h"
 #include "tools/cli/common/control_group.h"
 #include "tools/cli/common/interrupt.h"
 #include "tools/cli/common/login.h"
@@ -37,6 +38,8 @@ namespace {
 constexpr Duration kProgressInterval = milliseconds(500);
 constexpr Duration kShardsTimeout = seconds(5);
 constexpr Duration kPrefixTimeout = seconds(15);
+// A new cluster refuses prefixes until it has agreed on its formats, as does one during an upgrade.
+constexpr Duration kFirstRecordWait = seconds(3), kFirstRecordPause = milliseconds(20);
 // The shards of an elastic cluster split under a load, so the client asks for them again.
 constexpr Duration kShardsInterval = seconds(2);
 // More parsers than this would only wait for the thread that fills the batches.
@@ -300,7 +303,12 @@ class Loader {
   Task<void> StorePrefixes() {
     if (prefixes_.empty() || options_.no_prefixes) co_return;
     ClusterClient client(env_, endpoints_);
-    const Status added = co_await AddPrefixes(client, std::move(prefixes_), kPrefixTimeout);
+    const MonotonicTime give_up = env_.clock().Now() + kFirstRecordWait;
+    Status added = co_await AddPrefixes(client, prefixes_, kPrefixTimeout);
+    while (sparql::HttpStatusFor(added) == 412 && env_.clock().Now() < give_up) {
+      co_await Sleep(env_.executor(), kFirstRecordPause);
+      added = co_await AddPrefixes(client, prefixes_, kPrefixTimeout);
+    }
     if (added.ok() || options_.quiet) co_return;
     const std::string why = Message(added);
     Warn(StrCat("load: the prefixes were not stored (--no-prefixes skips them): ", why.substr(0, why.find('\n'))));
