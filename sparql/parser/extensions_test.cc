@@ -63,6 +63,8 @@ TEST(SyntaxExtensionsTest, ErrorsShowWhatToWrite) {
            {"ASK { SERVICE bd:sample { } }", "ORDER BY RAND()"},
            {"ASK { " + around + "wikibase:center 'a' } }", "wikibase:radius in kilometres"},
            {"ASK { " + around + "wikibase:center ?c ; wikibase:radius 1 } }", "the same group"},
+           {"ASK { " + around + "wikibase:center '<urn:moon> Point(1 2)' ; wikibase:radius 1 } }",
+            "no point on the Earth"},
            {"ASK { " + around + "wikibase:globe wd:Q405 } }", "only the Earth"},
        })
     EXPECT_TRUE(IsRefused(text, advice));
@@ -74,7 +76,7 @@ TEST(SyntaxExtensionsTest, ExpansionsAreBounded) {
     StrAppend(&doubling, "WITH { SELECT * { INCLUDE %n", i - 1, " INCLUDE %n", i - 1, " } } AS %n",
               i, " ");
   }
-  EXPECT_TRUE(absl::IsResourceExhausted(ParseQuery(doubling + "{ INCLUDE %n40 }", {}).status()));
+  EXPECT_TRUE(IsRefused(doubling + "{ INCLUDE %n40 }", "the named subqueries expand"));
   for (int i = 0; i <= kNestingMax; ++i) chain += "LATERAL { FILTER(?o) } ";
   EXPECT_TRUE(IsRefused(chain + "}", "nesting deeper"));
 }

@@ -47,7 +47,9 @@ Status Parser::ParseLateral(Group* group) {
   const size_t begin = token_.begin;
   QR_RETURN_IF_ERROR(AllowExtension("LATERAL", "join with a subquery that has GROUP BY"));
   Advance();
+  const bool was_in_context = std::exchange(in_context_, true);
   QR_ASSIGN_OR_RETURN(PatternPtr right, ParseGroupPattern());
+  in_context_ = was_in_context;
   group->pattern = OrUnit(std::move(group->pattern));
   if (const std::optional<Var> assigned = FindAssigned(*right, ScopeOf(*group->pattern))) {
     return ErrorAt(begin, StrCat("found LATERAL that assigns ?", NameOf(*assigned),

@@ -13,8 +13,9 @@
 namespace quadraft::sparql {
 namespace {
 
-// Definitions that include each other twice would double the text with each of them.
-constexpr size_t kIncludedBytesMax = 16u << 20;
+// Definitions that include each other twice would double the text with each of them. All copies
+// may have so many bytes, and so many times the length of the text.
+constexpr size_t kIncludedBytesMax = 1u << 20, kIncludedBytesPerTextByteMax = 4;
 constexpr size_t kNamedSubqueriesMax = 64;
 
 // A subquery with one of these words may give other rows when it is evaluated again.
@@ -36,7 +37,7 @@ StatusOr<PatternPtr> Parser::ParseOutermostWhere(bool needs_keyword) {
   for (size_t i = read_subqueries_.size(); i-- > 0;) {
     const std::string name = read_subqueries_[i];
     const NamedSubquery& subquery = subqueries_.at(name);
-    if (!subquery.is_inside_graph && !(subquery.varies && subquery.inclusions > 1)) continue;
+    if (!subquery.is_in_context && !(subquery.varies && subquery.inclusions > 1)) continue;
     QR_ASSIGN_OR_RETURN(where, EvaluateOnce(name, std::move(where)));
   }
   // A definition that nothing includes is only checked.
@@ -88,7 +89,7 @@ StatusOr<PatternPtr> Parser::ParseInclude() {
   if (!subqueries_.contains(name))
     return Unexpected(StrCat("a name that is defined: add WITH { SELECT ... } AS ", name));
   Advance();
-  subqueries_.at(name).is_inside_graph |= in_graph_;
+  subqueries_.at(name).is_in_context |= in_context_;
   QR_ASSIGN_OR_RETURN(PatternPtr pattern, ReadNamedSubquery(name, at));
   pattern->service_text = name;
   return pattern;
@@ -100,9 +101,10 @@ StatusOr<PatternPtr> Parser::ReadNamedSubquery(const std::string& name, size_t a
   if (std::exchange(subquery.is_being_read, true))
     return ErrorAt(at, StrCat("found ", name, " inside its own definition, expected no cycle"));
   included_bytes_ += subquery.end - subquery.begin;
-  if (included_bytes_ > kIncludedBytesMax) {
+  const size_t most = kIncludedBytesMax + kIncludedBytesPerTextByteMax * source_->text().size();
+  if (included_bytes_ > most) {
     return ResourceExhausted(source_->Where(at), ": the named subqueries expand to more than ",
-                             kIncludedBytesMax >> 20, " MB; include each of them less often");
+                             most, " bytes; include each of them less often");
   }
   const auto go_to = [this](size_t offset) {
     tokens_.Seek(offset);
@@ -111,11 +113,11 @@ StatusOr<PatternPtr> Parser::ReadNamedSubquery(const std::string& name, size_t a
   };
   const size_t resume = token_.begin;
   auto blanks = std::exchange(blanks_, {});
-  const bool was_in_graph = std::exchange(in_graph_, false);
+  const bool was_in_context = std::exchange(in_context_, false);
   go_to(subquery.begin);
   QR_ASSIGN_OR_RETURN(PatternPtr pattern, ParseGroupPattern());
   go_to(resume);
-  in_graph_ = was_in_graph;
+  in_context_ = was_in_context;
   blanks_ = std::move(blanks);
   subquery.is_being_read = false;
   if (subquery.inclusions++ == 0) read_subqueries_.push_back(name);

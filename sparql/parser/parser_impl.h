@@ -123,7 +123,7 @@ class Parser {
     size_t begin = 0, end = 0;
     // Two evaluations may give different rows.
     bool varies = false;
-    bool is_being_read = false, is_inside_graph = false;
+    bool is_being_read = false, is_in_context = false;
     size_t inclusions = 0;
   };
 
@@ -404,7 +404,8 @@ class Parser {
   // This has the names of the subqueries that were read, each after those that it includes.
   std::vector<std::string> read_subqueries_;
   size_t included_bytes_ = 0;
-  bool in_graph_ = false;
+  // GRAPH, EXISTS or LATERAL would give a subquery here its graph or its values.
+  bool in_context_ = false;
 };
 
 }  // namespace quadraft::sparql

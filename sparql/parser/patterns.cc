@@ -57,7 +57,9 @@ StatusOr<PatternPtr> Parser::ParseGroupPattern() {
 
 StatusOr<PatternPtr> Parser::ParseClosedGroup() {
   std::vector<LabelRule> outer = std::exchange(labels_, {});
+  const bool was_in_context = std::exchange(in_context_, true);
   StatusOr<PatternPtr> pattern = ParseGroupPattern();
+  in_context_ = was_in_context;
   labels_ = std::move(outer);
   return pattern;
 }
@@ -203,9 +205,9 @@ StatusOr<PatternPtr> Parser::ParseGroupOrUnion() {
 StatusOr<PatternPtr> Parser::ParseGraphPattern() {
   QR_RETURN_IF_ERROR(ExpectWord("GRAPH"));
   QR_ASSIGN_OR_RETURN(VarOrTerm graph, ParseVarOrIri());
-  const bool was_in_graph = std::exchange(in_graph_, true);
+  const bool was_in_context = std::exchange(in_context_, true);
   QR_ASSIGN_OR_RETURN(PatternPtr child, ParseGroupPattern());
-  in_graph_ = was_in_graph;
+  in_context_ = was_in_context;
   PatternPtr pattern = MakePattern(PatternKind::kGraph, std::move(child));
   pattern->graph = std::move(graph);
   return pattern;

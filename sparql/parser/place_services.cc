@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "sparql/parser/parser_impl.h"
 
@@ -48,6 +50,13 @@ bool IsEarth(const VarOrTerm& globe) {
   return term != nullptr && (term->value == "2" || term->value.ends_with("/entity/Q2"));
 }
 
+// Returns false for a constant that is no point on the Earth, around which nothing would be found.
+bool MayBePoint(const std::optional<VarOrTerm>& place) {
+  const auto* const term = place ? std::get_if<rdf::Term>(&*place) : nullptr;
+  return term == nullptr ||
+         absl::StartsWithIgnoreCase(absl::StripLeadingAsciiWhitespace(term->value), "point");
+}
+
 }  // namespace
 
 void TranslateWikibaseDistance(Expression* call) {
@@ -87,6 +96,10 @@ Status Parser::AddPlaceService(std::string_view name, std::vector<TriplePattern>
                           is_box ? "wikibase:cornerWest and wikibase:cornerEast"
                                  : "wikibase:center, wikibase:radius in kilometres and "
                                    "optionally wikibase:distance ?variable"));
+  }
+  if (!MayBePoint(first) || (is_box && !MayBePoint(second))) {
+    return ErrorAt(at, StrCat("found SERVICE wikibase:", name, " with a place that is no point on ",
+                              "the Earth, expected \"Point(LONGITUDE LATITUDE)\"^^geo:wktLiteral"));
   }
   const VarOrTerm location = triples[0].object;
   const auto measure = [&] {
