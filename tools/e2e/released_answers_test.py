@@ -45,6 +45,8 @@ NOW_LIMITED = r"^POST /(erasures|export).* in \w"
 IGNORED = [
     # An erasure now takes a dataset.
     (r"^POST /erasures", r"(?<=force, dry-run), dataset"),
+    # An update now has a strict mode.
+    (r"^POST /repositories/", r"(?<=entailment, infer, )strict, "),
     # The feed and the diff now have another form of blank nodes.
     (r"^GET /(changes|diff)", r"blank-nodes, "),
     # A service description now names the vendor's path, with the rules of that path.
