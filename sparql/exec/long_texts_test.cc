@@ -231,7 +231,7 @@ TEST(ConstantPatternTest, WhatCanNeverMatchIsAnError) {
         .status;
   };
   for (const char* condition :
-       {R"q(REGEX(?o, "(?i)abc"))q", R"q(REGEX(?o, "a\\/b"))q", R"q(REGEX(?o, "\\bword\\b"))q",
+       {R"q(REGEX(?o, "(?i)abc"))q", R"q(REGEX(?o, "a\\/b"))q", R"q(REGEX(?o, "[\\b]word"))q",
         R"q(REGEX(?o, "a(?=b)"))q", R"q(REGEX(?o, "a", "u"))q",
         R"q(REPLACE(STR(?p), "[^/#]*$", "") = "x")q", R"q(REGEX(?o, "("))q"}) {
     const Status status = error_of(condition);
