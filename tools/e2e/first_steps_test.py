@@ -143,6 +143,7 @@ def check_verbs():
         says("leader", *words)
     says("/books/sparql", "dataset", "show", "books")
     require("Other commands" not in run("--help").stdout, "a command has no group in the help")
+    require(re.search(r"(?ms)^Options:\n  -h,--help .*^Subcommands:$.*^  start  ", run("--help").stdout), "the help lacks a heading")
 
 
 def check_script():

@@ -14,6 +14,7 @@
 namespace quadraft::cli {
 namespace {
 
+// Scripts find the options and the commands below these headings, which released programs print.
 constexpr std::string_view kFirstSteps = R"(
 First steps:
   quadraft start                          Run a node, with its data in ./quadraft-data
@@ -21,7 +22,12 @@ First steps:
   quadraft query 'SELECT * { ?s ?p ?o }'  Ask a query; with --data FILE it needs no node
 
 Usage: quadraft [OPTIONS] SUBCOMMAND
-`quadraft help SUBCOMMAND` explains a command, and `quadraft --version` prints the version.
+
+Options:
+  -h,--help    Print this help; `quadraft help SUBCOMMAND` explains a command
+  --version    Print the version
+
+Subcommands:
 )";
 
 constexpr std::pair<std::string_view, std::string_view> kCommandGroups[] = {
