@@ -11,8 +11,7 @@ namespace {
 // Evaluates a named subquery once, and then the WHERE with its rows in each place that includes it.
 class NamedSubqueryTask : public ProcedureTask {
  public:
-  NamedSubqueryTask(const ProcedureCall& call, ProcedureHost* host)
-      : call_(call), host_(host), charge_(&host->context()) {}
+  NamedSubqueryTask(const ProcedureCall& call, ProcedureHost* host) : call_(call), host_(host) {}
 
   StatusOr<std::vector<Query>> Step(const std::vector<RowsPtr>& answers) override {
     std::vector<Query> queries;
@@ -38,23 +37,8 @@ class NamedSubqueryTask : public ProcedureTask {
       const Pattern* projection = inclusion;
       while (projection->kind != PatternKind::kProject) projection = projection->children[0].get();
       Pattern values{.kind = PatternKind::kValues, .value_variables = projection->variables};
-      QR_RETURN_IF_ERROR(List(rows, &values));
+      QR_RETURN_IF_ERROR(ListAsValues(rows, host_->context(), &values));
       *inclusion = std::move(values);
-    }
-    return OkStatus();
-  }
-
-  Status List(const ChargedRows& rows, Pattern* values) {
-    for (size_t row = 0; row < rows.size(); ++row) {
-      auto& terms = values->value_rows.emplace_back(rows.width());
-      size_t bytes = (1 + rows.width()) * sizeof(rdf::Term);
-      for (size_t i = 0; i < rows.width(); ++i) {
-        if (rows.column(i)[row] == kNoTerm) continue;
-        QR_ASSIGN_OR_RETURN(terms[i], host_->context().Lookup(rows.column(i)[row]));
-        bytes += BytesInValues(*terms[i]);
-      }
-      QR_RETURN_IF_ERROR(charge_.Add(bytes));
-      QR_RETURN_IF_ERROR(host_->context().CountWork(bytes));
     }
     return OkStatus();
   }
@@ -70,12 +54,27 @@ class NamedSubqueryTask : public ProcedureTask {
 
   const ProcedureCall& call_;
   ProcedureHost* const host_;
-  MemoryCharge charge_;
   // So many of the two patterns have been asked for.
   size_t asked_ = 0;
 };
 
 }  // namespace
+
+Status ListAsValues(const ChargedRows& rows, ExecContext& context, Pattern* values) {
+  for (size_t row = 0; row < rows.size(); ++row) {
+    auto& terms = values->value_rows.emplace_back(rows.width());
+    size_t bytes = sizeof(terms);
+    for (size_t i = 0; i < rows.width(); ++i) {
+      if (rows.column(i)[row] != kNoTerm) {
+        QR_ASSIGN_OR_RETURN(terms[i], context.Lookup(rows.column(i)[row]));
+      }
+      bytes += terms[i] ? BytesInValues(*terms[i]) : sizeof(terms[i]);
+    }
+    QR_RETURN_IF_ERROR(context.Charge(bytes));
+    QR_RETURN_IF_ERROR(context.CountWork(bytes));
+  }
+  return OkStatus();
+}
 
 std::unique_ptr<ProcedureTask> StartExtension(const ProcedureCall& call, ProcedureHost* host) {
   if (call.service == GraphService::kLateral) return StartLateral(call, host);

@@ -20,6 +20,9 @@ std::unique_ptr<ProcedureTask> StartLabels(const ProcedureCall& call, ProcedureH
 // may be local, and the view must not be gathered. procedure_runner.cc defines this.
 std::shared_ptr<const SolutionTable> TableOfRows(RowsPtr rows, std::string name);
 
+// Appends the terms of the rows to VALUES. They stay charged to the query until it ends.
+Status ListAsValues(const ChargedRows& rows, ExecContext& context, Pattern* values);
+
 // Returns about how many bytes a term takes while a query has it in VALUES.
 inline size_t BytesInValues(const rdf::Term& term) {
   return 2 * sizeof(term) + term.value.size() + term.datatype.size();

@@ -62,8 +62,11 @@ class LateralTask : public ProcedureTask {
   bool PrepareForTables(std::unique_ptr<Pattern>* pattern) {
     const VarSet parameters = MakeSet(call_.parameters);
     const auto mixes_calls = [&parameters](const Pattern& part) {
-      return SeesAllRows(part) &&
-             (!IsDeterministic(part) || !Intersection(Mentioned(part), parameters).empty());
+      if (SeesAllRows(part))
+        return !IsDeterministic(part) || !Intersection(Mentioned(part), parameters).empty();
+      // A right operand may be evaluated once for the whole table, and so share its random values.
+      return part.kind != PatternKind::kUnion && part.children.size() > 1 &&
+             !IsDeterministic(*part.children[1]);
     };
     if (!AnyPattern(**pattern, mixes_calls)) return true;
     if ((*pattern)->kind != PatternKind::kSlice || host_->call_count() <= kCallsPerUnionMax ||

@@ -69,12 +69,11 @@ class ProcedureHost {
   virtual bool has_parameters() const = 0;
   // Returns the SELECT query for the pattern with this number, as the call sees it.
   virtual StatusOr<Query> PatternOf(size_t call, size_t number) = 0;
-  // Returns the same query with no parameter bound.
-  virtual StatusOr<Query> PlainPatternOf(size_t number) { return PatternOf(0, number); }
+  // Returns the same query with no parameter bound. This and the next method have defaults only so
+  // that hosts in other workspaces compile.
+  virtual StatusOr<Query> PlainPatternOf(size_t number) { return Unimplemented("PlainPatternOf"); }
   // Returns VALUES with one row, which has the parameters that the call binds.
-  virtual StatusOr<Pattern> ParametersOf(size_t call) {
-    return Pattern{.kind = PatternKind::kValues, .value_rows = {{}}};
-  }
+  virtual StatusOr<Pattern> ParametersOf(size_t call) { return Unimplemented("ParametersOf"); }
   // Adds a result, which has an id or kNoTerm for each position.
   virtual Status Emit(size_t call, std::span<const TermId> result) = 0;
 };

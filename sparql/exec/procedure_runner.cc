@@ -20,8 +20,8 @@ namespace {
 
 // An estimate runs no procedure, and assumes so many results.
 constexpr double kAssumedResults = 1000;
-// These are the bytes of a call in its map, of an id in a map, and of a listed empty term.
-constexpr size_t kBytesPerCall = 200, kBytesPerKnownId = 40, kBytesPerListedTerm = 300;
+// These are the bytes of a call in its map, and of an id in a map.
+constexpr size_t kBytesPerCall = 200, kBytesPerKnownId = 40;
 // ExecContext::CountWork takes this much for each result and each solution that it is joined with.
 constexpr size_t kWorkPerResult = 64;
 constexpr size_t kNoColumn = SIZE_MAX;
@@ -136,7 +136,7 @@ class ProcedureRunner::Host : public ProcedureHost {
     const bool is_estimate = context().limits().estimate_only;
     const bool lists = runner_.listed_rows_max_ > 0 && results_->size() <= runner_.listed_rows_max_;
     if (found_.in_exists || lists) {
-      QR_RETURN_IF_ERROR(ListResults(&values));
+      QR_RETURN_IF_ERROR(ListAsValues(*results_, context(), &values));
     } else {
       values.table = std::make_shared<ResultTable>(results_, call_->name.value, is_estimate);
     }
@@ -276,19 +276,6 @@ class ProcedureRunner::Host : public ProcedureHost {
       if (slot.output != kNoColumn) row_[slot.output] = result[i];
     }
     return true;
-  }
-
-  // The list lives as long as the query, so its memory is never released.
-  Status ListResults(Pattern* values) {
-    for (size_t row = 0; row < results_->size(); ++row) {
-      auto& terms = values->value_rows.emplace_back(variables_.size());
-      for (size_t i = 0; i < terms.size(); ++i) {
-        if (results_->column(i)[row] == kNoTerm) continue;
-        QR_ASSIGN_OR_RETURN(terms[i], context().Lookup(results_->column(i)[row]));
-        QR_RETURN_IF_ERROR(context().Charge(kBytesPerListedTerm + terms[i]->value.size()));
-      }
-    }
-    return OkStatus();
   }
 
   const ProcedureRunner& runner_;

@@ -61,10 +61,15 @@ TEST(SyntaxExtensionsTest, ErrorsShowWhatToWrite) {
            {"ASK { " + label + "FILTER(true) } }", "more than triples"},
            {"ASK { SERVICE wikibase:mwapi { } }", "text:query"},
            {"ASK { SERVICE bd:sample { } }", "ORDER BY RAND()"},
+           {"ASK { SERVICE bd:slice { ?s ?p ?o . bd:serviceParam bd:slice.limit -1 } }",
+            "a number"},
+           {"ASK { SERVICE bd:slice { ?s ?p ?o . bd:serviceParam bd:slice.range ?n } }", "COUNT"},
            {"ASK { " + around + "wikibase:center 'a' } }", "wikibase:radius in kilometres"},
            {"ASK { " + around + "wikibase:center ?c ; wikibase:radius 1 } }", "the same group"},
            {"ASK { " + around + "wikibase:center '<urn:moon> Point(1 2)' ; wikibase:radius 1 } }",
             "no point on the Earth"},
+           {"ASK { " + around + "wikibase:center 'Point(1 2)' ; wikibase:radius 1 } }",
+            "wktLiteral"},
            {"ASK { " + around + "wikibase:globe wd:Q405 } }", "only the Earth"},
        })
     EXPECT_TRUE(IsRefused(text, advice));

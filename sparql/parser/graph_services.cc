@@ -21,6 +21,8 @@ constexpr std::string_view kPathNamespace = "http://www.ontotext.com/path#";
 constexpr std::string_view kGasNamespace = "http://www.bigdata.com/rdf/gas#";
 constexpr std::string_view kOwnNamespace = "urn:quadraft:";
 constexpr std::string_view kBreadthFirstClass = "com.bigdata.rdf.graph.analytics.BFS";
+// Without the weights of gas:linkAttrType, which is refused, shortest paths are breadth-first.
+constexpr std::string_view kShortestPathsClass = "com.bigdata.rdf.graph.analytics.SSSP";
 
 struct NamedService {
   std::string_view name;
@@ -235,7 +237,8 @@ void ReadPathSearch(Options& options, const std::function<Var()>& new_variable, 
 void ReadBreadthFirst(Options& options, const std::function<Var()>& new_variable, Draft* draft) {
   namespace at = path_position;
   draft->call.service = GraphService::kBreadthFirst;
-  if (options.Text("gasClass") != kBreadthFirstClass) {
+  const std::string program = options.Text("gasClass");
+  if (program != kBreadthFirstClass && program != kShortestPathsClass) {
     options.Refuse("needs the gas:gasClass \"", kBreadthFirstClass,
                    "\"; the services in <urn:quadraft:> have the other algorithms");
   }

@@ -70,32 +70,34 @@ std::set<Var> VariablesAt(const ProcedureCall& call, label_position::Position po
 
 }  // namespace
 
-std::string_view WikibaseParameterOf(const TriplePattern& triple) {
+std::string_view WikibaseParameterOf(const TriplePattern& triple, std::string_view space) {
   const auto* const subject = std::get_if<rdf::Term>(&triple.subject);
   const auto* const predicate = std::get_if<rdf::Term>(&triple.predicate);
   if (subject == nullptr || subject->value != "http://www.bigdata.com/rdf#serviceParam" ||
-      triple.path != nullptr || predicate == nullptr ||
-      !predicate->value.starts_with(kWikibaseNamespace))
+      triple.path != nullptr || predicate == nullptr || !predicate->value.starts_with(space))
     return {};
-  return std::string_view(predicate->value).substr(kWikibaseNamespace.size());
+  return std::string_view(predicate->value).substr(space.size());
 }
 
 Status Parser::ParseWikibaseService(const rdf::Term& name, Group* group) {
   const size_t at = token_.begin;
   const std::string_view local = std::string_view(name.value).substr(name.value.find('#') + 1);
-  if (!name.value.starts_with(kWikibaseNamespace) ||
-      (local != "label" && local != "around" && local != "box")) {
+  const bool is_of_wikibase = name.value.starts_with(kWikibaseNamespace);
+  if (is_of_wikibase ? local != "label" && local != "around" && local != "box"
+                     : local != "sample" && local != "slice") {
     return Unimplemented(source_->Where(at), ": SERVICE <", name.value, "> is not supported; ",
                          local == "mwapi"
                              ? "search the labels with text:query, or list the items in VALUES"
-                             : "write a subquery with LIMIT and OFFSET, or with ORDER BY RAND()");
+                             : "there are wikibase:label, around and box, and bd:sample and slice");
   }
   QR_ASSIGN_OR_RETURN(const PatternPtr body, ParseClosedGroup());
   std::vector<TriplePattern> triples;
   if (!TakeAllTriples(body.get(), &triples)) {
-    return ErrorAt(at, StrCat("found more than triples inside SERVICE wikibase:", local,
+    return ErrorAt(at, StrCat("found more than triples inside SERVICE ",
+                              is_of_wikibase ? "wikibase:" : "bd:", local,
                               ", expected the rest after its '}'"));
   }
+  if (!is_of_wikibase) return AddSamplingService(local, std::move(triples), at, group);
   if (local == "label") return AddLabelRules(triples, at);
   return AddPlaceService(local, std::move(triples), at, group);
 }

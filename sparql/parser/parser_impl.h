@@ -9,7 +9,8 @@
 //   functions, aggregates select.cc       SELECT clause, solution modifiers              forms.cc
 //   the four query forms, FROM update.cc       the update operations
 //
-// The extensions are in lateral.cc, named_subqueries.cc, label_service.cc and place_services.cc.
+// The extensions are in lateral.cc, named_subqueries.cc, label_service.cc, place_services.cc and
+// sampling_services.cc.
 //
 // State: 1. `token_` is the next token, not yet consumed; 2. every Parse* method consumes exactly
 // its rule; 3. after an error nothing but destruction follows.
@@ -59,8 +60,9 @@ std::set<Var> ScopeOf(const Pattern& pattern);
 bool Mentions(Expression* expression, const std::set<Var>& variables);
 
 inline constexpr std::string_view kWikibaseNamespace = "http://wikiba.se/ontology#";
-// Returns NAME for the triple `bd:serviceParam wikibase:NAME ...`, and an empty text for any other.
-std::string_view WikibaseParameterOf(const TriplePattern& triple);
+inline constexpr std::string_view kBlazegraphNamespace = "http://www.bigdata.com/rdf#";
+// Returns NAME for the triple `bd:serviceParam <space + NAME> ...`, and an empty text for any other.
+std::string_view WikibaseParameterOf(const TriplePattern& triple, std::string_view space = kWikibaseNamespace);
 // Turns a call of Wikibase's distance into one of GeoSPARQL's, and leaves other calls as they are.
 void TranslateWikibaseDistance(Expression* call);
 // Moves the label service of a SELECT above its LIMIT, if that gives the same answer.
@@ -280,6 +282,9 @@ class Parser {
   Status AddPlaceService(std::string_view name, std::vector<TriplePattern> triples, size_t at,
                          Group* group);
   Status FinishPlaceServices(Group* group, bool is_optional);
+
+  // sampling_services.cc
+  Status AddSamplingService(std::string_view name, std::vector<TriplePattern> triples, size_t at, Group* group);
 
   // expressions.cc
   StatusOr<ExpressionPtr> ParseExpression(int level = 0);

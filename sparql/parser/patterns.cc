@@ -221,7 +221,7 @@ StatusOr<PatternPtr> Parser::ParseService(Group* group) {
     return ParseGraphService(std::get<rdf::Term>(endpoint));
   const auto* const name = std::get_if<rdf::Term>(&endpoint);
   if (!in_service_ && !options_.strict && name != nullptr &&
-      (name->value.starts_with(kWikibaseNamespace) || name->value.starts_with("http://www.bigdata.com/rdf#"))) {
+      (name->value.starts_with(kWikibaseNamespace) || name->value.starts_with(kBlazegraphNamespace))) {
     QR_RETURN_IF_ERROR(ParseWikibaseService(*name, group));
     return PatternPtr();
   }

@@ -97,7 +97,9 @@ Status Parser::AddPlaceService(std::string_view name, std::vector<TriplePattern>
                                  : "wikibase:center, wikibase:radius in kilometres and "
                                    "optionally wikibase:distance ?variable"));
   }
-  if (!MayBePoint(first) || (is_box && !MayBePoint(second))) {
+  const auto* const centre_term = is_box ? nullptr : std::get_if<rdf::Term>(&*first);
+  const bool is_untyped = centre_term != nullptr && !centre_term->datatype.ends_with("#wktLiteral");
+  if (is_untyped || !MayBePoint(first) || (is_box && !MayBePoint(second))) {
     return ErrorAt(at, StrCat("found SERVICE wikibase:", name, " with a place that is no point on ",
                               "the Earth, expected \"Point(LONGITUDE LATITUDE)\"^^geo:wktLiteral"));
   }

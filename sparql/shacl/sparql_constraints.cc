@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/rdf/syntax.h"
+#include "sparql/algebra/procedure_call.h"
 #include "sparql/algebra/walk.h"
 #include "sparql/parser/parser.h"
 #include "sparql/shacl/paths.h"
@@ -90,6 +91,8 @@ Status CheckPreBinding(const Query& query, std::span<const std::string> bound) {
     if (part.kind == kMinus) problem = "has MINUS; use FILTER NOT EXISTS";
     if (part.kind == kValues) problem = "has VALUES; use FILTER with IN";
     if (part.kind == kService || part.kind == kProcedure) problem = "has SERVICE";
+    if (part.kind == kProcedure && IsExtension(part.call->service))
+      problem = "has LATERAL, labels or a named subquery that varies; use standard SPARQL";
     if (part.kind == kExtend && is_bound(part.variable))
       problem = StrCat("assigns to the pre-bound variable $", query.variables[part.variable.index]);
     if (part.kind == kProject && !HasName(query, part.variables, "this"))
