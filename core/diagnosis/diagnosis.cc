@@ -16,7 +16,7 @@ struct CauseRow {
   Finding (*find)(const ClusterSigns&);
 };
 // The rows are in the order of Cause.
-constexpr std::array<CauseRow, 19> kCauses = {{{"silent-node", FindSilentNodes},
+constexpr std::array<CauseRow, 20> kCauses = {{{"silent-node", FindSilentNodes},
                                                {"full-disk", FindFullDisks},
                                                {"cut-link", FindCutLinks},
                                                {"slow-disk", FindSlowDisks},
@@ -34,7 +34,8 @@ constexpr std::array<CauseRow, 19> kCauses = {{{"silent-node", FindSilentNodes},
                                                {"too-few-voters", FindTooFewVoters},
                                                {"degraded", FindDegradation},
                                                {"stopped-feature", FindStoppedFeatures},
-                                               {"stalled-job", FindStalledJobs}}};
+                                               {"stalled-job", FindStalledJobs},
+                                               {"filling-disk", FindFillingDisks}}};
 
 void LimitEvidence(std::vector<std::string>* evidence) {
   if (evidence->size() <= kEvidenceMax) return;

@@ -109,6 +109,23 @@ Finding FindFullDisks(const ClusterSigns& signs) {
   return finding;
 }
 
+Finding FindFillingDisks(const ClusterSigns& signs) {
+  constexpr double kWarningSeconds = 6 * 3600;
+  Finding finding = EachNode(signs, [&signs](NodeId node, const NodeSigns& own) -> std::string {
+    const auto left = signs.seconds_until_full.find(node);
+    // Zero says that the disk has recently been full, and not that it fills.
+    if (own.refuses_updates() || left == signs.seconds_until_full.end() || left->second <= 0 ||
+        left->second > kWarningSeconds)
+      return {};
+    return StrCat("has ", BytesText(static_cast<double>(own.disk_free_bytes())),
+                  " free, which lasts about ", TimeText(left->second), " at the recent rate");
+  });
+  finding.what = StrCat("The disk will soon be full on ", NodesText(finding.nodes), ".");
+  finding.advice = "Unless a load explains this, look for another program that writes to the disk.";
+  finding.command = "quadraft forecast";
+  return finding;
+}
+
 Finding FindSlowDisks(const ClusterSigns& signs) {
   Finding finding = EachNode(signs, [&signs](NodeId node, const NodeSigns& own) {
     return ObserveSlowDisk(signs, node, own);

@@ -214,11 +214,14 @@ void ClusterView::OnAnswer(const RoundPtr& round, NodeId from, StatusOr<std::str
 std::string ClusterView::Silence(NodeId node, const RoundPtr& round) {
   const MonotonicTime now = parts_.env.clock().Now();
   Duration silence = now - silent_since_.try_emplace(node, round->begun).first->second;
+  // Only the leader has listened all the time. Any other node counts from its own first question.
+  std::string_view bound = " or longer";
   for (const replica::PeerStatus& peer : parts_.replicas.status(kSystemGroup).peers) {
-    // As its leader, this node has listened all the time.
-    if (peer.node == node) silence = std::max(silence, peer.silent_for);
+    if (peer.node != node) continue;
+    silence = std::max(silence, peer.silent_for);
+    bound = {};
   }
-  return StrCat("has not answered for ", silence / seconds(1), " s");
+  return StrCat("has not answered for ", silence / seconds(1), " s", bound);
 }
 
 void ClusterView::CloseOne(const RoundPtr& round) {

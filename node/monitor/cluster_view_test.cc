@@ -99,7 +99,7 @@ TEST_F(ClusterViewTest, ADeadNodeIsShownAndSoIsTheLossOfTheQuorum) {
   EXPECT_EQ(view["quorum"], false) << view;
   EXPECT_FALSE(view.contains("leader")) << view;
   EXPECT_EQ(RowOf(view, last)["answers"], true) << view;
-  EXPECT_EQ(RowOf(view, leader)["error"], "has not answered for 1 s") << view;
+  EXPECT_EQ(RowOf(view, leader)["error"], "has not answered for 1 s or longer") << view;
 
   cluster_.process(leader).Start();
   ASSERT_TRUE(cluster_.WaitForLeader());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -10,6 +11,7 @@
 #include "core/env/executor.h"
 #include "node/keys/keys.h"
 #include "node/monitor/verdict.h"
+#include "node/operations/forecast_page.h"
 #include "node/update/shape_checks.h"
 
 namespace quadraft::node {
@@ -58,6 +60,23 @@ std::vector<diagnosis::StoppedFeature> StoppedFeatures(const Services& services,
   return stopped;
 }
 
+// Asks for the forecasts that GET /forecast shows, so that the two pages agree.
+Task<std::map<NodeId, double>> SecondsUntilFull(const OperationsContext& context,
+                                                MemberCalls& calls, std::vector<NodeId> nodes) {
+  const auto ask = [&calls](NodeId node) {
+    return calls.Ask(node, MemberCalls::RequestOf(MemberCalls::Request::FORECAST),
+                     Doctor::kTimeout);
+  };
+  const auto replies = co_await AskEach<MemberCalls::Reply>(context.tasks, nodes, ask);
+  std::map<NodeId, double> left;
+  for (const auto& [node, reply] : replies) {
+    if (!reply.ok()) continue;
+    const proto::ResourceUse& disk = reply->forecast().disk();
+    if (const auto when = RunOutOf(disk, disk.limit())) left[node] = when->expected_s;
+  }
+  co_return left;
+}
+
 }  // namespace
 
 Task<StatusOr<std::string>> Doctor::Page() {
@@ -102,6 +121,7 @@ Task<StatusOr<std::string>> Doctor::Examine() {
     calls += reply->signs().peers_size();
     learned_s = std::min<int64_t>(learned_s, reply->signs().learned_s());
   }
+  signs.seconds_until_full = co_await SecondsUntilFull(context_, calls_, answering);
   signs.failing_master_keys = co_await keys_.FailingMasterKeys(std::move(answering));
   const StatusOr<bool> lost_shapes =
       co_await context_.mutations.shapes().AnyDamaged(context_.Now() + kTimeout);

@@ -24,15 +24,6 @@ constexpr int64_t kIdleSpanSecondsMin = 600;
 constexpr double kTellingShareMin = 0.05;
 constexpr int kByteDigits = 15;
 
-std::optional<capacity::RunOut> RunOutOf(const proto::ResourceUse& use, double limit) {
-  if (!use.has_trend()) return std::nullopt;
-  const proto::ResourceTrend& trend = use.trend();
-  return capacity::WhenReached({.level = trend.level(),
-                                .per_second = trend.per_second(),
-                                .per_second_error = trend.per_second_error()},
-                               limit);
-}
-
 // Returns the most that will be in use within kIdleDays.
 double ExpectedPeak(const proto::ResourceUse& use) {
   const double growth = use.trend().per_second() > use.trend().per_second_error()
@@ -67,6 +58,27 @@ Json NodeForecastJson(NodeId node, const proto::NodeForecast& own) {
   if (own.has_memory()) out["memory"] = ResourceJson(own.memory(), own.memory().limit(), true);
   if (own.has_processor()) out["processor"] = ResourceJson(own.processor(), 1, false);
   return out;
+}
+
+// The cluster's trend follows only its own data. If every disk runs out sooner than that says,
+// other files fill them, and the sum of the disks' trends takes its place.
+void FollowDisksIfSooner(const MemberCalls::Replies& replies, proto::NodeForecast* totals) {
+  proto::ResourceUse& all = *totals->mutable_cluster_disk();
+  const std::optional<capacity::RunOut> by_data = RunOutOf(all, all.limit());
+  double disks = 0, growth = 0, error = 0;
+  for (const auto& [node, reply] : replies) {
+    if (!reply.ok()) continue;
+    const proto::ResourceUse& disk = reply->forecast().disk();
+    const std::optional<capacity::RunOut> when = RunOutOf(disk, disk.limit());
+    if (!when || (by_data && by_data->earliest_s <= when->expected_s)) return;
+    disks += 1;
+    growth += disk.trend().per_second();
+    error += disk.trend().per_second_error();
+  }
+  const double nodes = totals->cluster_processor().limit();
+  all.mutable_trend()->set_level(all.used());
+  all.mutable_trend()->set_per_second(growth * nodes / disks);
+  all.mutable_trend()->set_per_second_error(error * nodes / disks);
 }
 
 // Describes the cluster with `added` more nodes that are like the present ones on average.
@@ -138,10 +150,19 @@ void AddIdleResources(const MemberCalls::Replies& replies, Json* idle) {
 
 }  // namespace
 
+std::optional<capacity::RunOut> RunOutOf(const proto::ResourceUse& use, double limit) {
+  if (!use.has_trend()) return std::nullopt;
+  const proto::ResourceTrend& trend = use.trend();
+  return capacity::WhenReached({.level = trend.level(),
+                                .per_second = trend.per_second(),
+                                .per_second_error = trend.per_second_error()},
+                               limit);
+}
+
 std::string ForecastJson(const MemberCalls::Replies& replies, const ForecastCluster& cluster,
                          uint64_t added) {
   Json nodes, sizes, idle;
-  const proto::NodeForecast* totals = nullptr;
+  std::optional<proto::NodeForecast> totals;
   double requests = 0;
   for (const auto& [node, reply] : replies) {
     if (!reply.ok()) continue;
@@ -149,11 +170,12 @@ std::string ForecastJson(const MemberCalls::Replies& replies, const ForecastClus
     nodes.push_back(NodeForecastJson(node, own));
     requests += own.requests_per_second();
     if (own.has_cluster_disk() && own.has_cluster_processor() &&
-        (totals == nullptr || own.span_s() > totals->span_s())) {
-      totals = &own;
+        (!totals || own.span_s() > totals->span_s())) {
+      totals = own;
     }
   }
-  if (totals != nullptr) {
+  if (totals) {
+    FollowDisksIfSooner(replies, &*totals);
     const auto present = static_cast<uint64_t>(totals->cluster_processor().limit());
     const std::set<uint64_t> steps =
         added != 0 ? std::set<uint64_t>{0, added} : std::set<uint64_t>{0, 1, present / 2, present};

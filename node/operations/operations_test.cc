@@ -25,6 +25,10 @@ int CountEvents(OperationsCluster& cluster, std::string_view part) {
   }));
 }
 
+void ReportTwoCores(NodeId, NodeOptions* options) {
+  options->machine = [] { return MachineStats{.cores = 2}; };
+}
+
 TEST(OperationsTest, AQueryOfAnotherNodeIsListedAndCancelled) {
   OperationsCluster cluster({});
   InsertSubjects(cluster, 300);
@@ -188,10 +192,7 @@ TEST(OperationsTest, ASilenceIsOneEventEvenIfTheSystemGroupWakesAndSleeps) {
 
 TEST(OperationsTest, AForecastUsesTheSamplesFromBeforeARestart) {
   constexpr uint64_t kBytesPerMinute = uint64_t{1} << 30, kMinutes = 22;
-  OperationsCluster cluster({.nodes = 1, .shards = 1, .replicas = 1},
-                            [](NodeId, NodeOptions* options) {
-                              options->machine = [] { return MachineStats{.cores = 2}; };
-                            });
+  OperationsCluster cluster({.nodes = 1, .shards = 1, .replicas = 1}, ReportTwoCores);
   sim::SimDisk& disk = cluster.process(kAsked).disk();
   EXPECT_FALSE(cluster.Page(kAsked, "/forecast")["nodes"][0]["disk"].contains("runs_out_s"));
   for (uint64_t minute = 0; minute < kMinutes; ++minute) {
@@ -206,6 +207,31 @@ TEST(OperationsTest, AForecastUsesTheSamplesFromBeforeARestart) {
   EXPECT_NEAR(use.value("runs_out_s", 0.0), truth_s, truth_s / 20) << page;
   EXPECT_EQ(page["sizes"].at(1)["nodes"], 2);
   EXPECT_EQ(page["idle"].at(0)["resource"], "processor");
+}
+
+TEST(OperationsTest, AllPagesAgreeWhenOtherProgramsFillTheDisk) {
+  OperationsCluster cluster({.nodes = 1, .shards = 1, .replicas = 1}, ReportTwoCores);
+  sim::SimDisk& disk = cluster.process(kAsked).disk();
+  const uint64_t per_minute = disk.capacity_bytes() / 70;
+  for (int minute = 0; minute < 10; ++minute) {
+    disk.set_capacity_bytes(disk.capacity_bytes() - per_minute);
+    cluster.Run(seconds(60));
+  }
+  const json page = cluster.Page(kAsked, "/forecast");
+  for (const char* rows : {"nodes", "sizes"})
+    EXPECT_NEAR(page[rows].at(0)["disk"].value("runs_out_s", 0.0), 3600, 300) << page;
+  EXPECT_EQ(cluster.Page(kAsked, "/doctor")["findings"].at(0)["cause"], "filling-disk");
+}
+
+TEST(OperationsTest, AForecastCountsTheDiskOfASilentNode) {
+  OperationsCluster cluster({}, ReportTwoCores);
+  const auto capacity = [&cluster] {
+    cluster.Run(seconds(30));
+    return cluster.Page(kAsked, "/forecast")["sizes"].at(0)["disk"]["limit"].get<double>();
+  };
+  const double before = capacity();
+  cluster.process(kOther).Crash();
+  EXPECT_NEAR(capacity(), before, before / 100);
 }
 
 TEST(OperationsTest, ADamagedHistoryDoesNotStopTheNode) {

@@ -332,7 +332,11 @@ void Balancer::Summarize(const placement::Plan& plan, const placement::Observati
   totals_.set_nodes_wanted(plan.nodes_wanted);
   if (context_.processor_share) {
     totals_.set_data_bytes(static_cast<uint64_t>(plan.capacity.data_bytes));
-    totals_.set_capacity_bytes(static_cast<uint64_t>(plan.capacity.capacity_bytes));
+    // The data includes the replicas of silent nodes, so those count with a disk of the mean size.
+    const double mean_disk = plan.capacity.capacity_bytes /
+                             static_cast<double>(std::max<uint64_t>(1, plan.capacity.disks));
+    totals_.set_capacity_bytes(
+        static_cast<uint64_t>(mean_disk * static_cast<double>(placement::CountHolders(directory))));
     totals_.set_busy_nodes(plan.capacity.busy_nodes);
   }
   totals_.clear_hot_buckets();
