@@ -3,9 +3,13 @@
 #include <string>
 #include <utility>
 
+#include "core/rdf/checked_term.h"
+#include "core/rdf/syntax.h"
+#include "net/http/percent.h"
 #include "node/base/errors.h"
 #include "node/http/api_parts.h"
 #include "node/http/dataset_routing.h"
+#include "node/http/graph_store_handler.h"
 #include "node/http/rdf4j.h"
 #include "node/http/sparql_handler.h"
 #include "sparql/parser/tokenizer.h"
@@ -13,11 +17,68 @@
 namespace quadraft::node {
 namespace {
 
+constexpr openapi::Parameter kBlazegraphParameters[] = {
+    {"context-uri", "query", "string", "The graph that gets the triples of an RDF document."}};
+
+std::optional<rdf::Syntax> SyntaxOfUpload(const http::Request& request) {
+  return rdf::SyntaxByMediaType(http::Find(request.headers, "content-type"));
+}
+
+std::string MutationCountText(std::optional<uint64_t> changed) {
+  return changed ? StrCat(*changed) : std::string("-1");
+}
+
+// With parameters such as `delete`, Blazegraph would not add the body, so all others are refused.
+StatusOr<Rdf4jWrite> WriteFromBlazegraph(http::Request request) {
+  QR_ASSIGN_OR_RETURN(const Arguments given,
+                      Arguments::Decode(request.query, kBlazegraphParameters, {}));
+  if (given.Has("context-uri")) {
+    using enum rdf::Syntax;
+    const std::optional<rdf::Syntax> syntax = SyntaxOfUpload(request);
+    // RDF4J's context would also replace the graphs that the document names.
+    if (syntax != kNTriples && syntax != kTurtle && syntax != kRdfXml)
+      return InvalidArgument("nothing was done: context-uri needs N-Triples, Turtle or RDF/XML");
+    const std::string graph(given.Text("context-uri"));
+    QR_RETURN_IF_ERROR(Annotate(rdf::CheckedIri(graph).status(), "nothing was done: context-uri"));
+    request.query = "context=" + http::PercentEncode(StrCat("<", graph, ">"));
+  }
+  return WriteFromRdf4j(std::move(request));
+}
+
+void ServeUpload(ServiceSet& services, http::Request request, http::ResponseWriter writer) {
+  const std::string accept = AcceptOf(request);
+  auto write = WriteFromBlazegraph(std::move(request));
+  if (!write.ok()) return RespondError(writer, write.status(), accept);
+  const Front& node = services.Get<Front>();
+  const auto page = [&node, began = node.Now()](std::optional<uint64_t> changed) {
+    return TextResponse(
+        200,
+        StrCat(R"(<?xml version="1.0"?><data modified=")", MutationCountText(changed),
+               R"(" milliseconds=")", (node.Now() - began) / milliseconds(1), R"("/>)"),
+        "application/xml");
+  };
+  services.Get<GraphStoreHandler>().StoreAs(std::move(write->request), write->rules,
+                                            std::move(writer), page);
+}
+
 void ServeBlazegraph(ServiceSet& services, http::Request request, http::ResponseWriter writer) {
   UseRegisteredTypes(&request.headers);
   const std::string accept = AcceptOf(request);
   if (const Status known = CheckDatasetWasFound(request.path); !known.ok())
     return RespondError(writer, known, accept);
+  // Sesame's name for N-Triples is text/plain.
+  for (auto& [name, value] : request.headers) {
+    if (name == "content-type" && sparql::MediaTypeOf(value) == "text/plain")
+      value = rdf::MediaType(rdf::Syntax::kNTriples);
+  }
+  // A script would take the service description for the statements that it has asked for.
+  if (!request.query.empty() && sparql::AsksForDescription(request)) {
+    const Status refusal = Unimplemented(
+        "the parameter query is missing; write GETSTMTS, HASSTMT, ESTCARD and CONTEXTS in SPARQL");
+    return RespondError(writer, refusal, accept);
+  }
+  if (request.method == "POST" && SyntaxOfUpload(request))
+    return ServeUpload(services, std::move(request), std::move(writer));
   std::string path = request.path;
   sparql::Dialect dialect;
   auto translated = SparqlFromRdf4j(std::move(request), &dialect.bindings, &dialect.window,
@@ -35,9 +96,9 @@ constexpr Path BlazegraphRow(std::string_view pattern, std::string_view says) {
              {OnGet("Runs a SPARQL query, or returns the service description if there is no query.")
                   .With("query @query @rdf4j Quadraft-Transaction")
                   .Returns("QueryResult @read"),
-              OnPost("Runs a SPARQL query, or applies a SPARQL update as one transaction.")
-                  .With("@query @update @rdf4j @write")
-                  .Takes("Sparql")
+              OnPost("Runs a SPARQL query, applies a SPARQL update, or adds an RDF document.")
+                  .With("@query @update @rdf4j @write context-uri")
+                  .Takes("SparqlOrUpload")
                   .Returns("QueryResultOrCommitPage WritePending @read @written")})
       .Conditional()
       .StreamedBy(ServeBlazegraph);
@@ -55,11 +116,15 @@ constexpr Path kBlazegraphPaths[] = {
     BlazegraphRow("/blazegraph/sparql", kOfDefaultNamespace),
 };
 
+constexpr openapi::RequestBody kBlazegraphBodies[] = {
+    {"SparqlOrUpload", "The body is a query, an update or an RDF document.", "@sparql @rdf"}};
+
 constexpr openapi::Response kBlazegraphResponses[] = {
     {"QueryResultOrCommitPage", 200,
      "A query gets the same body as with GET. A committed update gets Blazegraph's HTML page, "
      "whose `mutationCount` is the number of inserted and deleted quads, or -1 if the caller may "
-     "not read the affected graphs. A dry run gets its counts as JSON.",
+     "not read the affected graphs. An upload gets that number as `modified` in XML, "
+     "and a dry run gets its counts as JSON.",
      "@results application/json=SparqlResults|Plan|EstimatedPlan|object[]|UpdateResult",
      "Quadraft-Outcome Quadraft-Inserted Quadraft-Timestamp Quadraft-Mark Content-Encoding"},
 };
@@ -103,13 +168,14 @@ http::Response CommitPage(const CommitReport& report) {
   std::string page = "<html><head><title>QuadRaft</title></head><body\n";
   for (size_t i = 0; i < report.operations; ++i) StrAppend(&page, "><p>", elapsed, "</p\n");
   StrAppend(&page, "><hr><p>COMMIT: ", elapsed, ", commitTime=", report.time.unix_us / 1000,
-            ", mutationCount=", report.changed ? StrCat(*report.changed) : std::string("-1"),
-            "</p\n></body></html>\n");
+            ", mutationCount=", MutationCountText(report.changed), "</p\n></body></html>\n");
   return TextResponse(200, std::move(page), "text/html; charset=utf-8");
 }
 
 ApiPart BlazegraphApi() {
   return {.paths = kBlazegraphPaths,
+          .parameters = kBlazegraphParameters,
+          .bodies = kBlazegraphBodies,
           .responses = kBlazegraphResponses,
           .placeholders = kBlazegraphPlaceholders,
           .scope = DatasetScope::kOne,

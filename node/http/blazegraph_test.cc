@@ -97,12 +97,38 @@ TEST_F(BlazegraphTest, DatasetWithTheNameOfTheFirstSegmentKeepsItsPaths) {
     EXPECT_EQ(ObjectsAt(path), "o\r\n1\r\n") << path;
 }
 
+TEST_F(BlazegraphTest, PostedDocumentIsAdded) {
+  Create("kb");
+  const auto upload = [&](std::string_view query, const char* type, std::string body) {
+    return bed_.Ask("POST", StrCat("/blazegraph/namespace/kb/sparql", query), std::move(body),
+                    {{"content-type", type}});
+  };
+  EXPECT_TRUE(Says(upload("", "application/x-turtle", "<urn:a> <urn:p> 1, 2 ."), 200,
+                   R"(<data modified="2" )"));
+  EXPECT_TRUE(Says(upload("?context-uri=urn:g", "text/turtle", "<urn:a> <urn:p> 3 ."), 200,
+                   R"(modified="1")"));
+  EXPECT_TRUE(Says(upload("", "text/x-nquads", R"(<urn:a> <urn:p> "4" <urn:h> .)"), 200));
+  EXPECT_TRUE(Says(upload("?context-uri=urn:i", "text/plain", "<urn:a> <urn:p> <urn:b> ."), 200));
+  EXPECT_TRUE(Says(upload("?context-uri=%3Curn:g%3E", "text/turtle", " "), 400, "context-uri"));
+  EXPECT_TRUE(Says(bed_.Ask("GET", "/bigdata/sparql?GETSTMTS"), 501, "in SPARQL"));
+  EXPECT_TRUE(Says(upload("?delete", "text/turtle", "<urn:a> <urn:p> 5 ."), 400));
+  EXPECT_TRUE(
+      Says(upload("?context-uri=urn:g", "application/trig", "<urn:h> { <urn:a> <urn:p> 5 }"), 400));
+  EXPECT_EQ(ObjectsAt("/kb/sparql"), "o\r\n1\r\n2\r\n");
+  EXPECT_EQ(ObjectsAt("/kb/sparql?default-graph-uri=urn:g"), "o\r\n3\r\n");
+  EXPECT_EQ(ObjectsAt("/kb/sparql?default-graph-uri=urn:h"), "o\r\n4\r\n");
+  EXPECT_EQ(ObjectsAt("/repositories/ds"), "o\r\n");
+}
+
 TEST_F(BlazegraphTest, UpdateMayBePartOfATransaction) {
   const std::string id = PrivacyBed::Field(bed_.Ask("POST", "/transactions"), "transaction");
   bed_.node = NodeId{2};
   bed_.headers = {{"quadraft-transaction", id}};
   EXPECT_TRUE(Says(UpdateAt("/bigdata/sparql", "INSERT DATA { :a :p 1 }"), 204));
   EXPECT_EQ(ObjectsAt("/bigdata/namespace/ds/sparql"), "o\r\n1\r\n");
+  EXPECT_TRUE(Says(
+      bed_.Ask("POST", "/bigdata/sparql", "<urn:a> <urn:p> 2 .", {{"content-type", "text/turtle"}}),
+      204));
   bed_.headers.clear();
   EXPECT_EQ(ObjectsAt("/bigdata/sparql"), "o\r\n");
 }
@@ -114,6 +140,14 @@ TEST(BlazegraphRightsTest, CountDoesNotRevealUnreadableQuads) {
   alice.emplace_back("content-type", "application/sparql-update");
   EXPECT_TRUE(Says(bed.Ask(alice, "POST", "/bigdata/sparql", InsertionOf("GRAPH :a { :s :p 1 }")),
                    200, "mutationCount=-1<"));
+  alice.back().second = "text/turtle";
+  EXPECT_TRUE(
+      Says(bed.Ask(alice, "POST", "/bigdata/sparql?context-uri=urn:a", "<urn:s> <urn:p> 2 ."), 200,
+           R"(modified="-1")"));
+  http::Headers reader = bed.AddUser("bob", "reader");
+  reader.push_back(alice.back());
+  for (const http::Headers& login : {alice, reader})
+    EXPECT_TRUE(Says(bed.Ask(login, "POST", "/bigdata/sparql", "<urn:s> <urn:p> 2 ."), 403));
 }
 
 }  // namespace

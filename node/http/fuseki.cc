@@ -71,6 +71,23 @@ bool IsSparql(const http::Request& request) {
 
 }  // namespace
 
+std::optional<std::string> AdviceOnFusekiPath(std::string_view path) {
+  constexpr std::pair<std::string_view, std::string_view> kAdvice[] = {
+      {"/$/backup",
+       "a node writes no backup to its own disk: run `quadraft backup create FOLDER` "
+       "for the cluster, or `quadraft export --dataset NAME` for one dataset"},
+      {"/$/compact",
+       "nodes reclaim space by themselves, and POST /compact does so at once for all "
+       "datasets"},
+      {"/$/metrics", "GET /metrics has this node's metrics"},
+      {"/$/stats", "GET /metrics counts this node's requests, for all datasets together"},
+      {"/$/tasks", "GET /tasks lists the long tasks of all nodes"}};
+  for (const auto& [start, advice] : kAdvice) {
+    if (path.starts_with(start)) return std::string(advice);
+  }
+  return std::nullopt;
+}
+
 http::Request FromFuseki(http::Request request) {
   const bool sparql = IsSparql(request);
   request.path = sparql ? "/sparql" : "/store";

@@ -3,6 +3,10 @@
 #ifndef QUADRAFT_NODE_HTTP_FUSEKI_H_
 #define QUADRAFT_NODE_HTTP_FUSEKI_H_
 
+#include <optional>
+#include <string>
+#include <string_view>
+
 #include "core/http/message.h"
 
 namespace quadraft::node {
@@ -12,6 +16,9 @@ namespace quadraft::node {
 // what putDataset sends and means. `graph=default` and `graph=union` name Fuseki's special graphs,
 // and `output=` or `format=` takes the place of the Accept header.
 http::Request FromFuseki(http::Request request);
+
+// For an administrative path of Fuseki that the node lacks, returns what to use instead.
+std::optional<std::string> AdviceOnFusekiPath(std::string_view path);
 
 }  // namespace quadraft::node
 

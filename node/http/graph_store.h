@@ -47,7 +47,8 @@ struct Success {
   // If this is set, it learns the outcome before the client does, and whether the client may see the counts.
   std::function<void(const StatusOr<proto::MutationResponse>&, bool counted)> on_outcome = nullptr;
   // If this is set, it makes the answer in place of the JSON. It gets the number of changed quads if the client may see that.
-  std::function<http::Response(std::optional<uint64_t> changed)> page = nullptr;
+  using Page = std::function<http::Response(std::optional<uint64_t> changed)>;
+  Page page = nullptr;
   int StatusFor(const proto::MutationResponse& done) const;
 };
 

@@ -157,7 +157,7 @@ void GraphStoreHandler::Store(http::Request request, http::ResponseWriter writer
 }
 
 void GraphStoreHandler::StoreAs(http::Request request, const sparql::GraphStoreRules& rules,
-                                http::ResponseWriter writer) {
+                                http::ResponseWriter writer, Success::Page page) {
   const std::string accept = AcceptOf(request);
   auto decoded = sparql::DecodeGraphStoreRequest(request, rules);
   if (!decoded.ok()) return RespondError(writer, decoded.status(), accept);
@@ -187,7 +187,7 @@ void GraphStoreHandler::StoreAs(http::Request request, const sparql::GraphStoreR
   }
   if (*session) (*session)->set_fingerprint(RequestFingerprint(*decoded, *scope, request.body));
   node_.tasks.Spawn(StoreWrite(*std::move(decoded), *std::move(scope), std::move(request.body),
-                               *std::move(session), std::move(writer)));
+                               *std::move(session), std::move(writer), std::move(page)));
 }
 
 Task<void> GraphStoreHandler::StoreRead(sparql::GraphStoreRequest request, http::Headers common,
@@ -259,7 +259,7 @@ Task<Status> GraphStoreHandler::CheckMayReplace(rdf::Term graph, PrincipalPtr by
 Task<void> GraphStoreHandler::StoreWrite(sparql::GraphStoreRequest request, std::string blank_scope,
                                          std::string body,
                                          std::optional<proto::SessionRequest> session,
-                                         http::ResponseWriter writer) {
+                                         http::ResponseWriter writer, Success::Page page) {
   const UpdateTime time =
       updates_.TimeOf(request.options, body.size(), request.method != Method::kPost);
   proto::MutationRequest mutation;
@@ -267,7 +267,7 @@ Task<void> GraphStoreHandler::StoreWrite(sparql::GraphStoreRequest request, std:
   if (request.by != nullptr) EncodeBy(*request.by, request.client, mutation.mutable_by());
   if (!request.conditions.empty())
     *mutation.mutable_condition() = ConditionOf(request.conditions, Subject(request));
-  Success success{.status = request.new_graph ? 201 : 204};
+  Success success{.status = request.new_graph ? 201 : 204, .page = std::move(page)};
   if (request.new_graph) success.location = request.graph.value;
   success.missing_when_unchanged = request.method == Method::kDelete && request.graph.is_iri();
   if (request.method == Method::kPut || request.method == Method::kDelete)

@@ -16,9 +16,10 @@ class GraphStoreHandler {
   explicit GraphStoreHandler(const Front& node) : node_(node) {}
 
   void Store(http::Request request, http::ResponseWriter writer);
-  // As Store, for a request that came by another store's path.
+  // As Store, for a request that came by another store's path. If `page` is set, it makes the
+  // answer to a write.
   void StoreAs(http::Request request, const sparql::GraphStoreRules& rules,
-               http::ResponseWriter writer);
+               http::ResponseWriter writer, Success::Page page = nullptr);
 
  private:
   // `common` has the headers of every response, to which this adds the ETag.
@@ -27,7 +28,7 @@ class GraphStoreHandler {
   Task<Status> CheckMayReplace(rdf::Term graph, PrincipalPtr by, MonotonicTime deadline);
   Task<void> StoreWrite(sparql::GraphStoreRequest request, std::string blank_scope,
                         std::string body, std::optional<proto::SessionRequest> session,
-                        http::ResponseWriter writer);
+                        http::ResponseWriter writer, Success::Page page);
 
   const Front& node_;
   QueryHandler& queries_ = node_.services.Get<QueryHandler>();

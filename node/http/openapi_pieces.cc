@@ -105,6 +105,8 @@ constexpr Parameter kParameters[] = {
     {"subj", "query", "string", "The subject to match, in N-Triples syntax."},
     {"pred", "query", "string", "The predicate to match, in N-Triples syntax."},
     {"obj", "query", "string", "The object to match, in N-Triples syntax."},
+    {"if-absent", "query", "boolean",
+     "A prefix that has another namespace keeps it, and the answer is 409."},
     {"context", "query", "string[]",
      "A graph as `<IRI>` or `_:label`, or `null` for the default graph. PUT takes at most one."},
     {"sort", "query", "'time'|'calls'|'errors'|'rows'|'moved'|'spilled'",

@@ -90,6 +90,21 @@ TEST_F(OtherClientsTest, ConfigurationCreatesTheDatasetAgain) {
   EXPECT_TRUE(Says(bed_.Ask("GET", "/$/datasets/b"), 200, "\"rdfs\""));
 }
 
+TEST_F(OtherClientsTest, PutOfARuleSetEditsAGraphDbRepository) {
+  constexpr std::string_view kPath = "/rest/repositories/b";
+  const std::string with_rules = R"({"id": "b", "params": {"ruleset": {"value": "rdfs"}}})";
+  EXPECT_TRUE(Says(SendAs("json", "PUT", kPath, R"({"id": "b"})"), 201));
+  EXPECT_TRUE(Says(SendAs("json", "PUT", kPath, R"({"id": "b"})"), 409));
+  EXPECT_TRUE(Says(SendAs("json", "POST", "/rest/repositories", with_rules), 409));
+  EXPECT_TRUE(Says(SendAs("json", "PUT", kPath, with_rules), 200));
+  EXPECT_TRUE(Says(bed_.Ask("GET", kPath), 200, "\"rdfs\""));
+}
+
+TEST_F(OtherClientsTest, MissingPathsOfFusekiNameTheirSubstitutes) {
+  EXPECT_TRUE(Says(bed_.Ask("POST", "/$/backup/ds"), 404, "quadraft backup create"));
+  EXPECT_TRUE(Says(bed_.Ask("GET", "/$/stats"), 404, "GET /metrics counts"));
+}
+
 class GraphDbLoginTest : public testing::Test {
  protected:
   http::Response LogIn(std::string_view user, std::string_view password) {

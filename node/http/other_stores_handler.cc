@@ -182,7 +182,8 @@ HttpAnswer ChangeNamespaces(const Call& call) {
   if (call.request.method == "DELETE")
     co_return NoContent(co_await prefixes.Remove(prefix, call.by(), call.Deadline()));
   const std::string iri(absl::StripAsciiWhitespace(call.request.body));
-  co_return NoContent(co_await prefixes.Set(*prefix, iri, call.by(), call.Deadline()));
+  const bool overwrites = !call.Flag("if-absent");
+  co_return NoContent(co_await prefixes.Set(*prefix, iri, call.by(), call.Deadline(), overwrites));
 }
 
 void ServeRdf4jSparql(ServiceSet& services, http::Request request, http::ResponseWriter writer) {

@@ -320,6 +320,7 @@ constexpr Path kPaths[] = {
          {OnGet(ReadNamespaces, "Returns the namespace of the empty prefix.")
               .Returns("Text 400 404").Audited(kAuditShowsNoQuads),
           OnPut(ChangeNamespaces, "Stores the namespace of the empty prefix.").Takes("Namespace")
+              .With("if-absent").Under(kIgnoresUnknown)
               .Returns("Done 400 404 422 @commit").Audited(kAuditShowsNoQuads),
           OnDelete(ChangeNamespaces, "Removes the empty prefix.").Returns("Done 400 404 @commit")
               .Audited(kAuditShowsNoQuads)}).In(kOne),
@@ -328,6 +329,7 @@ constexpr Path kPaths[] = {
          {OnGet(ReadNamespaces, "Returns the namespace of a prefix.").Returns("Text 400 404")
               .Audited(kAuditShowsNoQuads),
           OnPut(ChangeNamespaces, "Stores the namespace of a prefix.").Takes("Namespace")
+              .With("if-absent").Under(kIgnoresUnknown)
               .Returns("Done 400 404 422 @commit").Audited(kAuditShowsNoQuads),
           OnDelete(ChangeNamespaces, "Removes a prefix.").Returns("Done 400 404 @commit")
               .Audited(kAuditShowsNoQuads)}).In(kOne),

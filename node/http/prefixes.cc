@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/mutant.h"
 #include "core/rdf/chars.h"
 #include "core/rdf/checked_term.h"
 #include "core/rdf/text.h"
@@ -41,6 +42,15 @@ Status CheckPrefixEntry(std::string_view prefix, std::string_view iri) {
   return Annotate(rdf::CheckedIri(iri).status(), "the namespace");
 }
 
+template <typename Table>
+Table PrefixesIn(const txn::RecordTable& records, std::string_view folder) {
+  Table table;
+  VisitRecords(records, folder, [&table](std::string_view name, const std::string& iri) {
+    table.emplace(name, iri);
+  });
+  return table;
+}
+
 }  // namespace
 
 StatusOr<std::string> StoredPrefixes::FolderOf(const PrincipalPtr& by) {
@@ -55,12 +65,8 @@ Task<StatusOr<StoredPrefixes::Table>> StoredPrefixes::Read(MonotonicTime deadlin
     co_return Unavailable("this node is a witness, which keeps no prefixes: ask another node");
   }
   QR_CO_RETURN_IF_ERROR(co_await system_.Freshen(deadline));
-  Table table;
   QR_CO_ASSIGN_OR_RETURN(const std::string folder, FolderOf(by));
-  VisitRecords(
-      system_.state().records(), folder,
-      [&table](std::string_view name, const std::string& iri) { table.emplace(name, iri); });
-  co_return table;
+  co_return PrefixesIn<Table>(system_.state().records(), folder);
 }
 
 Task<StatusOr<std::shared_ptr<const sparql::PrefixTable>>> StoredPrefixes::ReadIfTheyMatter(
@@ -69,7 +75,7 @@ Task<StatusOr<std::shared_ptr<const sparql::PrefixTable>>> StoredPrefixes::ReadI
     co_return Unavailable("nothing was done: this node is a witness, which keeps no prefixes; ",
                           "ask another node, or declare ", implied.begin()->first, ": with PREFIX");
   }
-  if (linearizable) {
+  if (linearizable && !QR_MUTANT("query-keeps-stale-prefix")) {
     const Status fresh = co_await system_.Freshen(deadline);
     if (!fresh.ok())
       co_return Unavailable("nothing was done: the stored prefixes were not read: ",
@@ -81,14 +87,8 @@ Task<StatusOr<std::shared_ptr<const sparql::PrefixTable>>> StoredPrefixes::ReadI
     const std::string* const stored = records.Find(folder + one.first);
     return stored != nullptr && *stored != one.second;
   });
-  std::shared_ptr<sparql::PrefixTable> table;
-  if (matter) {
-    table = std::make_shared<sparql::PrefixTable>();
-    VisitRecords(records, folder, [&table](std::string_view name, const std::string& iri) {
-      table->emplace(name, iri);
-    });
-  }
-  co_return table;
+  if (!matter) co_return nullptr;
+  co_return std::make_shared<sparql::PrefixTable>(PrefixesIn<sparql::PrefixTable>(records, folder));
 }
 
 Status StoredPrefixes::CheckRight(const PrincipalPtr& by, auth::Action action) {
@@ -102,7 +102,7 @@ Status StoredPrefixes::CheckRight(const PrincipalPtr& by, auth::Action action) {
 }
 
 Task<Status> StoredPrefixes::Set(std::string prefix, std::string iri, PrincipalPtr by,
-                                 MonotonicTime deadline) {
+                                 MonotonicTime deadline, bool overwrites) {
   QR_CO_RETURN_IF_ERROR(CheckPrefixEntry(prefix, iri));
   QR_CO_ASSIGN_OR_RETURN(const Table table, co_await Read(deadline, by));
   QR_CO_ASSIGN_OR_RETURN(const std::string folder, FolderOf(by));
@@ -111,6 +111,8 @@ Task<Status> StoredPrefixes::Set(std::string prefix, std::string iri, PrincipalP
   if (old != table.end() && old->second == iri) co_return OkStatus();
   QR_CO_RETURN_IF_ERROR(CheckRight(by, auth::kInsert));
   if (old != table.end()) {
+    if (!overwrites)
+      co_return AlreadyExists("nothing was done: the prefix ", prefix, ": has another namespace");
     QR_CO_RETURN_IF_ERROR(CheckRight(by, auth::kDelete));
   } else if (table.size() >= kPrefixesMax) {
     co_return sparql::UnprocessableContent(
@@ -124,8 +126,12 @@ Task<Status> StoredPrefixes::Set(std::string prefix, std::string iri, PrincipalP
   if (resources_.check_room) QR_CO_RETURN_IF_ERROR(resources_.check_room());
   std::vector<txn::RecordChange> changes(1);
   changes[0].name = StrCat(folder, prefix);
-  changes[0].value = std::move(iri);
-  co_return co_await records_.Change(std::move(changes), deadline);
+  changes[0].value = iri;
+  if (old == table.end()) changes[0].replaces = Fingerprint("");
+  const Status done = co_await records_.Change(std::move(changes), deadline);
+  if (!absl::IsAborted(done)) co_return done;
+  // Another request has added the prefix, so this one is now a change. The deadline bounds this.
+  co_return co_await Set(std::move(prefix), std::move(iri), std::move(by), deadline, overwrites);
 }
 
 Task<Status> StoredPrefixes::Remove(std::optional<std::string> prefix, PrincipalPtr by,

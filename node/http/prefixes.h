@@ -55,8 +55,10 @@ class StoredPrefixes {
 
   // Prefixes belong to the whole dataset. Adding one needs the insert right on all graphs, removing
   // one the delete right, and changing one both. A call that changes nothing needs neither. The
-  // other errors are those of ClusterMetadata::Change.
-  Task<Status> Set(std::string prefix, std::string iri, PrincipalPtr by, MonotonicTime deadline);
+  // other errors are those of ClusterMetadata::Change. Unless the call `overwrites`, a prefix that
+  // has another namespace keeps it, and the result is AlreadyExists.
+  Task<Status> Set(std::string prefix, std::string iri, PrincipalPtr by, MonotonicTime deadline,
+                   bool overwrites = true);
   // Removes all prefixes when none is given.
   Task<Status> Remove(std::optional<std::string> prefix, PrincipalPtr by, MonotonicTime deadline);
 

@@ -12,6 +12,7 @@
 #include "node/base/traces.h"
 #include "node/http/cors.h"
 #include "node/http/forwarded_scheme.h"
+#include "node/http/fuseki.h"
 #include "node/http/transaction_handler.h"
 #include "node/http/transaction_requests.h"
 #include "sparql/protocol/preconditions.h"
@@ -113,7 +114,9 @@ void Routes::HandleIn(std::optional<DatasetInPath> named, http::Request&& reques
   if (TransactionHandler::Concerns(request)) parts_.dispatcher.services.Get<TransactionHandler>().Watch(request, writer);
   FoundPath found = api_.Find(request.path);
   const auto shown = [&request] { return PathWithoutSecret(request.path); };
-  if (found.path == nullptr) return RespondError(writer, NotFound("nothing is at ", shown(), "; ", api_.InShort()), accept);
+  if (found.path == nullptr) {
+    return RespondError(writer, NotFound("nothing is at ", shown(), "; ", AdviceOnFusekiPath(request.path).value_or(api_.InShort())), accept);
+  }
   if (!Takes(*found.path, request.method)) {
     return RespondError(writer, sparql::MethodNotAllowed(request.method, AllowOf(*found.path)), accept);
   }

@@ -1,6 +1,7 @@
 // Undeclared prefixes and the extensions of SPARQL, where they meet the other parts of a cluster.
 #include <gtest/gtest.h>
 
+#include <map>
 #include <string>
 
 #include "net/http/percent.h"
@@ -54,6 +55,41 @@ TEST_F(SparqlExtensionsTest, EveryNodeFollowsAChangeOfAStoredPrefixAtOnce) {
     EXPECT_EQ(Query(kLookup).body, StrCat("o\r\nurn:empty", id, ":new\r\n"));
     EXPECT_TRUE(
         Says(Query(StrCat("PREFIX foaf: <http://xmlns.com/foaf/0.1/> ", kLookup)), 200, "known"));
+  }
+}
+
+TEST_F(SparqlExtensionsTest, OnlyOneOfConcurrentAdditionsOfAPrefixSucceeds) {
+  const std::string path = "/repositories/ds/namespaces/ex";
+  std::multimap<int, std::string> spaces;
+  for (const NodeId id : cluster_.all_nodes()) {
+    const std::string space = StrCat("urn:", id, ":");
+    cluster_.Send(id, {.method = "PUT", .path = path, .query = "if-absent=true", .body = space},
+                  [&spaces, space](const auto& answer) { spaces.emplace(answer->status, space); });
+  }
+  cluster_.world().RunFor(seconds(5));
+  ASSERT_EQ(spaces.count(204), 1u);
+  EXPECT_EQ(spaces.count(409), cluster_.all_nodes().size() - 1);
+  EXPECT_EQ(bed_.Ask("GET", path).body, spaces.find(204)->second);
+}
+
+TEST_F(SparqlExtensionsTest, ErasureNamesThePrefixesThatShowItsIri) {
+  ASSERT_TRUE(Says(bed_.Ask("POST", "/$/datasets?dbName=books"), 200));
+  Store("all", "urn:");
+  Store("other", "urn:anna");
+  Store("ann", "urn:ann#", "books");
+  for (const char* body : {"subject=urn:ann", "subject=urn:ann%23me"})
+    EXPECT_TRUE(Says(bed_.Erase(body), 200, R"(["/repositories/books/namespaces/ann"])"));
+  EXPECT_EQ(bed_.Erase("subject=urn:ann%23car").body.find("prefixes"), std::string::npos);
+}
+
+TEST_F(SparqlExtensionsTest, LateralDrawsRandomValuesForEachSolution) {
+  for (const char* part : {"BIND(UUID() AS ?u)", "BIND(?x AS ?y) { BIND(UUID() AS ?u) }",
+                           "BIND(?x AS ?y) OPTIONAL { SELECT (UUID() AS ?u) {} }"}) {
+    EXPECT_EQ(Query(StrCat("SELECT (COUNT(DISTINCT ?u) AS ?n) { VALUES ?x { 1 2 2 } LATERAL { ",
+                           part, " } }"))
+                  .body,
+              "n\r\n3\r\n")
+        << part;
   }
 }
 
@@ -152,6 +188,32 @@ TEST_IN(kClassicVariants, SparqlExtensionsOfWitness, WitnessDoesNotGuessAPrefix)
   cluster.world().RunFor(seconds(2));
   bed.node = NodeId{3};
   EXPECT_TRUE(Says(bed.Update("INSERT DATA { :s foaf:name 1 }"), 503, "declare foaf:"));
+}
+
+TEST(SparqlExtensionsUpgradeTest, WritesThatOlderProgramsWouldMisreadAwaitTheFinalization) {
+  for (const uint32_t formats : {replica::kWireVersionReleased, kFormatsWithApplications}) {
+    uint32_t speaks = kFormatsWithApplications;
+    SimCluster cluster(1, 2, {}, 0, [&](NodeId id, NodeOptions* options) {
+      options->shards = 1;
+      options->formats_before_upgrade = formats;
+      if (id == NodeId{2}) options->replica.wire_version = speaks;
+    });
+    cluster.world().RunFor(seconds(5));
+    const auto status_of = [&](const char* text) {
+      return cluster.Update(NodeId{1}, text)->status;
+    };
+    const auto new_texts = {"INSERT DATA { wd:Q1 rdfs:label 'x'@zh-classical }",
+                            "INSERT { ?s ?p 1 } WHERE { SERVICE SILENT bd:sample { ?s ?p ?o } }"};
+    for (const char* text : new_texts) EXPECT_EQ(status_of(text), 412) << text;
+    EXPECT_EQ(status_of("INSERT DATA { wd:Q1 rdfs:label 'neo-classical'@en-GB }"), 200);
+    EXPECT_EQ(status_of("DELETE WHERE { ?s wikibase:rank ?o }"), 200);
+    speaks = replica::kWireVersion;
+    cluster.process(NodeId{2}).Crash();
+    cluster.process(NodeId{2}).Start();
+    cluster.world().RunFor(seconds(5));
+    ASSERT_TRUE(Says(*cluster.Call(NodeId{1}, {.method = "POST", .path = "/upgrade"}), 200));
+    for (const char* text : new_texts) EXPECT_EQ(status_of(text), 200) << text;
+  }
 }
 
 }  // namespace

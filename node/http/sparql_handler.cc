@@ -1,15 +1,16 @@
 #include "node/http/sparql_handler.h"
 
 #include <utility>
+#include <vector>
 
 #include "core/rdf/dataset_graph.h"
 #include "net/http/percent.h"
 #include "node/api/responses.h"
 #include "node/base/errors.h"
 #include "node/http/dataset_routing.h"
+#include "node/http/void_summaries.h"
 #include "node/query/inference.h"
 #include "sparql/protocol/description.h"
-#include "sparql/results/result_writer.h"
 
 namespace quadraft::node {
 namespace {
@@ -32,7 +33,8 @@ void SparqlHandler::Sparql(http::Request&& request, http::ResponseWriter writer)
 
 void SparqlHandler::SparqlAs(http::Request&& request, sparql::Dialect&& dialect,
                              http::ResponseWriter writer) {
-  if (sparql::AsksForDescription(request)) return Describe(request, dialect, std::move(writer));
+  if (sparql::AsksForDescription(request))
+    return node_.tasks.Spawn(Describe(std::move(request), std::move(dialect), std::move(writer)));
   auto decoded = sparql::DecodeRequest(request);
   if (!decoded.ok()) return RespondError(writer, decoded.status(), AcceptOf(request));
   decoded->dialect = std::move(dialect);
@@ -43,31 +45,25 @@ void SparqlHandler::SparqlAs(http::Request&& request, sparql::Dialect&& dialect,
   node_.tasks.Spawn(updates_.Update(*std::move(decoded), std::move(request), std::move(writer)));
 }
 
-void SparqlHandler::Describe(const http::Request& request, const sparql::Dialect& dialect,
-                             http::ResponseWriter writer) {
+Task<void> SparqlHandler::Describe(http::Request request, sparql::Dialect dialect,
+                                   http::ResponseWriter writer) {
   const std::string accept = AcceptOf(request);
   const auto format = sparql::NegotiateFormat(sparql::QueryForm::kConstruct, accept);
-  if (!format.ok()) return RespondError(writer, format.status(), accept);
+  if (!format.ok()) co_return RespondError(writer, format.status(), accept);
   const std::string path = DescribedPath(request, dialect.vendor);
   const std::string url =
       sparql::RequestUrl({.path = path, .headers = request.headers, .secure = request.secure});
-  http::Response response{
-      .headers = {{"content-type", std::string(sparql::ContentType(format->format))}}};
-  auto out =
-      sparql::ResultWriter::New(format->format, sparql::QueryForm::kConstruct, &response.body);
-  if (!out.ok()) return RespondError(writer, out.status(), accept);
-  (*out)->Begin({});
-  for (const rdf::Quad& quad : sparql::DescribeService(
-           {.endpoint = url.empty() ? StrCat(http::UrlOf(server_.address()), path) : url,
-            .federates = node_.remote.federates(),
-            .loads = node_.remote.loads(),
-            .union_default_graph = dialect.union_default_graph ||
-                                   node_.settings.Now().union_default_graph,
-            .entailment = RegimeOf({}, node_.settings, node_.access, request.by)})) {
-    (*out)->Triple(quad).IgnoreError();  // Every syntax has these.
-  }
-  (*out)->End();
-  SendResponse(writer, std::move(response));
+  std::vector<rdf::Quad> description = sparql::DescribeService(
+      {.endpoint = url.empty() ? StrCat(http::UrlOf(server_.address()), path) : url,
+       .federates = node_.remote.federates(),
+       .loads = node_.remote.loads(),
+       .union_default_graph =
+           dialect.union_default_graph || node_.settings.Now().union_default_graph,
+       .entailment = RegimeOf({}, node_.settings, node_.access, request.by)});
+  StatusOr<http::Response> response = co_await node_.services.Get<VoidSummaries>().Describe(
+      request, std::move(description), format->format);
+  if (!response.ok()) co_return RespondError(writer, response.status(), accept);
+  SendResponse(writer, *std::move(response));
 }
 
 }  // namespace quadraft::node

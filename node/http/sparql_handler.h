@@ -18,8 +18,7 @@ class SparqlHandler {
   void SparqlAs(http::Request&& request, sparql::Dialect&& dialect, http::ResponseWriter writer);
 
  private:
-  void Describe(const http::Request& request, const sparql::Dialect& dialect,
-                http::ResponseWriter writer);
+  Task<void> Describe(http::Request request, sparql::Dialect dialect, http::ResponseWriter writer);
 
   const Front& node_;
   const http::HttpServer& server_ = node_.services.Get<http::HttpServer>();

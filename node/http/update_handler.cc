@@ -11,6 +11,7 @@
 #include "node/base/json.h"
 #include "node/base/traces.h"
 #include "node/http/blazegraph.h"
+#include "node/http/older_programs.h"
 #include "node/http/prefixes.h"
 #include "node/query/transaction_scope.h"
 #include "node/shard/content_tag.h"
@@ -251,6 +252,11 @@ Task<void> UpdateHandler::Mutate(proto::MutationRequest request, UpdateTime time
   writer.notes().changes = true;
   if (request.update().empty() && request.optimistic().empty() && !request.has_condition())
     writer.notes().read = "";
+  if (MayHaveOlderPrograms(node_)) {
+    const Status known = co_await CheckOlderProgramsUnderstand(node_.env.executor(), &request);
+    if (!known.ok() && success.on_outcome) success.on_outcome(known, /*counted=*/false);
+    if (!known.ok()) co_return Respond(known, success, /*counted=*/false, accept, writer);
+  }
   if (auto transaction = TransactionOf(writer)) {
     co_return co_await AddToTransaction(std::move(transaction), std::move(request), time.deadline,
                                         success, accept, writer);

@@ -56,7 +56,11 @@ class VoidWriter {
   VoidWriter(sparql::ResultWriter* out, const VoidFacts& facts) : out_(out), facts_(facts) {}
 
   Status Write(const std::vector<std::string>& answers) {
-    Add(dataset_, rdf::Term::Iri(rdf::kRdfType), Name(kVoidSpace, "Dataset"));
+    for (const rdf::Quad& quad : facts_.description) status_.Update(out_->Triple(quad));
+    // Comunica skips a source if the counts of its void:Dataset or sd:Graph rule out a match. Ours
+    // may be stale and lack inferred triples, so a description has them only on its sd:Dataset.
+    if (facts_.description.empty())
+      Add(dataset_, rdf::Term::Iri(rdf::kRdfType), Name(kVoidSpace, "Dataset"));
     if (!facts_.endpoint.empty())
       Add(dataset_, Name(kVoidSpace, "sparqlEndpoint"), rdf::Term::Iri(facts_.endpoint));
     for (const auto& [prefix, iri] : facts_.prefixes) {
@@ -151,7 +155,8 @@ std::vector<std::string> VoidQueries(size_t partitions_max) {
 
 StatusOr<std::string> WriteVoid(const std::vector<std::string>& answers, const VoidFacts& facts,
                                 sparql::ResultFormat format) {
-  QR_CHECK(answers.size() == std::size(kVoidKinds)) << "each query of the summary needs an answer";
+  QR_CHECK(answers.empty() || answers.size() == std::size(kVoidKinds))
+      << "each query of the summary needs an answer";
   std::string text;
   QR_ASSIGN_OR_RETURN(const auto out,
                       sparql::ResultWriter::New(format, sparql::QueryForm::kConstruct, &text));

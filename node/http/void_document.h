@@ -27,9 +27,13 @@ struct VoidFacts {
   std::string endpoint;
   std::map<std::string, std::string> prefixes;
   size_t partitions_max = kVoidPartitionsMax;
+  // If this is not empty, the document is this service description, and the summary describes its
+  // node _:dataset.
+  std::vector<rdf::Quad> description = {};
 };
 
-// `answers` are those of VoidQueries, in their order and as TSV. `format` is one for triples.
+// `answers` are those of VoidQueries, in their order and as TSV, or none for a document
+// without partitions. `format` is one for triples.
 StatusOr<std::string> WriteVoid(const std::vector<std::string>& answers, const VoidFacts& facts,
                                 sparql::ResultFormat format);
 

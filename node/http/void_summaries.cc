@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
+#include "core/base/mutant.h"
 #include "net/http/relayed_response.h"
 #include "node/auth/readable_graphs.h"
 #include "node/base/wakeup.h"
@@ -50,7 +51,7 @@ constexpr openapi::Parameter kVoidParameters[] = {
 
 constexpr openapi::Response kVoidResponses[] = {
     {"Void", 200, "The body has the partitions and the stored prefixes. The default is Turtle.",
-     "@graphs text/plain", "Content-Encoding"},
+     "@graphs text/plain", "Content-Encoding Quadraft-Timestamp"},
 };
 
 }  // namespace
@@ -61,18 +62,79 @@ HttpAnswer VoidSummaries::Serve(const Call& call) {
       sparql::NegotiateGraphFormat(/*whole_dataset=*/false, AcceptOf(call.request)));
   sparql::RequestOptions options;
   if (call.Number("timeout") > 0) options.timeout_ms = static_cast<int64_t>(call.Number("timeout"));
-  options.max_staleness_ms = static_cast<int64_t>(call.Number("max-staleness"));
-  const Asked asked{call, options,
-                    DeadlineOf(node_.env.clock(), options, node_.settings.Now().query_timeout)};
-  SummaryPtr summary;
-  QR_CO_ASSIGN_OR_RETURN(http::Response response, co_await Summarize(asked, &summary));
-  if (summary == nullptr) co_return response;
-
+  const MonotonicTime deadline =
+      DeadlineOf(node_.env.clock(), options, node_.settings.Now().query_timeout);
+  const Duration staleness = milliseconds(call.Number("max-staleness"));
+  QR_CO_ASSIGN_OR_RETURN(const Order order, co_await TakeSnapshot(call.request, deadline));
+  SummaryPtr summary = FindCached(order.wanted, staleness);
+  while (summary == nullptr && under_way_.contains(order.wanted.readers)) {
+    if (call.writer().client_gone()) co_return Cancelled("the client has gone");
+    if (node_.Now() >= deadline) {
+      co_return DeadlineExceeded(
+          "the summary is still being computed for another request; ask again later");
+    }
+    co_await Sleep(node_.env.executor(), kVoidPollInterval);
+    summary = FindCached(order.wanted, staleness);
+  }
+  if (summary == nullptr) {
+    QR_CO_ASSIGN_OR_RETURN(http::Response failure, co_await Compute(order, &summary));
+    if (summary == nullptr) co_return failure;
+  }
   VoidFacts facts;
   facts.endpoint = EndpointUrlOf(call.request);
   QR_CO_ASSIGN_OR_RETURN(facts.prefixes, co_await node_.prefixes.Read(call.Deadline(), call.by()));
+  QR_CO_ASSIGN_OR_RETURN(http::Response response,
+                         co_await Write(call.request, summary, std::move(facts), agreed));
+  const bool is_current = summary->version == order.wanted.version;
+  response.headers.emplace_back("quadraft-timestamp",
+                                StrCat(is_current ? order.wanted.at : summary->at));
+  co_return response;
+}
+
+HttpAnswer VoidSummaries::Describe(const http::Request& request, std::vector<rdf::Quad> description,
+                                   sparql::ResultFormat format) {
+  VoidFacts facts{.partitions_max = kDescribedPartitionsMax, .description = std::move(description)};
+  SummaryPtr summary;
+  const MonotonicTime deadline = node_.Now() + kDescriptionWait;
+  StatusOr<StoredPrefixes::Table> prefixes = co_await node_.prefixes.Read(deadline, request.by);
+  if (prefixes.ok()) {
+    facts.prefixes = *std::move(prefixes);
+    StatusOr<Order> order = co_await TakeSnapshot(request, deadline);
+    if (order.ok()) summary = co_await SummaryForDescription(*std::move(order));
+  }
+  const sparql::Agreed agreed{.format = format};
+  co_return co_await Write(request, std::move(summary), std::move(facts), agreed);
+}
+
+Task<VoidSummaries::SummaryPtr> VoidSummaries::SummaryForDescription(Order order) {
+  const Summary wanted = order.wanted;
+  if (SummaryPtr current = FindCached(wanted, Duration(0))) co_return current;
+  std::erase_if(pauses_, [this](const auto& one) { return one.second.until <= node_.Now(); });
+  if (!pauses_.contains(wanted.readers) && !under_way_.contains(wanted.readers))
+    node_.tasks.Spawn(ComputeForDescriptions(std::move(order)));
+  while (under_way_.contains(wanted.readers) &&
+         node_.Now() < under_way_.at(wanted.readers) + kDescriptionWait)
+    co_await Sleep(node_.env.executor(), kVoidPollInterval);
+  const auto pause = pauses_.find(wanted.readers);
+  const MonotonicTime oldest = pause == pauses_.end() ? wanted.taken : pause->second.taken;
+  co_return FindCached(wanted, wanted.taken - oldest + Duration(1));
+}
+
+Task<void> VoidSummaries::ComputeForDescriptions(Order order) {
+  const MonotonicTime began = node_.Now();
+  order.deadline = DeadlineOf(node_.env.clock(), {}, node_.settings.Now().query_timeout);
+  SummaryPtr summary;
+  // A description has no place for the error, which /.well-known/void reports.
+  (co_await Compute(order, &summary)).IgnoreError();
+  pauses_[order.wanted.readers] = {order.wanted.taken,
+                                   node_.Now() + (node_.Now() - began) * kDescriptionPauseFactor};
+}
+
+HttpAnswer VoidSummaries::Write(const http::Request& request, SummaryPtr summary, VoidFacts facts,
+                                sparql::Agreed agreed) {
+  if (summary == nullptr) summary = std::make_shared<Summary>();
   const auto body = std::make_shared<StatusOr<std::string>>();
-  const auto encoder = std::make_shared<AnswerEncoder>(http::NegotiateCoding(call.request.headers),
+  const auto encoder = std::make_shared<AnswerEncoder>(http::NegotiateCoding(request.headers),
                                                        node_.resources.memory);
   Closure write = [body, encoder, summary, facts = std::move(facts), format = agreed.format] {
     *body = WriteVoid(summary->answers, facts, format);
@@ -81,61 +143,57 @@ HttpAnswer VoidSummaries::Serve(const Call& call) {
   co_await RunOffloaded(node_.env.executor(), std::move(write));
   QR_CO_RETURN_IF_ERROR(body->status());
   const std::string_view usual = sparql::ContentType(agreed.format);
-  response = TextResponse(200, *std::move(*body),
-                          usual.starts_with(agreed.media_type) ? usual : agreed.media_type);
+  http::Response response = TextResponse(
+      200, *std::move(*body), usual.starts_with(agreed.media_type) ? usual : agreed.media_type);
   encoder->AddHeaders(&response.headers);
   co_return response;
 }
 
+Task<StatusOr<VoidSummaries::Order>> VoidSummaries::TakeSnapshot(const http::Request& request,
+                                                                 MonotonicTime deadline) {
+  Order order{request.by, AcceptOf(request), deadline, erasures_};
+  order.wanted.taken = node_.Now();
+  QR_CO_ASSIGN_OR_RETURN(order.content, co_await node_.queries.Read(Freshness(), deadline, order.by,
+                                                                    /*opens_all=*/true));
+  if (!QR_MUTANT("summary-is-shared-by-readers"))
+    order.wanted.readers = ReadGrantsText(order.content.rights.get());
+  order.wanted.version = order.content.version.value_or(order.content.digest);
+  order.wanted.at = order.content.at;
+  co_return order;
+}
+
 // The computation goes on when its client has left, so that a client with a short timeout finds the
 // summary in the cache when it asks again.
-HttpAnswer VoidSummaries::Summarize(const Asked& asked, SummaryPtr* summary) {
-  const uint64_t erasures = erasures_;
-  const auto made = std::make_shared<Summary>();
-  made->taken = node_.Now();
-  QR_CO_ASSIGN_OR_RETURN(const DatasetView content,
-                         co_await node_.queries.Read(Freshness(), asked.deadline, asked.call.by(),
-                                                     /*opens_all=*/true));
-  made->readers = ReadGrantsText(content.rights.get());
-  made->version = content.version.value_or(content.digest);
-  while (true) {
-    *summary = FindCached(asked, *made);
-    if (*summary != nullptr) co_return http::Response();
-    if (under_way_.insert(made->readers).second) break;
-    if (asked.call.writer().client_gone()) co_return Cancelled("the client has gone");
-    if (node_.Now() >= asked.deadline) {
-      co_return DeadlineExceeded(
-          "the summary is still being computed for another request; ask again later");
-    }
-    co_await Sleep(node_.env.executor(), kVoidPollInterval);
-  }
+HttpAnswer VoidSummaries::Compute(const Order& order, SummaryPtr* summary) {
+  const auto made = std::make_shared<Summary>(order.wanted);
+  const bool is_first = under_way_.emplace(made->readers, node_.Now()).second;
+  QR_CHECK(is_first) << "the same readers have two computations";
   const absl::Cleanup end = [this, made] { under_way_.erase(made->readers); };
   for (const std::string& text : VoidQueries()) {
     QR_CO_ASSIGN_OR_RETURN(http::Response response,
-                           co_await RunQuery(asked, content, text, kSummaryBytesMax - made->bytes));
+                           co_await RunQuery(order, text, kSummaryBytesMax - made->bytes));
     if (response.status != 200) co_return response;
     made->bytes += response.body.size();
     made->answers.push_back(std::move(response.body));
   }
   // The snapshot may have terms that have been erased since.
-  if (erasures == erasures_) Keep(made);
+  if (order.erasures == erasures_) Keep(made);
   *summary = made;
   co_return http::Response();
 }
 
-HttpAnswer VoidSummaries::RunQuery(const Asked& asked, const DatasetView& content, std::string text,
-                                   size_t bytes_max) {
+HttpAnswer VoidSummaries::RunQuery(const Order& order, std::string text, size_t bytes_max) {
   QR_CO_ASSIGN_OR_RETURN(sparql::Query query, sparql::ParseQuery(text, {}));
   query.dataset.union_default_graph = true;
   QueryRequest run;
   run.format = sparql::ResultFormat::kTsv;
-  run.deadline = asked.deadline;
-  run.by = asked.call.by();
-  run.accept = AcceptOf(asked.call.request);
+  run.deadline = order.deadline;
+  run.by = order.by;
+  run.accept = order.accept;
   run.text = std::move(text);
-  run.at = content.at;
-  run.view = content.view;
-  if (run.view == nullptr) run.gathered = content;
+  run.at = order.content.at;
+  run.view = order.content.view;
+  if (run.view == nullptr) run.gathered = order.content;
 
   using State = http::RelayedResponse::State;
   const auto wakeup = std::make_shared<Wakeup>(node_.env);
@@ -159,12 +217,11 @@ HttpAnswer VoidSummaries::RunQuery(const Asked& asked, const DatasetView& conten
       .status = answer.status(), .headers = answer.headers(), .body = std::move(body)};
 }
 
-VoidSummaries::SummaryPtr VoidSummaries::FindCached(const Asked& asked,
-                                                    const Summary& wanted) const {
-  const Duration allowed = milliseconds(asked.options.max_staleness_ms);
+VoidSummaries::SummaryPtr VoidSummaries::FindCached(const Summary& wanted,
+                                                    Duration staleness) const {
   for (const SummaryPtr& cached : cached_) {
     if (cached->readers != wanted.readers) continue;
-    const bool is_recent = cached->taken + allowed > wanted.taken;
+    const bool is_recent = cached->taken + staleness > wanted.taken;
     if (is_recent || cached->version == wanted.version) return cached;
   }
   return nullptr;

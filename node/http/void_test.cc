@@ -1,6 +1,7 @@
 // Compares /.well-known/void with summaries that the tests count themselves.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <string>
@@ -52,7 +53,9 @@ VoidValues ValuesOfVoid(std::string_view turtle) {
   });
   EXPECT_TRUE(reader->Feed(turtle).ok() && reader->Finish().ok()) << turtle;
   VoidValues values;
-  if (!quads.empty()) CollectVoid(quads, quads.front().subject, "", &values);
+  const auto root = std::ranges::find_if(
+      quads, [](const rdf::Quad& quad) { return quad.object.value.ends_with("#Dataset"); });
+  if (root != quads.end()) CollectVoid(quads, root->subject, "", &values);
   return values;
 }
 
@@ -128,6 +131,36 @@ TEST_F(VoidTest, CacheLastsUntilTheDataChanges) {
   EXPECT_EQ(Summary()["C entities"], "3");
 }
 
+TEST_F(VoidTest, ServiceDescriptionHasTheSummaryAndThePrefixes) {
+  ASSERT_EQ(bed_.Insert(":a a :C ; :p 1"), 200);
+  ASSERT_TRUE(Says(bed_.Ask("PUT", "/repositories/ds/namespaces/ex", "urn:ex:"), 204));
+  const VoidValues described = Summary("/sparql");
+  EXPECT_EQ(described, Summary());
+  EXPECT_EQ(described, Summary("/repositories/ds"));
+  EXPECT_EQ(described.at("C p integer triples"), "1");
+}
+
+TEST_F(VoidTest, ServiceDescriptionNeitherAwaitsNorRepeatsASlowSummary) {
+  ASSERT_EQ(bed_.Insert(":a a :C"), 200);
+  cluster_.process(bed_.node).SetWorkerDelay(milliseconds(400));
+  EXPECT_EQ(Summary("/sparql"), VoidValues());
+  cluster_.world().RunFor(seconds(20));
+  cluster_.process(bed_.node).SetWorkerDelay({});
+  ASSERT_EQ(bed_.Insert(":b a :C"), 200);
+  const std::string queries = QueriesSoFar();
+  EXPECT_EQ(Summary("/sparql")["C entities"], "1");
+  EXPECT_EQ(QueriesSoFar(), queries);
+  cluster_.world().RunFor(seconds(400));
+  EXPECT_EQ(Summary("/sparql")["C entities"], "2");
+}
+
+TEST_F(VoidTest, ServiceDescriptionNeedsNoQuorum) {
+  for (const NodeId id : cluster_.all_nodes()) {
+    if (id != bed_.node) cluster_.process(id).Crash();
+  }
+  EXPECT_TRUE(Says(bed_.Ask("GET", "/sparql"), 200, "#SPARQL11Query"));
+}
+
 TEST_F(VoidTest, ErasedTermsDoNotStayInTheCache) {
   ASSERT_EQ(bed_.Insert(":a a :C, :Secret"), 200);
   EXPECT_TRUE(Summary().contains("Secret entities"));
@@ -167,6 +200,7 @@ TEST(VoidRightsTest, HiddenGraphsAreNotCounted) {
   VoidValues of_alice = summary(alice);
   EXPECT_EQ(of_alice["triples"], "2");
   EXPECT_FALSE(of_alice.contains("Secret entities"));
+  EXPECT_EQ(ValuesOfVoid(bed.Ask(alice, "GET", "/sparql").body), of_alice);
   EXPECT_EQ(summary(bed.root)["triples"], "4");
 }
 

@@ -7,7 +7,9 @@
 #include <vector>
 
 #include "core/rdf/internal_graph.h"
+#include "net/http/percent.h"
 #include "node/base/service.h"
+#include "node/cluster/cluster_metadata.h"
 #include "node/cluster/dataset_records.h"
 #include "node/privacy/cluster_quads.h"
 #include "node/privacy/erasure_copies.h"
@@ -64,6 +66,33 @@ std::vector<std::string> DatasetsCoveredBy(const privacy::Erasure& entry,
   return ids;
 }
 
+// Returns true for the IRI itself, for a namespace below it, and for the document of a WebID.
+bool NamespaceShows(std::string_view space, std::string_view iri) {
+  if (space.starts_with(iri))
+    return space == iri || space[iri.size()] == '/' || space[iri.size()] == '#';
+  if (!space.ends_with('#') || !iri.starts_with(space)) return false;
+  const std::string_view fragment = iri.substr(space.size());
+  return fragment == "me" || fragment == "i" || fragment == "this";
+}
+
+// A load stores the prefixes of its files, so the operator may not know of them.
+std::vector<std::string> PrefixesThatShow(const EraseRequest& request,
+                                          const txn::RecordTable& records) {
+  std::vector<std::string> paths;
+  for (const auto& dataset : DatasetNamesIn(records)) {
+    if (request.iri.empty() || (request.dataset && request.dataset->id != dataset.first)) continue;
+    const std::string folder = dataset.first.empty()
+                                   ? std::string(kPrefixRecords)
+                                   : StrCat(kDatasetPrefixRecords, dataset.first, "/");
+    VisitRecords(records, folder, [&](std::string_view name, const std::string& space) {
+      if (NamespaceShows(space, request.iri))
+        paths.push_back(
+            StrCat("/repositories/", dataset.second, "/namespaces/", http::PercentEncode(name)));
+    });
+  }
+  return paths;
+}
+
 }  // namespace
 
 Status CheckNotMergeable(std::string_view iri) {
@@ -112,6 +141,7 @@ Task<StatusOr<EraseOutcome>> Eraser::Erase(EraseRequest request) {
       co_return InvalidArgument("nothing was done: name the graph as its dataset does");
   }
   EraseOutcome outcome;
+  outcome.prefixes = PrefixesThatShow(request, store_.records());
   // The client's absence must not stop an erasure whose first transaction has committed.
   const auto given_up = [&] {
     return outcome.committed == Timestamp() && request.given_up != nullptr && request.given_up();

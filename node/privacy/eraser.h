@@ -69,6 +69,9 @@ struct EraseOutcome {
   uint64_t quads = 0, blank_nodes = 0, sagas = 0;
   // Only a dry run and an erasure with `force` can have any.
   std::vector<ViolatedShapes> violations = {};
+  // The paths of the stored prefixes whose namespaces show the IRI. An erasure leaves them, because
+  // queries depend on them.
+  std::vector<std::string> prefixes = {};
 };
 
 // Returns InvalidArgument for the name of a mergeable graph.

@@ -104,6 +104,7 @@ std::string EraseOutcomeJson(const EraseOutcome& outcome) {
   out["quads"] = outcome.quads;
   out["blank_nodes"] = outcome.blank_nodes;
   out["sagas"] = outcome.sagas;
+  if (!outcome.prefixes.empty()) out["prefixes"] = outcome.prefixes;
   for (const auto& [dataset, refusal] : outcome.violations) {
     out["violations"].push_back(
         {{"dataset", dataset},

@@ -342,9 +342,11 @@ constexpr openapi::Schema kPrivacySchemas[] = {
     {"BackupPlace", "A place, with the numbers of erasures that it lacks and whose text it holds.",
      "name:string foreign:boolean unconfirmed:integer holds:integer oldest_backup?:integer "
      "oldest_time?:string"},
-    {"Erased", "What an erasure has deleted. The quads of a dropped graph are not counted.",
+    {"Erased",
+     "What an erasure has deleted. The quads of a dropped graph are not counted. `prefixes` has "
+     "the paths of the stored prefixes that still show the IRI.",
      "number?:integer hash?:string log_index?:integer quads:integer blank_nodes:integer "
-     "sagas:integer violations?:ViolatedShapes[]"},
+     "sagas:integer prefixes?:string[] violations?:ViolatedShapes[]"},
     {"ViolatedShapes", "The shapes of one dataset that an erasure violates. The report is N-Quads.",
      "dataset:string message:string report:string"},
     {"PrivacyStatus",

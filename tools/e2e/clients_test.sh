@@ -1,7 +1,7 @@
 #!/bin/bash
 # Real nodes answer the clients of RDF4J and Fuseki: requests by curl, RDF4J's Java client and
 # rdflib's RDF4JStore. Stored prefixes reach the audit log and survive a backup. GraphDB's client
-# logs in.
+# logs in, and Jena reads the quads of a CONSTRUCT.
 #   clients_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
@@ -96,6 +96,16 @@ if [ -d "$rdf4j_client" ]; then
   "$quadraft" config set query-timeout 60 -e "$url" >/dev/null
 else
   skip_part "RDF4J's Java client is not installed"
+fi
+
+if [ -f /usr/share/java/jena-arq.jar ] && command -v javac >/dev/null; then
+  reset ''
+  # Debian's jena-core has the messages of its copy of Xerces in another package than the classes.
+  (cd "$folder" && jar xf /usr/share/java/jena-core.jar org/apache/jena/ext)
+  jars=$(printf '%s:' /usr/share/java/{jena-*[a-z],commons-{codec,compress,csv,io,lang3},dexx*collection,gson,guava,http{client,client-cache,core},jackson-{core,databind},jsonld-java,jakarta.json*,protobuf,slf4j-{api,nop},*thrift,titanium-json-ld}.jar)
+  java -XX:TieredStopAtLevel=1 -cp "$jars$folder/org/apache/jena/ext" "$clients/JenaClient.java" "$url" || fail "Jena's client"
+else
+  skip_part "Jena is not installed"
 fi
 
 if [ -x "${QUADRAFT_SERVERS:-}/rdfpipe" ]; then

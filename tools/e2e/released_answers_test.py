@@ -51,6 +51,8 @@ IGNORED = [
     (r"^GET /(changes|diff)", r"blank-nodes, "),
     # A service description now names the vendor's path, with the rules of that path.
     (r"^GET /(ds|repositories)/", r"(?<=#endpoint> <http://localhost)[^>]*|_:service \S+ \S+#UnionDefaultGraph> .\n"),
+    # It also has the stored prefixes and the VoID summary.
+    (r"^GET /", r"_:(dataset|v\d+) <http://(rdfs.org/ns/void|ldf.fi/void-ext|www.w3.org/ns/shacl)#.*\n"),
     # The help texts of settings follow the manual.
     (r" /settings", r'(?<="says": ").*(?="\})'),
     # The names of the console's files are hashes of their content.
