@@ -144,11 +144,11 @@ void AddStatus(CLI::App* app, quadraft::cli::StatusOptions* options) {
 void AddMember(CLI::App* app, quadraft::cli::MemberOptions* options) {
   CLI::App* member = app->add_subcommand("member", "Show or change the members of the cluster");
   AddCommon(member, &options->common);
-  member->add_option("verb", options->verb, "list; add NODE HOST:PORT (as a learner); promote NODE (to a voter, after waiting for it to catch up); update "
+  member->add_option("verb", options->verb, "list; show NODE; add NODE HOST:PORT (as a learner); promote NODE (to a voter, after waiting for it to catch up); update "
                      "NODE HOST:PORT (change its address); demote NODE; remove NODE; replace OLD NEW HOST:PORT (add, promote when "
                      "caught up and remove, for a node that lost its disk); transfer NODE (make it the leader); cancel ID (undo a change of "
                      "a classic cluster that `quadraft tasks` lists)")
-      ->required()->check(CLI::IsMember({"list", "add", "update", "promote", "demote", "remove", "replace", "transfer", "cancel"}));
+      ->required()->check(CLI::IsMember({"list", "add", "update", "promote", "demote", "remove", "replace", "transfer", "cancel", "show"}));
   member->add_option("nodes", options->words, "Node numbers, each followed by its address where needed; several nodes are changed in one step");
   member->add_flag("--witness", options->witness, "With add: add a witness, which keeps the log but no data, and votes as soon as it has the log");
   member->add_flag("--dry-run", options->dry_run, "cancel: only say what would be undone");
@@ -204,8 +204,8 @@ void AddDebug(CLI::App* app, quadraft::cli::BundleOptions* options) {
 void AddShard(CLI::App* app, quadraft::cli::ShardOptions* options) {
   CLI::App* shard = app->add_subcommand("shard", "Show the shards of the dataset or which one has the quads of a subject, move a replica, or split, merge or recover shards");
   AddCommon(shard, &options->common);
-  shard->add_option("verb", options->verb, "list; explain IRI; move SHARD --from NODE --to NODE; split SHARD [--at BUCKET]; merge SHARD SHARD; recover SHARD, which has lost its majority (the last four in an elastic cluster)")
-      ->check(CLI::IsMember({"list", "explain", "move", "split", "merge", "recover"}));
+  shard->add_option("verb", options->verb, "list; show SHARD; explain IRI; move SHARD --from NODE --to NODE; split SHARD [--at BUCKET]; merge SHARD SHARD; recover SHARD, which has lost its majority (the last four in an elastic cluster)")
+      ->check(CLI::IsMember({"list", "explain", "move", "split", "merge", "recover", "show"}));
   shard->add_option("subject", options->subject, "The IRI of the subject, or the number of the shard");
   shard->add_option("--from", options->from, "move: the node that gives its replica away")->check(Positive());
   shard->add_option("--to", options->to, "move: the node that gets it")->check(Positive());
@@ -235,11 +235,11 @@ void AddConfig(CLI::App* app, quadraft::cli::ConfigOptions* options) {
 void AddUpkeep(CLI::App* app, quadraft::cli::UpkeepOptions* node, quadraft::cli::UpkeepOptions* upgrade) {
   CLI::App* command = app->add_subcommand("node", "List, drain or decommission nodes, or ask whether one can stop");
   AddCommon(command, &node->common);
-  command->add_option("verb", node->verb, "drain [NODE] (the node reports that it is not ready, and transfers its leaderships); undrain [NODE]; list; can-stop NODE "
+  command->add_option("verb", node->verb, "drain [NODE] (the node reports that it is not ready, and transfers its leaderships); undrain [NODE]; list; show NODE; can-stop NODE "
                       "(exit code 1 if a shard or the system group would have no majority without it; with --wait it asks again until "
                       "none would); decommission NODE... (their replicas move away, and they leave the cluster); recommission NODE... "
                       "(cancel their decommissioning)")
-      ->required()->check(CLI::IsMember({"drain", "undrain", "list", "can-stop", "decommission", "recommission"}));
+      ->required()->check(CLI::IsMember({"drain", "undrain", "list", "can-stop", "decommission", "recommission", "show"}));
   command->add_option("nodes", node->nodes, "Numbers of nodes")->check(Positive());
   command->add_flag("--dry-run", node->dry_run, "decommission: only say what would move and what would block it (exit code 1 if anything does). "
                     "drain NODE: only say what would happen");
@@ -247,7 +247,7 @@ void AddUpkeep(CLI::App* app, quadraft::cli::UpkeepOptions* node, quadraft::cli:
   CLI::Option* const wait = command->get_option("--wait");
   wait->description(wait->get_description() + ". can-stop: seconds to go on asking (without this flag it asks once)");
   command->callback([node, wait] { node->wait.no_wait |= node->verb == "can-stop" && wait->count() == 0; });
-  command->add_option("--output,-o", node->output, "list, decommission, recommission: table or json")
+  command->add_option("--output,-o", node->output, "list, show, decommission, recommission: table or json")
       ->capture_default_str()->check(CLI::IsMember({"table", "json"}));
   command = app->add_subcommand("upgrade", "Show which formats the cluster writes, or allow the newest");
   AddCommon(command, &upgrade->common);

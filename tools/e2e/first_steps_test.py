@@ -4,6 +4,7 @@
     first_steps_test.py QUADRAFT
 """
 
+import concurrent.futures
 import contextlib
 import fcntl
 import json
@@ -13,6 +14,7 @@ import pty
 import re
 import select
 import signal
+import socket
 import struct
 import subprocess
 import sys
@@ -69,6 +71,9 @@ def check_files():
     says("is for a cluster", "query", "--data", "people.ttl", "ASK {}", "-e", "http://127.0.0.1:1", code=2)
     says("read once", "query", "--data", "-", "--data-syntax", "nt", "-f", "-", code=2)
     says("does not conform: 1 result", "validate", "--data", "people.ttl", "shapes.ttl", code=1)
+    says("does not conform: 1 result", "validate", "--data", "other.ttl", "--named", "people.ttl", "shapes.ttl", code=1)
+    says("as in --data-syntax ttl", "query", "--data", "-", "ASK {}", code=2)
+    says("create the first admin", "start", "--auth", "required", "--load", "people.ttl", code=2)
     says("The graph conforms", "validate", "shapes.ttl", "--data", "other.ttl")
     says("files is required", "validate", "--data", "people.ttl", code=2)
     expect(run("convert", "people.ttl", "-o", "turtle").stdout, run("convert", "people.ttl", "--to", "ttl").stdout)
@@ -141,9 +146,23 @@ def check_verbs():
         says(f"there is no {command} staff", command, "show", "staff", code=1)
     for words in (["member"], ["node", "list"], ["cluster", "status"]):
         says("leader", *words)
+    for command in ("member", "node", "shard"):
+        says("\n1 ", command, "show", "1")
+        says(f"there is no {command} 2", command, "show", "2", code=1)
+        says("number is missing", command, "show", code=2)
     says("/books/sparql", "dataset", "show", "books")
     require("Other commands" not in run("--help").stdout, "a command has no group in the help")
     require(re.search(r"(?ms)^Options:\n  -h,--help .*^Subcommands:$.*^  start  ", run("--help").stdout), "the help lacks a heading")
+
+
+def check_paused_node(cluster):
+    """A socket that nobody reads looks like a paused node. Waiting for it would outlast the test."""
+    with socket.create_server(("127.0.0.1", 0)) as paused, concurrent.futures.ThreadPoolExecutor() as pool:
+        flags = ["--timeout", "3600", "-e", f"127.0.0.1:{paused.getsockname()[1]},{cluster.endpoints()}"]
+        for asked in [pool.submit(says, "The samples cover", "forecast", *flags), pool.submit(says, "leader", "member", *flags),
+                      pool.submit(says, "<urn:e:alice>", "export", *flags),
+                      pool.submit(says, "does not even answer /livez", "status", *flags, code=1)]:
+            asked.result()
 
 
 def check_script():
@@ -233,7 +252,7 @@ def check_limited_user(cluster):
     run("grant", "lena", "read,insert", "--graph", "urn:lena")
     run("config", "set", "auth", "required")
     lena = {"QUADRAFT_USER": "lena", "QUADRAFT_PASSWORD_FILE": str(cluster.secret_file("password", PASSWORD))}
-    says("the prefixes were not stored", "load", "j.jsonld", "--graph", "urn:lena", **lena)
+    says("some prefixes were not stored", "load", "--quiet", "j.jsonld", "--graph", "urn:lena", **lena)
     expect(len(run("export", **lena).stdout.splitlines()), 1)
     says("(1 row)", "shell", stdin="SELECT * { GRAPH ?g { ?s ?p ?o } }", **lena)
     says("QUADRAFT_TOKEN", "shell", code=1)
@@ -257,6 +276,7 @@ def main():
         check_export()
         check_prefixes_and_datasets(cluster)
         check_verbs()
+        check_paused_node(cluster)
         check_script()
         check_terminal(stack, cluster)
         check_limited_user(cluster)

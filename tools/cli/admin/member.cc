@@ -8,6 +8,7 @@
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/dry_run.h"
+#include "tools/cli/common/json_output.h"
 #include "tools/cli/common/table.h"
 #include "tools/cli/common/world.h"
 
@@ -48,6 +49,10 @@ StatusOr<std::vector<std::string>> Requests(const MemberOptions& options) {
     return std::vector<std::string>();
   }
   if (places.empty()) return InvalidArgument("member ", verb, ": the node's number is missing");
+  if (verb == "show") {
+    if (options.words.size() > 1) return InvalidArgument("member show takes one node");
+    return std::vector<std::string>();
+  }
   if (verb == "replace") {
     const bool right = places.size() == 2 && places[0].address.empty() && !places[1].address.empty();
     if (!right) return InvalidArgument("member replace: expected OLD NEW HOST:PORT");
@@ -83,6 +88,7 @@ Task<StatusOr<http::Response>> List(Env& env, const MemberOptions& options, cons
   StatusOr<http::Response> seen = Unavailable("no endpoint");
   for (const std::string& endpoint : endpoints) {
     ClusterClient client(env, {endpoint});
+    client.AskAsOneOf(endpoints.size());
     http::Request request;
     request.method = "GET";
     request.path = "/members";
@@ -204,8 +210,13 @@ Task<int> Member(Env& env, std::vector<std::string> endpoints, std::vector<std::
   }
   if (!response.ok()) co_return Complain(response.status());
   if (response->status / 100 != 2) co_return Complain(ErrorOf(*response));
-  const json view = json::parse(response->body, nullptr, /*allow_exceptions=*/false);
+  json view = json::parse(response->body, nullptr, /*allow_exceptions=*/false);
   if (!view.is_object() || !view.contains("members")) co_return Complain(Internal("the answer is not a list of members: ", response->body));
+  if (options.verb == "show") {
+    const StatusOr<json> one = OnlyNamed(view["members"], "member", options.words.front(), "id");
+    if (!one.ok()) co_return Complain(one.status());
+    view["members"] = *one;
+  }
   if (options.output == "json") {
     std::cout << view.dump(2) << "\n";
   } else {

@@ -37,9 +37,19 @@ void AddRegionColumn(const json& nodes, std::vector<std::vector<std::string>>* r
   }
 }
 
+// Returns the page, with only the named node for the verb `show`.
+Task<StatusOr<json>> GetNodes(PlacementClient& client, std::string path,
+                              const UpkeepOptions& options) {
+  QR_CO_ASSIGN_OR_RETURN(json page, co_await client.Get(std::move(path)));
+  if (options.verb != "show") co_return page;
+  QR_CO_ASSIGN_OR_RETURN(page["nodes"], OnlyNamed(ArrayAt(page, "nodes"), "node",
+                                                  StrCat(options.nodes.front()), "node"));
+  co_return page;
+}
+
 // Every node of a classic cluster holds everything, so the table has no shares.
 Task<int> ListClassicNodes(PlacementClient& client, const UpkeepOptions& options) {
-  const StatusOr<json> page = co_await client.Get("/cluster");
+  const StatusOr<json> page = co_await GetNodes(client, "/cluster", options);
   if (!page.ok()) co_return ComplainOfRead(page.status());
   if (PrintsJson(options.output, *page)) co_return 0;
   const auto state = [](const json& node) -> std::string {
@@ -59,7 +69,7 @@ Task<int> ListClassicNodes(PlacementClient& client, const UpkeepOptions& options
 }
 
 Task<int> ListNodes(PlacementClient& client, const UpkeepOptions& options) {
-  const StatusOr<json> page = co_await client.Get("/nodes");
+  const StatusOr<json> page = co_await GetNodes(client, "/nodes", options);
   if (!page.ok() && Message(page.status()).starts_with("this cluster is not elastic"))
     co_return co_await ListClassicNodes(client, options);
   if (!page.ok()) co_return ComplainOfRead(page.status());
@@ -233,7 +243,8 @@ Task<int> RunNodeVerb(Env& env, std::vector<std::string> endpoints, const Upkeep
   if (options.verb == "decommission" && !options.dry_run && !options.wait.no_wait)
     co_await AddElasticMembers(env, options.common, options.nodes, &endpoints);
   PlacementClient client(env, std::move(endpoints), options.common);
-  if (options.verb == "list") co_return co_await ListNodes(client, options);
+  if (options.verb == "list" || options.verb == "show")
+    co_return co_await ListNodes(client, options);
   if (options.verb == "recommission") {
     const Status done = co_await Recommission(client, options);
     co_return done.ok() ? 0 : Complain(done);

@@ -72,6 +72,7 @@ Task<int> List(Env& env, std::vector<std::string> endpoints, const QueriesOption
   bool failed = false;
   for (const std::string& endpoint : endpoints) {
     ClusterClient client(env, {endpoint});
+    client.AskAsOneOf(endpoints.size());
     http::Request request;
     request.method = "GET";
     request.path = options.slow ? "/queries/slow" : "/queries";

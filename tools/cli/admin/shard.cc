@@ -21,8 +21,9 @@ namespace {
 using nlohmann::json;
 
 Task<StatusOr<json>> Get(Env& env, std::vector<std::string> endpoints, std::string query,
-                         const ShardOptions& options) {
+                         const ShardOptions& options, size_t asked_in_turn = 1) {
   ClusterClient client(env, std::move(endpoints));
+  client.AskAsOneOf(asked_in_turn);
   http::Request request = RequestTo("GET", "/shards", std::move(query));
   auto response = co_await client.Send(std::move(request), seconds(options.common.timeout_s));
   if (!response.ok()) co_return response.status();
@@ -55,7 +56,7 @@ std::string WorkText(const json& row) {
   return row.contains("cut") ? CutText(row["cut"]) : "-";
 }
 
-void PrintShards(const std::vector<json>& shards) {
+void PrintShards(const json& shards) {
   const bool elastic = shards.front().contains("voters");
   std::vector<std::vector<std::string>> rows = {
       {"SHARD", "BUCKETS", "EPOCH", "LEADER", "MEMBERS", "QUADS", "BYTES", "LAG", "OPEN", "GROUP"}};
@@ -92,7 +93,8 @@ Task<int> List(Env& env, std::vector<std::string> endpoints, const ShardOptions&
   size_t reported = 0;
   for (const std::string& endpoint : endpoints) {
     std::vector<std::string> only(1, endpoint);
-    const auto answer = co_await Get(env, std::move(only), std::string(), options);
+    const auto answer =
+        co_await Get(env, std::move(only), std::string(), options, endpoints.size());
     if (!answer.ok()) {
       failed = Annotate(answer.status(), endpoint);
       failures.Add(endpoint, answer.status());
@@ -115,11 +117,10 @@ Task<int> List(Env& env, std::vector<std::string> endpoints, const ShardOptions&
   }
   if (shards.empty()) co_return Complain(endpoints.size() > 1 ? failures.Summary() : failed);
   if (!failed.ok()) Complain(failed);
-  if (options.output == "json") {
-    std::cout << json(InBucketOrder(shards)).dump(2) << "\n";
-    co_return failed.ok() ? 0 : 1;
-  }
-  PrintShards(InBucketOrder(shards));
+  StatusOr<json> rows = json(InBucketOrder(shards));
+  if (options.verb == "show") rows = OnlyNamed(*rows, "shard", options.subject, "shard");
+  if (!rows.ok()) co_return Complain(rows.status());
+  if (!PrintsJson(options.output, *rows)) PrintShards(*rows);
   co_return failed.ok() ? 0 : 1;
 }
 
@@ -224,7 +225,9 @@ int RunShard(const ShardOptions& options) {
   if (options.verb == "recover") return RunShardRecover(options, *endpoints);
   if (options.verb == "list" && !options.subject.empty())
     return Complain(InvalidArgument("shard list takes no subject; shard explain does")), 2;
-  if (options.verb == "list")
+  if (options.verb == "show" && options.subject.empty())
+    return Complain(InvalidArgument("shard show: the shard's number is missing")), 2;
+  if (options.verb == "list" || options.verb == "show")
     return RunFlow(options.common, [&](Env& env) { return List(env, *endpoints, options); });
   if (options.subject.empty())
     return Complain(InvalidArgument("shard explain: the subject's IRI is missing")), 2;

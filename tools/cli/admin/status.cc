@@ -203,6 +203,7 @@ Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusO
   const Duration timeout = seconds(options.common.timeout_s);
   for (const std::string& endpoint : endpoints) {
     ClusterClient client(env, {endpoint});
+    client.AskAsOneOf(endpoints.size());
     auto page = co_await AskForStatusPage(client, "/status", timeout);
     json node;
     if (page.ok()) {

@@ -228,7 +228,7 @@ int RunNode(const UpkeepOptions& options) {
     return 2;
   }
   if (options.verb == "can-stop") return RunCanStop(*std::move(endpoints), options);
-  if (takes_nodes || options.verb == "list")
+  if (takes_nodes || options.verb == "list" || options.verb == "show")
     return RunNodePlacement(*std::move(endpoints), options);
   if (endpoints->size() != 1 && options.nodes.empty())
     return Complain(InvalidArgument("name exactly one node in --endpoint, or give its number")), 2;

@@ -10,6 +10,7 @@
 #include "sparql/own_limit.h"
 #include "sparql/protocol/shape_refusal.h"
 #include "tools/cli/common/login.h"
+#include "tools/cli/common/silence_watch.h"
 
 namespace quadraft::cli {
 namespace {
@@ -88,9 +89,14 @@ Task<StatusOr<http::Response>> ClusterClient::Send(http::Request request, Durati
     http::SendOptions options;
     options.timeout = timeout;
     http::HttpClient& connection = Connection(current_);
+    const size_t asked = current_;
+    std::optional<SilenceWatch> watch;
+    if (request.method == "GET" && (has_siblings_ || tried + 1 < endpoints_.size()))
+      watch.emplace(env_, endpoints_[asked], [this, asked] { std::exchange(connections_[asked], nullptr).reset(); });
     StatusOr<http::Response> response = co_await Callback<StatusOr<http::Response>>([&](auto done) {
       connection.Send(request, std::move(options), std::move(done));
     });
+    if (watch && connections_[asked] == nullptr) response = Unavailable("the node accepts connections, but does not even answer /livez");
     reached_any_ = reached_any_ || response.ok();
     const bool nothing_done = response.ok() ? response->status == 503 && !IsCancelled(*response) : absl::IsUnavailable(response.status());
     if (response.ok() && !nothing_done) co_return response;

@@ -46,11 +46,15 @@ class ClusterClient {
 
   // Tries each endpoint once, from the current one on, as long as nothing was done (Unavailable, or an answer of 503 that no
   // operator caused: IsCancelled). Other answers, of any status, come back as they are. If no endpoint takes the request, the last 503
-  // comes back, and its advice ends with the failures of the other endpoints.
+  // comes back, and its advice ends with the failures of the other endpoints. A GET also leaves a node that hangs (silence_watch.h), unless
+  // that is the last one.
   Task<StatusOr<http::Response>> Send(http::Request request, Duration timeout);
 
   // Sends these headers instead of the user's login and purpose. This is for another cluster than the user's own, and must come first.
   void UseOnlyLogin(http::Headers login) { login_ = std::move(login); }
+
+  // A command that asks each of `count` endpoints through a client of its own calls this, so that a node that hangs delays no other.
+  void AskAsOneOf(size_t count) { has_siblings_ = count > 1; }
 
   const std::vector<std::string>& endpoints() const { return endpoints_; }
   bool reached_any() const { return reached_any_; }  // Some endpoint has answered, whatever it said.
@@ -64,6 +68,7 @@ class ClusterClient {
   std::optional<http::Headers> login_;
   size_t current_ = 0;
   bool reached_any_ = false;
+  bool has_siblings_ = false;
 };
 
 // What a node says of a failure: plain text or application/problem+json, without the line that repeats the status.

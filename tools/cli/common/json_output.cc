@@ -50,12 +50,11 @@ std::vector<std::vector<std::string>> TableOf(const nlohmann::json& rows,
 }
 
 StatusOr<nlohmann::json> OnlyNamed(const nlohmann::json& rows, std::string_view command,
-                                   std::string_view name) {
+                                   std::string_view name, const char* key) {
   for (const nlohmann::json& row : rows) {
-    if (row.contains("name") && ValueAt(row, "name") == name) return nlohmann::json::array({row});
+    if (row.contains(key) && ValueAt(row, key) == name) return nlohmann::json::array({row});
   }
-  return NotFound("there is no ", command, " ", name, "; `quadraft ", command,
-                  " list` shows the names");
+  return NotFound("there is no ", command, " ", name, "; `quadraft ", command, " list` shows all");
 }
 
 void AddOutputOption(CLI::App* command, std::string* output) {

@@ -47,10 +47,10 @@ std::vector<std::vector<std::string>> TableOf(const nlohmann::json& rows,
                                               std::initializer_list<Column> columns,
                                               MemberText text = TextAt);
 
-// Returns an array with the element of `rows` that has this "name", for the verb `show` of
+// Returns an array with the element of `rows` whose member `key` is `name`, for the verb `show` of
 // `command`. NotFound means that there is none.
 StatusOr<nlohmann::json> OnlyNamed(const nlohmann::json& rows, std::string_view command,
-                                   std::string_view name);
+                                   std::string_view name, const char* key = "name");
 
 // Adds the flag --output, which is "table" or "json".
 void AddOutputOption(CLI::App* command, std::string* output);

@@ -74,17 +74,22 @@ Task<StatusOr<PrefixTable>> FetchPrefixes(ClusterClient& client, Duration timeou
 
 Task<Status> AddPrefixes(ClusterClient& client, PrefixTable prefixes, Duration timeout) {
   QR_CO_ASSIGN_OR_RETURN(const PrefixTable stored, co_await FetchPrefixes(client, timeout));
+  Status malformed;
   for (const auto& entry : prefixes) {
     if (stored.contains(entry.first)) continue;
-    http::Request request =
-        RequestTo("PUT", StrCat(NamespacesPath(), "/", http::PercentEncode(entry.first)));
+    http::Request request = RequestTo(
+        "PUT", StrCat(NamespacesPath(), "/", http::PercentEncode(entry.first)), "if-absent=true");
     request.headers.emplace_back("content-type", "text/plain");
     request.body = entry.second;
     QR_CO_ASSIGN_OR_RETURN(const http::Response response,
                            co_await client.Send(std::move(request), timeout));
-    if (response.status != 400) QR_CO_RETURN_IF_ERROR(ErrorOf(response));
+    if (response.status == 400) {
+      malformed.Update(ErrorOf(response));
+    } else if (response.status != 409) {
+      QR_CO_RETURN_IF_ERROR(ErrorOf(response));
+    }
   }
-  co_return OkStatus();
+  co_return malformed;
 }
 
 std::string ShortenIris(std::string_view term, const PrefixTable& prefixes) {

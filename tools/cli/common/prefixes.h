@@ -19,8 +19,8 @@ using PrefixTable = std::map<std::string, std::string, std::less<>>;
 
 // Both work in the selected dataset (login.h).
 Task<StatusOr<PrefixTable>> FetchPrefixes(ClusterClient& client, Duration timeout);
-// Stores those of `prefixes` whose names the dataset does not have yet. It passes over the ones
-// that the node finds malformed, and stops at any other refusal.
+// Stores those of `prefixes` whose names the dataset does not have yet. It goes on after one
+// that the node finds malformed, and returns that error in the end. Any other refusal stops it.
 Task<Status> AddPrefixes(ClusterClient& client, PrefixTable prefixes, Duration timeout);
 
 // Writes the IRIs of a term in Turtle's syntax as prefixed names, where that needs no escapes. The

@@ -92,6 +92,8 @@ Task<void> WarnOfEmptyDefaultGraph(ClusterClient& client, const ValidateOptions&
   if (!options.graph.empty() || !options.at.empty() || !options.transaction.empty()) co_return;
   http::Request request{.method = "GET", .path = "/sparql"};
   request.query = "query=" + http::PercentEncode("ASK { ?s ?p ?o }");
+  // On files, the merge of all graphs has been validated.
+  if (options.common.link != nullptr) request.query += "&union-default-graph=true";
   request.headers = {{"accept", "application/sparql-results+json"}};
   const auto response = co_await client.Send(std::move(request), seconds(options.common.timeout_s));
   if (response.ok() && response->status == 200 && response->body.find("false") != std::string::npos)

@@ -9,6 +9,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/str_replace.h"
 #include "tools/cli/common/login.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/data/load.h"
@@ -83,7 +84,12 @@ int RunOnFiles(const DataFiles& files, bool reads_input, ClientCommon* common,
   StatePurpose("");
   SelectDataset("");
   const auto plans = PlanLoads(files);
-  if (!plans.ok()) return Complain(plans.status()), 2;
+  if (!plans.ok()) {
+    // The loader names its own flag.
+    const std::string why =
+        absl::StrReplaceAll(plans.status().message(), {{"--syntax ", "--data-syntax "}});
+    return Complain(InvalidArgument(why)), 2;
+  }
   const auto node = ScratchNode::Start();
   if (!node.ok()) return Complain(node.status());
   for (const std::unique_ptr<LoadPlan>& plan : *plans) {
@@ -165,8 +171,10 @@ int RunQueryOnFiles(QueryOptions options, const DataFiles& files) {
 
 int RunValidateOnFiles(ValidateOptions options, const DataFiles& files) {
   options.transaction.clear();
-  const StatusOr<http::Request> request = ValidationRequest(options);
+  StatusOr<http::Request> request = ValidationRequest(options);
   if (!request.ok()) return Complain(request.status()), 2;
+  // Without --graph, a build pipeline expects that all of its files are checked.
+  request->query += "&union-default-graph=true";
   const bool reads_input = std::ranges::count(options.input.paths, kStandardInput) > 0;
   return RunOnFiles(files, reads_input, &options.common,
                     [&] { return SendValidation(options, *request); });

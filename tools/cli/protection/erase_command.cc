@@ -131,6 +131,16 @@ std::string ViolationsText(const nlohmann::json& answer, bool dry_run) {
   return violations;
 }
 
+std::string RemainingPrefixesText(const nlohmann::json& answer) {
+  std::string text;
+  for (const nlohmann::json& path : ArrayAt(answer, "prefixes")) {
+    if (!path.is_string()) continue;
+    StrAppend(&text, "\nA stored prefix also shows the IRI. Remove it in the console or by DELETE ",
+              rdf::Visible(path.get<std::string>()), ", and then erase again.");
+  }
+  return text;
+}
+
 std::string ErasedText(const EraseTarget& target, const nlohmann::json& answer, bool dry_run) {
   const auto count = [&answer](const char* name, std::string_view noun) {
     const bool known = answer.contains(name) && answer[name].is_number_unsigned();
@@ -141,7 +151,7 @@ std::string ErasedText(const EraseTarget& target, const nlohmann::json& answer, 
       target.kind == "graph" ? "the graph, and outside it " : "", count("quads", "quad"), " with ",
       count("blank_nodes", "blank node"), ", and ", count("sagas", "ended saga"), ".",
       dry_run ? "" : StrCat(" Its hash is ", ValueAt(answer, "hash"), "."),
-      ViolationsText(answer, dry_run));
+      RemainingPrefixesText(answer), ViolationsText(answer, dry_run));
 }
 
 // Leaves the endpoint that has answered at the front. That node is no witness, so a compaction that

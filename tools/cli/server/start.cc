@@ -75,6 +75,8 @@ class Running {
   // Reloads, and also fails if a certificate was refused. That does not hold up the settings, since
   // the rotation of the log depends on them.
   StatusOr<std::string> ReloadForClient();
+  // Gives the node its callbacks into this process. `first_admin` must outlive the event loop.
+  void ConnectToProcess(const FirstAdmin& first_admin, node::NodeOptions* options);
   void OnSignal(uint32_t signal);
   void BeginToStop();
   Task<void> Stop();
@@ -193,7 +195,11 @@ void Running::BeginToStop() {
 Status Running::PlanLoading(const std::vector<std::string>& paths) {
   if (paths.empty()) return OkStatus();
   if (OptionsOf(settings_).join) return InvalidArgument("--load and --join: add the node first, and then run `quadraft load`");
-  QR_RETURN_IF_ERROR(LoginHeaders().status());
+  QR_ASSIGN_OR_RETURN(const http::Headers login, LoginHeaders());
+  if (settings_.at("auth").value.front() == "required" && http::Find(login, "authorization").empty()) {
+    return InvalidArgument("--load and --auth required: set QUADRAFT_TOKEN for an existing account, or start without --load, "
+                           "create the first admin, and then run `quadraft load`");
+  }
   LoadOptions options;
   options.common = {.endpoint = kInnerEndpoint, .timeout_s = kStartLoadTimeoutSeconds};
   options.input.paths = paths;
@@ -207,11 +213,12 @@ Task<void> Running::LoadFiles() {
   load_->options.common.link = link_.get();
   load_env_ = link_->ClientEnv(*env_);
   load_is_running_ = true;
+  env_->Log(LogLevel::kInfo, "--load needs a quorum, and all clients and probes wait until it has finished");
   const int code = co_await CarryOutLoad(*load_env_, *load_);
   load_is_running_ = false;
   if (code != 0) {
     exit_code_ = code;
-    env_->Log(LogLevel::kError, "--load has failed, so the node stops; the batches that were stored stay in its folder");
+    env_->Log(LogLevel::kError, "--load has failed, so the node stops; the batches that were stored stay in its folder, and a start without --load serves them");
     co_return BeginToStop();
   }
   link_->Admit();
@@ -248,6 +255,31 @@ Task<void> Running::Stop() {
   finish();
 }
 
+void Running::ConnectToProcess(const FirstAdmin& first_admin, node::NodeOptions* options) {
+  options->on_fatal = [this](const Status& failure) {
+    exit_code_ = ExitCodeOf(failure, settings_);
+    env_->Stop();
+  };
+  options->reload = [this] { return ReloadForClient(); };
+  options->console = ConsoleFiles();
+  options->machine = [this] { return Machine(); };
+  options->remembers_metrics = true;
+  alerts_ = options->alerts;
+  options->cluster_name = env_->cluster();
+  options->recent_log = [this] { return env_->RecentLog(); };
+  options->process_memory_bytes = ProcessMemory;
+  options->certificate_ends = [this] { return env_->certificates().Ends(); };
+  if (options->auth_required) options->logins.first_admin_token = first_admin.token();
+  options->logins.on_first_admin = [this, &first_admin](bool good) {
+    const Status shown = first_admin.Show(good);
+    if (!shown.ok()) return env_->Log(LogLevel::kError, StrCat("the first admin's token: ", Message(shown)));
+    if (good) env_->Log(LogLevel::kWarning, StrCat("no user can log in yet: use the token in ", first_admin.path(), " to create an admin (`quadraft user add NAME --role admin`, docs/security.md)"));
+  };
+  // A unit with a start timeout gets another minute with each report.
+  options->conversion.on_progress = [](const std::string& text) { TellServiceManager(StrCat("EXTEND_TIMEOUT_USEC=60000000\nSTATUS=", text)); };
+  options->conversion.on_serving = [] { TellServiceManager("READY=1\nSTATUS="); };
+}
+
 int Running::Run(SignalWatch& signals) {
   const std::vector<std::string> unknown = FindUnknownVariables(environ);
   auto plan = PlanStart(settings_);
@@ -276,29 +308,8 @@ int Running::Run(SignalWatch& signals) {
   for (const std::string& warning : plan->warnings) env_->Log(LogLevel::kWarning, warning);
   if (const std::string pins = plan->pinning.Describe(); !pins.empty()) env_->Log(LogLevel::kInfo, pins);
   if (settings_.at("data").origin == "default") env_->Log(LogLevel::kInfo, StrCat("a single node, with its data in ./", data));
-  plan->node.on_fatal = [this](const Status& failure) {
-    exit_code_ = ExitCodeOf(failure, settings_);
-    env_->Stop();
-  };
-  plan->node.reload = [this] { return ReloadForClient(); };
-  plan->node.console = ConsoleFiles();
-  plan->node.machine = [this] { return Machine(); };
-  plan->node.remembers_metrics = true;
-  alerts_ = plan->node.alerts;
-  plan->node.cluster_name = env_->cluster();
-  plan->node.recent_log = [this] { return env_->RecentLog(); };
-  plan->node.process_memory_bytes = ProcessMemory;
-  plan->node.certificate_ends = [this] { return env_->certificates().Ends(); };
   const FirstAdmin first_admin(data);
-  if (plan->node.auth_required) plan->node.logins.first_admin_token = first_admin.token();
-  plan->node.logins.on_first_admin = [this, &first_admin](bool good) {
-    const Status shown = first_admin.Show(good);
-    if (!shown.ok()) return env_->Log(LogLevel::kError, StrCat("the first admin's token: ", Message(shown)));
-    if (good) env_->Log(LogLevel::kWarning, StrCat("no user can log in yet: use the token in ", first_admin.path(), " to create an admin (`quadraft user add NAME --role admin`, docs/security.md)"));
-  };
-  // A unit with a start timeout gets another minute with each report.
-  plan->node.conversion.on_progress = [](const std::string& text) { TellServiceManager(StrCat("EXTEND_TIMEOUT_USEC=60000000\nSTATUS=", text)); };
-  plan->node.conversion.on_serving = [] { TellServiceManager("READY=1\nSTATUS="); };
+  ConnectToProcess(first_admin, &plan->node);
   const NodeId id = plan->node.id;
   DiscoverySelf self{id, plan->node.peer_address, env_->cluster(), "", [this] { return node_->ReadyResponse(); }};
   if (load_ != nullptr) link_ = std::make_unique<InnerLink>(*env_, /*disk=*/nullptr, InnerLink::Outsiders::kHeldBack);

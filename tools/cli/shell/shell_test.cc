@@ -31,7 +31,7 @@ TEST(ShellStatementsTest, IgnoresSemicolonInBracesStringsAndComments) {
   for (const ShellWords& lines :
        {ShellWords{"ASK { ?s ?p ?o ;"}, ShellWords{"ASK {} # ;"}, ShellWords{"ASK { ?s ?p '}' ;"},
         ShellWords{"SELECT ('''a", "b;"}, ShellWords{R"(ASK { ?s ?p "\"};" ;)"},
-        ShellWords{"DESCRIBE ex:a\\;"}})
+        ShellWords{"SELECT (GROUP_CONCAT(STR(?o);"}, ShellWords{"DESCRIBE ex:a\\;"}})
     EXPECT_EQ(StatementsIn(lines), ShellWords()) << lines.front();
 }
 

@@ -36,6 +36,11 @@ size_t StatementBuffer::Scan(std::string_view rest) {
   }
   if (first == '{') ++open_braces_;
   if (first == '}' && open_braces_ > 0) --open_braces_;
+  // GROUP_CONCAT has a semicolon. Parentheses inside braces do not count, so that the node can
+  // report a missing one.
+  if (first == '(' && open_braces_ == 0) ++open_parentheses_;
+  if (first == ')' && open_parentheses_ > 0) --open_parentheses_;
+  if (first == '{') open_parentheses_ = 0;
   return first == '\\' ? std::min<size_t>(2, rest.size()) : 1;
 }
 
@@ -51,7 +56,7 @@ std::optional<std::string> StatementBuffer::AddLine(std::string_view line) {
       ++at;
     } else {
       last_token = at;
-      ends = !in_string && line[at] == ';' && open_braces_ == 0;
+      ends = !in_string && line[at] == ';' && open_braces_ + open_parentheses_ == 0;
       at += Scan(line.substr(at));
     }
   }
@@ -62,7 +67,7 @@ std::optional<std::string> StatementBuffer::AddLine(std::string_view line) {
 }
 
 std::string StatementBuffer::Take() {
-  open_braces_ = 0;
+  open_braces_ = open_parentheses_ = 0;
   long_quotes_.clear();
   return std::exchange(text_, {});
 }

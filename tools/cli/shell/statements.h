@@ -1,7 +1,7 @@
 // Collects lines until they make a statement of the shell.
 //
 // A statement ends with a semicolon that is the last token of its line, and stands outside of
-// braces, strings, IRIs and comments. Each line is scanned once.
+// braces, parentheses, strings, IRIs and comments. Each line is scanned once.
 #ifndef QUADRAFT_TOOLS_CLI_SHELL_STATEMENTS_H_
 #define QUADRAFT_TOOLS_CLI_SHELL_STATEMENTS_H_
 
@@ -31,7 +31,7 @@ class StatementBuffer {
   size_t Scan(std::string_view rest);
 
   std::string text_;
-  size_t open_braces_ = 0;
+  size_t open_braces_ = 0, open_parentheses_ = 0;
   // These are the three quotes that will end the long string which is open, if any.
   std::string long_quotes_;
 };

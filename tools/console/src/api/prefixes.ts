@@ -1,7 +1,7 @@
 // The prefixes that the window's dataset stores. They are the namespaces of RDF4J's protocol.
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import { getJson, send, type Options } from "./http";
+import { ApiError, getJson, send, type Options } from "./http";
 import { may } from "./session";
 import type { Row } from "./sparql";
 
@@ -44,6 +44,17 @@ function pathOf(prefix: string): string {
 
 export async function storePrefix(prefix: string, namespace: string): Promise<void> {
   await send("PUT", pathOf(prefix), { body: namespace });
+}
+
+// Returns false if the prefix has another namespace, which it then keeps.
+export async function addPrefix(prefix: string, namespace: string): Promise<boolean> {
+  try {
+    await send("PUT", `${pathOf(prefix)}?if-absent=true`, { body: namespace });
+    return true;
+  } catch (error) {
+    if (error instanceof ApiError && error.status === 409) return false;
+    throw error;
+  }
 }
 
 export async function removePrefix(prefix: string): Promise<void> {

@@ -1,5 +1,5 @@
 // Stores the prefixes that imported documents declare, unless the dataset has those names already.
-import { readPrefixes, refreshPrefixes, storePrefix } from "../../api/prefixes";
+import { addPrefix, readPrefixes, refreshPrefixes } from "../../api/prefixes";
 import { may } from "../../api/session";
 import { messageOf } from "../../ui/notice";
 import { declaredPrefixes } from "../../ui/prefixes";
@@ -63,8 +63,8 @@ export async function storePrefixesOf(items: Item[]): Promise<PrefixReport> {
     for (const [prefix, namespace] of wanted) {
       if (present.has(prefix)) continue;
       if (report.stored.length === storedMax) throw new Error(`One import stores at most ${storedMax}. Import the documents again for the others.`);
-      await storePrefix(prefix, namespace);
-      report.stored.push(prefix);
+      const added = await addPrefix(prefix, namespace);
+      (added ? report.stored : report.kept).push(prefix);
     }
   } catch (error) {
     report.problem = messageOf(error);
