@@ -35,6 +35,8 @@ constexpr FeatureRow kFeatureRows[] = {
     {"with.purge", "1: no node stays broken, and a last erasure must leave no trace on any disk"},
     {"with.mergeable", "1: clients also write a mergeable graph"},
     {"with.recovery", "1: the restored cluster loses a shard's majority just after an erasure"},
+    {"with.prefixes", "1: stored prefixes change, and queries and updates rely on them"},
+    {"with.summaries", "1: clients read the VoID summary and the service description"},
     {"with.encryption", ""},
     {"with.elastic", ""},
 };

@@ -37,6 +37,8 @@ enum Feature : uint8_t {
   kPurge,
   kMergeable,
   kRecovery,
+  kPrefixes,
+  kSummaries,
   // The settings of every cluster scenario turn these on.
   kEncryption,
   kElastic,

@@ -58,6 +58,8 @@ Status MetadataLog::Take(const raft::Entry& entry) {
   for (const auto& [record, value] : records_.records()) {
     for (const char* folder : {"saga/trigger/", "ledger/", "feed/"})
       state.follows_changes |= record.starts_with(folder);
+    if (std::string name = record; TakePrefix("prefix/", &name)) state.prefixes["/" + name] = value;
+    if (std::string key = record; TakePrefix("dataset/prefix/", &key)) state.prefixes[key] = value;
     // These sort by timestamp.
     if (std::string rest = record; TakePrefix("record-version/", &rest))
       state.above = Timestamp(std::stoull(rest));

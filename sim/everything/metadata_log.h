@@ -32,6 +32,8 @@ struct Metadata {
   std::map<std::string, std::vector<auth::Grant>> users;
   // The user of each token. A token ends with its user, whatever the records say.
   std::map<std::string, std::string> tokens;
+  // The stored namespaces, by the id of the dataset, a slash and the prefix.
+  std::map<std::string, std::string> prefixes;
   // A trigger, a ledger or a named feed exists.
   bool follows_changes = false;
   // The datasets hold above this timestamp.

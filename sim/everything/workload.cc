@@ -133,6 +133,9 @@ Task<void> Workload::Operate(Client& client) {
       {kMergeable, 6, &Workload::WriteMergeable},
       {kUpgrade, 3, &Workload::Finalize},
       {kDatasets, 2, &Workload::FurnishDataset},
+      {kPrefixes, 2, &Workload::ChangePrefix},
+      {kPrefixes, 2, &Workload::WriteWithPrefix},
+      {kSummaries, 2, &Workload::ReadSummary},
   };
   Random& random = client.random();
   if (random.OneIn(4)) MemoryOf(client).node = random.Below(addresses_.size());

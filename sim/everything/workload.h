@@ -158,6 +158,12 @@ class Workload : public ClientWorkload {
   Task<Status> CheckAuditLog(Client& client);
   Task<Status> CheckDatasets(Client& client);
 
+  // vocabulary.cc
+  Task<void> ChangePrefix(Client& client);
+  Task<void> QueryWithPrefix(Client& client, Caller caller, size_t node);
+  Task<void> WriteWithPrefix(Client& client);
+  Task<void> ReadSummary(Client& client);
+
   // erasures.cc
   Task<void> Erase(Client& client);
   Task<Answer> SendErasure(Client& client, ErasureWish wish, bool of_graph, bool forced);

@@ -97,7 +97,7 @@ Task<bool> Workload::Commit(Client& client, Write& write, http::Request request,
     // The failure of a SPARQL constraint is 400.
     const bool by_shapes =
         http::Find(answer.headers, "content-type") == sparql::kRefusalReportType ||
-        (answer.status == 400 && write.Describe().find(":doc :gone") != std::string::npos);
+        (answer.status == 400 && write.Describe().find(":gone true") != std::string::npos);
     if (by_shapes) succeeded_.set(kShapes);
     if (!by_shapes) CheckRefusal(write.start, answer, &write);
     if (in_session && (answer.status == 410 || answer.status == 429))
