@@ -23,6 +23,13 @@ constexpr size_t kCountedBytesMax = 16u << 10;
 // An entry with several decisions is applied in one turn of the loop, which these two bound.
 constexpr size_t kSharedDecisionsMax = 128, kSharedDecisionBytesMax = 2u << 10;
 
+// Applying a commit frees its locks, but `recent` learns of its writes only in the proposal's
+// callback, and other callbacks of the same turn may run first. `in_flight` bridges that gap: it
+// holds the commit under its proposal number with this bit set.
+constexpr txn::LockTable::Holder kCommitBit = uint64_t{1} << 63;
+bool IsCommit(txn::LockTable::Holder holder) { return (holder & kCommitBit) != 0; }
+bool IsSingleShardWrite(txn::LockTable::Holder holder) { return !IsCommit(holder); }
+
 // The state of a frozen shard refuses writes too, so the planted bug removes both guards.
 bool StopsWrites(const Shard& shard) {
   return shard.is_frozen() && (shard.retired() || !QR_MUTANT("write-behind-cut"));
@@ -104,11 +111,15 @@ bool ShardLeader::MayPrepare(const Lead& lead, const txn::ShardRequest& prepare)
 }
 
 txn::Participant::Step ShardLeader::Handle(Lead& lead, const txn::ShardRequest& request) {
+  bool awaits_commit = false;
   // Quads that it writes count as read: how many it will change was found out at its snapshot.
   const auto changed = [&](const std::vector<txn::ReadPattern>&, Timestamp after,
                            std::optional<Timestamp> up_to) {
     const txn::Prepare& prepare = *request.prepare;
     if (lead.recent.Touch(*prepare.locks, after, up_to)) return true;
+    awaits_commit = lead.in_flight.FindWriter(*prepare.locks, IsCommit) ||
+                    lead.in_flight.FindRival(*prepare.locks, IsCommit);
+    if (awaits_commit) return true;
     // No other write of these quads is under way, and none begins before the transaction ends.
     return prepare.expects_changes && !QR_MUTANT("blind-counts-not-checked") &&
            !IsAllChanges(prepare.writes, *shard_.state().LatestView()).value_or(false);
@@ -122,7 +133,8 @@ txn::Participant::Step ShardLeader::Handle(Lead& lead, const txn::ShardRequest& 
     const txn::Footprint& locks = *request.prepare->locks;
     // What is about to be written there changes that number, too: it is waited for, and then has
     // changed.
-    if (lead.in_flight.FindRival(locks) || lead.passable.FindReader(locks)) return {};
+    if (lead.in_flight.FindRival(locks, IsSingleShardWrite) || lead.passable.FindReader(locks))
+      return {};
     const SchemaClaim claim = ClaimOf(*request.prepare);
     lead.schema.OnPrepare(claim);
     const bool is_outdated =
@@ -136,7 +148,10 @@ txn::Participant::Step ShardLeader::Handle(Lead& lead, const txn::ShardRequest& 
                   txn::ShardAnswer{txn::ShardAnswer::Kind::kConflict, request.to, request.id, {}}};
     }
   }
-  return lead.machine.Handle(shard_.state().transactions(), request, changed);
+  txn::Participant::Step step =
+      lead.machine.Handle(shard_.state().transactions(), request, changed);
+  if (awaits_commit) return {};  // Only `recent` can tell whether that commit is a conflict.
+  return step;
 }
 
 Task<StatusOr<txn::ShardAnswer>> ShardLeader::Answer(txn::ShardRequest request,
@@ -242,6 +257,8 @@ bool ShardLeader::IsFree(const txn::Footprint& locks, bool gives_way) {
     return false;
   if (lead->passable.size() > 0 &&
       (lead->passable.FindReader(locks) || lead->passable.FindRival(locks)))
+    return false;
+  if (lead->in_flight.FindWriter(locks, IsCommit) && !QR_MUTANT("applied-commit-overlooked"))
     return false;
   return !lead->machine.MustWait(shard_.state().transactions(), locks);
 }
@@ -365,6 +382,7 @@ ShardLeader::Proposal ShardLeader::BeginProposal(Lead& lead, const txn::Transact
     lead.starvation_guard.Done(decide->id);
     if (prepare != nullptr) {
       proposal.written = prepare->locks;
+      lead.in_flight.Hold(kCommitBit | proposal.number, prepare->locks);
       lead.schema.OnCommit(ClaimOf(*prepare), decide->timestamp);
     }
     proposal.at = decide->timestamp;
@@ -382,6 +400,7 @@ void ShardLeader::EndProposals(Lead& lead, std::span<const Proposal> proposals, 
   for (const Proposal& proposal : proposals) {
     // Updates that were evaluated before this commit are validated against its writes.
     if (applied && proposal.written != nullptr) lead.recent.Add(proposal.at, *proposal.written);
+    lead.in_flight.Release(kCommitBit | proposal.number);
     lead.open.erase(proposal.number);
     lead.machine.Ended(proposal.ticket);
   }
