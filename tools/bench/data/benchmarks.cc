@@ -3,6 +3,7 @@
 #include "tools/bench/data/bsbm.h"
 #include "tools/bench/data/knowledge.h"
 #include "tools/bench/data/lubm.h"
+#include "tools/bench/data/scattered.h"
 #include "tools/bench/data/sp2bench.h"
 #include "tools/bench/data/sparqloscope.h"
 #include "tools/bench/data/tpch.h"
@@ -23,6 +24,9 @@ constexpr Benchmark kBenchmarks[] = {
     {"tpch", "orders, parts and suppliers in the shape of TPC-H", GenerateTpch, TpchParameters},
     {"watdiv", "users and what they like, of no regular shape", GenerateWatdiv, WatdivParameters},
     {"knowledge", "a knowledge graph, as N-Quads", GenerateKnowledge, KnowledgeParameters},
+    {"scattered", "works with opaque IRIs and links that go anywhere", GenerateScattered, None},
+    {"scattered-by-predicate", "the same in another order", GenerateScatteredByPredicate, None},
+    {"scattered-skewed", "the same with popular targets", GenerateScatteredSkewed, None},
 };
 
 }  // namespace

@@ -1,9 +1,13 @@
 // The generators keep to the published descriptions: counts by class and by predicate, and the same bytes for the same seed.
+#include <algorithm>
 #include <map>
+#include <set>
+#include <sstream>
 #include <string>
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "tools/bench/data/benchmarks.h"
 #include "tools/bench/data/lubm.h"
 #include "tools/bench/data/sp2bench.h"
 
@@ -45,6 +49,34 @@ TEST(GenerateTest, SameSeedSameBytes) {
     EXPECT_NE(once, Generated(generate, 30'000, 2));
     EXPECT_EQ(once.substr(0, 100'000), Generated(generate, 60'000).substr(0, 100'000));  // More is the same and more.
   }
+}
+
+std::set<std::string> DistinctLinesOf(std::string_view benchmark, uint64_t triples) {
+  std::istringstream text(Generated(FindBenchmark(benchmark)->generate, triples));
+  std::set<std::string> lines;
+  for (std::string line; std::getline(text, line);) lines.insert(line);
+  return lines;
+}
+
+TEST(GenerateTest, ScatteredDataHasExactlyItsSizeInEitherOrder) {
+  for (const uint64_t triples : {60, 10'000}) {
+    EXPECT_EQ(DistinctLinesOf("scattered", triples).size(), triples);
+    EXPECT_EQ(DistinctLinesOf("scattered-skewed", triples).size(), triples);
+    EXPECT_EQ(DistinctLinesOf("scattered-by-predicate", triples), DistinctLinesOf("scattered", triples));
+  }
+}
+
+TEST(GenerateTest, OnlySkewedDataHasPopularWorks) {
+  const auto most_citations = [](std::string_view benchmark) {
+    std::map<std::string, int> citations;
+    int most = 0;
+    for (const std::string& line : DistinctLinesOf(benchmark, 10'000)) {
+      if (const size_t at = line.find("#cites>"); at != line.npos) most = std::max(most, ++citations[line.substr(at)]);
+    }
+    return most;
+  };
+  EXPECT_LT(most_citations("scattered"), 20);
+  EXPECT_GT(most_citations("scattered-skewed"), 300);
 }
 
 TEST(GenerateTest, UniversitiesAreAsDescribed) {
