@@ -66,6 +66,7 @@ Task<void> Workload::ChangePrefix(Client& client) {
     co_await AsAdmin(client, "PUT", path, StrCat("urn:space:", ++names_));
   }
   std::vector<Task<void>> queries;
+  queries.reserve(addresses_.size());
   for (size_t node = 0; node < addresses_.size(); ++node)
     queries.push_back(QueryWithPrefix(client, caller, node));
   co_await RunTogether(client, std::move(queries));

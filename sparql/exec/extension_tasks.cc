@@ -63,7 +63,7 @@ class NamedSubqueryTask : public ProcedureTask {
 Status ListAsValues(const ChargedRows& rows, ExecContext& context, Pattern* values) {
   for (size_t row = 0; row < rows.size(); ++row) {
     auto& terms = values->value_rows.emplace_back(rows.width());
-    size_t bytes = sizeof(terms);
+    size_t bytes = sizeof(decltype(terms));
     for (size_t i = 0; i < rows.width(); ++i) {
       if (rows.column(i)[row] != kNoTerm) {
         QR_ASSIGN_OR_RETURN(terms[i], context.Lookup(rows.column(i)[row]));

@@ -194,7 +194,9 @@ def measure_size(triples: int, options: argparse.Namespace) -> Figures:
                 part()
         if options.three_nodes:
             trial.figures["Busiest node's share of a first load"] = busiest_share(options.quadraft, data)
-        return trial.figures | (over_virtuoso(data, trial.figures) if options.virtuoso else {})
+        if options.virtuoso:
+            trial.figures |= over_virtuoso(data, trial.figures)
+    return trial.figures
 
 
 def ratio(a: float | str, b: float | str) -> float | str:
