@@ -106,11 +106,15 @@ Task<Status> LocalScans::Flush() {
 
 Task<Status> LocalScans::ReadLog(JobPtr job) {
   Disk& disk = context_.env.disk();
-  if (!disk.Exists(audit::kFolder)) co_return OkStatus();
-  QR_CO_ASSIGN_OR_RETURN(const std::vector<std::string> names, disk.List(audit::kFolder));
-  for (const std::string& name : names) {
-    if (audit::FileName::Parse(name)) QR_CO_RETURN_IF_ERROR(co_await ReadLogFile(job, name));
+  std::vector<std::string> names;
+  if (disk.Exists(audit::kFolder)) {
+    QR_CO_ASSIGN_OR_RETURN(names, disk.List(audit::kFolder));
   }
+  std::erase_if(names, [](const std::string& name) { return !audit::FileName::Parse(name); });
+  // An empty chain passes the verification.
+  if (names.empty() && context_.audit != nullptr && context_.audit->stats().records > 0)
+    co_return DataLoss("the files that it has written are gone");
+  for (const std::string& name : names) QR_CO_RETURN_IF_ERROR(co_await ReadLogFile(job, name));
   co_return OkStatus();
 }
 

@@ -156,6 +156,15 @@ TEST(AuditReportsTest, AnAlteredLogIsAGapAndRaisesItsGauge) {
   EXPECT_EQ(SeriesOf(bed, "quadraft_audit_chain_broken"), "1");
 }
 
+TEST(AuditReportsTest, ALogThatVanishesWhileItsNodeRunsIsAGap) {
+  ComplianceBed bed;
+  EXPECT_EQ(ComplianceBed::GapsIn(bed.Report("urn:a")), "");
+  auto& disk = bed.cluster.process(bed.node).disk();
+  ASSERT_TRUE(disk.LoseFile("audit/" + disk.List("audit")->front()).ok());
+  const std::string gaps = ComplianceBed::GapsIn(bed.Report("urn:a"));
+  EXPECT_TRUE(gaps.starts_with("1: its log cannot be read: the files")) << gaps;
+}
+
 TEST(AuditReportsTest, DenialsAndNewAdminsShowInTheMetrics) {
   ComplianceBed bed;
   constexpr std::string_view kAdded = "quadraft_admin_added_timestamp_seconds";
