@@ -49,6 +49,13 @@ Status CheckSessions(const node::Shards& shards, size_t position, std::set<LogIn
   return OkStatus();
 }
 
+bool HasRetired(const placement::Directory& directory, GroupId group) {
+  const auto is_group = [group](const placement::ShardRow& row) { return row.group == group; };
+  return !directory.shards.empty() && group < directory.NextGroup() &&
+         std::ranges::none_of(directory.shards, is_group) &&
+         std::ranges::none_of(directory.Targets(), is_group);
+}
+
 }  // namespace
 
 Status AllGroupsChecker::AfterEvent(const EventRecord& event) {
@@ -120,6 +127,12 @@ Status ElasticChecker::Look(NodeId node, const node::Shards::Part& part) {
                           raft.log().term_at(index) == raft.term();
   if (!own_change || shard.checked >= std::pair(raft.term(), index)) return OkStatus();
   shard.checked = {raft.term(), index};
+  // A leader may not know yet that its group was replaced and that its copies are being deleted.
+  for (const NodeId member : raft.configuration().Members()) {
+    if (cluster_.RaftOf(member, node::kSystemGroup) != nullptr &&
+        HasRetired(cluster_.node(member)->shards().directory(), part.shard->group()))
+      return OkStatus();
+  }
   return CheckChange(part, raft, shard);
 }
 

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "core/rdf/dataset_graph.h"
+#include "core/txn/session.h"
 #include "sim/everything/workload.h"
 #include "sparql/protocol/shape_refusal.h"
 
@@ -94,9 +95,12 @@ Task<bool> Workload::Commit(Client& client, Write& write, http::Request request,
     }
     if (!write.start.caller.token.empty() && answer.body.find(kSecret) != std::string::npos)
       Fail(Internal("rights: a refusal names a hidden node: ", answer.body));
+    // Only its message marks a kept refusal as one by shapes, and a compaction may remove that.
+    const bool lost_message = in_session && answer.status == 412 &&
+                              answer.body.find(txn::kRemovedMessage) != std::string::npos;
     // The failure of a SPARQL constraint is 400.
     const bool by_shapes =
-        http::Find(answer.headers, "content-type") == sparql::kRefusalReportType ||
+        lost_message || http::Find(answer.headers, "content-type") == sparql::kRefusalReportType ||
         (answer.status == 400 && write.Describe().find(":gone true") != std::string::npos);
     if (by_shapes) succeeded_.set(kShapes);
     if (!by_shapes) CheckRefusal(write.start, answer, &write);
