@@ -124,24 +124,16 @@ StatusOr<DatasetConfiguration> WantedDataset(const http::Request& request) {
 HttpAnswer CreateDataset(const Call& call) {
   QR_CO_ASSIGN_OR_RETURN(const DatasetConfiguration wanted, WantedDataset(call.request));
   QR_CO_RETURN_IF_ERROR(CheckNameIsFree(wanted.name, call.node.api));
-  Datasets& datasets = call.Get<Datasets>();
-  Status done = co_await datasets.Create(wanted.name, wanted.entailment);
-  // GraphDB edits a repository by PUT, but its client for JavaScript also creates one that way. So
-  // a request that names no rule set still learns that the repository exists.
-  const bool edits = absl::IsAlreadyExists(done) && IsOfGraphDb(call.request) &&
-                     call.request.method == "PUT" && !wanted.entailment.empty();
-  if (edits) done = co_await datasets.SetEntailment(wanted.name, wanted.entailment);
-  QR_CO_RETURN_IF_ERROR(done);
+  QR_CO_RETURN_IF_ERROR(co_await call.Get<Datasets>().Create(wanted.name, wanted.entailment));
   if (wanted.text_index) {
     IndexRequest index;
     index.definition.name = "text";
     const StatusOr<Indexes::Created> created = co_await call.Get<Indexes>().Create(
         std::move(index), Duration(0), /*dry_run=*/false, InDataset(call.by(), wanted.name));
-    QR_CO_RETURN_IF_ERROR(Annotate(
-        created.status(),
-        StrCat("the dataset was ", edits ? "changed" : "created", ", but its text index was not")));
+    QR_CO_RETURN_IF_ERROR(
+        Annotate(created.status(), "the dataset was created, but its text index was not"));
   }
-  co_return http::Response{.status = IsOfGraphDb(call.request) && !edits ? 201 : 200};
+  co_return http::Response{.status = IsOfGraphDb(call.request) ? 201 : 200};
 }
 
 HttpAnswer SetDatasetEntailment(const Call& call) {
@@ -183,12 +175,11 @@ constexpr Path kDatasetPaths[] = {
           OnPost(CreateDataset, "Creates a dataset.").Takes("DatasetConfiguration")
               .Returns("DatasetCreated 400 422 @commit").See("datasets.md")}),
     Spec("/rest/repositories/ID", auth::kSee, auth::kAdmin,
-         "Shows, creates, changes or drops a dataset, as GraphDB does.",
+         "Shows, creates or drops a dataset, as GraphDB does.",
          {OnGet(ShowDatasets, "Describes a dataset.").Returns("GraphDbRepository 400 404")
               .See("datasets.md"),
-          OnPut(CreateDataset, "Creates a dataset, or sets the rule set of an existing one.")
-              .Takes("DatasetConfiguration")
-              .Returns("DatasetChanged DatasetCreated 400 422 @commit").See("datasets.md"),
+          OnPut(CreateDataset, "Creates a dataset.").Takes("DatasetConfiguration")
+              .Returns("DatasetCreated 400 422 @commit").See("datasets.md"),
           OnDelete(DropDataset, "Drops a dataset with all of its data.")
               .Returns("DatasetChanged 400 404 @commit").See("datasets.md")}),
 };

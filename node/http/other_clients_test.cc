@@ -90,14 +90,14 @@ TEST_F(OtherClientsTest, ConfigurationCreatesTheDatasetAgain) {
   EXPECT_TRUE(Says(bed_.Ask("GET", "/$/datasets/b"), 200, "\"rdfs\""));
 }
 
-TEST_F(OtherClientsTest, PutOfARuleSetEditsAGraphDbRepository) {
+TEST_F(OtherClientsTest, CreatingAnExistingRepositoryKeepsItsRuleSet) {
   constexpr std::string_view kPath = "/rest/repositories/b";
   const std::string with_rules = R"({"id": "b", "params": {"ruleset": {"value": "rdfs"}}})";
   EXPECT_TRUE(Says(SendAs("json", "PUT", kPath, R"({"id": "b"})"), 201));
   EXPECT_TRUE(Says(SendAs("json", "PUT", kPath, R"({"id": "b"})"), 409));
   EXPECT_TRUE(Says(SendAs("json", "POST", "/rest/repositories", with_rules), 409));
-  EXPECT_TRUE(Says(SendAs("json", "PUT", kPath, with_rules), 200));
-  EXPECT_TRUE(Says(bed_.Ask("GET", kPath), 200, "\"rdfs\""));
+  EXPECT_TRUE(Says(SendAs("json", "PUT", kPath, with_rules), 409));
+  EXPECT_FALSE(Says(bed_.Ask("GET", kPath), 200, "\"rdfs\""));
 }
 
 TEST_F(OtherClientsTest, MissingPathsOfFusekiNameTheirSubstitutes) {
