@@ -95,7 +95,10 @@ std::vector<NodeId> WantedSystemVoters(const Directory& directory, const Observa
                                        const std::vector<NodeId>& current) {
   const bool replaces_dead = !TooManySilent(directory, observations);
   std::vector<Candidate> candidates;
-  size_t silent_successors = 0;
+  // With fewer copies of the data, the operator has accepted that one more loss stops the cluster.
+  const bool awaits_dead = std::ranges::any_of(
+      directory.shards, [](const ShardRow& row) { return row.voters.size() >= kFewSystemVoters; });
+  size_t absent_successors = 0;
   for (const auto& [node, row] : directory.nodes) {
     const NodeState state = observations.Of(node);
     const bool votes = std::find(current.begin(), current.end(), node) != current.end();
@@ -103,8 +106,8 @@ std::vector<NodeId> WantedSystemVoters(const Directory& directory, const Observa
     if (row.decommissioning) continue;
     if (stays || state.liveness == Liveness::kLive) {
       candidates.push_back({node, &row.locality, votes, state});
-    } else if (state.liveness == Liveness::kSilent) {
-      ++silent_successors;
+    } else if (state.liveness == Liveness::kSilent || (awaits_dead && !votes)) {
+      ++absent_successors;
     }
   }
   if (candidates.empty()) return current;
@@ -124,8 +127,8 @@ std::vector<NodeId> WantedSystemVoters(const Directory& directory, const Observa
     if (may_stay && voters.size() < kFewSystemVoters && std::ranges::count(voters, node) == 0)
       voters.push_back(node);
   }
-  // A leaving voter waits for a successor that is only silent, because two voters survive no loss.
-  const size_t awaited = std::min(kFewSystemVoters, voters.size() + silent_successors);
+  // A leaving voter waits for a successor that is down, because two voters survive no loss.
+  const size_t awaited = std::min(kFewSystemVoters, voters.size() + absent_successors);
   for (const NodeId node : current) {
     if (voters.size() < awaited && std::ranges::count(voters, node) == 0) voters.push_back(node);
   }

@@ -375,7 +375,7 @@ TEST(PlacerTest, SystemVotersSurviveAZoneAndAreStable) {
             (std::vector{NodeId(2), NodeId(4), NodeId(5)}));
 }
 
-TEST(PlacerTest, LeavingSystemVoterWaitsForASilentSuccessor) {
+TEST(PlacerTest, LeavingSystemVoterWaitsForASuccessorThatIsDown) {
   Model model(4, 1);
   const std::vector<NodeId> voters = {NodeId(1), NodeId(2), NodeId(3)};
   model.directory.nodes[NodeId(1)].decommissioning = true;
@@ -385,6 +385,8 @@ TEST(PlacerTest, LeavingSystemVoterWaitsForASilentSuccessor) {
   };
   EXPECT_EQ(wanted_if(Liveness::kSilent), voters);
   EXPECT_EQ(wanted_if(Liveness::kLive), (std::vector{NodeId(2), NodeId(3), NodeId(4)}));
+  EXPECT_EQ(wanted_if(Liveness::kDead), voters);
+  model.directory.shards[0].voters = {NodeId(2), NodeId(3)};
   EXPECT_EQ(wanted_if(Liveness::kDead), (std::vector{NodeId(2), NodeId(3)}));
 }
 

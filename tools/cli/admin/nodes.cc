@@ -149,7 +149,11 @@ bool PrintForecast(const json& forecast, const UpkeepOptions& options) {
 // Returns what is being done for `node`, and what is waited for.
 std::string LeavingText(const json& node, const json& balance) {
   const uint64_t id = NumberAt(node, "node"), replicas = NumberAt(node, "replicas");
-  if (replicas == 0) return StrCat("node ", id, " is empty, and is leaving the system group\n");
+  if (replicas == 0) {
+    const bool votes = TextAt(node, "system_voter") == "true";
+    return StrCat("node ", id, " is empty, and is leaving the system group\n",
+                  votes ? "  it first hands its vote to a live node\n" : "");
+  }
   std::string text = StrCat("node ", id, " has ", Quantity(replicas, "replica"), " with ",
                             SizeText(NumberAt(node, "bytes")), " left\n");
   for (const json& move : ArrayAt(balance, "moves")) {
