@@ -41,6 +41,7 @@ INTENDED = [
 # both clusters keep the same state.
 NOW_REFUSED = r"^400 [^$]*(cannot be limited to the dataset|covers all datasets, and Quadraft-Dataset)"
 NOW_LIMITED = r"^POST /(erasures|export).* in \w"
+DESCRIBED = r"^GET /(sparql|query|update|ds|repositories)\b"
 # Each row has a pattern for the request, and one for the text that is cut from both answers.
 IGNORED = [
     # An erasure now takes a dataset.
@@ -52,7 +53,9 @@ IGNORED = [
     # A service description now names the vendor's path, with the rules of that path.
     (r"^GET /(ds|repositories)/", r"(?<=#endpoint> <http://localhost)[^>]*|_:service \S+ \S+#UnionDefaultGraph> .\n"),
     # It also has the stored prefixes and the VoID summary.
-    (r"^GET /", r"_:(dataset|v\d+) <http://(rdfs.org/ns/void|ldf.fi/void-ext|www.w3.org/ns/shacl)#.*\n"),
+    (DESCRIBED, r"_:(dataset|v\d+) <http://(rdfs.org/ns/void|ldf.fi/void-ext|www.w3.org/ns/shacl)#.*\n"),
+    # With these it can be long, so the node compresses it on request and must tell caches.
+    (DESCRIBED, r"(?s), \('vary', 'accept-encoding'\)(?=.*sparql-service-description#)"),
     # The help texts of settings follow the manual.
     (r" /settings", r'(?<="says": ").*(?="\})'),
     # The names of the console's files are hashes of their content.
@@ -68,7 +71,7 @@ GROWING = [
     (r"^GET /openapi.json", r'"[^" ]+":'),
 ]
 IDS = r"(?=[\w+/=-]*\d)[\w+/=-]{16,}|[A-Za-z+/]{32,}=*|\b[0-9a-f]{8,}\b|(?<=127.0.0.1:)\d+|(?<=begins at )\d+"
-IDS += r"|(?<='quadraft-timestamp', ')\d+"
+IDS += r"|(?<='quadraft-timestamp', ')\d+|(?<=\nsalt )\S{22}=="
 NUMBERS = r"\d+(\.\d+)?(e[-+]\d+)?"
 # A read is repeated after these pauses, because one cluster's background work may be behind.
 PAUSES = (0.1, 0.5, 2, 5)
