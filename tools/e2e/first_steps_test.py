@@ -122,7 +122,7 @@ def check_export():
 
 
 def check_prefixes_and_datasets(cluster):
-    run("load", "other.ttl")
+    says("keeps its own namespaces for :\n", "load", "other.ttl")
     expect([cluster.text(1, "GET", f"/repositories/ds/namespaces/{name}") for name in ("", "o")], ["urn:e:", "urn:o:"])
     run("dataset", "create", "books")
     run("load", "people.ttl", "--dataset", "books", "--no-prefixes")
@@ -155,12 +155,24 @@ def check_verbs():
     require(re.search(r"(?ms)^Options:\n  -h,--help .*^Subcommands:$.*^  start  ", run("--help").stdout), "the help lacks a heading")
 
 
+def check_stalled_export():
+    with socket.create_server(("127.0.0.1", 0)) as node, concurrent.futures.ThreadPoolExecutor() as pool:
+        node.settimeout(WAIT_SECONDS)
+        exported = pool.submit(says, "INCOMPLETE", "export", "--timeout", "1", "-e", f"127.0.0.1:{node.getsockname()[1]}", code=1)
+        with node.accept()[0] as connection:
+            connection.recv(4096)
+            connection.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 1000\r\n\r\n<urn:s> <urn:p> <urn:o> .\n")
+            exported.result()
+
+
 def check_paused_node(cluster):
     """A socket that nobody reads looks like a paused node. Waiting for it would outlast the test."""
     with socket.create_server(("127.0.0.1", 0)) as paused, concurrent.futures.ThreadPoolExecutor() as pool:
         flags = ["--timeout", "3600", "-e", f"127.0.0.1:{paused.getsockname()[1]},{cluster.endpoints()}"]
         for asked in [pool.submit(says, "The samples cover", "forecast", *flags), pool.submit(says, "leader", "member", *flags),
-                      pool.submit(says, "<urn:e:alice>", "export", *flags),
+                      pool.submit(says, "<urn:e:alice>", "export", *flags), pool.submit(check_stalled_export),
+                      pool.submit(says, "Alice", "query", "-f", "names.rq", *flags),
+                      pool.submit(says, "Alice", "shell", *flags, stdin="SELECT ?o { ?s :name ?o }"),
                       pool.submit(says, "does not even answer /livez", "status", *flags, code=1)]:
             asked.result()
 

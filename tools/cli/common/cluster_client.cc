@@ -85,18 +85,13 @@ http::HttpClient& ClusterClient::Connection(size_t i) {
 Task<StatusOr<http::Response>> ClusterClient::Send(http::Request request, Duration timeout) {
   EndpointFailures failures;
   std::optional<http::Response> refusal;
+  const bool only_reads = request.method == "GET" || http::Find(request.headers, "content-type") == "application/sparql-query";
   for (size_t tried = 0; tried < endpoints_.size(); ++tried) {
     http::SendOptions options;
     options.timeout = timeout;
-    http::HttpClient& connection = Connection(current_);
-    const size_t asked = current_;
-    std::optional<SilenceWatch> watch;
-    if (request.method == "GET" && (has_siblings_ || tried + 1 < endpoints_.size()))
-      watch.emplace(env_, endpoints_[asked], [this, asked] { std::exchange(connections_[asked], nullptr).reset(); });
-    StatusOr<http::Response> response = co_await Callback<StatusOr<http::Response>>([&](auto done) {
-      connection.Send(request, std::move(options), std::move(done));
-    });
-    if (watch && connections_[asked] == nullptr) response = Unavailable("the node accepts connections, but does not even answer /livez");
+    Connection(current_);
+    SilenceWatch watch(env_, &connections_[current_], only_reads && (has_siblings_ || tried + 1 < endpoints_.size()));
+    StatusOr<http::Response> response = co_await watch.Send(request, std::move(options));
     reached_any_ = reached_any_ || response.ok();
     const bool nothing_done = response.ok() ? response->status == 503 && !IsCancelled(*response) : absl::IsUnavailable(response.status());
     if (response.ok() && !nothing_done) co_return response;

@@ -1,9 +1,11 @@
 #include "tools/cli/common/download.h"
 
+#include <memory>
 #include <utility>
 
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/login.h"
+#include "tools/cli/common/silence_watch.h"
 
 namespace quadraft::cli {
 namespace {
@@ -16,7 +18,8 @@ Task<Status> Download(Env& env, std::vector<std::string> endpoints, http::Reques
                       Duration timeout, DownloadReader* reader) {
   EndpointFailures failures;
   for (const std::string& endpoint : endpoints) {
-    http::HttpClient client(env, endpoint, ClientOptionsWithLogin(endpoint));
+    auto client =
+        std::make_unique<http::HttpClient>(env, endpoint, ClientOptionsWithLogin(endpoint));
     std::string error;
     http::SendOptions send;
     send.timeout = timeout;
@@ -28,8 +31,9 @@ Task<Status> Download(Env& env, std::vector<std::string> endpoints, http::Reques
       if (reader->begun) return reader->take(piece);
       if (error.size() < kDownloadErrorBytesMax) error.append(piece);
     };
-    auto call = [&](auto done) { client.Send(request, std::move(send), std::move(done)); };
-    auto response = co_await Callback<StatusOr<http::Response>>(std::move(call));
+    const bool may_fail_over = &endpoint != &endpoints.back();
+    SilenceWatch watch(env, &client, may_fail_over, reader->silence_max);
+    auto response = co_await watch.Send(request, std::move(send));
     if (response.ok()) response->body = std::move(error);
     const Status status = response.ok() ? ErrorOf(*response) : response.status();
     if (reader->begun || (response.ok() && !absl::IsUnavailable(status))) co_return status;

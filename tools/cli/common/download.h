@@ -6,6 +6,7 @@
 #define QUADRAFT_TOOLS_CLI_COMMON_DOWNLOAD_H_
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,6 +23,8 @@ struct DownloadReader {
   // Download sets these when such an answer begins. If it then fails, the body is incomplete.
   bool begun = false;
   std::string timestamp = {};
+  // A download that may take hours ends once its node has hung for so long.
+  std::optional<Duration> silence_max = {};
 };
 
 // Sends a request that changes nothing to one endpoint after the other, until one of them begins

@@ -75,8 +75,12 @@ Task<StatusOr<PrefixTable>> FetchPrefixes(ClusterClient& client, Duration timeou
 Task<Status> AddPrefixes(ClusterClient& client, PrefixTable prefixes, Duration timeout) {
   QR_CO_ASSIGN_OR_RETURN(const PrefixTable stored, co_await FetchPrefixes(client, timeout));
   Status malformed;
+  std::string clashes;
   for (const auto& entry : prefixes) {
-    if (stored.contains(entry.first)) continue;
+    if (const auto known = stored.find(entry.first); known != stored.end()) {
+      if (known->second != entry.second) StrAppend(&clashes, " ", entry.first, ":");
+      continue;
+    }
     http::Request request = RequestTo(
         "PUT", StrCat(NamespacesPath(), "/", http::PercentEncode(entry.first)), "if-absent=true");
     request.headers.emplace_back("content-type", "text/plain");
@@ -89,7 +93,8 @@ Task<Status> AddPrefixes(ClusterClient& client, PrefixTable prefixes, Duration t
       QR_CO_RETURN_IF_ERROR(ErrorOf(response));
     }
   }
-  co_return malformed;
+  if (!malformed.ok() || clashes.empty()) co_return malformed;
+  co_return absl::AlreadyExistsError(StrCat("the dataset keeps its own namespaces for", clashes));
 }
 
 std::string ShortenIris(std::string_view term, const PrefixTable& prefixes) {

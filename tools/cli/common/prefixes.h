@@ -21,6 +21,7 @@ using PrefixTable = std::map<std::string, std::string, std::less<>>;
 Task<StatusOr<PrefixTable>> FetchPrefixes(ClusterClient& client, Duration timeout);
 // Stores those of `prefixes` whose names the dataset does not have yet. It goes on after one
 // that the node finds malformed, and returns that error in the end. Any other refusal stops it.
+// AlreadyExists names the prefixes that have another namespace in the dataset.
 Task<Status> AddPrefixes(ClusterClient& client, PrefixTable prefixes, Duration timeout);
 
 // Writes the IRIs of a term in Turtle's syntax as prefixed names, where that needs no escapes. The

@@ -126,35 +126,25 @@ Task<Status> CheckSyntaxHasRoom(ClusterClient& client, const DumpOptions& option
                                "with --graph IRI or --graph default");
 }
 
-// A download may take a day, so its own time limit would not notice a node that hangs.
-Task<Status> SkipSilentEndpoints(Env& env, std::vector<std::string>* endpoints, Duration timeout) {
-  EndpointFailures failures;
-  for (; !endpoints->empty(); endpoints->erase(endpoints->begin())) {
-    ClusterClient client(env, std::vector<std::string>(1, endpoints->front()));
-    client.AskAsOneOf(endpoints->size());
-    http::Request probe = RequestTo("GET", "/livez");
-    const StatusOr<http::Response> answer = co_await client.Send(std::move(probe), timeout);
-    if (answer.ok()) co_return OkStatus();
-    failures.Add(endpoints->front(), answer.status());
-  }
-  co_return failures.Summary();
-}
-
 }  // namespace
 
 Task<Status> Dump(Env& env, std::vector<std::string> endpoints, const DumpOptions& options,
                   Duration timeout, Duration wait) {
   const rdf::Syntax syntax = *rdf::SyntaxByExtension("." + options.syntax);
-  QR_CO_RETURN_IF_ERROR(co_await SkipSilentEndpoints(env, &endpoints, timeout));
   ClusterClient client(env, endpoints);
   QR_CO_RETURN_IF_ERROR(co_await CheckSyntaxHasRoom(client, options, timeout));
   PrefixTable prefixes;
   if (syntax == rdf::Syntax::kTurtle) {
     StatusOr<PrefixTable> stored = co_await FetchPrefixes(client, timeout);
-    if (stored.ok()) prefixes = *std::move(stored);
+    if (stored.ok()) {
+      prefixes = *std::move(stored);
+    } else if (!options.quiet) {
+      std::cerr << "export: the stored prefixes cannot be read, so their IRIs stay unabbreviated\n";
+    }
   }
   DumpPrinter printer(env.clock(), syntax, prefixes, options.quiet);
   DownloadReader download;
+  download.silence_max = timeout;
   download.take = [&printer](std::string_view piece) {
     const Status printed = printer.Feed(piece);
     if (printed.ok()) return;

@@ -309,7 +309,7 @@ class Loader {
       co_await Sleep(env_.executor(), kFirstRecordPause);
       added = co_await AddPrefixes(client, prefixes_, kPrefixTimeout);
     }
-    if (added.ok()) co_return;
+    if (added.ok() || (absl::IsAlreadyExists(added) && options_.quiet)) co_return;
     const std::string why = Message(added);
     Warn(StrCat("load: some prefixes were not stored (--no-prefixes skips them): ", why.substr(0, why.find('\n'))));
   }

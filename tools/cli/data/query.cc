@@ -10,6 +10,7 @@
 #include <iostream>
 #include <iterator>
 #include <map>
+#include <memory>
 #include <sstream>
 
 #include "absl/strings/ascii.h"
@@ -21,6 +22,7 @@
 #include "tools/cli/common/login.h"
 #include "tools/cli/common/quote.h"
 #include "tools/cli/common/select.h"
+#include "tools/cli/common/silence_watch.h"
 #include "tools/cli/common/table.h"
 #include "tools/cli/common/terminal.h"
 #include "tools/cli/common/turtle_output.h"
@@ -193,15 +195,14 @@ Task<int> Ask(Env& env, std::vector<std::string> endpoints, http::Request reques
   const auto complain = [update](const Status& status) { return update ? Complain(status) : ComplainOfRead(status); };
   EndpointFailures failures;
   for (const std::string& endpoint : endpoints) {
-    http::HttpClient client(env, endpoint, ClientOptionsWithLogin(endpoint));
+    auto client = std::make_unique<http::HttpClient>(env, endpoint, ClientOptionsWithLogin(endpoint));
     Output output(options, statement);
     http::SendOptions send;
     send.timeout = seconds(options.common.timeout_s) + kAnswerGrace;
     send.on_head = [&](const http::Response& head) { output.Head(head); };
     send.on_body = [&](std::string_view piece) { output.Body(piece); };
-    auto response = co_await Callback<StatusOr<http::Response>>([&](auto done) {
-      client.Send(request, std::move(send), std::move(done));
-    });
+    SilenceWatch watch(env, &client, /*may_fail_over=*/!update && &endpoint != &endpoints.back());
+    auto response = co_await watch.Send(request, std::move(send));
     const Status written = output.Finish();
     if (output.ignored_options()) {
       co_return Complain(FailedPrecondition(endpoint, " runs an older program, which ignores --at, --after and --transaction",

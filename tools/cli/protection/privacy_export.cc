@@ -66,6 +66,7 @@ class AnonymizedExport {
     http::Request request{.method = "GET", .path = "/store", .query = "all"};
     request.headers.emplace_back("accept", rdf::MediaType(rdf::Syntax::kNQuads));
     DownloadReader download;
+    download.silence_max = seconds(options_.common.timeout_s);
     download.take = [this](std::string_view piece) {
       const Status fed = reader_->Feed(piece);
       // The client cannot be ended from here, and the rest of the dataset may take long.
