@@ -5,13 +5,11 @@
 #include <utility>
 
 #include "core/base/bytes.h"
-#include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "store/dictionary/packed_terms.h"
 #include "store/dictionary/term_block.h"
 #include "store/dictionary/term_marks.h"
 #include "store/kv/keys.h"
-#include "store/runs/run_cursor.h"
 
 namespace quadraft::store {
 namespace {
@@ -180,53 +178,6 @@ StatusOr<std::shared_ptr<const TermBlock>> Dictionary::BlockWith(uint64_t sequen
   const size_t bytes = sizeof(TermBlock) + block->bytes.size() + block->terms.size() * sizeof(std::string_view);
   if (bytes <= kCachedBlockBytesMax) cache().Put(blocks_owner_, number, block, bytes);
   return std::shared_ptr<const TermBlock>(std::move(block));
-}
-
-StatusOr<bool> Dictionary::Is(TermId id, const Hash128& fingerprint, std::string_view bytes) const {
-  QR_ASSIGN_OR_RETURN(const std::string candidate, Bytes(id));
-  if (candidate != bytes && !QR_MUTANT("terms-equal-by-fingerprint")) return false;
-  cache_.InsertByTerm(fingerprint, bytes, id);
-  return true;
-}
-
-// Runs that are replaced are swept later than the writer says so here: a snapshot that was taken while these were
-// still the runs has their blocks.
-StatusOr<std::optional<TermId>> Dictionary::FindInRuns(const Hash128& fingerprint,
-                                                       std::string_view bytes, const TermMarks* used) const {
-  const uint64_t key[] = {IndexRow(fingerprint, kNoTerm).ids[0]};
-  const auto may_have = [&](const auto& run) { return run->MayHave(key, nullptr).value_or(true); };
-  std::shared_ptr<const StoredRuns> runs;
-  std::shared_ptr<const KvSnapshot> snapshot;
-  {
-    std::lock_guard lock(runs_mutex_);
-    if (std::none_of(runs_->begin(), runs_->end(), may_have)) return std::optional<TermId>();
-    runs = runs_;
-    snapshot = kv_->Snapshot();
-  }
-  // A second row for an id, in whichever run, says that its term was forgotten.
-  absl::InlinedVector<uint64_t, 4> candidates;
-  for (const auto& run : *runs) {
-    QR_ASSIGN_OR_RETURN(const bool possible, run->MayHave(key, snapshot.get()));
-    if (!possible) continue;
-    RunCursor cursor(*run, *snapshot, Permutation{0}, KeyPrefix(std::begin(key), std::end(key)), &run_blocks_);
-    QR_RETURN_IF_ERROR(cursor.SeekTo(key));
-    while (cursor.row() != nullptr) {
-      const uint64_t named = cursor.row()->ids[1];
-      if (const auto first = std::ranges::find(candidates, named); first != candidates.end()) {
-        candidates.erase(first);
-      } else {
-        candidates.push_back(named);
-      }
-      QR_RETURN_IF_ERROR(cursor.Next());
-    }
-  }
-  for (const uint64_t named : candidates) {
-    const TermId id = layout_ == Layout::kDense ? MakeTermId(TagOfEncoded(bytes), named) : TermId(named);
-    if (used != nullptr && !used->Has(SequenceOf(id))) continue;  // Its block may be gone.
-    QR_ASSIGN_OR_RETURN(const bool same, Is(id, fingerprint, bytes));
-    if (same) return std::optional<TermId>(id);
-  }
-  return std::optional<TermId>();
 }
 
 // Terms of before blocks: ids under one fingerprint, 8 bytes each.

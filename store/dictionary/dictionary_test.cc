@@ -81,6 +81,45 @@ TEST_P(DictionaryTest, IdsAreOneToOneAlsoAfterReopening) {
   EXPECT_EQ(*checked, all.size());
 }
 
+// With clashing fingerprints, the rows of one key fill several blocks of the index.
+TEST_P(DictionaryTest, FindsTermsInAllBlocksOfTheIndex) {
+  const auto term = [](size_t number) { return Term::Iri(StrCat("http://example/", number)); };
+  std::vector<TermId> ids;
+  while (ids.size() < (clashing() ? 1100 : 20'000)) ids.push_back(Put(term(ids.size())));
+  Flush();
+  for (size_t i = 0; i < ids.size(); i += clashing() ? 17 : 1) {
+    ASSERT_EQ(*dictionary->Find(term(i)), ids[i]);
+    ASSERT_EQ(*dictionary->Find(term(ids.size() + i)), std::nullopt);
+  }
+}
+
+TEST(ComparableTermsTest, AgreesWithAComparisonOfTheTexts) {
+  Random random(5, "comparable");
+  for (int round = 0; round < 50; ++round) {
+    std::vector<std::string> texts(1 + random.Below(kPackedTermsPerBlock));
+    for (size_t i = 1; i < texts.size(); ++i) {
+      const std::string& earlier = texts[i - 1 - random.Below(std::min<size_t>(i, 6))];
+      texts[i] = earlier.substr(0, random.Below(2 * earlier.size() + 1));
+      const size_t longest = random.OneIn(9) ? 300 : 9;
+      const size_t added = random.Below(longest);
+      texts[i].append(added, random.OneIn(2) ? 'a' : 'b');
+    }
+    const ComparableTerms made = MakeComparable(std::vector<std::string_view>(texts.begin(), texts.end()));
+    for (size_t slot = 0; slot < texts.size(); ++slot) {
+      for (const std::string& text : texts) ASSERT_EQ(HasTermAt(made.bytes.get(), slot, text), text == texts[slot]);
+      std::string altered = texts[slot];
+      for (char& byte : altered) {
+        byte ^= 1;
+        ASSERT_EQ(HasTermAt(made.bytes.get(), slot, altered), false);
+        byte ^= 1;
+      }
+    }
+    EXPECT_EQ(HasTermAt(made.bytes.get(), texts.size(), ""), std::nullopt);
+  }
+  const std::string huge(UINT16_MAX, 'x');
+  EXPECT_EQ(MakeComparable(std::vector<std::string_view>{huge}).bytes, nullptr);
+}
+
 TEST_P(DictionaryTest, UnknownTermsAndIds) {
   EXPECT_EQ(*dictionary->Find(Term::Iri("http://a")), std::nullopt);
   EXPECT_EQ(*dictionary->Find(Term::Literal("7", rdf::kXsdInteger)),

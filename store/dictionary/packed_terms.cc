@@ -77,7 +77,84 @@ bool ReadFrontCoded(std::string_view in, TermBlock* block) {
   return true;
 }
 
+// ComparableTerms has a count of one byte, one of these for each term, and the terms' suffixes.
+struct ComparableSlot {
+  // The offset at which the suffix ends. It begins where that of the previous slot ends.
+  uint16_t end = 0;
+  // The term shares so many bytes with that of the earlier slot `base`, which shares fewer.
+  uint8_t shared = 0, base = 0;
+};
+// Neighbouring terms are often of different kinds, so a base is chosen among several.
+constexpr size_t kTriedBasesMax = 4;
+// A further base costs the comparison a cache miss, which must save at least so many bytes.
+constexpr size_t kSharedGainMin = 4;
+
+ComparableSlot SlotAt(const char* comparable, size_t slot) {
+  ComparableSlot result;
+  std::memcpy(&result, comparable + 1 + slot * sizeof(result), sizeof(result));
+  return result;
+}
+
+uint8_t SharedBytes(std::string_view a, std::string_view b) {
+  constexpr size_t kWord = sizeof(uint64_t);
+  const size_t limit = std::min({a.size(), b.size(), size_t{UINT8_MAX}});
+  size_t at = 0;
+  while (at + kWord <= limit && std::memcmp(&a[at], &b[at], kWord) == 0) at += kWord;
+  while (at < limit && a[at] == b[at]) ++at;
+  return static_cast<uint8_t>(at);
+}
+
+ComparableSlot ChooseBase(std::span<const std::string_view> terms,
+                          std::span<const ComparableSlot> earlier) {
+  const size_t own = earlier.size();
+  ComparableSlot slot;
+  for (size_t base = own - std::min(own, kTriedBasesMax); base < own; ++base) {
+    const uint8_t shared = SharedBytes(terms[own], terms[base]);
+    if (shared > slot.shared) slot = {.shared = shared, .base = static_cast<uint8_t>(base)};
+  }
+  while (slot.shared > 0 && slot.shared < earlier[slot.base].shared + kSharedGainMin) {
+    slot.shared = std::min(slot.shared, earlier[slot.base].shared);
+    slot.base = earlier[slot.base].base;
+  }
+  return slot;
+}
+
 }  // namespace
+
+ComparableTerms MakeComparable(std::span<const std::string_view> terms) {
+  QR_CHECK(terms.size() <= kPackedTermsPerBlock) << terms.size();
+  std::array<ComparableSlot, kPackedTermsPerBlock> slots;
+  size_t size = 1 + terms.size() * sizeof(ComparableSlot);
+  for (size_t i = 0; i < terms.size(); ++i) {
+    slots[i] = ChooseBase(terms, std::span(slots).first(i));
+    size += terms[i].size() - slots[i].shared;
+    if (size > UINT16_MAX) return {};
+    slots[i].end = static_cast<uint16_t>(size);
+  }
+  const auto bytes = std::make_shared<char[]>(size);
+  bytes[0] = static_cast<char>(terms.size());
+  std::memcpy(bytes.get() + 1, slots.data(), terms.size() * sizeof(ComparableSlot));
+  for (size_t i = 0; i < terms.size(); ++i) {
+    const std::string_view suffix = terms[i].substr(slots[i].shared);
+    suffix.copy(bytes.get() + slots[i].end - suffix.size(), suffix.size());
+  }
+  return {bytes, size};
+}
+
+std::optional<bool> HasTermAt(const char* comparable, size_t slot, std::string_view term) {
+  const size_t count = static_cast<uint8_t>(comparable[0]);
+  if (slot >= count) return std::nullopt;
+  for (bool whole = true; whole || !term.empty(); whole = false) {
+    const ComparableSlot entry = SlotAt(comparable, slot);
+    const size_t begin = slot == 0 ? 1 + count * sizeof(entry) : SlotAt(comparable, slot - 1).end;
+    const std::string_view suffix(comparable + begin, entry.end - begin);
+    if (whole && term.size() != entry.shared + suffix.size()) return false;
+    if (!suffix.starts_with(term.substr(entry.shared))) return false;
+    term = term.substr(0, entry.shared);
+    slot = entry.base;
+  }
+  return true;
+}
 
 std::string EncodePackedTerms(std::span<const std::string_view> terms) {
   QR_CHECK(!terms.empty() && terms.size() <= kPackedTermsPerBlock) << terms.size();

@@ -4,7 +4,10 @@
 #ifndef QUADRAFT_STORE_DICTIONARY_PACKED_TERMS_H_
 #define QUADRAFT_STORE_DICTIONARY_PACKED_TERMS_H_
 
+#include <cstddef>
 #include <cstdint>
+#include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -22,6 +25,19 @@ std::string EncodePackedTerms(std::span<const std::string_view> terms);
 // Replaces the contents of *block, which must not be moved afterwards. Returns DataLoss if the
 // bytes are malformed.
 Status DecodePackedTerms(std::string_view bytes, TermBlock* block);
+
+// The form in which the cache keeps a block for searches by text. It takes about a third of the
+// memory of a TermBlock of IRIs, and one term can be compared without decoding its neighbours.
+struct ComparableTerms {
+  // This is null if the terms are too long for the form.
+  std::shared_ptr<const char[]> bytes;
+  size_t size = 0;
+};
+ComparableTerms MakeComparable(std::span<const std::string_view> terms);
+// Returns whether the term at `slot` equals `term`, or nothing if the block has no such slot.
+std::optional<bool> HasTermAt(const char* comparable, size_t slot, std::string_view term);
+// The cache has the TermBlock under the block's number, and this form under the returned key.
+constexpr uint64_t KeyOfComparable(uint64_t block) { return ~block; }
 
 }  // namespace quadraft::store
 

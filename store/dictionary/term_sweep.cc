@@ -159,6 +159,7 @@ Status TermSweep::Commit(KvBatch* batch) {
   // The caches go first, because an error below may come after the batch was written.
   for (const Rewrite& rewrite : slice) {
     dictionary_.cache().Erase(dictionary_.blocks_owner_, rewrite.number);
+    dictionary_.cache().Erase(dictionary_.blocks_owner_, KeyOfComparable(rewrite.number));
     dictionary_.ForgetSummaries(rewrite.number);
     for (const UnusedTerm& term : rewrite.unused) dictionary_.cache_.EraseByTerm(term.fingerprint);
   }
