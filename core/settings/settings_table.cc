@@ -149,7 +149,7 @@ constexpr Setting kResources[] = {
      .max = kMegabytesMax,
      .says =
          "The cache of stored and decoded blocks; at most a quarter of the memory. If it is not "
-         "set, the cache grows from the default to a sixteenth of the memory, up to 512 MB. 0 "
+         "set, the cache grows from the default to a quarter of the memory beyond 1 GB. 0 "
          "turns the cache off."},
     {.name = "background-workers",
      .type = kNumber,

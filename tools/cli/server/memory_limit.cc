@@ -14,11 +14,9 @@ extern "C" [[gnu::weak]] int mallctl(const char*, void*, size_t*, void*, size_t)
 namespace quadraft::cli {
 namespace {
 
-// The default cache is a sixteenth of the memory within these bounds. The upper one keeps a node with default settings below
-// 2 GB while it loads and queries, and the system's page cache holds the compressed blocks anyway.
-constexpr uint64_t kDefaultCacheShare = 16;
+// The default cache is a quarter of the memory beyond the first gigabyte, which a small node needs for its requests.
+constexpr uint64_t kDefaultCacheShare = 4, kUncachedBytes = 1u << 30;
 constexpr uint64_t kDefaultCacheBytesMin = 256u << 20;
-constexpr uint64_t kDefaultCacheBytesMax = 512u << 20;
 constexpr uint64_t kDefaultBackgroundWorkersMax = 8;
 
 // What a node takes before it has anything to do, and for its log and recent rows.
@@ -77,7 +75,7 @@ uint64_t MemoryLimit(const std::string& root) {
 }
 
 uint64_t DefaultCacheBytes(uint64_t memory_limit) {
-  return std::clamp(memory_limit / kDefaultCacheShare, kDefaultCacheBytesMin, kDefaultCacheBytesMax);
+  return std::max((memory_limit - std::min(memory_limit, kUncachedBytes)) / kDefaultCacheShare, kDefaultCacheBytesMin);
 }
 
 uint64_t OffloadThreads(uint64_t cores) { return std::max<uint64_t>(cores, 2) - 1; }

@@ -60,8 +60,8 @@ TEST(MemoryLimitTest, DefaultsGrowWithTheMachineUpToACap) {
   constexpr uint64_t kMiB = 1u << 20, kGiB = 1u << 30;
   EXPECT_EQ(ShareMemory(512 * kMiB, DefaultCacheBytes(512 * kMiB)).cache, 72 * kMiB);
   EXPECT_EQ(DefaultCacheBytes(2 * kGiB), 256 * kMiB);
-  EXPECT_EQ(DefaultCacheBytes(6 * kGiB), 384 * kMiB);
-  EXPECT_EQ(DefaultCacheBytes(24 * kGiB), 512 * kMiB);
+  EXPECT_EQ(DefaultCacheBytes(4 * kGiB), 768 * kMiB);
+  EXPECT_EQ(DefaultCacheBytes(25 * kGiB), 6 * kGiB);
   EXPECT_EQ(OffloadThreads(1), 1u);
   EXPECT_EQ(OffloadThreads(2), 1u);
   EXPECT_EQ(OffloadThreads(64), 63u);
