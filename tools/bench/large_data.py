@@ -18,7 +18,7 @@ import threading
 import time
 from collections.abc import Callable
 
-from harness import MB, Arguments, Client, Cluster, Workers, await_quiet, expect, free_ports, require, run_checks, running, say, temporary_folder
+from harness import MB, Arguments, Client, Cluster, Json, Workers, await_quiet, expect, free_ports, require, run_checks, running, say, temporary_folder
 from peers import virtuoso
 
 SCHEMA = "http://localhost/scattered/schema#"
@@ -29,6 +29,7 @@ JOIN = "?s :year ?a ; :cites ?w . ?w :year ?b FILTER(?a < ?b)"
 SHAPES_GRAPH = "GRAPH <http://rdf4j.org/schema/rdf4j#SHACLShapeGraph>"
 SHAPES = ":Work sh:targetSubjectsOf :cites ; sh:path :year ; sh:maxCount 1 ; sh:minCount 1"
 WRITE_PAUSE_SECONDS = 0.02
+SHARDS_POLL_SECONDS = 0.1
 CALM_WRITES = 100
 
 # Each row has a number, or the reason why there is none.
@@ -50,7 +51,7 @@ def p99(samples: list[float]) -> float:
 
 
 class Trial:
-    """The operations on one node with one file."""
+    """The operations on one cluster with one file."""
 
     def __init__(self, cluster: Cluster, data: pathlib.Path, triples: int, options: argparse.Namespace) -> None:
         self.cluster, self.data, self.triples, self.options = cluster, data, triples, options
@@ -70,8 +71,8 @@ class Trial:
     def cli(self, *words: str, output: int = subprocess.PIPE) -> str:
         return self.run(*words, "-e", self.cluster.endpoints(), "--timeout", str(int(self.options.seconds) + 1), output=output)
 
-    def count(self, pattern: str) -> int:
-        return int(self.cli("query", "-o", "csv", f"{PROLOGUE} SELECT (COUNT(*) AS ?n) {{ {pattern} }}").split()[1])
+    def count(self, pattern: str, *flags: str) -> int:
+        return int(self.cli("query", "-o", "csv", *flags, f"{PROLOGUE} SELECT (COUNT(*) AS ?n) {{ {pattern} }}").split()[1])
 
     def measure(self, name: str, work: Callable[[], object]) -> bool:
         """Returns whether the operation has succeeded."""
@@ -156,6 +157,43 @@ class Trial:
         if self.measure("CLEAR DEFAULT", lambda: update("CLEAR DEFAULT")):
             expect(self.count("?s ?p ?o"), 0)
 
+    def shards(self) -> list[Json]:
+        return self.cluster.get(1, "/shards")
+
+    def replicate(self) -> None:
+        self.cli("config", "set", "replicas", "2")
+        deadline = time.monotonic() + self.options.seconds
+        while any(len(shard["voters"]) < 2 for shard in self.shards()):
+            if time.monotonic() > deadline:
+                raise Unfinished(f"over {self.options.seconds:.0f}")
+            time.sleep(SHARDS_POLL_SECONDS)
+
+    def rearrange(self) -> None:
+        """Needs an elastic cluster of two nodes, with a master key and one replica of one shard."""
+        def move() -> None:
+            shard = self.shards()[0]
+            holder = shard["voters"][0]
+            self.cli("shard", "move", str(shard["shard"]), "--from", str(holder), "--to", str(3 - holder))
+
+        self.cli("balance", "pause", "size", "load", "merge")
+        self.cli("config", "set", "encryption", "on")
+        self.cli("keys", "status", "--wait")
+        self.cli("dataset", "create", "works")
+        self.cluster.cli("load", str(self.data), "--quiet", "--dataset", "works")
+        steps: dict[str, Callable[[], object]] = {
+            "Key rotation": lambda: self.cli("keys", "rotate", "--wait"),
+            "Split": lambda: self.cli("shard", "split", str(self.shards()[0]["shard"])),
+            "Move of half of the data": move,
+            "Repartitioning": lambda: self.cli("partition", "apply", "predicate:4"),
+            "New replicas": self.replicate,
+        }
+        for name, step in steps.items():
+            # The cluster resumes an unfinished step even after a crash, which would distort the others.
+            if not self.measure(name, step):
+                return
+        expect(self.count("?s ?p ?o", "--dataset", "works"), self.triples)
+        self.measure("Dropping a dataset", lambda: self.cli("dataset", "drop", "works", "--yes"))
+
 
 def scattered_answer(port: int, body: str, kind: str) -> Figures:
     with Client(port) as client:
@@ -183,6 +221,16 @@ def busiest_share(program: str, data: pathlib.Path) -> float:
         return max(logged) / sum(logged)
 
 
+def on_two_nodes(data: pathlib.Path, triples: int, options: argparse.Namespace) -> Figures:
+    with contextlib.ExitStack() as stack:
+        cluster = Cluster(stack, options.quadraft)
+        key = cluster.secret_file("key", cluster.run("keys", "generate"))
+        cluster.found(2, "--replicas", "1", "--master-key", f"file:{key}").await_formats()
+        trial = Trial(cluster, data, triples, options)
+        trial.rearrange()
+        return trial.figures
+
+
 def measure_size(triples: int, options: argparse.Namespace) -> Figures:
     with contextlib.ExitStack() as stack:
         data = temporary_folder(stack) / "data.nt"
@@ -192,6 +240,8 @@ def measure_size(triples: int, options: argparse.Namespace) -> Figures:
             trial = Trial(cluster, data, triples, options)
             for part in (trial.load, trial.read, trial.copy, trial.change):
                 part()
+        if options.elastic:
+            trial.figures |= on_two_nodes(data, triples, options)
         if options.three_nodes:
             trial.figures["Busiest node's share of a first load"] = busiest_share(options.quadraft, data)
         if options.virtuoso:
@@ -211,6 +261,7 @@ def main() -> None:
     parser = Arguments(__doc__, "quadraft", "generate", goals=True, triples=[10_000_000, 100_000_000], seconds=600, settle=120)
     parser.add("--data", default="scattered", choices=["scattered", "scattered-skewed", "scattered-by-predicate"], help="the generator")
     parser.add("--virtuoso", action="store_true", help="also load the data into Virtuoso, and give ratios to its times")
+    parser.add("--elastic", action="store_true", help="also rotate keys, split, move, repartition and replicate on two nodes")
     parser.add("--three-nodes", action="store_true", help="also load the data into three nodes with one replica")
     options = parser.parse(seconds=1)
     if any(triples < 100 or triples % 10 for triples in options.triples):
