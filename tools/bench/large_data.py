@@ -228,7 +228,7 @@ def on_two_nodes(data: pathlib.Path, triples: int, options: argparse.Namespace) 
         cluster.found(2, "--replicas", "1", "--master-key", f"file:{key}").await_formats()
         trial = Trial(cluster, data, triples, options)
         trial.rearrange()
-        return trial.figures
+    return trial.figures
 
 
 def measure_size(triples: int, options: argparse.Namespace) -> Figures:
