@@ -104,6 +104,23 @@ def check_start(cluster):
     require(f"SPARQL endpoint: {cluster.endpoints()}/sparql" in cluster.log(1).read_text(), "the log has no URL")
 
 
+def check_probes_during_load():
+    """The load cannot finish before the second founder starts."""
+    with contextlib.ExitStack() as stack:
+        cluster = Cluster(stack, PROGRAM, 2)
+        peers = cluster.peer_flags([1, 2])
+        cluster.flags = {1: [*peers, "--load", "people.ttl"], 2: peers}
+        cluster.start(1)
+        cluster.wait_for("the node is live", lambda: cluster.text(1, "GET", "/livez"))
+        client = stack.enter_context(cluster.client(1))
+        for path in ("/readyz", "/store?default"):
+            require("still loading" in client.call("GET", path).must(503).text, f"{path} gives no reason")
+        client.call("POST", "/store?default", "<urn:early> <urn:p> 1 .", {"Content-Type": "text/turtle"}).must(503)
+        cluster.start(2)
+        cluster.wait_for("the same client finds the node ready", lambda: client.attempt("GET", "/readyz").must())
+        expect(client.select("SELECT (COUNT(*) AS ?n) { ?s ?p ?o }"), [["3"]])
+
+
 def check_export():
     def canonical(text, syntax):
         return run("convert", "-", "--syntax", syntax, "-o", "canonical", stdin=text).stdout
@@ -284,6 +301,7 @@ def main():
             os.environ[variable] = str(folder / name)
         check_files()
         check_nothing_is_left()
+        check_probes_during_load()
         check_start(cluster)
         check_export()
         check_prefixes_and_datasets(cluster)

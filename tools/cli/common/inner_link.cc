@@ -2,13 +2,15 @@
 
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "net/env/epoll_env.h"
 #include "net/env/stream_pair.h"
 
 namespace quadraft::cli {
 namespace {
+
+// After Admit, the interim server has so long to finish the requests that it is reading.
+constexpr Duration kInterimGrace = seconds(10);
 
 // Owns the node's handler for new connections, so that none is accepted after it has gone.
 class InnerListener : public Listener {
@@ -68,10 +70,10 @@ class InnerLink::ForwardingEnv : public Env, public Network {
   net::EpollEnv& env_;
 };
 
-class InnerLink::NodeSide : public ForwardingEnv {
+class InnerLink::ServerSide : public ForwardingEnv {
  public:
-  NodeSide(net::EpollEnv& env, Disk* disk, Outsiders outsiders)
-      : ForwardingEnv(env), disk_(disk != nullptr ? *disk : env.disk()), outsiders_(outsiders) {}
+  ServerSide(net::EpollEnv& env, Disk* disk)
+      : ForwardingEnv(env), disk_(disk != nullptr ? *disk : env.disk()) {}
 
   Disk& disk() override { return disk_; }
 
@@ -81,9 +83,11 @@ class InnerLink::NodeSide : public ForwardingEnv {
     const auto accept = std::make_shared<AcceptHandler>(std::move(on_accept));
     accept_ = accept;
     std::unique_ptr<Listener> port;
-    if (outsiders_ != Outsiders::kNone) {
-      AcceptHandler hold = [this](std::unique_ptr<Stream> stream) { Hold(std::move(stream)); };
-      QR_ASSIGN_OR_RETURN(port, ForwardingEnv::Listen(address, std::move(hold)));
+    if (port_receiver_ != nullptr) {
+      AcceptHandler route = [this](std::unique_ptr<Stream> stream) {
+        port_receiver_->Accept(std::move(stream));
+      };
+      QR_ASSIGN_OR_RETURN(port, ForwardingEnv::Listen(address, std::move(route)));
     }
     return std::make_unique<InnerListener>(accept, std::string(address), std::move(port));
   }
@@ -92,27 +96,18 @@ class InnerLink::NodeSide : public ForwardingEnv {
     if (const auto accept = accept_.lock()) (*accept)(std::move(stream));
   }
 
-  void Admit() {
-    admits_ = true;
-    for (auto& stream : std::exchange(held_, {})) Accept(std::move(stream));
-  }
+  void RoutePortTo(ServerSide* receiver) { port_receiver_ = receiver; }
 
  private:
-  void Hold(std::unique_ptr<Stream> stream) {
-    if (admits_) return Accept(std::move(stream));
-    if (held_.size() < kHeldStreamsMax) held_.push_back(std::move(stream));
-  }
-
   Disk& disk_;
-  const Outsiders outsiders_;
   std::weak_ptr<AcceptHandler> accept_;
-  bool admits_ = false;
-  std::vector<std::unique_ptr<Stream>> held_;
+  // If this is null, Listen opens no port.
+  ServerSide* port_receiver_ = nullptr;
 };
 
 class InnerLink::ClientSide : public ForwardingEnv {
  public:
-  ClientSide(net::EpollEnv& env, NodeSide& node) : ForwardingEnv(env), node_(node) {}
+  ClientSide(net::EpollEnv& env, ServerSide& node) : ForwardingEnv(env), node_(node) {}
 
   void Connect(std::string_view /*address*/, ConnectHandler done) override {
     AcceptHandler accept = [&node = node_](std::unique_ptr<Stream> stream) {
@@ -122,17 +117,27 @@ class InnerLink::ClientSide : public ForwardingEnv {
   }
 
  private:
-  NodeSide& node_;
+  ServerSide& node_;
 };
 
-InnerLink::InnerLink(net::EpollEnv& env, Disk* disk, Outsiders outsiders)
-    : node_side_(std::make_unique<NodeSide>(env, disk, outsiders)) {}
+InnerLink::InnerLink(net::EpollEnv& env, Disk* disk)
+    : node_side_(std::make_unique<ServerSide>(env, disk)),
+      interim_side_(std::make_unique<ServerSide>(env, disk)),
+      interim_(*interim_side_, {}) {}
 
 InnerLink::~InnerLink() = default;
 
 Env& InnerLink::node_env() { return *node_side_; }
 
-void InnerLink::Admit() { node_side_->Admit(); }
+Status InnerLink::OpenPort(http::HttpServer::Handler interim) {
+  node_side_->RoutePortTo(interim_side_.get());
+  return interim_.Start(kInnerEndpoint, std::move(interim));
+}
+
+void InnerLink::Admit() {
+  node_side_->RoutePortTo(node_side_.get());
+  interim_.Stop(kInterimGrace, [] {});
+}
 
 std::unique_ptr<Env> InnerLink::ClientEnv(net::EpollEnv& env) {
   return std::make_unique<ClientSide>(env, *node_side_);

@@ -69,7 +69,7 @@ Status ScratchNode::Open() {
   options.offload_threads = static_cast<int>(OffloadThreads(cores));
   QR_ASSIGN_OR_RETURN(env_, net::EpollEnv::Create(std::move(options)));
   QR_ASSIGN_OR_RETURN(disk_, NewScratchDisk(env_->loop()));
-  link_ = std::make_unique<InnerLink>(*env_, disk_.get(), InnerLink::Outsiders::kNone);
+  link_ = std::make_unique<InnerLink>(*env_, disk_.get());
   node_ = std::make_unique<node::Node>(link_->node_env(), ScratchNodeOptions(cores));
   QR_RETURN_IF_ERROR(node_->Start());
   loop_ = std::thread([this] { env_->Run(); });

@@ -13,6 +13,8 @@
 #include "core/settings/usable.h"
 #include "net/env/file_disk.h"
 #include "net/http/percent.h"
+#include "node/api/responses.h"
+#include "node/base/errors.h"
 #include "node/cluster/runtime_settings.h"
 #include "node/keys/sealed_env.h"
 #include "tools/cli/common/commands.h"
@@ -57,6 +59,17 @@ Status SetMasterKeys(const SettingsInForce& settings, const std::string& data, n
 
 int ExitCodeOf(const Status& failure, const SettingsInForce& settings) {
   return IsWrongPin(failure) ? static_cast<int>(node::NumberOf(settings.at("wrong-pin-exit-code").value)) : 1;
+}
+
+constexpr std::string_view kStillLoading = "the node is still loading the files of --load, which needs a quorum";
+
+http::Response NotReadyWhileLoading() { return node::TextResponse(503, StrCat("[-]startup failed: ", kStillLoading, "\n")); }
+
+void AnswerWhileLoading(const http::Request& request, http::ResponseWriter writer) {
+  http::Response response = node::ErrorResponse(Unavailable("nothing was done: ", kStillLoading), http::Find(request.headers, "accept"));
+  if (request.path == "/livez") response = node::TextResponse(200, "ok\n");
+  if (request.path == "/readyz") response = NotReadyWhileLoading();
+  writer.Respond(std::move(response)).IgnoreError();
 }
 
 // The node of this process, and what it goes by.
@@ -212,8 +225,7 @@ Status Running::PlanLoading(const std::vector<std::string>& paths) {
 Task<void> Running::LoadFiles() {
   load_->options.common.link = link_.get();
   load_env_ = link_->ClientEnv(*env_);
-  load_is_running_ = true;
-  env_->Log(LogLevel::kInfo, "--load needs a quorum, and all clients and probes wait until it has finished");
+  env_->Log(LogLevel::kInfo, "--load needs a quorum, and clients get 503 until it has finished");
   const int code = co_await CarryOutLoad(*load_env_, *load_);
   load_is_running_ = false;
   if (code != 0) {
@@ -311,8 +323,11 @@ int Running::Run(SignalWatch& signals) {
   const FirstAdmin first_admin(data);
   ConnectToProcess(first_admin, &plan->node);
   const NodeId id = plan->node.id;
-  DiscoverySelf self{id, plan->node.peer_address, env_->cluster(), "", [this] { return node_->ReadyResponse(); }};
-  if (load_ != nullptr) link_ = std::make_unique<InnerLink>(*env_, /*disk=*/nullptr, InnerLink::Outsiders::kHeldBack);
+  DiscoverySelf self{id, plan->node.peer_address, env_->cluster(), "", [this] { return load_is_running_ ? NotReadyWhileLoading() : node_->ReadyResponse(); }};
+  if (load_ != nullptr) {
+    link_ = std::make_unique<InnerLink>(*env_, /*disk=*/nullptr);
+    if (const Status opened = link_->OpenPort(AnswerWhileLoading); !opened.ok()) return Complain(opened);
+  }
   node_ = std::make_unique<node::Node>(link_ != nullptr ? link_->node_env() : *env_, std::move(plan->node));
   if (const Status started = node_->Start(); !started.ok()) {
     return Complain(Annotate(started, StrCat("node ", id, " cannot start (data: ", data, ")"))), ExitCodeOf(started, settings_);
@@ -321,6 +336,7 @@ int Running::Run(SignalWatch& signals) {
   const StartOptions options = OptionsOf(settings_);
   discovery_ = std::make_unique<Discovery>(*env_, options.discover, std::move(self), DiscoveryServersOf(options));
   const auto watch = env_->loop().WatchFd(signals.fd(), EPOLLIN, [&](uint32_t) { OnSignal(signals.Next()); });
+  load_is_running_ = load_ != nullptr;
   tasks_.Spawn(discovery_->Run());
   tasks_.Spawn(RelieveMemory());
   load_ != nullptr ? loading_.Spawn(LoadFiles()) : AnnounceReadiness();
