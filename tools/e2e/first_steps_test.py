@@ -73,6 +73,7 @@ def check_files():
     says("does not conform: 1 result", "validate", "--data", "people.ttl", "shapes.ttl", code=1)
     says("does not conform: 1 result", "validate", "--data", "other.ttl", "--named", "people.ttl", "shapes.ttl", code=1)
     says("as in --data-syntax ttl", "query", "--data", "-", "ASK {}", code=2)
+    says("use `quadraft load --syntax`", "start", "--load", "names.rq", code=2)
     says("create the first admin", "start", "--auth", "required", "--load", "people.ttl", code=2)
     says("The graph conforms", "validate", "shapes.ttl", "--data", "other.ttl")
     says("files is required", "validate", "--data", "people.ttl", code=2)
@@ -102,6 +103,23 @@ def check_start(cluster):
     os.environ["QUADRAFT_ENDPOINT"] = cluster.endpoints()
     expect(csv("-f", "names.rq"), ["Alice", "Bob"])
     require(f"SPARQL endpoint: {cluster.endpoints()}/sparql" in cluster.log(1).read_text(), "the log has no URL")
+
+
+def check_corrected_file():
+    """The failed start has stored some batches, whose blank nodes the corrected file must keep."""
+    with contextlib.ExitStack() as stack:
+        cluster = Cluster(stack, PROGRAM, 1)
+        file = cluster.folder / "blank.nt"
+        triples = "".join(f"<urn:s{number}> <urn:p> _:b{number} .\n" for number in range(140_000))
+        file.write_text(triples + "oops\n")
+        cluster.flags[1] = [*cluster.peer_flags([1]), "--load", str(file)]
+        cluster.start(1)
+        expect(cluster.processes.pop(1).wait(WAIT_SECONDS), 1)
+        file.write_text(triples)
+        cluster.start(1)
+        cluster.wait_until_ready()
+        require(" 0 already there" not in cluster.log(1).read_text(), "the second load has found none of its quads")
+        expect(csv("-e", cluster.endpoints(), "SELECT (COUNT(*) AS ?n) { ?s ?p ?o }"), ["140000"])
 
 
 def check_probes_during_load():
@@ -302,6 +320,7 @@ def main():
         check_files()
         check_nothing_is_left()
         check_probes_during_load()
+        check_corrected_file()
         check_start(cluster)
         check_export()
         check_prefixes_and_datasets(cluster)

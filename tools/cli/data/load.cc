@@ -455,7 +455,10 @@ StatusOr<std::unique_ptr<LoadPlan>> PlanLoad(const LoadOptions& options) {
 }
 
 Task<int> CarryOutLoad(Env& env, const LoadPlan& plan) {
-  return LoadInPasses(env, plan.options, plan.endpoints, plan.files, plan.reading);
+  const int code = co_await LoadInPasses(env, plan.options, plan.endpoints, plan.files, plan.reading);
+  if (code != 0) co_return code;
+  for (const LoadFile& file : plan.files) plan.reading.blank_nodes.Finish(file.path);
+  co_return 0;
 }
 
 int RunLoad(const LoadOptions& options) {
@@ -470,10 +473,7 @@ int RunLoad(const LoadOptions& options) {
     plan.reading.blank_nodes = BlankNodeNotes(folder + "/blank-nodes", DestinationOfLoad(options));
   // A dry run needs no cluster, so it must not ask for the dataset.
   if (options.dry_run) SelectDataset("");
-  const int code = RunFlow(options.common, [&plan](Env& env) { return CarryOutLoad(env, plan); });
-  if (code != 0) return code;
-  for (const LoadFile& file : plan.files) plan.reading.blank_nodes.Finish(file.path);
-  return 0;
+  return RunFlow(options.common, [&plan](Env& env) { return CarryOutLoad(env, plan); });
 }
 
 }  // namespace quadraft::cli

@@ -29,7 +29,7 @@ struct LoadPlan {
 StatusOr<std::unique_ptr<LoadPlan>> PlanLoad(const LoadOptions& options);
 
 // Prints its progress and errors, and returns the exit code. A load into a node of this process
-// (ClientCommon::link) cannot be resumed, and writes no notes on the disk.
+// (ClientCommon::link) keeps no journal, so it cannot be resumed.
 Task<int> CarryOutLoad(Env& env, const LoadPlan& plan);
 
 }  // namespace quadraft::cli

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "core/settings/usable.h"
 #include "net/env/file_disk.h"
 #include "net/http/percent.h"
@@ -61,7 +62,7 @@ int ExitCodeOf(const Status& failure, const SettingsInForce& settings) {
   return IsWrongPin(failure) ? static_cast<int>(node::NumberOf(settings.at("wrong-pin-exit-code").value)) : 1;
 }
 
-constexpr std::string_view kStillLoading = "the node is still loading the files of --load, which needs a quorum";
+constexpr std::string_view kStillLoading = "the node is still loading the files of --load, which needs a quorum of every shard";
 
 http::Response NotReadyWhileLoading() { return node::TextResponse(503, StrCat("[-]startup failed: ", kStillLoading, "\n")); }
 
@@ -218,7 +219,11 @@ Status Running::PlanLoading(const std::vector<std::string>& paths) {
   options.input.paths = paths;
   options.batch_bytes = 0;
   options.quiet = OptionsOf(settings_).log_format == "json";
-  QR_ASSIGN_OR_RETURN(load_, PlanLoad(options));
+  auto plan = PlanLoad(options);
+  if (!plan.ok()) {
+    return InvalidArgument(absl::StrReplaceAll(plan.status().message(), {{"name it, as in --syntax ttl", "rename it, or use `quadraft load --syntax`"}}));
+  }
+  load_ = *std::move(plan);
   return OkStatus();
 }
 
@@ -325,6 +330,8 @@ int Running::Run(SignalWatch& signals) {
   const NodeId id = plan->node.id;
   DiscoverySelf self{id, plan->node.peer_address, env_->cluster(), "", [this] { return load_is_running_ ? NotReadyWhileLoading() : node_->ReadyResponse(); }};
   if (load_ != nullptr) {
+    // A service may have no home, and the notes must last as long as the quads.
+    load_->reading.blank_nodes = BlankNodeNotes(data + "/load-notes", /*graph=*/"");
     link_ = std::make_unique<InnerLink>(*env_, /*disk=*/nullptr);
     if (const Status opened = link_->OpenPort(AnswerWhileLoading); !opened.ok()) return Complain(opened);
   }
