@@ -202,12 +202,16 @@ def check_stalled_export():
 
 def check_paused_node(cluster):
     """A socket that nobody reads looks like a paused node. Waiting for it would outlast the test."""
-    with socket.create_server(("127.0.0.1", 0)) as paused, concurrent.futures.ThreadPoolExecutor() as pool:
+    with socket.create_server(("127.0.0.1", 0)) as paused, concurrent.futures.ThreadPoolExecutor(16) as pool:
         flags = ["--timeout", "3600", "-e", f"127.0.0.1:{paused.getsockname()[1]},{cluster.endpoints()}"]
         for asked in [pool.submit(says, "The samples cover", "forecast", *flags), pool.submit(says, "leader", "member", *flags),
                       pool.submit(says, "<urn:e:alice>", "export", *flags), pool.submit(check_stalled_export),
                       pool.submit(says, "Alice", "query", "-f", "names.rq", *flags),
                       pool.submit(says, "Alice", "shell", *flags, stdin="SELECT ?o { ?s :name ?o }"),
+                      pool.submit(says, "Alice", "export", "--subject", "urn:e:alice", *flags),
+                      pool.submit(says, "does not conform", "validate", "shapes.ttl", *flags, code=1),
+                      pool.submit(run, "update", "CLEAR SILENT GRAPH <urn:none>", *flags),
+                      pool.submit(run, "shell", *flags, stdin="BEGIN;\nCOMMIT;\n"),
                       pool.submit(says, "does not even answer /livez", "status", *flags, code=1)]:
             asked.result()
 

@@ -87,6 +87,14 @@ Task<StatusOr<http::Response>> ClusterClient::Send(http::Request request, Durati
   std::optional<http::Response> refusal;
   const bool only_reads = request.method == "GET" || http::Find(request.headers, "content-type") == "application/sparql-query";
   for (size_t tried = 0; tried < endpoints_.size(); ++tried) {
+    if (!only_reads && connections_[current_] == nullptr && tried + 1 < endpoints_.size()) {
+      const Status answered = co_await SilenceWatch::CheckNotSilent(env_, endpoints_[current_]);
+      if (!answered.ok()) {
+        failures.Add(endpoints_[current_], answered);
+        current_ = (current_ + 1) % endpoints_.size();
+        continue;
+      }
+    }
     http::SendOptions options;
     options.timeout = timeout;
     Connection(current_);

@@ -47,7 +47,7 @@ class ClusterClient {
   // Tries each endpoint once, from the current one on, as long as nothing was done (Unavailable, or an answer of 503 that no
   // operator caused: IsCancelled). Other answers, of any status, come back as they are. If no endpoint takes the request, the last 503
   // comes back, and its advice ends with the failures of the other endpoints. A GET also leaves a node that hangs (silence_watch.h), unless
-  // that is the last one.
+  // that is the last one. Any other request passes over a node that hangs before its first use.
   Task<StatusOr<http::Response>> Send(http::Request request, Duration timeout);
 
   // Sends these headers instead of the user's login and purpose. This is for another cluster than the user's own, and must come first.

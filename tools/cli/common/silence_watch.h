@@ -8,6 +8,7 @@
 
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -32,6 +33,18 @@ class SilenceWatch {
         may_fail_over_(may_fail_over),
         silence_max_(silence_max) {}
 
+  // Returns Unavailable if the node hangs. A write cannot go to another node once it has been sent,
+  // so its sender asks this first.
+  static Task<Status> CheckNotSilent(Env& env, std::string address) {
+    http::HttpClient probe(env, std::move(address), http::ClientOptions());
+    auto call = [&probe](auto done) {
+      probe.Send({.method = "GET", .path = "/livez"}, {.timeout = kProbeTimeout}, std::move(done));
+    };
+    const auto answer = co_await Callback<StatusOr<http::Response>>(std::move(call));
+    // A node that is stopping refuses the probe, but still finishes its requests.
+    co_return absl::IsDeadlineExceeded(answer.status()) ? Silent() : OkStatus();
+  }
+
   // If the node hangs, this resets the connection and returns Unavailable. Call it once.
   Task<StatusOr<http::Response>> Send(http::Request request, http::SendOptions options) {
     if (options.on_head != nullptr) options.on_head = Noting(std::move(options.on_head));
@@ -45,10 +58,14 @@ class SilenceWatch {
     if (connection_ != nullptr) co_return response;
     // Probe is still on the stack, and must end before its scope does.
     co_await Sleep(env_.executor(), Duration(0));
-    co_return Unavailable("the node accepts connections, but does not even answer /livez");
+    co_return Silent();
   }
 
  private:
+  static Status Silent() {
+    return Unavailable("the node accepts connections, but does not even answer /livez");
+  }
+
   template <typename Part>
   absl::AnyInvocable<void(Part)> Noting(absl::AnyInvocable<void(Part)> take) {
     return [this, take = std::move(take)](Part part) mutable {
@@ -63,14 +80,8 @@ class SilenceWatch {
     while (may_fail_over_ || silence_max_) {
       co_await Sleep(env_.executor(), kPatience);
       if (Silence() < kPatience) continue;
-      http::HttpClient probe(env_, connection_->address(), http::ClientOptions());
-      auto call = [&probe](auto done) {
-        probe.Send({.method = "GET", .path = "/livez"}, {.timeout = kProbeTimeout},
-                   std::move(done));
-      };
-      const auto answer = co_await Callback<StatusOr<http::Response>>(std::move(call));
-      // A node that is stopping refuses the probe, but still finishes its requests.
-      if (!absl::IsDeadlineExceeded(answer.status())) {
+      const Status answered = co_await CheckNotSilent(env_, connection_->address());
+      if (answered.ok()) {
         heard_ = env_.clock().Now();
       } else if (may_fail_over_ || (silence_max_ && Silence() >= *silence_max_)) {
         co_return connection_.reset();

@@ -195,6 +195,13 @@ Task<int> Ask(Env& env, std::vector<std::string> endpoints, http::Request reques
   const auto complain = [update](const Status& status) { return update ? Complain(status) : ComplainOfRead(status); };
   EndpointFailures failures;
   for (const std::string& endpoint : endpoints) {
+    if (update && &endpoint != &endpoints.back()) {
+      const Status answered = co_await SilenceWatch::CheckNotSilent(env, endpoint);
+      if (!answered.ok()) {
+        failures.Add(endpoint, answered);
+        continue;
+      }
+    }
     auto client = std::make_unique<http::HttpClient>(env, endpoint, ClientOptionsWithLogin(endpoint));
     Output output(options, statement);
     http::SendOptions send;
