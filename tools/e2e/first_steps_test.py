@@ -76,6 +76,11 @@ def check_files():
     says("use `quadraft load --syntax`", "start", "--load", "names.rq", code=2)
     says("create the first admin", "start", "--auth", "required", "--load", "people.ttl", code=2)
     says("The graph conforms", "validate", "shapes.ttl", "--data", "other.ttl")
+    says("the union is empty", "validate", "shapes.ttl", "--data", "people.ttl", "--graph", "union")
+    says("does not conform", "validate", "shapes.ttl", "--named", "people.ttl", "--graph", "people.ttl", code=1)
+    says("disagree on the prefix :", "query", "--data", "people.ttl", "other.ttl", "ASK {}")
+    says("redefine the prefix rdfs:", "query", "--data-syntax", "ttl", "--data", "-", "ASK {}", stdin="@prefix rdfs: <urn:x:> . [] a rdfs:T .")
+    run("shell", "--data", "people.ttl", stdin="\ufeffBEGIN;\nCOMMIT;\n")
     says("files is required", "validate", "--data", "people.ttl", code=2)
     expect(run("convert", "people.ttl", "-o", "turtle").stdout, run("convert", "people.ttl", "--to", "ttl").stdout)
 

@@ -12,8 +12,11 @@
 #include <iostream>
 #include <map>
 #include <memory>
+#include <set>
 
 #include "core/rdf/checked_term.h"
+#include "core/rdf/known_prefixes.h"
+#include "net/http/percent.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
 #include "sparql/protocol/errors.h"
@@ -161,9 +164,7 @@ class Loader {
       Warn(chunk.warning);
       QR_CO_RETURN_IF_ERROR(chunk.status);
       Warn(chunk.notes);
-      for (auto& declared : chunk.prefixes) {
-        if (prefixes_.size() < kLoadedPrefixesMax) prefixes_.insert(std::move(declared));
-      }
+      for (const auto& [prefix, space] : chunk.prefixes) NotePrefix(prefix, space);
       lost_ = lost_ || !chunk.notes.empty();
       if (sender_ && !chunk.quads.inserts().empty())
         QR_CO_RETURN_IF_ERROR(co_await Store(std::move(chunk)));
@@ -299,9 +300,22 @@ class Loader {
     co_return OkStatus();
   }
 
+  void NotePrefix(const std::string& prefix, const std::string& space) {
+    if (prefixes_.size() < kLoadedPrefixesMax && prefixes_.try_emplace(prefix, space).first->second != space) ambiguous_.insert(prefix);
+  }
+
+  void WarnOfSurprisingPrefixes() const {
+    for (const auto& [prefix, space] : prefixes_) {
+      const std::string_view usual = rdf::ImpliedNamespace(prefix);
+      if (ambiguous_.contains(prefix)) Warn(StrCat("load: the files disagree on the prefix ", http::PercentEncode(prefix), ":, so the first one counts"));
+      if (!usual.empty() && usual != space) Warn(StrCat("load: the files redefine the prefix ", prefix, ":, which otherwise means <", usual, "> in queries"));
+    }
+  }
+
   // The quads are stored by now, so a failure is only worth a note.
   Task<void> StorePrefixes() {
     if (prefixes_.empty() || options_.no_prefixes) co_return;
+    if (!options_.quiet) WarnOfSurprisingPrefixes();
     ClusterClient client(env_, endpoints_);
     const MonotonicTime give_up = env_.clock().Now() + kFirstRecordWait;
     Status added = co_await AddPrefixes(client, prefixes_, kPrefixTimeout);
@@ -393,6 +407,7 @@ class Loader {
   bool lost_ = false;
   // The first declaration of each prefix counts.
   PrefixTable prefixes_;
+  std::set<std::string> ambiguous_;
 
   const BlankNodeNotes blank_notes_;
   // The digests that are still to be recorded, by the position of their file.

@@ -88,17 +88,21 @@ void PrintResults(const std::vector<rdf::Quad>& triples) {
 }
 
 // An empty graph conforms to most shapes, which would hide that --graph was forgotten.
-Task<void> WarnOfEmptyDefaultGraph(ClusterClient& client, const ValidateOptions& options) {
-  if (!options.graph.empty() || !options.at.empty() || !options.transaction.empty()) co_return;
+Task<void> WarnOfEmptyGraph(ClusterClient& client, const ValidateOptions& options) {
+  const bool of_union = options.graph == "union";
+  if ((!options.graph.empty() && !of_union) || !options.at.empty() || !options.transaction.empty())
+    co_return;
   http::Request request{.method = "GET", .path = "/sparql"};
-  request.query = "query=" + http::PercentEncode("ASK { ?s ?p ?o }");
+  request.query = "query=" + http::PercentEncode(of_union ? "ASK { GRAPH ?g { ?s ?p ?o } }"
+                                                          : "ASK { ?s ?p ?o }");
   // On files, the merge of all graphs has been validated.
   if (options.common.link != nullptr) request.query += "&union-default-graph=true";
   request.headers = {{"accept", "application/sparql-results+json"}};
   const auto response = co_await client.Send(std::move(request), seconds(options.common.timeout_s));
   if (response.ok() && response->status == 200 && response->body.find("false") != std::string::npos)
-    std::cerr << "quadraft: The default graph is empty. Name a graph with --graph IRI or --graph "
-                 "union.\n";
+    std::cerr << (of_union ? "quadraft: There is no named graph, so the union is empty.\n"
+                           : "quadraft: The default graph is empty. Name a graph with --graph IRI "
+                             "or --graph union.\n");
 }
 
 Task<int> Validate(Env& env, std::vector<std::string> endpoints, http::Request request,
@@ -111,7 +115,7 @@ Task<int> Validate(Env& env, std::vector<std::string> endpoints, http::Request r
   for (const auto& [name, value] : response->headers) {
     if (name == "quadraft-warning") std::cerr << "quadraft: " << value << "\n";
   }
-  co_await WarnOfEmptyDefaultGraph(client, options);
+  co_await WarnOfEmptyGraph(client, options);
   const auto triples = ReadReport(SyntaxOfReport(options), response->body);
   if (!triples.ok()) co_return Complain(Annotate(triples.status(), "the report cannot be read"));
   if (options.output == "table") {

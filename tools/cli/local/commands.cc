@@ -171,6 +171,7 @@ int RunQueryOnFiles(QueryOptions options, const DataFiles& files) {
 
 int RunValidateOnFiles(ValidateOptions options, const DataFiles& files) {
   options.transaction.clear();
+  if (std::ranges::count(files.named, options.graph) > 0) options.graph = BaseIriOf(options.graph);
   StatusOr<http::Request> request = ValidationRequest(options);
   if (!request.ok()) return Complain(request.status()), 2;
   // Without --graph, a build pipeline expects that all of its files are checked.

@@ -11,6 +11,7 @@
 
 #include "absl/strings/ascii.h"
 #include "core/rdf/dataset_graph.h"
+#include "core/rdf/text.h"
 #include "net/env/fd.h"
 #include "tools/cli/common/login.h"
 #include "tools/cli/common/world.h"
@@ -66,7 +67,7 @@ int RunShellScript(const ShellOptions& options) {
   auto outcome = ShellInput::Outcome::kDone;
   uint64_t number = 0;
   for (std::string line; outcome == ShellInput::Outcome::kDone && std::getline(std::cin, line);) {
-    ++number;
+    if (++number == 1) line = std::string(rdf::WithoutByteOrderMark(line));
     outcome = input.Take(line, session, /*editor=*/nullptr);
   }
   // The last statement needs no semicolon.
