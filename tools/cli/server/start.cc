@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <csignal>
+#include <filesystem>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
@@ -24,6 +25,7 @@
 #include "tools/cli/common/signal_watch.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/data/load.h"
+#include "tools/cli/data/load_journal.h"
 #include "tools/cli/keys/command_provider.h"
 #include "tools/cli/keys/providers.h"
 #include "tools/cli/server/discovery.h"
@@ -71,6 +73,14 @@ void AnswerWhileLoading(const http::Request& request, http::ResponseWriter write
   if (request.path == "/livez") response = node::TextResponse(200, "ok\n");
   if (request.path == "/readyz") response = NotReadyWhileLoading();
   writer.Respond(std::move(response)).IgnoreError();
+}
+
+// The notes are those of `quadraft load`, so that either command can finish the other's load. A service may have no home.
+std::string FolderOfLoadNotes(const std::string& data) {
+  const std::string shared = LoadJournal::DefaultFolder();
+  std::error_code ignored;
+  std::filesystem::create_directories(shared, ignored);
+  return access(shared.c_str(), W_OK) == 0 ? shared + "/blank-nodes" : data + "/load-notes";
 }
 
 // The node of this process, and what it goes by.
@@ -330,8 +340,7 @@ int Running::Run(SignalWatch& signals) {
   const NodeId id = plan->node.id;
   DiscoverySelf self{id, plan->node.peer_address, env_->cluster(), "", [this] { return load_is_running_ ? NotReadyWhileLoading() : node_->ReadyResponse(); }};
   if (load_ != nullptr) {
-    // A service may have no home, and the notes must last as long as the quads.
-    load_->reading.blank_nodes = BlankNodeNotes(data + "/load-notes", /*graph=*/"");
+    load_->reading.blank_nodes = BlankNodeNotes(FolderOfLoadNotes(data), /*graph=*/"");
     link_ = std::make_unique<InnerLink>(*env_, /*disk=*/nullptr);
     if (const Status opened = link_->OpenPort(AnswerWhileLoading); !opened.ok()) return Complain(opened);
   }
