@@ -124,6 +124,7 @@ def check_corrected_file():
         cluster.start(1)
         cluster.wait_until_ready()
         require(" 0 already there" not in cluster.log(1).read_text(), "the second load has found none of its quads")
+        says("(0 new", "load", str(file), "-e", cluster.endpoints())
         expect(csv("-e", cluster.endpoints(), "SELECT (COUNT(*) AS ?n) { ?s ?p ?o }"), ["140000"])
 
 
@@ -217,6 +218,7 @@ def check_paused_node(cluster):
                       pool.submit(says, "does not conform", "validate", "shapes.ttl", *flags, code=1),
                       pool.submit(run, "update", "CLEAR SILENT GRAPH <urn:none>", *flags),
                       pool.submit(run, "shell", *flags, stdin="BEGIN;\nCOMMIT;\n"),
+                      pool.submit(run, "erase", "--subject", "urn:e:alice", "--dry-run", *flags),
                       pool.submit(says, "does not even answer /livez", "status", *flags, code=1)]:
             asked.result()
 

@@ -87,7 +87,8 @@ Task<StatusOr<http::Response>> ClusterClient::Send(http::Request request, Durati
   std::optional<http::Response> refusal;
   const bool only_reads = request.method == "GET" || http::Find(request.headers, "content-type") == "application/sparql-query";
   for (size_t tried = 0; tried < endpoints_.size(); ++tried) {
-    if (!only_reads && connections_[current_] == nullptr && tried + 1 < endpoints_.size()) {
+    const bool has_others = has_siblings_ || tried + 1 < endpoints_.size();
+    if (!only_reads && has_others && connections_[current_] == nullptr) {
       const Status answered = co_await SilenceWatch::CheckNotSilent(env_, endpoints_[current_]);
       if (!answered.ok()) {
         failures.Add(endpoints_[current_], answered);
@@ -98,7 +99,7 @@ Task<StatusOr<http::Response>> ClusterClient::Send(http::Request request, Durati
     http::SendOptions options;
     options.timeout = timeout;
     Connection(current_);
-    SilenceWatch watch(env_, &connections_[current_], only_reads && (has_siblings_ || tried + 1 < endpoints_.size()));
+    SilenceWatch watch(env_, &connections_[current_], only_reads && has_others);
     StatusOr<http::Response> response = co_await watch.Send(request, std::move(options));
     reached_any_ = reached_any_ || response.ok();
     const bool nothing_done = response.ok() ? response->status == 503 && !IsCancelled(*response) : absl::IsUnavailable(response.status());

@@ -11,9 +11,8 @@ namespace quadraft::cli {
 namespace {
 
 // Returns the body of one node's answer, or Unavailable if another node should be asked.
-Task<StatusOr<std::string>> AskForDryRun(Env& env, std::string endpoint, http::Request request,
+Task<StatusOr<std::string>> AskForDryRun(ClusterClient& client, http::Request request,
                                          Duration timeout) {
-  ClusterClient client(env, std::vector<std::string>(1, endpoint));
   http::Request describe = RequestTo("GET", "/openapi.json");
   QR_CO_ASSIGN_OR_RETURN(const http::Response api,
                          co_await client.Send(std::move(describe), timeout));
@@ -32,8 +31,9 @@ Task<StatusOr<std::string>> AskAnyForDryRun(Env& env, const ClientCommon& common
   QR_CO_ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ParseEndpoints(common.endpoint));
   EndpointFailures failures;
   for (const std::string& endpoint : endpoints) {
-    StatusOr<std::string> body =
-        co_await AskForDryRun(env, endpoint, request, seconds(common.timeout_s));
+    ClusterClient client(env, std::vector<std::string>(1, endpoint));
+    client.AskAsOneOf(endpoints.size());
+    StatusOr<std::string> body = co_await AskForDryRun(client, request, seconds(common.timeout_s));
     if (!absl::IsUnavailable(body.status())) co_return body;
     failures.Add(endpoint, body.status());
   }

@@ -169,6 +169,7 @@ Task<StatusOr<nlohmann::json>> SendErasure(Env& env, const EraseOptions& options
   for (size_t tried = 0; tried < endpoints->size(); ++tried) {
     QR_CO_ASSIGN_OR_RETURN(std::vector<std::string> first, ParseEndpoints(endpoints->front()));
     ClusterClient client(env, std::move(first));
+    client.AskAsOneOf(endpoints->size() - tried);
     const StatusOr<http::Response> response = co_await client.Send(request, timeout);
     const Status status = response.ok() ? ErrorOf(*response) : response.status();
     if (status.ok()) co_return nlohmann::json::parse(response->body, nullptr, false);
