@@ -34,6 +34,7 @@
 #include "tools/cli/data/load_progress.h"
 #include "tools/cli/data/load_reader.h"
 #include "tools/cli/data/load_sender.h"
+#include "tools/cli/data/shard_spread.h"
 
 namespace quadraft::cli {
 namespace {
@@ -45,6 +46,8 @@ constexpr Duration kPrefixTimeout = seconds(15);
 constexpr Duration kFirstRecordWait = seconds(3), kFirstRecordPause = milliseconds(20);
 // The shards of an elastic cluster split under a load, so the client asks for them again.
 constexpr Duration kShardsInterval = seconds(2);
+// A pipe is expected to bring so many times the quads that it has brought so far.
+constexpr uint64_t kPipeGrowth = 10;
 // More parsers than this would only wait for the thread that fills the batches.
 constexpr size_t kParserThreadsMax = 16;
 // A node that takes only N-Quads decodes and latches every quad, and is faster with small batches.
@@ -188,7 +191,21 @@ class Loader {
     } else if (env_.clock().Now() >= next_shards_at_) {
       co_await FollowShards();
     }
+    co_await SpreadIfLarge();
     co_return co_await Send(batches_->TakeFull());
+  }
+
+  // A failure costs only speed, because the cluster splits its shards by itself as they grow.
+  Task<void> SpreadIfLarge() {
+    const uint64_t parts = progress_.bytes_total ? *progress_.bytes_total / std::max<uint64_t>(progress_.bytes_read, 1) : kPipeGrowth;
+    const uint64_t quads = progress_.quads_read * parts;
+    if (quads < kSpreadLoadQuadsMin || std::exchange(has_spread_, true)) co_return;
+    ClusterClient client(env_, endpoints_);
+    const StatusOr<uint64_t> shards = co_await SpreadShards(env_, client, quads);
+    co_await FollowShards();
+    if (options_.quiet) co_return;
+    if (!shards.ok()) Warn(StrCat("load: going on without spreading the shards over the nodes first: ", Message(shards.status())));
+    if (shards.value_or(0) > 0) Warn(StrCat("load: the cluster now has ", *shards, " shards, so that its nodes share the load"));
   }
 
   // Without an answer about the shards, the quads are sorted as before, or not at all.
@@ -224,6 +241,7 @@ class Loader {
       journal_ = LoadJournal::Open(LoadJournal::DefaultFolder(), name);
     }
     batches_ = NewBatches(options_.batch_bytes, LoadSender::StoredBlankPrefix(), partitioner);
+    co_await SpreadIfLarge();
     co_await FollowShards();
     current_file_.reset();
     is_sorted_ = true;
@@ -415,7 +433,7 @@ class Loader {
   BlankNodeRisk risk_ = BlankNodeRisk::kNone;
 
   std::unique_ptr<LoadBatches> batches_;
-  bool is_sorted_ = false;
+  bool is_sorted_ = false, has_spread_ = false;
   MonotonicTime next_shards_at_;
   std::vector<LoadChunk> first_chunks_;
   std::optional<size_t> current_file_;
