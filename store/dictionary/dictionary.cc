@@ -15,6 +15,8 @@ namespace quadraft::store {
 namespace {
 
 constexpr size_t kCachedBlockBytesMax = 8u << 20;  // Larger blocks of terms are not kept.
+// A decoded IRI takes about half of this, and rows need the rest of the cache.
+constexpr uint64_t kCacheBytesPerDecodedTerm = 128;
 
 }  // namespace
 
@@ -77,8 +79,7 @@ Dictionary::Dictionary(KvStore& kv, const Options& options, const Extent& extent
       recent_(extent.next),
       cache_(options.cache_terms),
       blocks_owner_(cache().NewOwner()),
-      buckets_owner_(cache().NewOwner()),
-      run_blocks_(kv.cache()) {}
+      buckets_owner_(cache().NewOwner()) {}
 
 TermId Dictionary::MakeId(IdTag tag, const Hash128& fingerprint, uint64_t sequence) const {
   if (layout_ == Layout::kDense || tag == IdTag::kLiteral || tag == IdTag::kTriple) return MakeTermId(tag, sequence);
@@ -119,6 +120,9 @@ Status Dictionary::ReadBlock(uint64_t number, TermBlock* block) const {
 }
 
 void Dictionary::SetRuns(const StoredRuns& runs) {
+  uint64_t terms = 0;
+  for (const auto& run : runs) terms += run->rows;
+  outgrows_cache_ = terms * kCacheBytesPerDecodedTerm > cache().capacity();
   auto now = std::make_shared<const StoredRuns>(runs);
   std::lock_guard lock(runs_mutex_);
   runs_.swap(now);
@@ -137,12 +141,8 @@ std::shared_ptr<const TermMarks> Dictionary::used_terms() const {
 }
 
 StatusOr<std::string> Dictionary::Bytes(TermId id) const {
-  const uint64_t sequence = SequenceOf(id);
-  // Newer terms are cached by their blocks.
-  if (std::string bytes; sequence < blocks_from_ && cache_.Lookup(id, &bytes)) return bytes;
-  if (sequence < blocks_from_ || sequence >= recent_.stored_end()) return StoredBytes(id);
-  QR_ASSIGN_OR_RETURN(const auto block, BlockWith(sequence));
-  return std::string(block->terms[SlotOf(sequence)]);
+  if (std::string bytes; SequenceOf(id) < blocks_from_ && cache_.Lookup(id, &bytes)) return bytes;
+  return StoredBytes(id);
 }
 
 StatusOr<std::string> Dictionary::StoredBytes(TermId id) const {
@@ -159,11 +159,13 @@ StatusOr<std::string> Dictionary::StoredBytes(TermId id) const {
   return std::string(block.terms[SlotOf(sequence)]);
 }
 
-StatusOr<std::shared_ptr<const TermBlock>> Dictionary::BlockWith(uint64_t sequence) const {
+StatusOr<CachedTerms> Dictionary::BlockWith(uint64_t sequence, bool compact) const {
   const uint64_t number = BlockOf(sequence), first = number * terms_per_block();
   const size_t slot = SlotOf(sequence);
-  if (auto known = cache().Find<TermBlock>(blocks_owner_, number);
-      known != nullptr && slot < known->terms.size() && !SIM_MAYBE("term-cache-miss")) {
+  CachedTerms known;
+  if (compact) known.comparable = cache().Find<char>(blocks_owner_, KeyOfComparable(number));
+  if (slot >= known.size()) known = {.decoded = cache().Find<TermBlock>(blocks_owner_, number)};
+  if (slot < known.size() && !SIM_MAYBE("term-cache-miss")) {
     block_hits_.fetch_add(1, std::memory_order_relaxed);
     return known;
   }
@@ -175,9 +177,13 @@ StatusOr<std::shared_ptr<const TermBlock>> Dictionary::BlockWith(uint64_t sequen
   QR_RETURN_IF_ERROR(ReadBlock(number, block.get()));
   if (block->terms.size() > end) block->terms.resize(end);
   if (slot >= block->terms.size()) return DataLoss("dictionary: no term has the sequence number ", sequence);
+  if (const ComparableTerms made = compact ? MakeComparable(block->terms) : ComparableTerms(); made.bytes != nullptr) {
+    cache().Put(blocks_owner_, KeyOfComparable(number), made.bytes, made.size);
+    return CachedTerms{.comparable = {made.bytes, made.bytes.get()}};
+  }
   const size_t bytes = sizeof(TermBlock) + block->bytes.size() + block->terms.size() * sizeof(std::string_view);
   if (bytes <= kCachedBlockBytesMax) cache().Put(blocks_owner_, number, block, bytes);
-  return std::shared_ptr<const TermBlock>(std::move(block));
+  return CachedTerms{.decoded = std::move(block)};
 }
 
 // Terms of before blocks: ids under one fingerprint, 8 bytes each.
@@ -223,8 +229,8 @@ StatusOr<rdf::Term> Dictionary::Lookup(TermId id) const {
   }
   const uint64_t sequence = SequenceOf(id);
   if (sequence >= blocks_from_) {
-    QR_ASSIGN_OR_RETURN(const auto block, BlockWith(sequence));
-    return DecodeAs(id, block->terms[SlotOf(sequence)]);
+    QR_ASSIGN_OR_RETURN(const CachedTerms block, BlockWith(sequence, OutgrowsCache()));
+    return DecodeAs(id, block.At(SlotOf(sequence), &bytes));
   }
   if (cache_.Lookup(id, &bytes)) return rdf::DecodeTerm(bytes);
   QR_ASSIGN_OR_RETURN(bytes, StoredBytes(id));

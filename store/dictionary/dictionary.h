@@ -33,6 +33,7 @@ namespace quadraft::store {
 
 class DictionaryWriter;
 class TermMarks;
+struct CachedTerms;
 
 class Dictionary {
  public:
@@ -126,8 +127,10 @@ class Dictionary {
   StatusOr<bool> Is(TermId id, const Hash128& fingerprint, std::string_view bytes) const;
   StatusOr<std::string> Bytes(TermId id) const;        // From cache or store.
   StatusOr<std::string> StoredBytes(TermId id) const;  // From the store itself.
-  // The block that has the term of this sequence number. DataLoss: there is none.
-  StatusOr<std::shared_ptr<const TermBlock>> BlockWith(uint64_t sequence) const;
+  // Returns the block that has the term of this sequence number, or DataLoss. It is a decoded one unless `compact` is true.
+  StatusOr<CachedTerms> BlockWith(uint64_t sequence, bool compact) const;
+  // Returns true if the cache is too small for the decoded blocks of all terms.
+  bool OutgrowsCache() const { return outgrows_cache_.load(std::memory_order_relaxed); }
   StatusOr<rdf::Term> DecodeAs(TermId id, std::string_view bytes) const;
 
   // Drops the cached summaries of the terms of a block.
@@ -153,7 +156,7 @@ class Dictionary {
   const uint64_t blocks_owner_, buckets_owner_;
   const uint64_t summaries_owner_ = cache().NewOwner();
   mutable std::atomic<uint64_t> block_hits_ = 0, block_misses_ = 0;
-  mutable BlockCache run_blocks_;
+  std::atomic<bool> outgrows_cache_ = false;
   mutable std::mutex runs_mutex_;
   std::shared_ptr<const StoredRuns> runs_ = std::make_shared<const StoredRuns>();
   std::shared_ptr<const TermMarks> used_terms_;  // runs_mutex_ guards this too.

@@ -1,8 +1,10 @@
 // The part of Dictionary that looks up many terms at once.
 #include <array>
+#include <string>
 #include <utility>
 
 #include "store/dictionary/dictionary.h"
+#include "store/dictionary/packed_terms.h"
 
 namespace quadraft::store {
 namespace {
@@ -12,11 +14,33 @@ constexpr size_t kRememberedBlocks = 128;
 // The cache misses of so many texts overlap.
 constexpr size_t kPendingTextsMax = 64;
 
+// A block is worth decoding if the id so many places ahead still needs it.
+constexpr size_t kDenseIdsAhead = 8;
+
 // A text whose block is known. It belongs at `index` of the result.
 struct PendingText {
   const std::string_view* in_block;
   size_t index;
 };
+
+bool MayBeTermOf(TermId id, std::string_view bytes) {
+  return !bytes.empty() && TagOfEncoded(bytes) == TagOf(id);
+}
+
+// Returns true if `ids` begins with many different terms of one block.
+bool BeginsDensely(std::span<const TermId> ids) {
+  if (ids.size() <= kDenseIdsAhead) return false;
+  const uint64_t distance = ids[kDenseIdsAhead].value() - ids.front().value();
+  return distance > 0 && distance < kPackedTermsPerBlock;
+}
+
+Status AddComparableTerm(const CachedTerms& block, size_t slot, TermId id, EncodedTerms* out) {
+  std::string term;
+  if (!MayBeTermOf(id, block.At(slot, &term)))
+    return DataLoss("dictionary: no term has the id ", id);
+  out->Add(std::move(term));
+  return OkStatus();
+}
 
 Status ReadPendingTexts(std::span<const PendingText> pending, std::span<const TermId> ids,
                         std::span<std::string_view> terms) {
@@ -25,7 +49,7 @@ Status ReadPendingTexts(std::span<const PendingText> pending, std::span<const Te
     __builtin_prefetch(in_block->data());
   }
   for (const auto [in_block, index] : pending) {
-    if (in_block->empty() || TagOfEncoded(*in_block) != TagOf(ids[index]))
+    if (!MayBeTermOf(ids[index], *in_block))
       return DataLoss("dictionary: no term has the id ", ids[index]);
   }
   return OkStatus();
@@ -60,9 +84,14 @@ Status Dictionary::LookupAll(std::span<const TermId> ids, EncodedTerms* out) con
     const size_t slot = SlotOf(sequence);
     Remembered& known = remembered[number % kRememberedBlocks];
     if (known.block == nullptr || known.number != number || slot >= known.block->terms.size()) {
-      QR_ASSIGN_OR_RETURN(std::shared_ptr<const TermBlock> block, BlockWith(sequence));
-      known = {number, block.get()};
-      out->Hold(std::move(block), known.block->bytes.size());
+      const bool compact = OutgrowsCache() && !BeginsDensely(ids.subspan(out->terms.size()));
+      QR_ASSIGN_OR_RETURN(CachedTerms block, BlockWith(sequence, compact));
+      if (block.decoded == nullptr) {
+        QR_RETURN_IF_ERROR(AddComparableTerm(block, slot, id, out));
+        continue;
+      }
+      known = {number, block.decoded.get()};
+      out->Hold(std::move(block.decoded), known.block->bytes.size());
     }
     // A read would have to end before the next visit to the cache, which takes a lock.
     __builtin_prefetch(&known.block->terms[slot]);

@@ -132,9 +132,10 @@ StatusOr<Dictionary::TermPlace> Dictionary::PlaceOfTerm(TermId id,
   const size_t slot = SlotOf(sequence);
   const auto known = cache().Find<BlockPlaces>(buckets_owner_, key);
   if (known != nullptr && slot < known->count) return known->places[slot];
-  QR_ASSIGN_OR_RETURN(const auto block, BlockWith(sequence));
+  QR_ASSIGN_OR_RETURN(const CachedTerms block, BlockWith(sequence, OutgrowsCache()));
   auto found = std::make_shared<BlockPlaces>();
-  for (const std::string_view term : block->terms) {
+  for (std::string scratch; found->count < block.size();) {
+    const std::string_view term = block.At(found->count, &scratch);
     const bool has_place = !term.empty() && MayBeSubject(TagOfEncoded(term));
     found->places[found->count++] = has_place ? place_of(term) : TermPlace();
   }

@@ -10,7 +10,6 @@
 #include "absl/container/inlined_vector.h"
 #include "core/base/bytes.h"
 #include "core/base/mutant.h"
-#include "core/base/sim_points.h"
 #include "store/dictionary/dictionary.h"
 #include "store/dictionary/packed_terms.h"
 #include "store/dictionary/term_marks.h"
@@ -137,31 +136,19 @@ StatusOr<bool> FindCandidates(const StoredRuns& runs, uint64_t key, const KvSnap
 }  // namespace
 
 StatusOr<bool> Dictionary::Is(TermId id, const Hash128& fingerprint, std::string_view bytes) const {
-  const uint64_t sequence = SequenceOf(id), number = BlockOf(sequence);
-  const uint64_t stored_end = recent_.stored_end();
-  const bool in_block = sequence >= blocks_from_ && sequence < stored_end;
-  std::optional<bool> same;
-  if (in_block && !SIM_MAYBE("term-cache-miss")) {
-    if (const auto known = cache().Find<char>(blocks_owner_, KeyOfComparable(number)))
-      same = HasTermAt(known.get(), SlotOf(sequence), bytes);
-    if (same) block_hits_.fetch_add(1, std::memory_order_relaxed);
-  }
-  if (!same && in_block && cache().Find<TermBlock>(blocks_owner_, number) == nullptr) {
-    block_misses_.fetch_add(1, std::memory_order_relaxed);
-    TermBlock block;
-    QR_RETURN_IF_ERROR(ReadBlock(number, &block));
-    // A flush that was cut short may have left further terms, whose numbers others get.
-    block.terms.resize(std::min(block.terms.size(), stored_end - number * terms_per_block()));
-    if (const ComparableTerms made = MakeComparable(block.terms); made.bytes != nullptr) {
-      cache().Put(blocks_owner_, KeyOfComparable(number), made.bytes, made.size);
-      same = HasTermAt(made.bytes.get(), SlotOf(sequence), bytes);
-    }
-  }
-  if (!same) {
+  const uint64_t sequence = SequenceOf(id);
+  bool same = false;
+  if (sequence >= blocks_from_ && sequence < recent_.stored_end()) {
+    QR_ASSIGN_OR_RETURN(const CachedTerms block, BlockWith(sequence, /*compact=*/true));
+    const size_t slot = SlotOf(sequence);
+    same = block.decoded != nullptr
+               ? block.decoded->terms[slot] == bytes
+               : HasTermAt(block.comparable.get(), slot, bytes).value_or(false);
+  } else {
     QR_ASSIGN_OR_RETURN(const std::string candidate, Bytes(id));
     same = candidate == bytes;
   }
-  if (!*same && !QR_MUTANT("terms-equal-by-fingerprint")) return false;
+  if (!same && !QR_MUTANT("terms-equal-by-fingerprint")) return false;
   cache_.InsertByTerm(fingerprint, bytes, id);
   return true;
 }
@@ -181,8 +168,8 @@ StatusOr<std::optional<TermId>> Dictionary::FindInRuns(const Hash128& fingerprin
       runs = runs_;
       if (reads_store) snapshot = kv_->Snapshot();
     }
-    QR_ASSIGN_OR_RETURN(const bool complete, FindCandidates(*runs, key, snapshot.get(),
-                                                            run_blocks_.shared(), &candidates));
+    QR_ASSIGN_OR_RETURN(const bool complete,
+                        FindCandidates(*runs, key, snapshot.get(), cache(), &candidates));
     if (complete) break;
   }
   for (const uint64_t named : candidates) {

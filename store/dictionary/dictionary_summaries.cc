@@ -72,7 +72,8 @@ Status Dictionary::SummarizeAll(std::span<const TermId> ids, LiteralSummarizer s
     if (summary != 0 || bytes_read >= kSummarizedBytesMax) continue;
     const size_t slot = SlotOf(sequence);
     if (block == nullptr || block_number != BlockOf(sequence) || slot >= block->terms.size()) {
-      QR_ASSIGN_OR_RETURN(block, BlockWith(sequence));
+      QR_ASSIGN_OR_RETURN(CachedTerms terms, BlockWith(sequence, /*compact=*/false));
+      block = std::move(terms.decoded);
       block_number = BlockOf(sequence);
       bytes_read += block->bytes.size();
     }

@@ -107,7 +107,8 @@ TEST(ComparableTermsTest, AgreesWithAComparisonOfTheTexts) {
     const ComparableTerms made = MakeComparable(std::vector<std::string_view>(texts.begin(), texts.end()));
     for (size_t slot = 0; slot < texts.size(); ++slot) {
       for (const std::string& text : texts) ASSERT_EQ(HasTermAt(made.bytes.get(), slot, text), text == texts[slot]);
-      std::string altered = texts[slot];
+      std::string altered = "left over";
+      ASSERT_EQ((CachedTerms{.comparable = {made.bytes, made.bytes.get()}}).At(slot, &altered), texts[slot]);
       for (char& byte : altered) {
         byte ^= 1;
         ASSERT_EQ(HasTermAt(made.bytes.get(), slot, altered), false);
@@ -118,6 +119,29 @@ TEST(ComparableTermsTest, AgreesWithAComparisonOfTheTexts) {
   }
   const std::string huge(UINT16_MAX, 'x');
   EXPECT_EQ(MakeComparable(std::vector<std::string_view>{huge}).bytes, nullptr);
+}
+
+TEST_P(DictionaryTest, ScatteredLookupsStayCachedWhenDecodedBlocksDoNotFit) {
+  if (clashing() || !dense()) GTEST_SKIP();
+  // The texts take twice the size of the cache.
+  constexpr size_t kTerms = 20'000, kStride = 7919;
+  const auto term_of = [](size_t i) { return Term::Iri(StrCat("http://example/", std::string(85, 'x'), i)); };
+  std::vector<TermId> ids, scattered;
+  for (size_t i = 0; i < kTerms; ++i) ids.push_back(Put(term_of(i)));
+  for (size_t i = 0; i < kTerms; ++i) scattered.push_back(ids[i * kStride % kTerms]);
+  Flush();
+  EncodedTerms found;
+  ASSERT_TRUE(dictionary->LookupAll(scattered, &found).ok());
+  for (size_t i = 0; i < kTerms; ++i) {
+    ASSERT_EQ(found.terms[i], rdf::EncodeTerm(term_of(i * kStride % kTerms)));
+    ASSERT_EQ(*dictionary->Lookup(scattered[i]), term_of(i * kStride % kTerms));
+    ASSERT_EQ(*dictionary->BucketOf(scattered[i]), BucketOf(Fingerprint(found.terms[i])));
+  }
+  EXPECT_EQ(dictionary->cache_counts().misses, kTerms / kPackedTermsPerBlock + 1);
+  ASSERT_TRUE(dictionary->LookupAll(ids, &found).ok());
+  for (size_t i = 0; i < kTerms; ++i) ASSERT_EQ(found.terms[i], rdf::EncodeTerm(term_of(i)));
+  const TermId other_tag = MakeTermId(IdTag::kBlank, ids[0].value());
+  EXPECT_TRUE(absl::IsDataLoss(dictionary->LookupAll({&other_tag, 1}, &found)));
 }
 
 TEST_P(DictionaryTest, UnknownTermsAndIds) {

@@ -95,6 +95,13 @@ ComparableSlot SlotAt(const char* comparable, size_t slot) {
   return result;
 }
 
+std::string_view SuffixAt(const char* comparable, size_t slot) {
+  const size_t count = static_cast<uint8_t>(comparable[0]);
+  const size_t begin =
+      slot == 0 ? 1 + count * sizeof(ComparableSlot) : SlotAt(comparable, slot - 1).end;
+  return {comparable + begin, SlotAt(comparable, slot).end - begin};
+}
+
 uint8_t SharedBytes(std::string_view a, std::string_view b) {
   constexpr size_t kWord = sizeof(uint64_t);
   const size_t limit = std::min({a.size(), b.size(), size_t{UINT8_MAX}});
@@ -146,14 +153,26 @@ std::optional<bool> HasTermAt(const char* comparable, size_t slot, std::string_v
   if (slot >= count) return std::nullopt;
   for (bool whole = true; whole || !term.empty(); whole = false) {
     const ComparableSlot entry = SlotAt(comparable, slot);
-    const size_t begin = slot == 0 ? 1 + count * sizeof(entry) : SlotAt(comparable, slot - 1).end;
-    const std::string_view suffix(comparable + begin, entry.end - begin);
+    const std::string_view suffix = SuffixAt(comparable, slot);
     if (whole && term.size() != entry.shared + suffix.size()) return false;
     if (!suffix.starts_with(term.substr(entry.shared))) return false;
     term = term.substr(0, entry.shared);
     slot = entry.base;
   }
   return true;
+}
+
+std::string_view CachedTerms::At(size_t slot, std::string* scratch) const {
+  if (decoded != nullptr) return decoded->terms[slot];
+  const char* const block = comparable.get();
+  scratch->resize(SlotAt(block, slot).shared + SuffixAt(block, slot).size());
+  for (size_t missing = scratch->size(); missing > 0;) {
+    const ComparableSlot entry = SlotAt(block, slot);
+    SuffixAt(block, slot).copy(scratch->data() + entry.shared, missing - entry.shared);
+    missing = entry.shared;
+    slot = entry.base;
+  }
+  return *scratch;
 }
 
 std::string EncodePackedTerms(std::span<const std::string_view> terms) {

@@ -26,8 +26,8 @@ std::string EncodePackedTerms(std::span<const std::string_view> terms);
 // bytes are malformed.
 Status DecodePackedTerms(std::string_view bytes, TermBlock* block);
 
-// The form in which the cache keeps a block for searches by text. It takes about a third of the
-// memory of a TermBlock of IRIs, and one term can be compared without decoding its neighbours.
+// The form in which the cache keeps a block for reads at random places. It takes about a third of
+// the memory of a TermBlock of IRIs, and one term can be read without decoding its neighbours.
 struct ComparableTerms {
   // This is null if the terms are too long for the form.
   std::shared_ptr<const char[]> bytes;
@@ -38,6 +38,19 @@ ComparableTerms MakeComparable(std::span<const std::string_view> terms);
 std::optional<bool> HasTermAt(const char* comparable, size_t slot, std::string_view term);
 // The cache has the TermBlock under the block's number, and this form under the returned key.
 constexpr uint64_t KeyOfComparable(uint64_t block) { return ~block; }
+
+// A block of terms in one of the cache's two forms. At most one of the pointers is set.
+struct CachedTerms {
+  std::shared_ptr<const TermBlock> decoded = nullptr;
+  std::shared_ptr<const char> comparable = nullptr;
+
+  size_t size() const {
+    if (comparable != nullptr) return static_cast<uint8_t>(*comparable);
+    return decoded == nullptr ? 0 : decoded->terms.size();
+  }
+  // `slot` is below size(). The term of a comparable block is assembled in *scratch.
+  std::string_view At(size_t slot, std::string* scratch) const;
+};
 
 }  // namespace quadraft::store
 

@@ -21,6 +21,8 @@ class ScanAdmission {
   explicit ScanAdmission(size_t cache_bytes)
       : cache_bytes_(cache_bytes), misses_(kSlotsMin + cache_bytes / kCacheBytesPerSlot) {}
 
+  size_t cache_bytes() const { return cache_bytes_; }
+
   // A scan has read a block of this size, from the cache or not.
   void NoteRead(size_t bytes) { read_bytes_.fetch_add(bytes, std::memory_order_relaxed); }
 

@@ -50,6 +50,7 @@ class SharedCache {
   void Put(uint64_t owner, uint64_t number, std::shared_ptr<const void> value, size_t bytes);
   void Erase(uint64_t owner, uint64_t number);
 
+  size_t capacity() const { return scans_.cache_bytes(); }
   ScanAdmission& scans() { return scans_; }
   leveldb::Cache& leveldb_cache() { return *cache_; }
 
