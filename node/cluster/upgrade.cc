@@ -87,7 +87,9 @@ uint32_t Upgrade::FormatsIn(const store::GraphState& system, uint32_t before) {
 }
 
 void Upgrade::Follow() {
+  constexpr uint32_t kFormatsWithDatatypeFilter = 17;
   replicas_.AllowFormats(FormatsIn(shard_.state(), before_));
+  if (replicas_.formats() >= kFormatsWithDatatypeFilter) shard_.state().AllowDatatypeFilter();
   // The record may be in the log alone, which the next start reads only after it has converted.
   if (layouts_ != nullptr && replicas_.formats() >= kFormatsWithDenseLayout)
     layouts_->NoteFinalized();

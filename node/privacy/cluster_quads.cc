@@ -7,6 +7,8 @@ namespace quadraft::node {
 namespace {
 
 constexpr size_t kPatternsReadSinglyMax = 192;
+// Each request of a stream repeats its terms, so more than these are divided among streams.
+constexpr size_t kNestedTermsPerStream = 16u << 10;
 constexpr size_t kRecentTermsMax = 256;
 
 }  // namespace
@@ -97,10 +99,12 @@ Task<Status> ClusterQuads::AddMatches(std::vector<txn::ReadPattern> patterns,
 
 Task<Status> ClusterQuads::AddNested(privacy::Selection* selection) {
   const privacy::TermSet wanted = selection->reached();
-  if (!std::ranges::includes(searched_, wanted)) {
-    searched_.insert(wanted.begin(), wanted.end());
-    ChangesRequest everything{.until = at_, .from_nothing = true};
-    QR_CO_RETURN_IF_ERROR(co_await FollowNested(std::move(everything)));
+  for (auto next = wanted.begin(); next != wanted.end();) {
+    ChangesRequest request{.until = at_, .from_nothing = true};
+    for (; next != wanted.end() && request.nested.size() < kNestedTermsPerStream; ++next) {
+      if (searched_.insert(*next).second) request.nested.push_back(*next);
+    }
+    if (!request.nested.empty()) QR_CO_RETURN_IF_ERROR(co_await FollowNested(std::move(request)));
   }
   for (const rdf::Quad& quad : Nested()) {
     if (privacy::NestsAny(quad, wanted)) QR_CO_RETURN_IF_ERROR(selection->Add(quad));

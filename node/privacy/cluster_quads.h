@@ -1,9 +1,9 @@
 // The quads of a running cluster as the source of a selection (core/privacy/selection.h).
 //
-// No index leads to a term inside a triple term or a datatype, so AddNested reads the whole
-// dataset. This object keeps what it has found, and MoveTo brings that up to a later timestamp by
-// reading only the changes. An erasure that meets a conflict therefore does not read everything
-// again.
+// No index leads to a term inside a triple term, so for AddNested each shard examines all of its
+// triple terms (store/state/nesting_filter.h). This object keeps what they have found, and MoveTo
+// brings that up to a later timestamp by reading only the changes. An erasure that meets a conflict
+// therefore does not search again.
 #ifndef QUADRAFT_NODE_PRIVACY_CLUSTER_QUADS_H_
 #define QUADRAFT_NODE_PRIVACY_CLUSTER_QUADS_H_
 

@@ -90,6 +90,7 @@ class RangeOfChanges {
     read.set_until(request.until.value());
     read.set_from_nothing(request.from_nothing);
     read.set_patterns(txn::EncodeReadPatterns(patterns));
+    for (const rdf::Term& term : request.nested) read.add_nested(rdf::EncodeTerm(term));
     return read;
   }
 

@@ -65,6 +65,9 @@ struct ChangesRequest {
   ChangeOrder order = ChangeOrder::kAny;
   // The stream gives up after this long without an answer from the replicas of a shard.
   Duration shard_timeout = seconds(10);
+  // If this has any terms, a stream `from_nothing` may leave out the quads that nest none of them
+  // (privacy::NestsAny).
+  std::vector<rdf::Term> nested = {};
 };
 
 // The caller may drop a stream at any time, except while it awaits Next.

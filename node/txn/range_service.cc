@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "core/base/mutant.h"
+#include "core/privacy/selection.h"
 #include "core/txn/read_patterns.h"
 #include "node/txn/changes.h"
 #include "store/backup/view_snapshot.h"
@@ -29,6 +30,20 @@ std::string SignedTextOfRange(const proto::RangeRead& read) {
   return text;
 }
 
+StatusOr<store::Nesting> NestingOf(const proto::RangeRead& read) {
+  store::Nesting nesting;
+  privacy::TermSet terms;
+  for (const std::string& encoded : read.nested()) {
+    QR_ASSIGN_OR_RETURN(rdf::Term term, rdf::DecodeTerm(encoded));
+    if (term.is_iri()) nesting.datatypes.push_back(term.value);
+    terms.insert(std::move(term));
+  }
+  nesting.accepts = [terms = std::move(terms)](const rdf::Quad& quad) {
+    return privacy::NestsAny(quad, terms);
+  };
+  return nesting;
+}
+
 // Returns the request without its buckets.
 StatusOr<store::RangeReader::Request> RequestOf(const proto::RangeRead& read) {
   const bool ends_early = read.end_bucket() != 0 && read.end_bucket() <= read.bucket();
@@ -40,6 +55,9 @@ StatusOr<store::RangeReader::Request> RequestOf(const proto::RangeRead& read) {
   QR_ASSIGN_OR_RETURN(request.patterns, txn::DecodeReadPatterns(read.patterns()));
   request.toggles_from_zero = !read.from_nothing();
   request.to = read.end_bucket();
+  if (read.nested().empty() || request.wants_toggles()) return request;
+  QR_ASSIGN_OR_RETURN(store::Nesting nesting, NestingOf(read));
+  request.nesting = std::make_shared<const store::Nesting>(std::move(nesting));
   return request;
 }
 

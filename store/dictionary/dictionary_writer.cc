@@ -81,6 +81,8 @@ Status DictionaryWriter::Open() {
   if (dense) ReviewIndex(0);
   QR_ASSIGN_OR_RETURN(const Dictionary::Extent extent, Dictionary::ReadExtent(*kv_));
   stored_ = extent.next;
+  QR_ASSIGN_OR_RETURN(datatypes_, DatatypeFilter::Read(*kv_->Snapshot()));
+  if (datatypes_.end() > 0) AllowDatatypeFilter();
   // What another writer of this store had put there, and not yet let go of.
   while (dictionary_->recent_.first_sequence() < stored_) dictionary_->recent_.DropFirst();
   return ReadTail();
@@ -188,6 +190,7 @@ Status DictionaryWriter::WriteBlocks() {
     for (uint64_t sequence = first; sequence < at; ++sequence) terms.push_back(TermAt(sequence));
     batch.Put(dictionary_->BlockKeyOf(block), dictionary_->EncodeTerms(terms));
   }
+  for (uint64_t sequence = flush_->blocks; sequence < at; ++sequence) datatypes_.Add(sequence, TermAt(sequence));
   flush_->blocks = at;
   return kv_->Write(&batch, false);
 }
@@ -223,6 +226,7 @@ Status DictionaryWriter::FinishFlush() {
     PutFixed<uint64_t>(&extent, dictionary_->blocks_from_);
     batch.Put(NextTermKey(), dictionary_->layout() == Layout::kDense ? EncodeDenseExtent(flush_->end) : extent);
   }
+  if (keeps_datatypes_) datatypes_.PutInto(&batch);
   QR_RETURN_IF_ERROR(runs_->Add(&*flush_->run, &batch));
   std::vector<std::string> tail;
   const uint64_t end = flush_->end;

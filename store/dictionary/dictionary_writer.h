@@ -20,6 +20,7 @@
 #include <string>
 #include <vector>
 
+#include "store/dictionary/datatype_filter.h"
 #include "store/dictionary/dictionary.h"
 #include "store/runs/run_store.h"
 #include "store/runs/sweeper.h"
@@ -64,6 +65,9 @@ class DictionaryWriter {
   // A piece of putting all terms before `sequence` into the store. True: they are there.
   StatusOr<bool> FlushSlice(uint64_t sequence);
   Status Flush();  // All terms.
+
+  // Makes later flushes of a dense store write a DatatypeFilter. A store that has one keeps it up to date in any case.
+  void AllowDatatypeFilter() { keeps_datatypes_ = dictionary_->layout() == Layout::kDense; }
 
   // The runs that lead from terms to ids, and whether old ones still wait to be swept.
   RunStore& index() { return *runs_; }
@@ -116,6 +120,8 @@ class DictionaryWriter {
   std::vector<std::string> tail_;   // The terms of the last block, when it is not full.
   std::optional<FlushTask> flush_;
   size_t begun_bytes_ = 0;  // Of the terms in memory that it writes, or has written.
+  DatatypeFilter datatypes_;
+  bool keeps_datatypes_ = false;
   Status failed_;
   std::string term_;  // The encoded term at hand.
 };

@@ -4,6 +4,7 @@
 //   'D'                                              -> dropped rows (varint)     store/state/term_collector.h
 //   'E' block (8)                                    -> a packed block of terms   of a dense store
 //   'P'                                              -> a plan as JSON        core/shard/partitioner.h
+//   'T'                                              -> a filter              store/dictionary/datatype_filter.h
 //   'a' space (4) transaction                        -> what became of it     core/txn/transaction_table.h
 //   'b' space (4) run (4) permutation (1) block (4)  -> a block of rows       store/runs/block.h
 //   'c' space (4) run (4) serial (8) number (4)      -> a value of a companion store/companions
@@ -51,6 +52,7 @@ namespace quadraft::store {
 inline constexpr char kDroppedRowsKind = 'D';
 inline constexpr char kPackedTermsKind = 'E';
 inline constexpr char kPartitionerKind = 'P';
+inline constexpr char kDatatypeFilterKind = 'T';
 inline constexpr char kTransactionKind = 'a';
 inline constexpr char kBlockKind = 'b';
 inline constexpr char kCompanionValueKind = 'c';

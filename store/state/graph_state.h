@@ -183,6 +183,8 @@ class GraphState : public replica::StateMachine, private CollectedState, private
   // Lets the snapshots of a stamped state resume, send only changes and carry versions, if the other
   // side allows it too. Otherwise they are whole and have no versions.
   void AllowTimestampedSnapshots(bool allowed) { timestamped_snapshots_ = allowed; }
+  // This concerns the whole store (DictionaryWriter::AllowDatatypeFilter).
+  void AllowDatatypeFilter() { terms_->AllowDatatypeFilter(); }
   // Allows the formats of wire version 16, by which the history survives more: a space that a large deletion has replaced outlasts a
   // restart, and the snapshots of a state that is not stamped carry versions. It cannot be taken back.
   void AllowLastingHistory(bool allowed) {

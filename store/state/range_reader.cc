@@ -22,7 +22,7 @@ namespace {
 
 constexpr int kRangeOrdinalBits = 44;
 // What the steps cost, in the units of ReadBudget.
-constexpr uint64_t kWorkOfSortedQuad = 24, kWorkOfSpill = 64u << 10;
+constexpr uint64_t kWorkOfSortedQuad = 24, kWorkOfSeek = 8, kWorkOfSpill = 64u << 10;
 // The positions in a quad of the terms that a record holds.
 constexpr std::array<size_t, 2> kSortedTerms = {0, 2};
 
@@ -56,6 +56,26 @@ class RangeReader::Scan {
       if (found || next_prefix_ == prefixes_.size()) return found;
       QR_RETURN_IF_ERROR(OpenRange(prefixes_[next_prefix_++]));
     }
+  }
+
+  // Begins anew with all quads in this order.
+  void RestartIn(Permutation order) {
+    order_ = order;
+    prefixes_.assign(1, KeyPrefix());
+    next_prefix_ = 0;
+    cursors_.clear();
+  }
+  Permutation order() const { return order_; }
+
+  // After RestartIn, this passes over the quads whose first id in that order is below `first`.
+  Status SkipTo(TermId first) {
+    const uint64_t target = first.value();
+    for (Cursor& cursor : cursors_) {
+      if (!cursor.has_quad || cursor.merge.ids()[0] >= target) continue;
+      QR_RETURN_IF_ERROR(cursor.merge.SeekTo({&target, 1}));
+      cursor.taken = true;
+    }
+    return OkStatus();
   }
 
   // Returns how many rows of other shards were passed over in shared runs since the last call.
@@ -161,8 +181,8 @@ class RangeReader::Scan {
   const QuadFilter* const filter_;
   const uint64_t since_, until_;
   const bool may_skip_;
-  const Permutation order_;
-  const std::vector<KeyPrefix> prefixes_;
+  Permutation order_;
+  std::vector<KeyPrefix> prefixes_;
   size_t next_prefix_ = 0;
   std::optional<BlockCache> cache_;
   // These two describe the range of the present prefix.
@@ -201,6 +221,7 @@ RangeReader::RangeReader(VersionSource source, const Request& request)
       pass_from_(RangeSortKey(request.from, 0)),
       chunk_(TermsOf(*source_.dictionary)) {
   QR_CHECK(request.buckets.Contains(request.from)) << request.from << " in " << request.buckets;
+  QR_CHECK(request.nesting == nullptr || !request.wants_toggles());
 }
 
 RangeReader::~RangeReader() = default;
@@ -232,7 +253,51 @@ Status RangeReader::BeginPass() {
   scan_ = std::make_unique<Scan>(source_, changes, since, request_.until,
                                  filter_ ? &*filter_ : nullptr);
   ordinal_ = 0;
+  if (request_.nesting == nullptr) return OkStatus();
+  QR_ASSIGN_OR_RETURN(const DatatypeFilter datatypes,
+                      DatatypeFilter::Read(*source_.spaces.back().snapshot));
+  nesting_ = std::make_unique<NestingFilter>(*request_.nesting, *source_.dictionary, datatypes);
+  scan_->RestartIn(Permutation::kOspg);
   return OkStatus();
+}
+
+void RangeReader::EndScan() {
+  QR_CHECK(sorter_.has_value());
+  if (nesting_ != nullptr && scan_->order() == Permutation::kOspg) {
+    scan_->RestartIn(Permutation::kGspo);
+    return;
+  }
+  scan_ = nullptr;
+  sorter_->Finish();
+}
+
+StatusOr<bool> RangeReader::NestsQuadAtHand(ReadBudget* budget) {
+  const IdQuad ids = scan_->quad();
+  const TermId object = ids[2], graph = ids[3];
+  const bool by_graph = scan_->order() == Permutation::kGspo;
+  QR_ASSIGN_OR_RETURN(
+      TermId first, by_graph ? nesting_->FirstGraphFrom(graph) : nesting_->FirstObjectFrom(object));
+  if (first != (by_graph ? graph : object)) {
+    budget->Spend(kWorkOfSeek);
+    QR_RETURN_IF_ERROR(scan_->SkipTo(first));
+    return false;
+  }
+  if (!by_graph) return true;
+  // The scan by object may have found this quad already.
+  QR_ASSIGN_OR_RETURN(first, nesting_->FirstObjectFrom(object));
+  return first != object;
+}
+
+StatusOr<bool> RangeReader::WantsQuadAtHand(ReadBudget* budget) {
+  bool wanted = !scan_->toggles().empty();
+  if (!request_.wants_toggles()) {
+    QR_ASSIGN_OR_RETURN(wanted, scan_->IsThereInTheEnd());
+  }
+  if (wanted && nesting_ != nullptr) {
+    QR_ASSIGN_OR_RETURN(wanted, NestsQuadAtHand(budget));
+  }
+  if (!wanted || !filter_) return wanted;
+  return filter_->Matches(scan_->quad(), *source_.dictionary);
 }
 
 Status RangeReader::SortOne(ReadBudget* budget) {
@@ -244,19 +309,12 @@ Status RangeReader::SortOne(ReadBudget* budget) {
   }
   QR_ASSIGN_OR_RETURN(const bool found, scan_->Next());
   if (!found) {
-    scan_ = nullptr;
-    sorter_->Finish();
+    EndScan();
     return OkStatus();
   }
   ++ordinal_;
   budget->Spend(scan_->TakeSkippedRows());
-  bool wanted = !scan_->toggles().empty();
-  if (!request_.wants_toggles()) {
-    QR_ASSIGN_OR_RETURN(wanted, scan_->IsThereInTheEnd());
-  }
-  if (wanted && filter_) {
-    QR_ASSIGN_OR_RETURN(wanted, filter_->Matches(scan_->quad(), *source_.dictionary));
-  }
+  QR_ASSIGN_OR_RETURN(const bool wanted, WantsQuadAtHand(budget));
   if (!wanted) return OkStatus();
   const Dictionary& terms = *source_.dictionary;
   const Partitioner& partitioner = source_.partitioner ? *source_.partitioner : terms.partitioner();

@@ -24,6 +24,7 @@
 #include "store/kv/kv_store.h"
 #include "store/runs/run.h"
 #include "store/state/content_history.h"
+#include "store/state/nesting_filter.h"
 #include "store/state/quad_filter.h"
 #include "store/state/snapshot_chunk_builder.h"
 #include "store/state/snapshot_part_reader.h"
@@ -77,6 +78,9 @@ class RangeReader {
     std::optional<std::vector<txn::ReadPattern>> patterns = std::nullopt;
     // A chunk ends at each of these ascending buckets, so that it lies on one side of it.
     std::vector<uint32_t> borders = {};
+    // If this is set, only the quads whose object or graph it accepts are read. The request must
+    // not ask for toggles.
+    std::shared_ptr<const Nesting> nesting = nullptr;
 
     bool wants_toggles() const { return toggles_from_zero || since != Timestamp(); }
     uint32_t end() const { return to == 0 ? buckets.end : std::min(to, buckets.end); }
@@ -98,6 +102,10 @@ class RangeReader {
 
   Status BeginPass();
   Status SortOne(ReadBudget* budget);
+  void EndScan();
+  // If the quad is not wanted, this may also move the scan past others that are not.
+  StatusOr<bool> WantsQuadAtHand(ReadBudget* budget);
+  StatusOr<bool> NestsQuadAtHand(ReadBudget* budget);
   Status EncodeQuadAtHand();
   Status ReadSorted();
   // Returns false, and ends the chunk, if a border comes first.
@@ -110,6 +118,7 @@ class RangeReader {
   // All lower sort keys have been read. A sorter without a disk needs several passes.
   uint64_t pass_from_;
   std::optional<QuadFilter> filter_;
+  std::unique_ptr<NestingFilter> nesting_;
   // A pass has both until its scan has ended, and then only the sorter.
   std::unique_ptr<Scan> scan_;
   std::optional<SnapshotSorter> sorter_;

@@ -48,7 +48,9 @@ class RangeReaderTest : public testing::Test {
         VersionSource source,
         state().VersionsBetween(Timestamp(since == 0 ? until : since), Timestamp(until)));
     if (without_disk_) source.sort.disk = nullptr;
-    RangeReader reader(std::move(source), {buckets, from, Timestamp(since), Timestamp(until)});
+    RangeReader::Request request{buckets, from, Timestamp(since), Timestamp(until)};
+    request.nesting = nesting_;
+    RangeReader reader(std::move(source), request);
     Versions read;
     for (uint32_t complete = from; !reader.done();) {
       QR_ASSIGN_OR_RETURN(const std::string bytes, reader.NextChunk(200));
@@ -100,6 +102,40 @@ class RangeReaderTest : public testing::Test {
     }
   }
 
+  // Returns how many terms the reader has examined to find the quads that nest `iri`.
+  size_t ExpectNested(const std::string& iri, uint64_t at) {
+    const auto nests = [iri](const Quad& quad) {
+      return quad.object.datatype == iri || quad.graph.value.ends_with(iri) ||
+             (quad.object.is_triple() && quad.object.Parts().subject.value == iri);
+    };
+    size_t examined = 0;
+    const auto counted = [&](const Quad& quad) {
+      ++examined;
+      return nests(quad);
+    };
+    Versions expected = Expected(0, at);
+    std::erase_if(expected, [&](const auto& row) { return !nests(row.first); });
+    nesting_ = std::make_shared<const Nesting>(Nesting{counted, {iri}});
+    EXPECT_EQ(*Read(0, at), expected) << iri << " at " << at;
+    nesting_ = nullptr;
+    return examined;
+  }
+
+  Quad NestingQuad() {
+    const auto iri = [this] { return Term::Iri(StrCat("x:", random_.Below(4))); };
+    const std::string number = StrCat(random_.Below(9));
+    const Term inner = iri();
+    const std::vector<Term> objects = {
+        inner,
+        Term::Literal(number),
+        Term::Literal(number, inner.value),
+        Term::Literal(number, rdf::kXsdInteger),
+        Term::Literal("0" + number, rdf::kXsdInteger),
+        Term::Triple(inner, Term::Iri("x:p"), Term::Literal(number))};
+    return {iri(), Term::Iri("x:p"), objects[random_.Below(objects.size())],
+            random_.OneIn(2) ? iri() : Term::DefaultGraph()};
+  }
+
   GraphState& state() { return *machine_.state; }
 
   TestMachine machine_{{.retention = 2,
@@ -112,6 +148,7 @@ class RangeReaderTest : public testing::Test {
   Model model_;
   Random random_{1, "range-reader"};
   bool without_disk_ = false;
+  std::shared_ptr<const Nesting> nesting_;
 };
 
 TEST_F(RangeReaderTest, ReadsEveryToggleOfAnIntervalFromAnyBucket) {
@@ -146,6 +183,43 @@ TEST_F(RangeReaderTest, VersionsGoWhenTheHoldEnds) {
   machine_.env.RunUntilIdle();
   EXPECT_TRUE(absl::IsFailedPrecondition(Read(1, 5).status()));
   EXPECT_EQ(*Read(0, 25), Expected(0, 25));
+}
+
+TEST_F(RangeReaderTest, FindsNestedTermsAtEveryTimestamp) {
+  state().HoldVersionsFrom(Timestamp{1});
+  for (int round = 0; round < 12; ++round) {
+    if (round == 3) state().AllowDatatypeFilter();
+    if (round == 8) ClearAllBut(NumberedQuad(100));
+    txn::WriteSet writes;
+    for (int i = 0; i < 80; ++i)
+      (i % 2 == 0 ? writes.inserts : writes.deletes).push_back(NestingQuad());
+    Write(writes);
+    ExpectNested("x:0", model_.at.size() - 1);
+  }
+  for (uint64_t at = 1; at < model_.at.size(); ++at) {
+    without_disk_ = at % 2 == 0;
+    for (const std::string& iri : {StrCat("x:", at % 5), std::string(rdf::kXsdInteger)})
+      ExpectNested(iri, at);
+  }
+}
+
+TEST_F(RangeReaderTest, ExaminesOnlyTheLiteralsThatTheFilterCannotExclude) {
+  const auto write = [this](int literals, const std::string& datatype) {
+    txn::WriteSet writes;
+    for (int i = 0; i < literals; ++i)
+      writes.inserts.push_back(
+          {Term::Iri("x:s"), Term::Iri("x:p"), Term::Literal(StrCat(i), datatype)});
+    Write(writes);
+  };
+  write(3, "x:before");
+  machine_.Start();
+  state().AllowDatatypeFilter();
+  write(500, "x:common");
+  machine_.Start();
+  write(2, "x:after");
+  EXPECT_EQ(ExpectNested("x:unused", 3), 3u);
+  EXPECT_EQ(ExpectNested("x:before", 3), 3u);
+  EXPECT_EQ(ExpectNested("x:after", 3), 505u);
 }
 
 TEST_F(RangeReaderTest, RefusesMisplacedQuads) {
