@@ -13,3 +13,6 @@
 {"restart-drops-emptied-history",
  "a restart sweeps the versions that a shard had before DROP ALL, although they are held", "register",
  "", "//store/state:history_mutant_test"},
+{"staged-clear-not-recorded",
+ "the staged deletions of a large graph are adopted without the applied index", "register", "",
+ "//store/state:history_mutant_test"},

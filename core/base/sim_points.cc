@@ -79,6 +79,7 @@ constexpr std::string_view kSometimesNames[] = {
     "campaign-lost",
     "candidate-woke-a-sleeper",
     "change-before-first-commit-refused",
+    "clear-staged",
     "commit-held-off-for-a-lease",
     "configuration-taken-back",
     "conflict-truncated",

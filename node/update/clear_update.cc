@@ -7,6 +7,7 @@
 #include "node/update/update_text.h"
 #include "sparql/algebra/graph_sets.h"
 #include "node/update/stored_names.h"
+#include "sparql/protocol/errors.h"
 
 namespace quadraft::node {
 namespace {
@@ -80,6 +81,17 @@ bool EmptiesMergeableGraph(const sparql::Update& update) {
 Status CheckClear(const txn::GraphClear& clear, const store::GraphState& state) {
   QR_ASSIGN_OR_RETURN(const uint64_t quads, state.QuadsIn(clear));
   return CheckClear(quads, state.quad_count() - quads);
+}
+
+Status CheckRoomForClear(uint64_t rows, const DiskSpace& space) {
+  // This covers a packed row in four orders, and its copy during a merge.
+  constexpr uint64_t kRowBytes = 40;
+  constexpr int kInsufficientStorage = 507;
+  if (HasRoomFor(space, rows * kRowBytes)) return OkStatus();
+  return sparql::WithHttpStatus(
+      ResourceExhausted("nothing was done: emptying these graphs at once needs about ", rows * kRowBytes >> 20,
+                        " MB, and this node's disk has ", space.free_bytes >> 20, " MB free; enlarge it, or delete the quads in parts"),
+      kInsufficientStorage);
 }
 
 bool IsClearTooLarge(const Status& status) {

@@ -6,15 +6,17 @@
 #include <optional>
 
 #include "core/base/status.h"
+#include "core/env/disk_room.h"
 #include "core/txn/clear.h"
 #include "sparql/algebra/algebra.h"
 #include "store/state/graph_state.h"
 
 namespace quadraft::node {
 
-// Of what is emptied, or of what is left, whichever is less: the former takes some 250 bytes of memory each, on every node, and the
-// latter is written anew (store/state/graph_ahead.cc).
+// This bounds what is emptied or what is left, whichever is less, unless Change::clears_any_size is set. Programs before
+// kFormatsWithStagedClears keep some 250 bytes in memory for each quad that they delete.
 inline constexpr uint64_t kClearedQuadsMax = 4'000'000;
+inline constexpr uint32_t kFormatsWithStagedClears = 17;
 
 // Takes that beginning off the update; nullopt: it is none of these.
 std::optional<txn::GraphClear> TakeClear(sparql::Update* update);
@@ -28,6 +30,9 @@ Status CheckClear(const txn::GraphClear& clear, const store::GraphState& state);
 Status CheckClear(uint64_t quads, uint64_t others);
 // Recognizes their error, also after it has come from another node.
 bool IsClearTooLarge(const Status& status);
+// Returns the error for a full disk if `space` cannot take so many rows. An update that empties graphs writes one for each quad that
+// goes or stays, whichever are fewer.
+Status CheckRoomForClear(uint64_t rows, const DiskSpace& space);
 
 }  // namespace quadraft::node
 

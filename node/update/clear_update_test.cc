@@ -33,6 +33,12 @@ TEST(ClearUpdateTest, ATooLargeClearIsRecognized) {
   EXPECT_FALSE(IsClearTooLarge(InvalidArgument("nothing was done")));
 }
 
+TEST(ClearUpdateTest, ALargeClearNeedsRoomForItsRows) {
+  const DiskSpace space{.total_bytes = uint64_t{100} << 30, .free_bytes = 1u << 30};
+  EXPECT_TRUE(CheckRoomForClear(10'000'000, space).ok());
+  EXPECT_TRUE(absl::IsResourceExhausted(CheckRoomForClear(100'000'000, space)));
+}
+
 TEST(ClearUpdateTest, WhatDoesNot) {
   for (const char* text : {"DELETE WHERE { ?s ?p ?s }", "DELETE WHERE { ?s <n:p> ?o }", "DELETE { ?s ?p ?o } WHERE { ?s ?p ?o . ?o ?q ?r }",
                            "DELETE { ?s ?o ?p } WHERE { ?s ?p ?o }", "DELETE { ?s ?p ?o } INSERT { ?s ?p 1 } WHERE { ?s ?p ?o }",

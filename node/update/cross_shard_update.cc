@@ -127,6 +127,7 @@ Task<StatusOr<TouchedParts>> CrossShardUpdate::Cut(Evaluated done) {
                                      .deadline = update_.read_deadline()};
     sparql::GatherOptions options =
         GatherOptionsOf(parts_.env, nullptr, snapshot_->dataset, limits);
+    done.clears_any_size = (**update_.change)->clears_any_size;
     co_return co_await DivideAmongRemoteShards(std::move(done), map_, std::move(options));
   }
   if (IsShortData(***update_.change))

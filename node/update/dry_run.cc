@@ -14,6 +14,7 @@ Task<StatusOr<QuadCounts>> CountAt(UpdateEvaluation& evaluation, Queries& querie
   QR_CO_ASSIGN_OR_RETURN(done, co_await RehearseStages(evaluation, change, dataset, std::move(done),
                                                        commits, deadline));
   if (HasPlainRemoteShards(dataset)) {
+    done.clears_any_size = change->clears_any_size;
     auto shared = std::make_shared<const Evaluated>(std::move(done));
     sparql::GatherOptions options = queries.GatherOptionsFor(dataset, deadline);
     co_return co_await CountChangesOnShards(std::move(shared), std::move(options));

@@ -98,7 +98,7 @@ StatusOr<QuadCounts> Tally(const Evaluated& evaluated, uint64_t cleared,
   return counts;
 }
 
-Task<StatusOr<uint64_t>> CountClearedOnShards(txn::GraphClear clear,
+Task<StatusOr<uint64_t>> CountClearedOnShards(txn::GraphClear clear, bool any_size,
                                               sparql::GatherOptions options) {
   using Target = txn::GraphClear::Target;
   sparql::QuadSelection emptied;
@@ -114,7 +114,7 @@ Task<StatusOr<uint64_t>> CountClearedOnShards(txn::GraphClear clear,
     for (size_t shard = 0; shard < spared.size(); ++shard) quads[shard] -= spared[shard];
   }
   const bool many = *std::max_element(quads.begin(), quads.end()) > kClearedQuadsMax;
-  if (many && (clear.target != Target::kAll || !clear.spared.empty())) {
+  if (many && !any_size && (clear.target != Target::kAll || !clear.spared.empty())) {
     const sparql::QuadSelection everything;
     QR_CO_ASSIGN_OR_RETURN(const std::vector<uint64_t> all,
                            co_await sparql::CountByShard(options, everything));
@@ -145,7 +145,8 @@ Task<StatusOr<QuadCounts>> CountChangesOnShards(std::shared_ptr<const Evaluated>
                                                 sparql::GatherOptions options) {
   uint64_t cleared = 0;
   if (const std::optional<txn::GraphClear>& clear = evaluated->clear) {
-    QR_CO_ASSIGN_OR_RETURN(cleared, co_await CountClearedOnShards(*clear, options));
+    QR_CO_ASSIGN_OR_RETURN(
+        cleared, co_await CountClearedOnShards(*clear, evaluated->clears_any_size, options));
   }
   const txn::WriteSet& writes = evaluated->effect.writes;
   std::vector<bool> present(writes.inserts.size() + writes.deletes.size());

@@ -1,5 +1,6 @@
 #include "node/update/update_evaluation.h"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -268,17 +269,29 @@ Task<StatusOr<bool>> UpdateEvaluation::MayClearUnread(const proto::MutationReque
 }
 
 // The size of a remote shard is checked when the update is cut into parts.
-Status UpdateEvaluation::CheckClearOfLocalShards(const Change& change) const {
+Status UpdateEvaluation::AdmitClear(Change& change) const {
+  // A shard applies nothing else meanwhile, so the cluster's own jobs rather delete in parts.
+  change.clears_any_size =
+      !change.exempt.rights && shards_.system().formats() >= kFormatsWithStagedClears;
   txn::GraphClear clear = change.clear.value_or(txn::GraphClear());
   if (const std::string& name = change.request->by().dataset(); !name.empty()) {
     const auto record = FindDataset(shards_.system().state().records(), name);
     if (!record) return NoSuchDataset(name);
     clear.graph = rdf::StoredGraph(record->id, clear.graph);
   }
+  uint64_t rows = 0;
   for (const Shards::Part& part : shards_.all()) {
-    if (part.shard->is_local()) QR_RETURN_IF_ERROR(CheckClear(clear, part.shard->state()));
+    if (!part.shard->is_local()) continue;
+    QR_ASSIGN_OR_RETURN(const uint64_t quads, part.shard->state().QuadsIn(clear));
+    const uint64_t others = part.shard->state().quad_count() - quads;
+    const Status bounded = CheckClear(quads, others);
+    if (!change.clears_any_size) QR_RETURN_IF_ERROR(bounded);
+    // A smaller update is never refused for want of space, because it may be what frees the disk.
+    if (!bounded.ok()) rows += std::min(quads, others);
   }
-  return OkStatus();
+  if (rows == 0) return OkStatus();
+  const StatusOr<DiskSpace> space = SpaceOn(env_.disk());
+  return space.ok() ? CheckRoomForClear(rows, *space) : OkStatus();
 }
 
 Task<StatusOr<ChangePtr>> UpdateEvaluation::Prepare(
@@ -292,7 +305,7 @@ Task<StatusOr<ChangePtr>> UpdateEvaluation::Prepare(
                          co_await MayClearUnread(*request, change->update, deadline));
   if (may_clear && !EmptiesMergeableGraph(change->update))
     change->clear = TakeClear(&change->update);
-  if (change->clear) QR_CO_RETURN_IF_ERROR(CheckClearOfLocalShards(*change));
+  if (change->clear) QR_CO_RETURN_IF_ERROR(AdmitClear(*change));
   co_return change;
 }
 
@@ -329,7 +342,7 @@ Task<StatusOr<ChangePtr>> UpdateEvaluation::PrepareOptimistic(
   may_clear &= change->exempt.dots || !EmptiesMergeableGraph(first->update);
   if (may_clear && only_data_follows && prepared->commit.writes.empty() && !prepared->requirement)
     change->clear = TakeClear(&first->update);
-  if (change->clear) QR_CO_RETURN_IF_ERROR(CheckClearOfLocalShards(*change));
+  if (change->clear) QR_CO_RETURN_IF_ERROR(AdmitClear(*change));
   co_return change;
 }
 

@@ -47,6 +47,8 @@ struct Evaluated {
   // ShapeChecks::Apply sets these two. The schema is null if the update has needed none.
   SchemaClaim claim = {};
   std::shared_ptr<const sparql::shacl::Schema> schema = nullptr;
+  // The caller of CountChangesOnShards copies this from the Change.
+  bool clears_any_size = false;
 };
 
 // What the caller of an evaluation needs of a write set that came encoded.
@@ -75,6 +77,8 @@ struct Change {
   // Its plain data may go to a mergeable graph, in which case it reads dots (dot_writes.h).
   bool names_mergeable_graph = false;
   Exemptions exempt = {};
+  // If this is true, CheckClear does not apply.
+  bool clears_any_size = false;
 };
 using ChangePtr = std::shared_ptr<const Change>;
 
@@ -136,7 +140,7 @@ class UpdateEvaluation {
   // reading them.
   Task<StatusOr<bool>> MayClearUnread(const proto::MutationRequest& request,
                                       const sparql::Update& update, MonotonicTime deadline);
-  Status CheckClearOfLocalShards(const Change& change) const;
+  Status AdmitClear(Change& change) const;
   bool GuardsInternalGraphs(const proto::MutationRequest& request) const;
   // Returns a change that has only the request's write set so far.
   std::shared_ptr<Change> NewChange(std::shared_ptr<const proto::MutationRequest> request) const;

@@ -6,6 +6,9 @@
 //
 // An entry that empties most of what there is: the rest moves to a new space, which takes the place of the old one as a snapshot's does.
 // So a large graph is gone in the time that the others take, and not a row of it is read.
+//
+// Any other entry that empties many quads writes their deletions into staged runs, which the state adopts in one write. Its memory
+// therefore does not grow with the graph. A crash before that write leaves staged runs without a record, which the next start sweeps.
 #include <algorithm>
 #include <utility>
 
@@ -71,17 +74,18 @@ Timestamp TakeTimestamp(const raft::Entry& entry, std::string_view* payload) {
 }  // namespace
 
 struct GraphState::Ahead {
-  // `fresh`: of a new space, to which what the entry does not empty moves; null: it changes the state's own.
+  // `into` is the result of IndexForClear.
   Ahead(GraphState& state, const raft::Entry& entry, Writing what, std::unique_ptr<QuadIndex> into)
       : index(entry.index),
         payload(entry.payload),
         writing(std::move(what)),
         fresh(std::move(into)),
+        moves(fresh != nullptr && fresh->space() != state.index_->space()),
         writer(state.kv_, *state.terms_, fresh == nullptr ? *state.index_ : *fresh, &meta),
         applier(writing.encoded) {
     if (index == LogIndex{}) writer.BeginEarly();
     if (!state.counters_.empty()) writer.ReportTo(&changes.emplace(state.partitioner()));
-    if (fresh != nullptr) {
+    if (moves) {
       applier.MoveTheRestFrom(state.LatestView(), state.quad_count(), state.index_->runs(), state.kv_.Snapshot());
     } else if (applier.clear()) {
       applier.See(ViewToClear(state));
@@ -101,7 +105,8 @@ struct GraphState::Ahead {
       return OkStatus();
     }
     writer.Write();
-    return fresh->WantsFold() ? fresh->BeginFold() : OkStatus();
+    const bool fills_bulk_run = fresh->stored_rows() >= kBulkRunRows && fresh->recent_rows() < kBulkRunRows;
+    return fresh->WantsFold() && !fills_bulk_run ? fresh->BeginFold() : OkStatus();
   }
   Status FoldSlice() {
     QR_ASSIGN_OR_RETURN(const bool written, fresh->FoldSlice());
@@ -117,6 +122,7 @@ struct GraphState::Ahead {
   const std::shared_ptr<const std::string> payload;  // Of which the write set is a part, unless that has an owner.
   Writing writing;
   std::unique_ptr<QuadIndex> fresh;
+  const bool moves;  // It is true if `fresh` has a new space.
   bool applied = false;
   bool stamped = false;  // Its rows have their timestamp, when the work was begun without one.
   GraphMeta meta;        // What it adds to count and digest; of a new space, what they will be.
@@ -131,12 +137,27 @@ bool GraphState::PrepareWorkForCounters() {
   return ahead_ == nullptr || ahead_->changes.has_value();
 }
 
-bool GraphState::IsMoving() const { return ahead_ != nullptr && ahead_->fresh != nullptr; }
+bool GraphState::WritesAside() const { return ahead_ != nullptr && ahead_->fresh != nullptr; }
+
+bool GraphState::StagesClear() const { return WritesAside() && !ahead_->moves; }
 
 void GraphState::DropAhead() {
-  std::unique_ptr<QuadIndex> moved = IsMoving() ? std::move(ahead_->fresh) : nullptr;
+  if (WritesAside()) failed_.Update(Discard(ahead_.get()));
   ahead_ = nullptr;
-  if (moved != nullptr) Sweep(std::move(moved));
+}
+
+Status GraphState::Discard(Ahead* ahead) {
+  if (ahead->moves) {
+    Sweep(std::move(ahead->fresh));
+    return OkStatus();
+  }
+  while (ahead->fresh->folding()) QR_RETURN_IF_ERROR(ahead->FoldSlice());
+  KvBatch batch;
+  ahead->fresh->GiveUp(&batch);
+  QR_RETURN_IF_ERROR(kv_.Write(&batch, false));
+  budget_.NoteDroppedRows(ahead->fresh->stored_rows() + ahead->fresh->recent_rows());
+  ahead->fresh->SweepAll();
+  return OkStatus();
 }
 
 StatusOr<uint64_t> GraphState::QuadsIn(const txn::GraphClear& clear) const {
@@ -160,24 +181,39 @@ StatusOr<uint64_t> GraphState::QuadsIn(const txn::GraphClear& clear) const {
   return clear.target == Target::kNamed ? quad_count() - quads : quads;
 }
 
-StatusOr<bool> GraphState::MovesTheRest(const txn::GraphClear& clear) const {
+StatusOr<std::unique_ptr<QuadIndex>> GraphState::IndexForClear(const txn::GraphClear& clear) {
   QR_ASSIGN_OR_RETURN(const uint64_t quads, QuadsIn(clear));
-  return quads >= meta_.quad_count - quads && (quads >= options_.moved_from || SIM_MAYBE("small-apply-batch"));
+  if (quads < options_.moved_from && !SIM_MAYBE("small-apply-batch")) return std::unique_ptr<QuadIndex>();
+  if (quads >= meta_.quad_count - quads) return OpenNewSpace();
+  // After a crash, the record of a snapshot would claim these runs as its own.
+  QR_RETURN_IF_ERROR(DropStaging());
+  return OpenStagedIndex();
 }
 
-// A retired space has stored runs only. They must be stored before the entry is applied, because a fold also records the applied index.
-Status GraphState::PrepareRetirement() {
-  if (!IsMoving() || !retention_.WantsRetirement(ahead_->writing.at)) return OkStatus();
+// A space that is retired, or that adopts staged runs, has stored runs only. They must be stored before the entry is applied, because a
+// fold also records the applied index.
+Status GraphState::FoldBeforeAhead() {
+  if (!WritesAside() || (ahead_->moves && !retention_.WantsRetirement(ahead_->writing.at))) return OkStatus();
   return Annotate(FoldNow(), StrCat("group ", group_));
+}
+
+Status GraphState::AdoptStaged(Ahead* ahead) {
+  SIM_SOMETIMES(true, "clear-staged");
+  KvBatch nothing;
+  QR_RETURN_IF_ERROR(FoldWith(*ahead->fresh, &nothing));
+  KvBatch record = QR_MUTANT("staged-clear-not-recorded") ? KvBatch() : Record();
+  QR_RETURN_IF_ERROR(index_->Adopt(ahead->fresh.get(), &record));
+  stored_index_ = meta_.applied_index;
+  early_ = nullptr;  // It has not been corrected for these rows, so it begins anew.
+  index_->AllowDropBefore(Droppable(), meta_.quad_count);
+  return OkStatus();
 }
 
 // The space that has what the entry left, and what it brought, becomes the state, by one write.
 Status GraphState::MoveInto(Ahead* ahead) {
-  if (!ahead->applied) {  // Its session had expired, or it was no write set.
-    Sweep(std::move(ahead->fresh));
-    return OkStatus();
-  }
+  if (!ahead->applied) return Discard(ahead);  // Its session had expired, or it was no write set.
   while (ahead->fresh->folding()) QR_RETURN_IF_ERROR(ahead->FoldSlice());
+  if (!ahead->moves) return AdoptStaged(ahead);
   GraphMeta meta = meta_;
   meta.space = ahead->fresh->space();
   const Timestamp at = ahead->writing.at;
@@ -269,10 +305,7 @@ StatusOr<bool> GraphState::WorkAhead(const raft::Entry& next) {
     std::unique_ptr<QuadIndex> fresh;
     std::string_view rest;
     if (const auto clear = txn::DecodeClear(writing->encoded, &rest); clear.ok()) {
-      QR_ASSIGN_OR_RETURN(const bool moves, MovesTheRest(*clear));
-      if (moves) {
-        QR_ASSIGN_OR_RETURN(fresh, OpenNewSpace());
-      }
+      QR_ASSIGN_OR_RETURN(fresh, IndexForClear(*clear));
     }
     ahead_ = std::make_shared<Ahead>(*this, next, *std::move(writing), std::move(fresh));
   }
@@ -301,6 +334,8 @@ Status GraphState::Finish(Ahead* ahead, QuadWriter* writer) {
     QR_RETURN_IF_ERROR(WriteInOrder(&ahead->writer));
   } else {
     ahead->writer.Write();
+  }
+  if (ahead->moves) {
     meta_.quad_count = meta_.literal_bytes = 0;
     meta_.digest = Hash128();
     meta_.internal = {};
@@ -310,7 +345,7 @@ Status GraphState::Finish(Ahead* ahead, QuadWriter* writer) {
   meta_.literal_bytes += ahead->meta.literal_bytes;
   meta_.digest.Add(ahead->meta.digest);
   meta_.internal.Add(ahead->meta.internal);
-  if (ahead->changes) ReportToCounters(*ahead->changes, /*from_empty=*/ahead->fresh != nullptr);
+  if (ahead->changes) ReportToCounters(*ahead->changes, /*from_empty=*/ahead->moves);
   ahead->applied = true;
   return OkStatus();
 }

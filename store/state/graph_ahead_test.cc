@@ -174,6 +174,41 @@ TEST_F(GraphStateTest, AMoveThatIsNotEndedLeavesNothing) {
   EXPECT_FALSE(it->Valid() && it->key()[0] == kOldSpaceKind);
 }
 
+TEST_F(GraphStateTest, TheSmallerOfTwoLargeGraphsIsEmptiedThroughStagedRuns) {
+  GraphState::Options options = kSlices;
+  options.moved_from = 100;
+  Open(options);
+  Model model;
+  txn::WriteSet writes;
+  for (int i = 0; i < 900; ++i) writes.inserts.push_back({Term::Iri(StrCat("x:s", i)), Term::Iri("x:p"), Term::Iri("x:o"), Term::Iri(i % 3 == 0 ? "x:g" : "x:h")});
+  model.Add(writes);
+  Apply(model.entries.back());
+  const std::string clear = txn::EncodeClear({.graph = Term::Iri("x:g")}, txn::EncodeWriteSet({.inserts = {writes.inserts[0]}}));
+  const raft::Entry entry{RaftTerm{1}, LogIndex{2}, raft::EntryKind::kNormal, std::make_shared<const std::string>(clear)};
+  const auto has_keys = [this](char kind) {
+    const auto it = kv->NewIterator();
+    it->Seek(std::string(1, kind));
+    return it->Valid() && it->key()[0] == kind;
+  };
+  while (!has_keys(kStagedRunKind)) ASSERT_FALSE(*state->WorkAhead(entry));
+  EXPECT_TRUE(absl::IsAborted((*state->BeginSnapshot(LogIndex{9}, RaftTerm{1}, {}))->AddChunk("")));
+  ASSERT_TRUE(state->MakeDurable(LogIndex{1}).ok());
+  Open(options);
+  EXPECT_FALSE(has_keys(kStagedRunKind));
+  while (!*state->WorkAhead(entry)) env.RunOne();
+  ExpectIs(*state, model.at.back());
+
+  EXPECT_EQ(Apply(entry), (ApplyResult{0, 299}));
+  EXPECT_EQ(state->stats().recent_rows, 0u);
+  Open(options);
+  QuadSet left = model.at.back();
+  std::erase_if(left, [&](const Quad& quad) { return quad.graph.value == "x:g" && quad != writes.inserts[0]; });
+  ExpectIs(*state, left);
+  EXPECT_EQ(*ReadAll(**state->ViewAt(Timestamp{1})), model.at.back());
+  env.RunUntilIdle();
+  EXPECT_FALSE(has_keys(kStagedRunKind) || has_keys(kOldRunKind));
+}
+
 TEST_F(GraphStateTest, OnAFullDiskGraphsAreEmptiedAndTheLogKeepsThem) {
   GraphState::Options options = kSlices;
   options.moved_from = 1;

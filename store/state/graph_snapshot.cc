@@ -65,6 +65,7 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
 
  private:
   Status Add(std::string_view bytes) {
+    if (state_.StagesClear()) return Aborted("snapshot: this replica is still emptying a large graph");
     QR_ASSIGN_OR_RETURN(const std::optional<QuadChunk> quads, ParseQuadChunk(bytes));
     if (quads) return AddQuads(*quads);
     QR_ASSIGN_OR_RETURN(SnapshotChunk chunk, DecodeSnapshotChunk(bytes));

@@ -208,7 +208,7 @@ StatusOr<std::string> GraphState::ApplyOne(const raft::Entry& entry, LogIndex fi
 StatusOr<std::vector<StatusOr<std::string>>> GraphState::Apply(
     std::span<const raft::Entry> entries) {
   QR_RETURN_IF_ERROR(failed_);
-  if (ahead_ != nullptr) QR_RETURN_IF_ERROR(failed_ = PrepareRetirement());
+  if (ahead_ != nullptr) QR_RETURN_IF_ERROR(failed_ = FoldBeforeAhead());
   std::vector<StatusOr<std::string>> results;
   results.reserve(entries.size());
   std::optional<QuadWriter> writer(std::in_place, kv_, *terms_, *index_, &meta_);
@@ -235,8 +235,8 @@ StatusOr<std::vector<StatusOr<std::string>>> GraphState::Apply(
         (last || (!together && (writer->changes() >= options_.batch_changes || SIM_MAYBE("small-apply-batch"))))) {
       fatal = WriteInOrder(&*writer);
       if (fatal.ok()) written = meta_;
-      QR_CHECK(last || !IsMoving()) << "what takes many turns comes alone";
-      if (fatal.ok() && !IsMoving()) fatal = MaybeFold(index_->recent_rows() - recent);
+      QR_CHECK(last || !WritesAside()) << "what takes many turns comes alone";
+      if (fatal.ok() && !WritesAside()) fatal = MaybeFold(index_->recent_rows() - recent);
       recent = index_->recent_rows();
     }
     if (!fatal.ok()) {
@@ -247,11 +247,11 @@ StatusOr<std::vector<StatusOr<std::string>>> GraphState::Apply(
       return failed_;
     }
   }
-  const bool moving = IsMoving();
+  const bool aside = WritesAside();
   const std::shared_ptr<Ahead> done = std::exchange(ahead_, nullptr);
   if (staging_ != nullptr && staging_->PassedBy(meta_.applied_index)) failed_ = DropStaging();
   QR_RETURN_IF_ERROR(failed_);
-  if (moving) QR_RETURN_IF_ERROR(failed_ = MoveInto(done.get()));
+  if (aside) QR_RETURN_IF_ERROR(failed_ = MoveInto(done.get()));
   digest_marks_.Add(meta_.applied_index, meta_.digest);
   budget_.FoldIfExceeded();
   NotifyChange();

@@ -111,7 +111,8 @@ class GraphState : public replica::StateMachine, private CollectedState, private
     uint64_t retention_of_few = 100'000;
     size_t batch_changes = 4096;    // Entries are applied in batches of about so many quads.
     size_t applied_items_per_slice = 2048;  // Terms and quads of a large one (WorkAhead): some milliseconds' worth.
-    uint64_t moved_from = 100'000;  // Who empties at least so many quads, and most of what there is, moves the rest to a new space.
+    // An entry that empties at least so many quads stages their deletion, or moves the rest to a new space if that is less.
+    uint64_t moved_from = 100'000;
     size_t recent_term_bytes_max = 8u << 20;  // New terms in memory; then there is a fold.
     // Of a cluster with several shards: timestamps are those that entries bring along, and all of the cluster's count for `retention`.
     bool stamped = false;
@@ -311,10 +312,15 @@ class GraphState : public replica::StateMachine, private CollectedState, private
   void DetachCounters();
 
   // graph_ahead.cc
-  StatusOr<bool> MovesTheRest(const txn::GraphClear& clear) const;
-  bool IsMoving() const;  // What is worked at ahead.
-  Status PrepareRetirement();
+  // Returns the index into which the entry that empties these graphs writes, or null if its rows may stay in memory.
+  StatusOr<std::unique_ptr<QuadIndex>> IndexForClear(const txn::GraphClear& clear);
+  // These two say whether the work ahead has such an index, and whether that is staged in the state's own space.
+  bool WritesAside() const;
+  bool StagesClear() const;
+  Status FoldBeforeAhead();
   Status MoveInto(Ahead* ahead);
+  Status AdoptStaged(Ahead* ahead);
+  Status Discard(Ahead* ahead);
   void DropAhead();
   // Returns true if all work for entries that are not applied yet records its changes for the counters.
   bool PrepareWorkForCounters();

@@ -47,6 +47,20 @@ TEST(HistoryMutantTest, DropAllDropsInternal) {
   }
 }
 
+TEST(HistoryMutantTest, StagedClearNotRecorded) {
+  ExpectKills("staged-clear-not-recorded", []() -> Status {
+    CutMachine machine(Layout::kDense);
+    const rdf::Term graph = rdf::Term::Iri("x:dropped");
+    std::vector<Quad> dropped = NumberedQuads(0, 40);
+    for (Quad& quad : dropped) quad.graph = graph;
+    QR_RETURN_IF_ERROR(
+        ApplyNext(machine.Of(kSource), WritesAt(10, {.inserts = JoinedQuads(dropped, Mixed(50))})));
+    QR_RETURN_IF_ERROR(ApplyNext(machine.Of(kSource), ClearAt(20, {.graph = graph})));
+    machine.Restart();
+    return CompareState(machine.Of(kSource), SetOfQuads(Mixed(50)));
+  });
+}
+
 TEST(HistoryMutantTest, CutDropsInternal) {
   ExpectKills("cut-drops-internal", []() -> Status {
     CutMachine machine(Layout::kDense);
