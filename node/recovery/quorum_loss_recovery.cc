@@ -93,6 +93,11 @@ Status DescribeClusterBeforeRecovery(const Storage& storage, const replica::Reco
 }  // namespace
 
 StatusOr<std::unique_ptr<QuorumLossRecovery>> QuorumLossRecovery::Open(Env& env, NodeId id) {
+  return Open(env, id, {});
+}
+
+StatusOr<std::unique_ptr<QuorumLossRecovery>> QuorumLossRecovery::Open(Env& env, NodeId id,
+                                                                       const store::KvOptions& kv) {
   QR_RETURN_IF_ERROR(seal::CheckReadable(env.disk()));
   const auto owner = OwnerOf(env.disk());
   if (absl::IsNotFound(owner.status()) || (id == NodeId{} && !owner.ok())) return owner.status();
@@ -101,7 +106,8 @@ StatusOr<std::unique_ptr<QuorumLossRecovery>> QuorumLossRecovery::Open(Env& env,
   std::unique_ptr<QuorumLossRecovery> recovery(new QuorumLossRecovery(env, owner.value_or(id)));
   QR_ASSIGN_OR_RETURN(
       recovery->storage_,
-      Storage::Open(env, {.id = recovery->id_, .voters = {recovery->id_}, .alone = true}));
+      Storage::Open(env,
+                    {.id = recovery->id_, .voters = {recovery->id_}, .kv = kv, .alone = true}));
   QR_RETURN_IF_ERROR(recovery->ReadGroups());
   return recovery;
 }

@@ -48,6 +48,8 @@ class QuorumLossRecovery {
   // InvalidArgument means that an older program wrote it without an id. Returns DataLoss if the
   // folder is damaged, and moves nothing aside.
   static StatusOr<std::unique_ptr<QuorumLossRecovery>> Open(Env& env, NodeId id);
+  static StatusOr<std::unique_ptr<QuorumLossRecovery>> Open(Env& env, NodeId id,
+                                                            const store::KvOptions& kv);
 
   NodeId id() const { return id_; }
   bool is_witness() const { return storage_->is_witness(); }

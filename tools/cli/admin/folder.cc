@@ -16,6 +16,7 @@
 #include "node/recovery/quorum_loss_recovery.h"
 #include "tools/cli/admin/survivors.h"
 #include "tools/cli/common/commands.h"
+#include "tools/cli/common/control_group.h"
 #include "tools/cli/common/table.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/keys/providers.h"
@@ -130,7 +131,8 @@ int ReportPlacement(Env& env, NodeId id, const std::string& data) {
 
 Task<int> Check(Env& env, const FolderOptions& options) {
   OverlayEnv looking(env);
-  const auto survivor = QuorumLossRecovery::Open(looking, NodeId{options.node});
+  const auto survivor = QuorumLossRecovery::Open(looking, NodeId{options.node},
+                                                 {.block_cache_bytes = OfflineCacheBytes()});
   if (!survivor.ok()) co_return Complain(Annotate(survivor.status(), options.data));
   PrintGroups(**survivor);
   if (!(*survivor)->is_witness()) {

@@ -23,6 +23,7 @@
 #include "tools/cli/backup/timeline.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
+#include "tools/cli/common/control_group.h"
 #include "tools/cli/common/datasets.h"
 #include "tools/cli/common/signal_watch.h"
 #include "tools/cli/common/table.h"
@@ -195,6 +196,7 @@ int Verify(const BackupOptions& options) {
   const auto result = RestoreBackup({.place = options.place,
                                      .data = folder,
                                      .number = options.number,
+                                     .into = {.kv = {.block_cache_bytes = OfflineCacheBytes()}},
                                      .with_log = true,
                                      .shows_progress = isatty(STDERR_FILENO) == 1,
                                      .common = options.common,
@@ -359,6 +361,7 @@ int Restore(const BackupOptions& options) {
                          .common = options.common,
                          .keys = *keys};
   request.keep_expired = options.keep_expired;
+  request.into.kv.block_cache_bytes = OfflineCacheBytes();
   request.into.id = NodeId{options.node};
   if (options.to_index != 0) request.into.until = LogIndex{options.to_index};
   if (!options.to_time.empty()) {

@@ -18,6 +18,7 @@
 #include "tools/cli/backup/target_folder.h"
 #include "tools/cli/backup/timeline.h"
 #include "tools/cli/common/login.h"
+#include "tools/cli/data/load_progress.h"
 
 namespace quadraft::cli {
 namespace {
@@ -261,10 +262,17 @@ class Restoration {
     const MonotonicTime now = env_.clock().Now();
     if (!request_.shows_progress || now - shown_ < kProgressInterval) return;
     shown_ = now;
-    std::fprintf(stderr, "\r\x1b[Krestore: %llu of %llu pieces, %llu quads",
-                 static_cast<unsigned long long>(pieces_done_),
-                 static_cast<unsigned long long>(pieces_total_),
-                 static_cast<unsigned long long>(restore_->state().quad_count()));
+    std::string line =
+        StrCat("\r\x1b[Krestore: ", pieces_done_, " of ", pieces_total_, " pieces, ");
+    // The state has no quads until the backup is whole. Pieces of the archived log follow it.
+    if (pieces_done_ < pieces_total_) {
+      const auto elapsed = static_cast<uint64_t>((now - begun_) / milliseconds(1));
+      StrAppend(&line, TimeLeftText(elapsed * (pieces_total_ - pieces_done_) / pieces_done_ / 1000),
+                " left");
+    } else {
+      StrAppend(&line, restore_->state().quad_count(), " quads");
+    }
+    std::fputs(line.c_str(), stderr);
   }
 
   Env& env_;
@@ -274,6 +282,7 @@ class Restoration {
   std::unique_ptr<BackupStore> store_;
   std::unique_ptr<node::Restore> restore_;
   uint64_t pieces_done_ = 0, pieces_total_ = 0;
+  const MonotonicTime begun_ = env_.clock().Now();
   MonotonicTime shown_;
 };
 
@@ -287,7 +296,7 @@ StatusOr<node::Restored> ReadAndDivide(RestoreWorld& target, const RestoreReques
   StatusOr<node::Restored> result = world->Run(restoration.Assemble());
   if (result.ok()) {
     const node::ReshardOptions options{
-        .id = request.into.id, .shards = shards, .kv = {}, .cluster = result->cluster};
+        .id = request.into.id, .shards = shards, .kv = request.into.kv, .cluster = result->cluster};
     const store::GraphState& state = restoration.restore().state();
     const Status divided =
         target.Run(shards > 1 ? node::Reshard(target.env(), options, state)

@@ -1,4 +1,4 @@
-// Finds the control groups of this process, and the number of cores that they let it use.
+// Finds the control groups of this process, and the cores and memory that they let it use.
 #ifndef QUADRAFT_TOOLS_CLI_COMMON_CONTROL_GROUP_H_
 #define QUADRAFT_TOOLS_CLI_COMMON_CONTROL_GROUP_H_
 
@@ -17,6 +17,11 @@ std::vector<std::string> ControlGroupFolders(const std::string& root,
 // Returns how many cores this process may keep busy: those that it may run on, or the quota of its
 // control group rounded up, whichever is less.
 uint64_t CoreLimit(const std::string& root = "");
+
+// Returns the bytes of memory that the machine has or the control group allows, whichever is less.
+uint64_t MemoryLimit(const std::string& root = "");
+// Returns the size of the cache for a command that opens a store itself. A restore may open two.
+uint64_t OfflineCacheBytes();
 
 }  // namespace quadraft::cli
 

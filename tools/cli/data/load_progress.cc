@@ -5,7 +5,6 @@
 #include "core/base/strings.h"
 
 namespace quadraft::cli {
-namespace {
 
 std::string TimeLeftText(uint64_t seconds) {
   const uint64_t minutes = (seconds + 30) / 60;
@@ -13,8 +12,6 @@ std::string TimeLeftText(uint64_t seconds) {
   if (minutes < 120) return StrCat(minutes, " min");
   return StrCat(minutes / 60, " h ", minutes % 60, " min");
 }
-
-}  // namespace
 
 std::string Thousands(uint64_t number) {
   const std::string digits = StrCat(number);

@@ -10,6 +10,8 @@ namespace quadraft::cli {
 
 // Returns "1,234,567".
 std::string Thousands(uint64_t number);
+// Returns "9 s", "12 min" or "2 h 5 min".
+std::string TimeLeftText(uint64_t seconds);
 
 struct LoadProgress {
   // The size of all files, unless one is a pipe, and how much of them has been parsed.

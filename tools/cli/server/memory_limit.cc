@@ -62,18 +62,6 @@ MemoryShares ShareMemory(uint64_t limit, uint64_t cache_wanted) {
   return shares;
 }
 
-uint64_t MemoryLimit(const std::string& root) {
-  uint64_t limit = static_cast<uint64_t>(sysconf(_SC_PHYS_PAGES)) * static_cast<uint64_t>(sysconf(_SC_PAGE_SIZE));
-  for (const std::string& folder : ControlGroupFolders(root, "memory")) {
-    // The kernel throttles a group above memory.high, which would delay the node's heartbeats.
-    for (const char* file : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"}) {
-      uint64_t bytes = 0;
-      if (std::ifstream(folder + file) >> bytes) limit = std::min(limit, bytes);  // "max" is no number.
-    }
-  }
-  return limit;
-}
-
 uint64_t DefaultCacheBytes(uint64_t memory_limit) {
   return std::max((memory_limit - std::min(memory_limit, kUncachedBytes)) / kDefaultCacheShare, kDefaultCacheBytesMin);
 }

@@ -12,9 +12,6 @@
 
 namespace quadraft::cli {
 
-// Bytes. `root`: where /proc and /sys are.
-uint64_t MemoryLimit(const std::string& root = "");
-
 // Returns the size of the pool for offloaded work, which leaves one core to the event loop.
 uint64_t OffloadThreads(uint64_t cores);
 
