@@ -113,6 +113,12 @@ void ToggleCandidates(const char* block, uint64_t key, Candidates* candidates) {
 StatusOr<bool> FindCandidates(const StoredRuns& runs, uint64_t key, const KvSnapshot* snapshot,
                               SharedCache& cache, Candidates* candidates) {
   candidates->clear();
+  // A load has dozens of runs, and the word of each filter misses the processor's caches.
+  const uint64_t hash = HashForFilters({&key, 1});
+  for (const auto& run : runs) {
+    const std::span<const uint64_t> words = run->filter.words();
+    __builtin_prefetch(words.data() + FilterWordOf(hash, words.size()));
+  }
   for (const auto& run : runs) {
     QR_ASSIGN_OR_RETURN(const bool possible, run->MayHave({&key, 1}, snapshot));
     const std::vector<KeyIds>& fences = run->fences[0];

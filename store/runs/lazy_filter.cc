@@ -8,16 +8,21 @@
 
 namespace quadraft::store {
 
-// Five bits come from the upper half of the hash, and the word comes from the lower half.
-FilterProbe ProbeOf(std::span<const uint64_t> key, size_t words) {
+uint64_t HashForFilters(std::span<const uint64_t> key) {
   uint64_t hash = 0x9e3779b97f4a7c15u;
   for (const uint64_t id : key) {
     hash = (hash ^ id) * 0xff51afd7ed558ccdu;
     hash ^= hash >> 32;
   }
+  return hash;
+}
+
+// Five bits come from the upper half of the hash, and the word comes from the lower half.
+FilterProbe ProbeOf(std::span<const uint64_t> key, size_t words) {
+  const uint64_t hash = HashForFilters(key);
   uint64_t bits = 0;
   for (int i = 0; i < 5; ++i) bits |= uint64_t{1} << ((hash >> (34 + 6 * i)) & 63);
-  return {static_cast<size_t>((hash & 0xffffffffu) * words >> 32), bits};
+  return {FilterWordOf(hash, words), bits};
 }
 
 LazyFilter::LazyFilter(SpaceId space, RunId run, uint64_t words, uint32_t piece_words)

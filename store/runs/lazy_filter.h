@@ -21,6 +21,11 @@ struct FilterProbe {
   uint64_t bits;
 };
 FilterProbe ProbeOf(std::span<const uint64_t> key, size_t words);
+// These two give the same word, for a caller that asks many filters about one key.
+uint64_t HashForFilters(std::span<const uint64_t> key);
+inline size_t FilterWordOf(uint64_t hash, size_t words) {
+  return (hash & 0xffffffffu) * words >> 32;
+}
 
 class LazyFilter {
  public:
