@@ -25,6 +25,7 @@ constexpr std::string_view kMaybeNames[] = {
     "early-semi-join",         // EXISTS is answered from a table from the first row on.
     "early-spill",             // A query's sorts, joins and groups go by way of the disk from the first row on.
     "evaluation-gives-way",    // An update's evaluation counts as long from the start.
+    "few-terms-together",      // A few terms get their ids as many would.
     "few-writes-abridged",     // A small write set stays encoded and is latched like a bulk entry.
     "filter-of-subjects",      // A small packed run filters only subjects, as a large one does.
     "footprint-of-few-writes", // Small write sets are hashed before the latches get them, too.
@@ -34,6 +35,7 @@ constexpr std::string_view kMaybeNames[] = {
     "lookup-off-loop",         // A query that would be answered at once goes to a worker.
     "prepare-in-chunks",       // A small transaction is uploaded and kept alive like a large one.
     "proposal-refused",        // As if too many proposals were pending.
+    "quad-sought-by-predicate", // A writer looks a quad up as in a large batch with one predicate.
     "query-without-fragments", // A query over remote shards gathers all its quads.
     "read-asked-again",        // A read index is asked for again before its answer.
     "reads-confirmed",         // A transaction logs nothing in shards that it only reads, however few.
@@ -60,10 +62,12 @@ constexpr std::string_view kMaybeNames[] = {
     "small-radix-sort",        // A few changes are sorted as many would be.
     "small-snapshot-sort",     // A snapshot's sender sorts by way of the disk, a little at a time.
     "small-snapshot-window",   // One snapshot chunk at a time.
+    "small-update-batches",    // A batched update commits two quads at a time.
     "small-write-buffer",      // LevelDB's memtables are as small as it allows.
     "snapshot-from-follower",  // As if the leader had no time to send one.
     "term-cache-miss",         // A term is looked up on disk although it is cached.
     "term-in-own-block",       // As if a term were large.
+    "terms-outgrow-cache",     // A small dictionary is read as a large one would be.
     "timestamp-by-relay",      // A small elastic cluster asks the oracle through relays.
     "tiny-index-blocks",       // A stored run has blocks of eight rows.
     "tiny-snapshot-chunk",     // As little as a chunk can hold.

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "store/state/quad_queue.h"
 #include "store/state/snapshot_chunk.h"
 #include "store/state/snapshot_chunk_builder.h"
 
@@ -46,6 +47,10 @@ class ViewReader : public replica::SnapshotReader {
  private:
   Status ReadQuads(size_t bytes_target) {
     while (quads_.bytes() < bytes_target || quads_.quads() == 0) {
+      if (queue_.due()) {
+        QR_RETURN_IF_ERROR(AddQueued());
+        continue;
+      }
       if (row_ == rows_) {
         row_ = 0;
         QR_ASSIGN_OR_RETURN(rows_, scan_->Next(&batch_));
@@ -56,9 +61,22 @@ class ViewReader : public replica::SnapshotReader {
       ++row_;
       // The scan is sorted, so the copies of a quad follow each other.
       const bool copy = std::exchange(previous_, ids) == ids;
-      QR_RETURN_IF_ERROR(copy ? SkipCopy(ids) : quads_.Add({.ids = ids}));
+      if (copy) {
+        QR_RETURN_IF_ERROR(SkipCopy(ids));
+      } else {
+        queue_.Push({.ids = ids});
+      }
+      if (row_ == rows_) queue_.Flush();
     }
     return OkStatus();
+  }
+
+  Status AddQueued() {
+    QR_ASSIGN_OR_RETURN(const QueuedQuad* const quad, queue_.Pop());
+    for (size_t i = 0; i < quad->ids.size(); ++i) {
+      if (!queue_.term(i).empty()) quads_.AddTerm(quad->ids[i], queue_.term(i));
+    }
+    return quads_.Add({.ids = quad->ids});
   }
 
   Status SkipCopy(const std::array<TermId, 4>& ids) {
@@ -76,6 +94,7 @@ class ViewReader : public replica::SnapshotReader {
   std::unique_ptr<QuadScan> scan_;  // Null: all quads were read.
   ColumnBatch batch_;
   size_t row_ = 0, rows_ = 0;  // The next row of the batch, and how many it has.
+  QuadQueue queue_{TermsOf(*view_)};
   ChunkBuilder quads_;
   uint64_t quads_expected_ = 0;
   std::optional<std::array<TermId, 4>> previous_;  // The last row that was read.

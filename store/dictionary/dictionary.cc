@@ -114,7 +114,7 @@ Status Dictionary::DecodeTerms(uint64_t number, std::string_view bytes, TermBloc
 
 Status Dictionary::ReadBlock(uint64_t number, TermBlock* block) const {
   std::string bytes;
-  QR_ASSIGN_OR_RETURN(const bool found, kv_->Get(BlockKeyOf(number), &bytes));
+  QR_ASSIGN_OR_RETURN(const bool found, OutgrowsCache() ? kv_->GetUncached(BlockKeyOf(number), &bytes) : kv_->Get(BlockKeyOf(number), &bytes));
   if (!found) return DataLoss("dictionary: block ", number, " is missing");
   return DecodeTerms(number, bytes, block);
 }
@@ -122,7 +122,7 @@ Status Dictionary::ReadBlock(uint64_t number, TermBlock* block) const {
 void Dictionary::SetRuns(const StoredRuns& runs) {
   uint64_t terms = 0;
   for (const auto& run : runs) terms += run->rows;
-  outgrows_cache_ = terms * kCacheBytesPerDecodedTerm > cache().capacity();
+  outgrows_cache_ = terms * kCacheBytesPerDecodedTerm > cache().capacity() || SIM_MAYBE("terms-outgrow-cache");
   auto now = std::make_shared<const StoredRuns>(runs);
   std::lock_guard lock(runs_mutex_);
   runs_.swap(now);
@@ -196,8 +196,10 @@ StatusOr<std::optional<TermId>> Dictionary::FindInLists(const Hash128& fingerpri
     return DataLoss("dictionary: malformed entry under fingerprint ", fingerprint.ToHex());
   for (size_t at = 0; at < ids.size(); at += sizeof(uint64_t)) {
     const TermId id(LoadBigEndian64(ids.data() + at));
-    QR_ASSIGN_OR_RETURN(const bool same, Is(id, fingerprint, bytes));
-    if (same) return std::optional<TermId>(id);
+    QR_ASSIGN_OR_RETURN(const bool same, Is(id, bytes));
+    if (!same) continue;
+    cache_.InsertByTerm(fingerprint, bytes, id);
+    return std::optional<TermId>(id);
   }
   return std::optional<TermId>();
 }
@@ -206,9 +208,11 @@ StatusOr<std::optional<TermId>> Dictionary::FindEncoded(const Hash128& fingerpri
                                                         std::string_view bytes, const TermMarks* used) const {
   if (const auto id = cache_.Find(fingerprint, bytes); id && (used == nullptr || used->Has(SequenceOf(*id)))) return id;
   if (const auto id = recent_.Find(fingerprint, bytes)) return id;
-  QR_ASSIGN_OR_RETURN(const auto stored, FindInRuns(fingerprint, bytes, used));
-  if (stored || blocks_from_ == 0) return stored;
-  return FindInLists(fingerprint, bytes);
+  Sought term{fingerprint, bytes};
+  QR_RETURN_IF_ERROR(FindInRuns({&term, 1}, used));
+  if (term.id == kNoTerm) return blocks_from_ == 0 ? std::optional<TermId>() : FindInLists(fingerprint, bytes);
+  cache_.InsertByTerm(fingerprint, bytes, term.id);
+  return std::optional<TermId>(term.id);
 }
 
 StatusOr<std::optional<TermId>> Dictionary::Find(const rdf::Term& term, const TermMarks* used) const {

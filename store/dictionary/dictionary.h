@@ -16,6 +16,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "core/rdf/term.h"
 #include "core/shard/partitioner.h"
@@ -121,14 +122,25 @@ class Dictionary {
   Status ReadBlock(uint64_t number, TermBlock* block) const;
   StatusOr<std::optional<TermId>> FindEncoded(const Hash128& fingerprint,
                                               std::string_view bytes, const TermMarks* used = nullptr) const;
-  StatusOr<std::optional<TermId>> FindInRuns(const Hash128& fingerprint, std::string_view bytes, const TermMarks* used = nullptr) const;
+  struct Sought {
+    Hash128 fingerprint;
+    std::string_view bytes;
+    TermId id = kNoTerm;
+  };
+  // Sets the id of each term that the runs have. A few hundred terms at once are fastest.
+  Status FindInRuns(std::span<Sought> terms, const TermMarks* used = nullptr) const;
   StatusOr<std::optional<TermId>> FindInLists(const Hash128& fingerprint, std::string_view bytes) const;
   // Whether `id` is that of the term.
-  StatusOr<bool> Is(TermId id, const Hash128& fingerprint, std::string_view bytes) const;
+  StatusOr<bool> Is(TermId id, std::string_view bytes) const;
   StatusOr<std::string> Bytes(TermId id) const;        // From cache or store.
   StatusOr<std::string> StoredBytes(TermId id) const;  // From the store itself.
   // Returns the block that has the term of this sequence number, or DataLoss. It is a decoded one unless `compact` is true.
   StatusOr<CachedTerms> BlockWith(uint64_t sequence, bool compact) const;
+  // Returns the comparable block of each id, or an empty one if the cache has none with its term.
+  std::vector<CachedTerms> CachedBlocksWith(std::span<const TermId> ids) const;
+  // These implement LookupAll for the two forms of cached blocks.
+  Status LookupInDecoded(std::span<const TermId> ids, EncodedTerms* out) const;
+  Status LookupInComparable(std::span<const TermId> ids, EncodedTerms* out) const;
   // Returns true if the cache is too small for the decoded blocks of all terms.
   bool OutgrowsCache() const { return outgrows_cache_.load(std::memory_order_relaxed); }
   StatusOr<rdf::Term> DecodeAs(TermId id, std::string_view bytes) const;

@@ -1,6 +1,9 @@
 // The part of Dictionary that finds the id of a stored term. A load of data with scattered links
 // does that for most quads, at random places. The cache therefore keeps the blocks of the index and
 // of the terms in forms that are nearly as small as on disk, and that are searched in place.
+//
+// Nearly every step misses the processor's caches. Many terms therefore take each step together,
+// and prefetch what the next one reads.
 #include <algorithm>
 #include <bit>
 #include <cstring>
@@ -17,8 +20,26 @@
 namespace quadraft::store {
 namespace {
 
-// These are sequence numbers in a dense store, and ids in a bucketed one.
-using Candidates = absl::InlinedVector<uint64_t, 4>;
+// A search for one term allocates nothing.
+template <typename T>
+using MostlyFew = absl::InlinedVector<T, 4>;
+
+// The filters of the term so many places ahead are prefetched.
+constexpr size_t kFilteredAhead = 2;
+
+struct Candidate {
+  size_t term = 0;
+  // This is a sequence number in a dense store, and an id in a bucketed one.
+  uint64_t named = 0;
+};
+
+// A block of the index that may have rows for a term. The key is relative to the block's fence.
+struct IndexProbe {
+  size_t term = 0;
+  const StoredRun* run = nullptr;
+  size_t block = 0;
+  uint64_t key = 0;
+};
 
 // A cached block of the index has this head, and then a key and a value for each row. A key is the
 // distance from the block's first one. Eight bytes of padding let every number be read as a word.
@@ -43,7 +64,8 @@ StatusOr<std::shared_ptr<const char>> LoadIndexBlock(const StoredRun& run, size_
                                                      const KvSnapshot& snapshot,
                                                      SharedCache& cache) {
   static_assert(std::endian::native == std::endian::little);
-  QR_ASSIGN_OR_RETURN(const auto loaded, LoadBlock(run, snapshot, Permutation{0}, number));
+  QR_ASSIGN_OR_RETURN(const auto loaded,
+                      LoadBlockOnce(run, snapshot, Permutation{0}, number, nullptr));
   const std::vector<Row>& rows = loaded->rows;
   const uint64_t first = run.fences[0][number][0];
   if (rows.empty() || rows.front().ids[0] != first)
@@ -69,13 +91,18 @@ StatusOr<std::shared_ptr<const char>> LoadIndexBlock(const StoredRun& run, size_
   return block;
 }
 
+size_t EstimatedPlaceOf(uint64_t key, uint64_t last_key, size_t count) {
+  const double share =
+      static_cast<double>(std::min(key, last_key)) / (static_cast<double>(last_key) + 1);
+  return static_cast<size_t>(share * static_cast<double>(count - 1));
+}
+
 // Returns the first of `count` ascending keys that is not below `key`. Fingerprints are uniform up
 // to `last_key`, so the search gallops from an estimate, and seldom leaves its cache lines.
 template <typename KeyAt>
 size_t FirstNotBelow(uint64_t key, uint64_t last_key, size_t count, KeyAt key_at) {
   if (key > last_key) return count;
-  const double share = static_cast<double>(key) / (static_cast<double>(last_key) + 1);
-  size_t low = static_cast<size_t>(share * static_cast<double>(count - 1)), high = low;
+  size_t low = EstimatedPlaceOf(key, last_key, count), high = low;
   for (size_t step = 4; low > 0 && key_at(low) >= key; step *= 2)
     high = std::exchange(low, low - std::min(low, step));
   for (size_t step = 4; key_at(high) < key; step *= 2)
@@ -91,82 +118,115 @@ size_t FirstNotBelow(uint64_t key, uint64_t last_key, size_t count, KeyAt key_at
   return low;
 }
 
+void PrefetchIndexRows(const char* block, uint64_t key) {
+  // The estimate is seldom further off than this.
+  constexpr size_t kErrorBytes = 48;
+  IndexBlockHead head;
+  std::memcpy(&head, block, sizeof(head));
+  const size_t at = sizeof(head) + EstimatedPlaceOf(key, head.last_key, head.rows) *
+                                       (head.key_bytes + head.value_bytes);
+  for (const size_t near : {at - std::min(at, kErrorBytes), at, at + kErrorBytes})
+    __builtin_prefetch(block + near);
+}
+
 // A second row for an id, in whichever run, says that its term was forgotten.
-void ToggleCandidates(const char* block, uint64_t key, Candidates* candidates) {
+void ToggleCandidates(const char* block, const IndexProbe& probe,
+                      MostlyFew<Candidate>* candidates) {
   IndexBlockHead head;
   std::memcpy(&head, block, sizeof(head));
   const size_t stride = head.key_bytes + head.value_bytes;
   const char* const rows = block + sizeof(head);
   const auto key_at = [&](size_t row) { return LoadNarrow(rows + row * stride, head.key_bytes); };
-  for (size_t row = FirstNotBelow(key, head.last_key, head.rows, key_at);
-       row < head.rows && key_at(row) == key; ++row) {
+  for (size_t row = FirstNotBelow(probe.key, head.last_key, head.rows, key_at);
+       row < head.rows && key_at(row) == probe.key; ++row) {
     const uint64_t named = LoadNarrow(rows + row * stride + head.key_bytes, head.value_bytes);
-    if (const auto first = std::ranges::find(*candidates, named); first != candidates->end()) {
-      candidates->erase(first);
+    // The candidates of this term are the last ones.
+    const auto first =
+        std::find_if(candidates->rbegin(), candidates->rend(), [&](const Candidate& earlier) {
+          return earlier.term != probe.term || earlier.named == named;
+        });
+    if (first != candidates->rend() && first->term == probe.term) {
+      candidates->erase(std::next(first).base());
     } else {
-      candidates->push_back(named);
+      candidates->push_back({probe.term, named});
     }
   }
 }
 
-// Without a snapshot, this returns false as soon as a block is not cached.
-StatusOr<bool> FindCandidates(const StoredRuns& runs, uint64_t key, const KvSnapshot* snapshot,
-                              SharedCache& cache, Candidates* candidates) {
-  candidates->clear();
-  // A load has dozens of runs, and the word of each filter misses the processor's caches.
-  const uint64_t hash = HashForFilters({&key, 1});
-  for (const auto& run : runs) {
-    const std::span<const uint64_t> words = run->filter.words();
-    __builtin_prefetch(words.data() + FilterWordOf(hash, words.size()));
-  }
-  for (const auto& run : runs) {
-    QR_ASSIGN_OR_RETURN(const bool possible, run->MayHave({&key, 1}, snapshot));
-    const std::vector<KeyIds>& fences = run->fences[0];
-    if (!possible || fences.empty()) continue;
-    const auto fence_at = [&fences](size_t number) { return fences[number][0]; };
-    // The key's rows may begin in the block before the first that starts with it.
-    size_t number = FirstNotBelow(key, fences.back()[0], fences.size(), fence_at);
-    if (number > 0) --number;
-    for (; number < fences.size() && fence_at(number) <= key; ++number) {
-      auto block = cache.Find<char>(run->cache_owner, KeyOfIndexBlock(number));
-      if (block == nullptr) {
-        if (snapshot == nullptr) return false;
-        QR_ASSIGN_OR_RETURN(block, LoadIndexBlock(*run, number, *snapshot, cache));
-      }
-      ToggleCandidates(block.get(), key - fence_at(number), candidates);
+void AddProbes(const StoredRun& run, size_t term, uint64_t key, MostlyFew<IndexProbe>* probes) {
+  const std::vector<KeyIds>& fences = run.fences[0];
+  if (fences.empty()) return;
+  const auto fence_at = [&fences](size_t number) { return fences[number][0]; };
+  // The key's rows may begin in the block before the first that starts with it.
+  size_t number = FirstNotBelow(key, fences.back()[0], fences.size(), fence_at);
+  if (number > 0) --number;
+  for (; number < fences.size() && fence_at(number) <= key; ++number)
+    probes->push_back({term, &run, number, key - fence_at(number)});
+}
+
+Status AskFilters(const StoredRuns& runs, std::span<const uint64_t> keys,
+                  const KvSnapshot* snapshot, MostlyFew<IndexProbe>* probes) {
+  for (size_t term = 0; term < keys.size(); ++term) {
+    const uint64_t hash = HashForFilters(keys.subspan(term, 1));
+    const uint64_t ahead =
+        HashForFilters(keys.subspan(std::min(term + kFilteredAhead, keys.size() - 1), 1));
+    for (const auto& run : runs) {
+      run->filter.Prefetch(ahead);
+      if (run->filter.Excludes(hash)) continue;
+      QR_ASSIGN_OR_RETURN(const bool possible, run->MayHave(keys.subspan(term, 1), snapshot));
+      if (possible) AddProbes(*run, term, keys[term], probes);
     }
   }
+  return OkStatus();
+}
+
+// Without a snapshot, this returns false and adds nothing if a block is not cached.
+StatusOr<bool> FindCandidates(const StoredRuns& runs, std::span<const uint64_t> keys,
+                              const KvSnapshot* snapshot, SharedCache& cache,
+                              MostlyFew<Candidate>* candidates) {
+  MostlyFew<IndexProbe> probes;
+  QR_RETURN_IF_ERROR(AskFilters(runs, keys, snapshot, &probes));
+  if (probes.empty()) return true;
+  MostlyFew<std::pair<uint64_t, uint64_t>> names;
+  for (const IndexProbe& probe : probes)
+    names.emplace_back(probe.run->cache_owner, KeyOfIndexBlock(probe.block));
+  MostlyFew<std::shared_ptr<const void>> blocks(probes.size());
+  cache.FindAll(names, blocks);
+  for (size_t i = 0; i < probes.size(); ++i) {
+    if (blocks[i] == nullptr && snapshot == nullptr) return false;
+    // An earlier probe may have loaded the block.
+    if (blocks[i] == nullptr) blocks[i] = cache.Find<char>(names[i].first, names[i].second);
+    if (blocks[i] == nullptr) {
+      QR_ASSIGN_OR_RETURN(blocks[i],
+                          LoadIndexBlock(*probes[i].run, probes[i].block, *snapshot, cache));
+    }
+    PrefetchIndexRows(static_cast<const char*>(blocks[i].get()), probes[i].key);
+  }
+  for (size_t i = 0; i < probes.size(); ++i)
+    ToggleCandidates(static_cast<const char*>(blocks[i].get()), probes[i], candidates);
   return true;
 }
 
 }  // namespace
 
-StatusOr<bool> Dictionary::Is(TermId id, const Hash128& fingerprint, std::string_view bytes) const {
+StatusOr<bool> Dictionary::Is(TermId id, std::string_view bytes) const {
+  if (QR_MUTANT("terms-equal-by-fingerprint")) return true;
   const uint64_t sequence = SequenceOf(id);
-  bool same = false;
-  if (sequence >= blocks_from_ && sequence < recent_.stored_end()) {
-    QR_ASSIGN_OR_RETURN(const CachedTerms block, BlockWith(sequence, /*compact=*/true));
-    const size_t slot = SlotOf(sequence);
-    same = block.decoded != nullptr
-               ? block.decoded->terms[slot] == bytes
-               : HasTermAt(block.comparable.get(), slot, bytes).value_or(false);
-  } else {
+  if (sequence < blocks_from_ || sequence >= recent_.stored_end()) {
     QR_ASSIGN_OR_RETURN(const std::string candidate, Bytes(id));
-    same = candidate == bytes;
+    return candidate == bytes;
   }
-  if (!same && !QR_MUTANT("terms-equal-by-fingerprint")) return false;
-  cache_.InsertByTerm(fingerprint, bytes, id);
-  return true;
+  QR_ASSIGN_OR_RETURN(const CachedTerms block, BlockWith(sequence, /*compact=*/true));
+  return block.Has(SlotOf(sequence), bytes);
 }
 
 // Replaced runs are swept only after SetRuns, so a snapshot that is taken together with the runs
-// has their blocks. Most searches are served by the cache, and are spared its cost.
-StatusOr<std::optional<TermId>> Dictionary::FindInRuns(const Hash128& fingerprint,
-                                                       std::string_view bytes,
-                                                       const TermMarks* used) const {
-  const uint64_t key = IndexRow(fingerprint, kNoTerm).ids[0];
-  Candidates candidates;
-  for (const bool reads_store : {false, true}) {
+// has their blocks. Most searches for one term are served by the cache, and are spared its cost.
+Status Dictionary::FindInRuns(std::span<Sought> terms, const TermMarks* used) const {
+  MostlyFew<uint64_t> keys;
+  for (const Sought& term : terms) keys.push_back(IndexRow(term.fingerprint, kNoTerm).ids[0]);
+  MostlyFew<Candidate> candidates;
+  for (bool reads_store = terms.size() > 1, complete = false; !complete; reads_store = true) {
     std::shared_ptr<const StoredRuns> runs;
     std::shared_ptr<const KvSnapshot> snapshot;
     {
@@ -174,19 +234,26 @@ StatusOr<std::optional<TermId>> Dictionary::FindInRuns(const Hash128& fingerprin
       runs = runs_;
       if (reads_store) snapshot = kv_->Snapshot();
     }
-    QR_ASSIGN_OR_RETURN(const bool complete,
-                        FindCandidates(*runs, key, snapshot.get(), cache(), &candidates));
-    if (complete) break;
+    QR_ASSIGN_OR_RETURN(complete,
+                        FindCandidates(*runs, keys, snapshot.get(), cache(), &candidates));
   }
-  for (const uint64_t named : candidates) {
-    const TermId id =
-        layout_ == Layout::kDense ? MakeTermId(TagOfEncoded(bytes), named) : TermId(named);
+  MostlyFew<TermId> ids;
+  for (const auto [term, named] : candidates)
+    ids.push_back(layout_ == Layout::kDense ? MakeTermId(TagOfEncoded(terms[term].bytes), named)
+                                            : TermId(named));
+  const std::vector<CachedTerms> blocks =
+      ids.size() > 1 ? CachedBlocksWith(ids) : std::vector<CachedTerms>();
+  for (size_t i = 0; i < ids.size(); ++i) {
+    Sought& term = terms[candidates[i].term];
     // The block of an unused term may be gone.
-    if (used != nullptr && !used->Has(SequenceOf(id))) continue;
-    QR_ASSIGN_OR_RETURN(const bool same, Is(id, fingerprint, bytes));
-    if (same) return std::optional<TermId>(id);
+    if (term.id != kNoTerm || (used != nullptr && !used->Has(SequenceOf(ids[i])))) continue;
+    bool same = i < blocks.size() && blocks[i].Has(SlotOf(SequenceOf(ids[i])), term.bytes);
+    if (!same) {
+      QR_ASSIGN_OR_RETURN(same, Is(ids[i], term.bytes));
+    }
+    if (same) term.id = ids[i];
   }
-  return std::optional<TermId>();
+  return OkStatus();
 }
 
 }  // namespace quadraft::store

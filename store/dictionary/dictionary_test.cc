@@ -93,6 +93,23 @@ TEST_P(DictionaryTest, FindsTermsInAllBlocksOfTheIndex) {
   }
 }
 
+TEST_P(DictionaryTest, ManyTermsGetTheIdsThatEachWouldGet) {
+  Random random(5, "together");
+  std::map<std::string, TermId> known;
+  for (int round = 0; round < 30; ++round) {
+    std::vector<std::string> terms(clashing() ? 20 : 400);
+    for (std::string& term : terms) term = rdf::EncodeTerm(Term::Iri(StrCat("http://example/", random.Below(terms.size() * 10))));
+    const std::vector<TermId> ids = writer->IdsOfEncoded(std::vector<std::string_view>(terms.begin(), terms.end())).value();
+    for (size_t i = 0; i < terms.size(); ++i) {
+      ASSERT_EQ(known.try_emplace(terms[i], ids[i]).first->second, ids[i]);
+      ASSERT_EQ(rdf::EncodeTerm(*dictionary->Lookup(ids[i])), terms[i]);
+    }
+    if (round % 2 == 1) Flush();
+    if (round % 10 == 9) Open();
+  }
+  EXPECT_EQ(writer->Check().value(), known.size());
+}
+
 TEST(ComparableTermsTest, AgreesWithAComparisonOfTheTexts) {
   Random random(5, "comparable");
   for (int round = 0; round < 50; ++round) {

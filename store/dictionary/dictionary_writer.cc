@@ -120,8 +120,35 @@ StatusOr<TermId> DictionaryWriter::IdOfEncoded(std::string_view bytes) {
 StatusOr<TermId> DictionaryWriter::FindOrAdd(std::string_view bytes) {
   const Hash128 fingerprint = dictionary_->options_.fingerprint(bytes);
   QR_ASSIGN_OR_RETURN(const auto known, dictionary_->FindEncoded(fingerprint, bytes));
-  if (known && marks_ != nullptr && !QR_MUTANT("revived-term-not-marked")) marks_->Mark(SequenceOf(*known));
-  if (known) return *known;
+  return UseOrAdd({fingerprint, bytes, known.value_or(kNoTerm)});
+}
+
+// Few of a load's terms come again soon, so these bypass the cache of single terms.
+StatusOr<std::vector<TermId>> DictionaryWriter::IdsOfEncoded(std::span<const std::string_view> terms) {
+  std::vector<Dictionary::Sought> sought;
+  sought.reserve(terms.size());
+  for (const std::string_view bytes : terms) sought.push_back({dictionary_->options_.fingerprint(bytes), bytes});
+  QR_RETURN_IF_ERROR(dictionary_->FindInRuns(sought));
+  for (const Dictionary::Sought& term : sought) {
+    if (term.id == kNoTerm) dictionary_->recent_.Prefetch(term.fingerprint);
+  }
+  std::vector<TermId> ids;
+  ids.reserve(terms.size());
+  for (Dictionary::Sought& term : sought) {
+    if (term.id == kNoTerm) term.id = dictionary_->recent_.Find(term.fingerprint, term.bytes).value_or(kNoTerm);
+    if (term.id == kNoTerm && dictionary_->blocks_from_ != 0) {
+      QR_ASSIGN_OR_RETURN(const auto listed, dictionary_->FindInLists(term.fingerprint, term.bytes));
+      term.id = listed.value_or(kNoTerm);
+    }
+    ids.push_back(UseOrAdd(term));
+  }
+  return ids;
+}
+
+TermId DictionaryWriter::UseOrAdd(const Dictionary::Sought& term) {
+  const auto& [fingerprint, bytes, known] = term;
+  if (known != kNoTerm && marks_ != nullptr && !QR_MUTANT("revived-term-not-marked")) marks_->Mark(SequenceOf(known));
+  if (known != kNoTerm) return known;
   const bool alone = bytes.size() >= kOwnBlockBytes || SIM_MAYBE("term-in-own-block");
   if (alone) SkipToNextBlock();
   const uint64_t sequence = next_sequence();
@@ -248,28 +275,25 @@ void DictionaryWriter::DropFlushed() {
   if (end == flush_->end) flush_.reset();
 }
 
-Status DictionaryWriter::CheckTerm(TermId id, const Hash128& fingerprint, bool whole,
-                                   std::string* bytes) const {
+Status DictionaryWriter::CheckTerm(TermId id, const Hash128& fingerprint, std::string* bytes) const {
   QR_ASSIGN_OR_RETURN(*bytes, dictionary_->StoredBytes(id));
   QR_ASSIGN_OR_RETURN(const rdf::Term term, rdf::DecodeTerm(*bytes));
   if (InlineId(term)) return DataLoss("dictionary: id ", id, " stands for a term that is inline");
   const Hash128 own = dictionary_->options_.fingerprint(*bytes);
-  if (dictionary_->IndexRow(own, id) != dictionary_->IndexRow(fingerprint, id) || (whole && own != fingerprint))
-    return DataLoss("dictionary: id ", id, ": another fingerprint");
-  // The index of a dense store names only the sequence number.
-  if (dictionary_->layout() == Layout::kBucketed && dictionary_->MakeId(TagOfEncoded(*bytes), own, SequenceOf(id)) != id)
+  if (own != fingerprint) return DataLoss("dictionary: id ", id, ": another fingerprint");
+  if (dictionary_->MakeId(TagOfEncoded(*bytes), own, SequenceOf(id)) != id)
     return DataLoss("dictionary: id ", id, ": wrong bits");
   if (SequenceOf(id) >= stored_) return DataLoss("dictionary: id ", id, " was never assigned");
   return OkStatus();
 }
 
+// Each stored term must be found under its own id. If the runs have as many rows as there are terms, they have no others.
 StatusOr<uint64_t> DictionaryWriter::CheckRuns() const {
   const auto snapshot = kv_->Snapshot();
   RunMerge merge;
   for (const auto& run : runs_->runs()) merge.Add(RunCursor(*run, *snapshot, Permutation{0}, {}));
   QR_RETURN_IF_ERROR(merge.SeekTo({}));
-  uint64_t ids = 0, last_key = 0;
-  std::vector<std::string> same_key;
+  uint64_t ids = 0;
   while (true) {
     QR_ASSIGN_OR_RETURN(const bool found, merge.Next());
     if (!found) break;
@@ -277,39 +301,50 @@ StatusOr<uint64_t> DictionaryWriter::CheckRuns() const {
     const bool dense = dictionary_->layout() == Layout::kDense;
     if (dense && merge.toggles().size() == 2) continue;  // Its term was forgotten.
     if (merge.toggles().size() != 1) return DataLoss("dictionary: id ", id, " appears in two runs");
-    if (merge.ids()[0] != last_key) same_key.clear();
-    last_key = merge.ids()[0];
-    std::string bytes;
-    const Hash128 fingerprint{dense ? last_key << (64 - kIndexedFingerprintBits) : last_key, 0};
-    QR_RETURN_IF_ERROR(CheckTerm(id, fingerprint, false, &bytes));
-    QR_ASSIGN_OR_RETURN(const auto findable, dictionary_->FindInRuns(dictionary_->options_.fingerprint(bytes), bytes));
-    if (!findable) return DataLoss("dictionary: id ", id, ": a filter hides its term");
+    if (SequenceOf(id) >= stored_) return DataLoss("dictionary: id ", id, " was never assigned");
     if (SequenceOf(id) < dictionary_->blocks_from_)
       return DataLoss("dictionary: id ", id, " predates term blocks but appears in a run");
-    if (std::find(same_key.begin(), same_key.end(), bytes) != same_key.end())
-      return DataLoss("dictionary: id ", id, ": its term has another id");
-    same_key.push_back(std::move(bytes));
     ++ids;
   }
-  QR_ASSIGN_OR_RETURN(const uint64_t expected, CountInBlocks());
+  QR_ASSIGN_OR_RETURN(const uint64_t expected, CheckBlocks());
   if (ids != expected) return DataLoss("dictionary: ", ids, " ids in runs, but ", expected, " terms");
   return ids;
 }
 
-StatusOr<uint64_t> DictionaryWriter::CountInBlocks() const {
+StatusOr<uint64_t> DictionaryWriter::CheckBlocks() const {
   uint64_t count = 0;
   TermBlock block;
   const uint64_t terms = dictionary_->terms_per_block();
   for (uint64_t number = dictionary_->BlockOf(dictionary_->blocks_from_); stored_ > 1 && number * terms < stored_; ++number) {
     std::string bytes;
-    QR_ASSIGN_OR_RETURN(const bool found, kv_->Get(dictionary_->BlockKeyOf(number), &bytes));
-    // A block goes with its last term. CheckRuns has found every term that the index names.
+    QR_ASSIGN_OR_RETURN(const bool found, kv_->GetUncached(dictionary_->BlockKeyOf(number), &bytes));
+    // A block goes with its last term. CheckRuns notices if the index names one of its terms.
     if (!found && dictionary_->layout() == Layout::kDense) continue;
     if (!found) return DataLoss("dictionary: block ", number, " is missing");
     QR_RETURN_IF_ERROR(dictionary_->DecodeTerms(number, bytes, &block));
-    for (uint64_t i = 0; i < block.terms.size() && number * terms + i < stored_; ++i) count += !block.terms[i].empty();
+    block.terms.resize(std::min(block.terms.size(), stored_ - number * terms));
+    QR_RETURN_IF_ERROR(CheckFindable(number * terms, block.terms));
+    for (const std::string_view term : block.terms) count += !term.empty();
   }
   return count;
+}
+
+Status DictionaryWriter::CheckFindable(uint64_t first_sequence, std::span<const std::string_view> terms) const {
+  std::vector<Dictionary::Sought> sought;
+  std::vector<TermId> ids;
+  for (size_t i = 0; i < terms.size(); ++i) {
+    if (terms[i].empty()) continue;
+    QR_ASSIGN_OR_RETURN(const rdf::Term term, rdf::DecodeTerm(terms[i]));
+    sought.push_back({dictionary_->options_.fingerprint(terms[i]), terms[i]});
+    ids.push_back(dictionary_->MakeId(TagOfEncoded(terms[i]), sought.back().fingerprint, first_sequence + i));
+    if (InlineId(term)) return DataLoss("dictionary: id ", ids.back(), " stands for a term that is inline");
+  }
+  QR_RETURN_IF_ERROR(dictionary_->FindInRuns(sought));
+  for (size_t i = 0; i < ids.size(); ++i) {
+    if (sought[i].id == kNoTerm) return DataLoss("dictionary: id ", ids[i], ": it has another fingerprint, or a filter hides its term");
+    if (sought[i].id != ids[i]) return DataLoss("dictionary: id ", ids[i], ": its term has another id");
+  }
+  return OkStatus();
 }
 
 StatusOr<uint64_t> DictionaryWriter::CheckLists() const {
@@ -326,7 +361,7 @@ StatusOr<uint64_t> DictionaryWriter::CheckLists() const {
     for (size_t at = 0; at < list.size(); at += sizeof(uint64_t), ++ids) {
       const TermId id(LoadBigEndian64(list.data() + at));
       std::string bytes;
-      QR_RETURN_IF_ERROR(CheckTerm(id, fingerprint, true, &bytes));
+      QR_RETURN_IF_ERROR(CheckTerm(id, fingerprint, &bytes));
       if (std::find(same_key.begin(), same_key.end(), bytes) != same_key.end())
         return DataLoss("dictionary: id ", id, ": its term has another id");
       same_key.push_back(std::move(bytes));

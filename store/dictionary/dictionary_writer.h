@@ -17,6 +17,7 @@
 
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -57,6 +58,8 @@ class DictionaryWriter {
   StatusOr<TermId> IdOf(const rdf::Term& term);
   // The same for an encoded term, which is faster. Returns DataLoss if the bytes are no term.
   StatusOr<TermId> IdOfEncoded(std::string_view bytes);
+  // The same for hundreds of terms, which is several times faster. Each is well-formed, and none is inline.
+  StatusOr<std::vector<TermId>> IdsOfEncoded(std::span<const std::string_view> terms);
   // Ids that are given from now on begin here.
   uint64_t next_sequence() const { return dictionary_->recent_.end_sequence(); }
   // Bytes of terms that no flush has begun to write.
@@ -97,6 +100,7 @@ class DictionaryWriter {
   void RenewHandle();
   Status ReadTail();
   StatusOr<TermId> FindOrAdd(std::string_view bytes);
+  TermId UseOrAdd(const Dictionary::Sought& term);
   void BeginFlush();
   Status WriteBlocks();
   Status WriteRows();
@@ -105,9 +109,10 @@ class DictionaryWriter {
   std::string_view TermAt(uint64_t sequence) const;
   void SkipToNextBlock();
   StatusOr<uint64_t> CheckRuns() const;
-  StatusOr<uint64_t> CountInBlocks() const;
+  StatusOr<uint64_t> CheckBlocks() const;
+  Status CheckFindable(uint64_t first_sequence, std::span<const std::string_view> terms) const;
   StatusOr<uint64_t> CheckLists() const;
-  Status CheckTerm(TermId id, const Hash128& fingerprint, bool whole, std::string* bytes) const;
+  Status CheckTerm(TermId id, const Hash128& fingerprint, std::string* bytes) const;
 
   const std::unique_ptr<KvStore> kv_;
   const std::shared_ptr<Dictionary> dictionary_;

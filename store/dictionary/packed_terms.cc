@@ -175,6 +175,23 @@ std::string_view CachedTerms::At(size_t slot, std::string* scratch) const {
   return *scratch;
 }
 
+// Most terms take their prefix from one of the first terms.
+void CachedTerms::PrefetchSlot(size_t slot) const {
+  constexpr size_t kUsualPrefixBytes = 40;
+  const char* const slots = comparable.get() + 1;
+  __builtin_prefetch(slots + slot * sizeof(ComparableSlot));
+  __builtin_prefetch(slots + size() * sizeof(ComparableSlot));
+  __builtin_prefetch(slots + size() * sizeof(ComparableSlot) + kUsualPrefixBytes);
+}
+
+void CachedTerms::PrefetchTerm(size_t slot) const {
+  const std::string_view suffix = SuffixAt(comparable.get(), slot);
+  __builtin_prefetch(suffix.data());
+  __builtin_prefetch(suffix.data() + suffix.size());
+  __builtin_prefetch(comparable.get() + 1 +
+                     SlotAt(comparable.get(), slot).base * sizeof(ComparableSlot));
+}
+
 std::string EncodePackedTerms(std::span<const std::string_view> terms) {
   QR_CHECK(!terms.empty() && terms.size() <= kPackedTermsPerBlock) << terms.size();
   const std::string plain = FrontCoded(terms);

@@ -50,6 +50,14 @@ struct CachedTerms {
   }
   // `slot` is below size(). The term of a comparable block is assembled in *scratch.
   std::string_view At(size_t slot, std::string* scratch) const;
+  bool Has(size_t slot, std::string_view term) const {
+    if (slot >= size()) return false;
+    return decoded != nullptr ? decoded->terms[slot] == term
+                              : HasTermAt(comparable.get(), slot, term) == true;
+  }
+  // These prepare At and Has in a comparable block. The second reads what the first has fetched.
+  void PrefetchSlot(size_t slot) const;
+  void PrefetchTerm(size_t slot) const;
 };
 
 }  // namespace quadraft::store

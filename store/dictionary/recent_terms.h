@@ -42,6 +42,7 @@ class RecentTerms {
   uint64_t end_sequence() const { return first_ + terms_.size(); }
   size_t bytes() const { return bytes_; }
   const RecentTerm& At(uint64_t sequence) const { return terms_[sequence - first_]; }
+  void Prefetch(const Hash128& fingerprint) const { newest_.prefetch(fingerprint); }
   void DropFirst();
 
  private:

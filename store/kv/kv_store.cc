@@ -71,8 +71,9 @@ struct Core {
   }
 
   StatusOr<bool> Get(std::string_view key, std::string* value,
-                     const leveldb::Snapshot* snapshot) const {
+                     const leveldb::Snapshot* snapshot, bool fill_cache = true) const {
     leveldb::ReadOptions options;
+    options.fill_cache = fill_cache;
     options.verify_checksums = !QR_MUTANT("kv-checksum-ignored");
     options.snapshot = snapshot;
     const leveldb::Status status = db->Get(options, {key.data(), key.size()}, value);
@@ -340,6 +341,13 @@ StatusOr<bool> KvStore::Get(std::string_view key, std::string* value) const {
 }
 StatusOr<bool> KvSnapshot::Get(std::string_view key, std::string* value) const {
   return core_->Get(key, value, snapshot_);
+}
+
+StatusOr<bool> KvStore::GetUncached(std::string_view key, std::string* value) const {
+  return core_->Get(key, value, nullptr, /*fill_cache=*/false);
+}
+StatusOr<bool> KvSnapshot::GetUncached(std::string_view key, std::string* value) const {
+  return core_->Get(key, value, snapshot_, /*fill_cache=*/false);
 }
 
 // Only LevelDB knows where a key lies, so each Get goes as far as its first read.

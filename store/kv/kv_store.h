@@ -95,6 +95,8 @@ class KvSnapshot {
  public:
   ~KvSnapshot();
   StatusOr<bool> Get(std::string_view key, std::string* value) const;
+  // Does the same for a caller that caches the value in another form.
+  StatusOr<bool> GetUncached(std::string_view key, std::string* value) const;
   std::unique_ptr<KvIterator> NewIterator(bool fill_cache = true) const;
   uint64_t ApproximateBytes(std::string_view begin,
                             std::string_view end) const;  // Of the store as it is now.
@@ -151,6 +153,8 @@ class KvStore {
   bool waits_for_space() const;  // Sync would say so.
 
   StatusOr<bool> Get(std::string_view key, std::string* value) const;
+  // Does the same for a caller that caches the value in another form.
+  StatusOr<bool> GetUncached(std::string_view key, std::string* value) const;
   std::unique_ptr<KvIterator> NewIterator(bool fill_cache = true) const;
   std::shared_ptr<const KvSnapshot> Snapshot() const;
 

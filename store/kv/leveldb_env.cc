@@ -397,7 +397,9 @@ leveldb::Status Adapter::NewWritableFile(const std::string& name, leveldb::Writa
     std::lock_guard lock(mutex_);
     tables_[name] = file;
   }
-  auto* writer = new Writer(this, std::move(file), is_table ? FrameBytesOf(env_.disk()) : 1);
+  // LevelDB flushes a table after each block of 4 KB, although nothing reads it before its sync.
+  const size_t frame = FrameBytesOf(env_.disk());
+  auto* writer = new Writer(this, std::move(file), is_table ? (kWriteBufferBytes + frame - 1) / frame * frame : 1);
   if (is_log) {
     log_ = writer;
     new_log_ = true;

@@ -26,6 +26,11 @@ std::shared_ptr<const void> SharedCache::FindAny(uint64_t owner, uint64_t number
   return FindStamped(*cache_, {owner, number});
 }
 
+void SharedCache::FindAll(std::span<const StampedKey> keys,
+                          std::span<std::shared_ptr<const void>> values) {
+  FindAllStamped(*cache_, keys, values);
+}
+
 void SharedCache::Put(uint64_t owner, uint64_t number, std::shared_ptr<const void> value,
                       size_t bytes) {
   PutStamped(*cache_, {owner, number}, std::move(value), bytes);

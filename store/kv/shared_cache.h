@@ -16,6 +16,8 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <span>
+#include <utility>
 
 #include "core/base/ids.h"
 #include "store/kv/scan_admission.h"
@@ -47,6 +49,10 @@ class SharedCache {
   std::shared_ptr<const T> Find(uint64_t owner, uint64_t number) {
     return std::static_pointer_cast<const T>(FindAny(owner, number));
   }
+  // Finds the value of each pair of an owner and a number. For hundreds of scattered keys this is
+  // several times faster than Find, because their accesses to memory overlap.
+  void FindAll(std::span<const std::pair<uint64_t, uint64_t>> keys,
+               std::span<std::shared_ptr<const void>> values);
   void Put(uint64_t owner, uint64_t number, std::shared_ptr<const void> value, size_t bytes);
   void Erase(uint64_t owner, uint64_t number);
 

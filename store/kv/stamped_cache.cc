@@ -20,6 +20,8 @@ using StampedValue = std::shared_ptr<const void>;
 
 constexpr int kStripeBits = 4;
 constexpr size_t kLineBytes = 64, kPrefetchedLines = 5;
+// A stripe finds at most so many keys at once. Fewer keys than this are not sorted by stripe.
+constexpr size_t kFoundTogetherMax = 32;
 // An eviction holds the lock, so it passes over at most so many entries that were used since they
 // were queued. It then takes the next one, even if that is not the least recently used.
 constexpr size_t kRequeuedEntriesMax = 1024;
@@ -39,6 +41,27 @@ class alignas(kLineBytes) CacheStripe {
     for (size_t i = 0; i < kPrefetchedLines; ++i) __builtin_prefetch(bytes + i * kLineBytes);
     found->second.stamp = ++clock_;
     return found->second.value;
+  }
+
+  // Finds the keys at the positions `asked`. Each loop reads what the one before has prefetched.
+  void FindSome(std::span<const uint32_t> asked, std::span<const StampedKey> keys,
+                std::span<StampedValue> values) {
+    std::array<Slot*, kFoundTogetherMax> slots;
+    const std::lock_guard lock(mutex_);
+    for (const uint32_t position : asked) slots_.prefetch(keys[position]);
+    for (size_t i = 0; i < asked.size(); ++i) {
+      const auto found = slots_.find(keys[asked[i]]);
+      const bool has_value = found != slots_.end() && found->second.value != nullptr;
+      slots[i] = has_value ? &found->second : nullptr;
+      if (!has_value) continue;
+      const auto* const bytes = static_cast<const char*>(slots[i]->value.get());
+      __builtin_prefetch(bytes);
+      // libstdc++ puts the reference count of an array behind it.
+      __builtin_prefetch(bytes + (slots[i]->bytes - kStampedEntryBytes) + 2 * sizeof(void*));
+      slots[i]->stamp = ++clock_;
+    }
+    for (size_t i = 0; i < asked.size(); ++i)
+      values[asked[i]] = slots[i] == nullptr ? nullptr : slots[i]->value;
   }
 
   // The new value stays even if it alone exceeds `bytes_max`.
@@ -118,9 +141,24 @@ class CachePart {
     for (CacheStripe& stripe : stripes_) stripe.ShrinkTo(each);
   }
 
-  CacheStripe& StripeOf(StampedKey key) {
+  static size_t StripeNumberOf(StampedKey key) {
     constexpr uint64_t kFactor = 0x9e3779b97f4a7c15u;
-    return stripes_[(key.first * kFactor + key.second) * kFactor >> (64 - kStripeBits)];
+    return (key.first * kFactor + key.second) * kFactor >> (64 - kStripeBits);
+  }
+  CacheStripe& StripeOf(StampedKey key) { return stripes_[StripeNumberOf(key)]; }
+  void FindAll(std::span<const StampedKey> keys, std::span<StampedValue> values) {
+    std::array<std::array<uint32_t, kFoundTogetherMax>, size_t{1} << kStripeBits> asked;
+    std::array<size_t, size_t{1} << kStripeBits> counts{};
+    const auto ask = [&](size_t stripe) {
+      stripes_[stripe].FindSome({asked[stripe].data(), std::exchange(counts[stripe], 0)}, keys,
+                                values);
+    };
+    for (uint32_t position = 0; position < keys.size(); ++position) {
+      const size_t stripe = StripeNumberOf(keys[position]);
+      asked[stripe][counts[stripe]++] = position;
+      if (counts[stripe] == kFoundTogetherMax) ask(stripe);
+    }
+    for (size_t stripe = 0; stripe < stripes_.size(); ++stripe) ask(stripe);
   }
   void Put(StampedKey key, StampedValue value, size_t bytes) {
     const size_t bytes_max = stripe_bytes_.load(std::memory_order_relaxed);
@@ -147,6 +185,7 @@ class StampedCache final : public leveldb::Cache {
  public:
   explicit StampedCache(size_t bytes) : bytes_(bytes) { common_.Resize(bytes); }
 
+  CachePart& common() { return common_; }
   // Also takes the tag off `key`.
   CachePart& PartOf(StampedKey& key) {
     const uint64_t tag = key.first >> kUntaggedOwnerBits;
@@ -253,6 +292,14 @@ std::unique_ptr<leveldb::Cache> NewStampedCache(size_t bytes) {
 StampedValue FindStamped(leveldb::Cache& cache, StampedKey key) {
   CachePart& part = static_cast<StampedCache&>(cache).PartOf(key);
   return part.StripeOf(key).Find(key);
+}
+
+void FindAllStamped(leveldb::Cache& cache, std::span<const StampedKey> keys,
+                    std::span<StampedValue> values) {
+  const auto is_tagged = [](const StampedKey& key) { return key.first > kUntaggedOwnerMask; };
+  if (keys.size() >= kFoundTogetherMax && std::ranges::none_of(keys, is_tagged))
+    return static_cast<StampedCache&>(cache).common().FindAll(keys, values);
+  for (size_t i = 0; i < keys.size(); ++i) values[i] = FindStamped(cache, keys[i]);
 }
 
 void PutStamped(leveldb::Cache& cache, StampedKey key, StampedValue value, size_t bytes) {

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <span>
 #include <utility>
 
 namespace leveldb {
@@ -40,9 +41,12 @@ inline uint64_t TaggedOwner(uint64_t owner, uint64_t tag) {
 // A cache of zero bytes keeps nothing.
 std::unique_ptr<leveldb::Cache> NewStampedCache(size_t bytes);
 
-// These four take a result of NewStampedCache, and need none of LevelDB's handles.
+// These take a result of NewStampedCache, and need none of LevelDB's handles.
 // FindStamped returns null if the key has no value.
 std::shared_ptr<const void> FindStamped(leveldb::Cache& cache, StampedKey key);
+// Implements SharedCache::FindAll.
+void FindAllStamped(leveldb::Cache& cache, std::span<const StampedKey> keys,
+                    std::span<std::shared_ptr<const void>> values);
 void PutStamped(leveldb::Cache& cache, StampedKey key, std::shared_ptr<const void> value,
                 size_t bytes);
 void EraseStamped(leveldb::Cache& cache, StampedKey key);

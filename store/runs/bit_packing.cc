@@ -20,8 +20,12 @@ size_t WidthOf(uint64_t number) { return static_cast<size_t>(std::bit_width(numb
 
 // An exception costs its position and a varint of the bits that do not fit.
 size_t CheapestWidth(std::span<const uint64_t> numbers, uint64_t base, size_t widest) {
-  std::array<uint8_t, 65> with_width{};
-  for (const uint64_t number : numbers) ++with_width[WidthOf(number - base)];
+  // Neighbours mostly have one width, and an increment would wait for the one before it.
+  std::array<std::array<uint8_t, 65>, 4> with_width{};
+  for (size_t i = 0; i < numbers.size(); ++i) {
+    const uint64_t number = numbers[i] - base;
+    ++with_width[i % with_width.size()][WidthOf(number | 1) - static_cast<size_t>(number == 0)];
+  }
   size_t best = 0, best_bits = SIZE_MAX, exceptions = 0, excess_bits = 0;
   for (size_t width = widest + 1; width-- > 0;) {
     const size_t bits = numbers.size() * width + exceptions * 12 + excess_bits * 8 / 7;
@@ -29,7 +33,7 @@ size_t CheapestWidth(std::span<const uint64_t> numbers, uint64_t base, size_t wi
       best = width;
       best_bits = bits;
     }
-    exceptions += with_width[width];
+    for (const auto& part : with_width) exceptions += part[width];
     excess_bits += exceptions;
   }
   return best;
@@ -53,8 +57,10 @@ void PackLowBits(std::span<const uint64_t> numbers, uint64_t base, size_t width,
 }
 
 void PackGroup(std::span<const uint64_t> numbers, std::string* out) {
-  uint64_t base = numbers[0], highest = base;
-  for (const uint64_t number : numbers) {
+  uint64_t base = numbers[0], highest = base, differing = 0;
+  // Many groups are constant, which this loop finds with vector instructions.
+  for (const uint64_t number : numbers) differing |= number ^ base;
+  for (const uint64_t number : numbers.first(differing == 0 ? 0 : numbers.size())) {
     base = std::min(base, number);
     highest = std::max(highest, number);
   }

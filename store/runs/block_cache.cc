@@ -30,6 +30,18 @@ Status DecodeInOrder(const StoredRun& run, Permutation permutation, size_t numbe
   return OkStatus();
 }
 
+template <typename Get>
+StatusOr<std::shared_ptr<const LoadedBlock>> LoadBlockBy(const StoredRun& run, Permutation permutation, size_t number, Get get) {
+  auto loaded = std::make_shared<LoadedBlock>();
+  const std::string key = BlockKey(run.space, run.id, run.SlotOf(permutation), static_cast<uint32_t>(number));
+  QR_ASSIGN_OR_RETURN(const bool found, get(key, &loaded->bytes));
+  if (!found) return DataLoss("index: block ", number, " of run ", run.id, " of space ", run.space, " is missing");
+  QR_RETURN_IF_ERROR(DecodeInOrder(run, permutation, number, loaded->bytes, &loaded->rows));
+  loaded->block = Block::OfRows(loaded->rows);
+  loaded->run = run.weak_from_this();
+  return std::shared_ptr<const LoadedBlock>(std::move(loaded));
+}
+
 // A run's blocks of rows have the keys below 2^32. Shares of one run differ in their buckets.
 uint64_t KeyOfColumns(const StoredRun& run, Permutation permutation, size_t number) {
   const BucketRange buckets = run.share == nullptr ? kAllBuckets : run.share->buckets;
@@ -61,14 +73,17 @@ size_t LoadedBlock::Changes(size_t column) const {
 
 StatusOr<std::shared_ptr<const LoadedBlock>> LoadBlock(const StoredRun& run, const KvSnapshot& snapshot, Permutation permutation,
                                                        size_t number) {
-  auto loaded = std::make_shared<LoadedBlock>();
-  const std::string key = BlockKey(run.space, run.id, run.SlotOf(permutation), static_cast<uint32_t>(number));
-  QR_ASSIGN_OR_RETURN(const bool found, snapshot.Get(key, &loaded->bytes));
-  if (!found) return DataLoss("index: block ", number, " of run ", run.id, " of space ", run.space, " is missing");
-  QR_RETURN_IF_ERROR(DecodeInOrder(run, permutation, number, loaded->bytes, &loaded->rows));
-  loaded->block = Block::OfRows(loaded->rows);
-  loaded->run = run.weak_from_this();
-  return std::shared_ptr<const LoadedBlock>(std::move(loaded));
+  return LoadBlockBy(run, permutation, number, [&](std::string_view key, std::string* bytes) { return snapshot.Get(key, bytes); });
+}
+
+StatusOr<std::shared_ptr<const LoadedBlock>> LoadBlockOnce(const StoredRun& run, const KvSnapshot& snapshot, Permutation permutation,
+                                                           size_t number, ReadAhead* ahead) {
+  return LoadBlockBy(run, permutation, number, [&](std::string_view key, std::string* bytes) -> StatusOr<bool> {
+    const std::string* const read = ahead == nullptr ? nullptr : ahead->Find(run, snapshot, permutation, number);
+    if (read == nullptr) return snapshot.GetUncached(key, bytes);
+    *bytes = *read;
+    return true;
+  });
 }
 
 StatusOr<std::shared_ptr<const LoadedBlock>> BlockCache::Read(const StoredRun& run, const KvSnapshot& snapshot, Permutation permutation,

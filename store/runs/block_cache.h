@@ -41,6 +41,10 @@ struct LoadedBlock {
 StatusOr<std::shared_ptr<const LoadedBlock>> LoadBlock(const StoredRun& run, const KvSnapshot& snapshot, Permutation permutation,
                                                        size_t number);
 
+// Does the same past LevelDB's cache, for a reader that needs the block once. `ahead` may be null.
+StatusOr<std::shared_ptr<const LoadedBlock>> LoadBlockOnce(const StoredRun& run, const KvSnapshot& snapshot, Permutation permutation,
+                                                           size_t number, ReadAhead* ahead);
+
 // What one cursor keeps from block to block while it reads on without a seek.
 struct LongRead {
   ReadAhead ahead;

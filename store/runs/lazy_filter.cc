@@ -20,9 +20,7 @@ uint64_t HashForFilters(std::span<const uint64_t> key) {
 // Five bits come from the upper half of the hash, and the word comes from the lower half.
 FilterProbe ProbeOf(std::span<const uint64_t> key, size_t words) {
   const uint64_t hash = HashForFilters(key);
-  uint64_t bits = 0;
-  for (int i = 0; i < 5; ++i) bits |= uint64_t{1} << ((hash >> (34 + 6 * i)) & 63);
-  return {FilterWordOf(hash, words), bits};
+  return {FilterWordOf(hash, words), FilterBitsOf(hash)};
 }
 
 LazyFilter::LazyFilter(SpaceId space, RunId run, uint64_t words, uint32_t piece_words)

@@ -21,10 +21,15 @@ struct FilterProbe {
   uint64_t bits;
 };
 FilterProbe ProbeOf(std::span<const uint64_t> key, size_t words);
-// These two give the same word, for a caller that asks many filters about one key.
+// These give the same result in steps, for a caller that asks many filters about one key.
 uint64_t HashForFilters(std::span<const uint64_t> key);
 inline size_t FilterWordOf(uint64_t hash, size_t words) {
   return (hash & 0xffffffffu) * words >> 32;
+}
+inline uint64_t FilterBitsOf(uint64_t hash) {
+  uint64_t bits = 0;
+  for (int i = 0; i < 5; ++i) bits |= uint64_t{1} << ((hash >> (34 + 6 * i)) & 63);
+  return bits;
 }
 
 class LazyFilter {

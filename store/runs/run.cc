@@ -152,10 +152,7 @@ void RowFilter::Add(std::span<const uint64_t> key) {
   words_[probe.word] |= probe.bits;
 }
 
-bool RowFilter::MayHave(std::span<const uint64_t> key) const {
-  const FilterProbe probe = ProbeOf(key, size_);
-  return size_ == 0 || (words_[probe.word] & probe.bits) == probe.bits;
-}
+bool RowFilter::MayHave(std::span<const uint64_t> key) const { return !Excludes(HashForFilters(key)); }
 
 std::string EncodeRunMeta(const StoredRun& run) {
   std::string out;

@@ -67,6 +67,9 @@ class RowFilter {
   static RowFilter OfWords(uint64_t words);  // To be filled with what words() gave.
   void Add(std::span<const uint64_t> key);
   bool MayHave(std::span<const uint64_t> key) const;
+  // These take HashForFilters of a key, for a caller that asks many filters. An empty filter excludes nothing.
+  void Prefetch(uint64_t hash) const { __builtin_prefetch(words_.get() + FilterWordOf(hash, size_)); }
+  bool Excludes(uint64_t hash) const { return size_ != 0 && (FilterBitsOf(hash) & ~words_[FilterWordOf(hash, size_)]) != 0; }
   std::span<const uint64_t> words() const { return {words_.get(), size_}; }
   std::span<uint64_t> mutable_words() { return {words_.get(), size_}; }
 

@@ -175,6 +175,7 @@ uint64_t RunCursor::InShare(uint64_t rows) const {
 
 StatusOr<std::shared_ptr<const LoadedBlock>> RunCursor::ReadBlock(size_t block) const {
   if (cache_ != nullptr) return cache_->Read(*stored_, *snapshot_, permutation_, block);
+  if (ahead_ != nullptr) return LoadBlockOnce(*stored_, *snapshot_, permutation_, block, ahead_.get());
   return LoadBlock(*stored_, *snapshot_, permutation_, block);
 }
 
@@ -199,6 +200,7 @@ Status RunCursor::LoadFrom(size_t block, std::span<const uint64_t> target) {
 }
 
 Status RunCursor::LoadNext() {
+  if (cache_ == nullptr && ahead_ == nullptr && block_ + 1 < block_end_) ahead_ = std::make_shared<ReadAhead>();
   if (stored_ != nullptr) return LoadFrom(block_ + 1, prefix_);
   if (derives_) DeriveRowsFrom(underived_);
   return OkStatus();
@@ -319,23 +321,36 @@ uint64_t RunMerge::CollectSkippedRows() {
 Status RunMerge::SeekTo(std::span<const uint64_t> target) {
   for (RunCursor& cursor : cursors_) QR_RETURN_IF_ERROR(cursor.SeekTo(target));
   std::erase_if(cursors_, [](const RunCursor& cursor) { return cursor.row() == nullptr; });
-  Pick();
+  others_.clear();
+  for (RunCursor& cursor : cursors_) Enqueue(&cursor);
+  Pick(nullptr);
   return OkStatus();
 }
 
-void RunMerge::Pick() {
-  current_ = nullptr;
-  bound_ = nullptr;
-  for (RunCursor& cursor : cursors_) {
-    const Row* const row = cursor.row();
-    if (row == nullptr) continue;
-    if (current_ == nullptr || IdsBelow(row->ids, current_->row()->ids)) {
-      if (current_ != nullptr) bound_ = current_->row();
-      current_ = &cursor;
-    } else if (bound_ == nullptr || IdsBelow(row->ids, bound_->ids)) {
-      bound_ = row;
-    }
-  }
+// The runs of a large merge take turns at random, so the search has no branch that depends on a row.
+void RunMerge::Enqueue(RunCursor* cursor) {
+  const Row* const row = cursor->row();
+  if (row == nullptr) return;
+  const size_t count = others_.size();
+  others_.push_back({row, cursor});
+  if (count == 0) return;
+  const auto half = [](const Row* of, size_t at) { return static_cast<unsigned __int128>(of->ids[at]) << 64 | of->ids[at + 1]; };
+  const auto high = half(row, 0), low = half(row, 2);
+  const auto is_above = [&](const Head& head) {
+    return static_cast<size_t>(high < half(head.row, 0)) | (static_cast<size_t>(high == half(head.row, 0)) & static_cast<size_t>(low < half(head.row, 2)));
+  };
+  Head* place = others_.data();
+  for (size_t left = count; left > 1; left -= left / 2) place += left / 2 * is_above(place[left / 2]);
+  place += is_above(*place);
+  std::copy_backward(place, others_.data() + count, others_.data() + count + 1);
+  *place = {row, cursor};
+}
+
+void RunMerge::Pick(RunCursor* cursor) {
+  if (cursor != nullptr) Enqueue(cursor);
+  current_ = others_.empty() ? nullptr : others_.back().cursor;
+  if (current_ != nullptr) others_.pop_back();
+  bound_ = others_.empty() ? nullptr : others_.back().row;
 }
 
 Status RunMerge::Gather(RunCursor& cursor) {
@@ -353,12 +368,11 @@ StatusOr<bool> RunMerge::Next() {
   QR_RETURN_IF_ERROR(Gather(*current_));
   if (bound_ != nullptr && SameIds(bound_->ids, ids_)) {
     SIM_SOMETIMES(true, "quad-in-several-runs");
-    for (RunCursor& cursor : cursors_) QR_RETURN_IF_ERROR(Gather(cursor));
+    for (Pick(current_); current_ != nullptr && SameIds(current_->row()->ids, ids_); Pick(current_)) QR_RETURN_IF_ERROR(Gather(*current_));
     std::sort(toggles_.begin(), toggles_.end());
-    Pick();
   } else if (const Row* next = current_->row();
              next == nullptr || (bound_ != nullptr && !IdsBelow(next->ids, bound_->ids))) {
-    Pick();
+    Pick(current_);
   }
   return true;
 }
@@ -372,7 +386,7 @@ std::span<const Row> RunMerge::NextSingles(size_t rows_max) {
   size_t count = 0;
   while (count < limit && is_first(count) && !SameIds(rows[count].ids, rows[count + 1].ids)) ++count;
   current_->Skip(count);
-  if (count > 0 && !is_first(count)) Pick();
+  if (count > 0 && !is_first(count)) Pick(current_);
   return rows.first(count);
 }
 
@@ -386,6 +400,29 @@ StatusOr<bool> IsThere(const RunSet& set, const KvSnapshot& snapshot, const IdQu
 StatusOr<bool> IsThere(const RunSet& set, const KvSnapshot& snapshot, const IdQuad& quad,
                        Timestamp at) {
   return IsThere(set, snapshot, quad, at, nullptr);
+}
+
+StatusOr<RunSet> RunsWithSubject(const RunSet& set, const KvSnapshot& snapshot, const IdQuad& quad) {
+  const KeyIds key = KeyOf(quad, Permutation::kGspo);
+  const auto prefix = std::span(key).first(2), subject = prefix.subspan(1);
+  const uint64_t hash = HashForFilters(subject);
+  for (const auto& run : set.stored) run->filter.Prefetch(hash);
+  RunSet some;
+  for (const auto& run : set.recent) {
+    const auto& rows = run->rows[static_cast<size_t>(Permutation::kGspo)];
+    if (rows.empty() || CompareToPrefix(rows.back().ids, prefix) < 0) continue;
+    if (CompareToPrefix(LowerBound(rows.data(), rows.data() + rows.size(), prefix)->ids, prefix) == 0) some.recent.push_back(run);
+  }
+  for (const auto& run : set.stored) {
+    if (run->graph != 0 && run->graph != key[0]) continue;
+    if (run->filter_first) {
+      if (run->filter.Excludes(hash)) continue;
+      QR_ASSIGN_OR_RETURN(const bool may_have, run->MayHave(subject, &snapshot));
+      if (!may_have) continue;
+    }
+    some.stored.push_back(run);
+  }
+  return some;
 }
 
 StatusOr<std::vector<uint64_t>> TogglesOf(const RunSet& set, const KvSnapshot& snapshot,

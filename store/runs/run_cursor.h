@@ -89,6 +89,7 @@ class RunCursor {
   const StoredRun* stored_ = nullptr;
   const KvSnapshot* snapshot_ = nullptr;
   BlockCache* cache_ = nullptr;
+  std::shared_ptr<ReadAhead> ahead_;  // A cursor without a cache has this from its second block on.
   Permutation permutation_ = Permutation::kSpog;
   std::shared_ptr<const LoadedBlock> loaded_;  // The block at hand.
   size_t block_ = 0;       // Which that is; block_end_: the end was reached.
@@ -123,13 +124,20 @@ class RunMerge {
   std::vector<uint64_t>* mutable_toggles() { return &toggles_; }
 
  private:
-  void Pick();
+  struct Head {
+    const Row* row;
+    RunCursor* cursor;
+  };
+  // Puts `cursor`, which may be null or have ended, among the others, and takes the smallest out.
+  void Pick(RunCursor* cursor);
+  void Enqueue(RunCursor* cursor);
   Status Gather(RunCursor& cursor);
   uint64_t CollectSkippedRows();
 
   std::vector<RunCursor> cursors_;
   RunCursor* current_ = nullptr;  // The one with the smallest row; nullptr: all have ended.
   const Row* bound_ = nullptr;    // The smallest row of the others.
+  absl::InlinedVector<Head, 8> others_;  // Those that have not ended, by descending rows.
   KeyIds ids_{};
   std::vector<uint64_t> toggles_;
   bool paces_ = false;  // Some paced cursor reads a share.
@@ -140,6 +148,8 @@ StatusOr<bool> IsThere(const RunSet& set, const KvSnapshot& snapshot, const IdQu
                        Timestamp at, BlockCache* cache);
 StatusOr<bool> IsThere(const RunSet& set, const KvSnapshot& snapshot, const IdQuad& quad,
                        Timestamp at);
+// Returns those runs of `set` that may have rows with the subject and the graph of `quad`.
+StatusOr<RunSet> RunsWithSubject(const RunSet& set, const KvSnapshot& snapshot, const IdQuad& quad);
 // Returns the timestamps of all rows of the quad, in ascending order.
 StatusOr<std::vector<uint64_t>> TogglesOf(const RunSet& set, const KvSnapshot& snapshot,
                                           const IdQuad& quad, BlockCache* cache = nullptr);

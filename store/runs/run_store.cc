@@ -23,6 +23,10 @@ constexpr size_t kOffloadedSlices = 64;  // A worker does so many slices' worth 
 // new rows.
 constexpr uint64_t kScatteredPart = 8;
 constexpr uint64_t kShareMarginPart = 8;
+// With this fan-in, a load of 60 million quads merges each row once, and one of two billion twice.
+constexpr size_t kBulkQuadRunsPerLevel = 32;
+// A false answer of a filter costs a block, so the many runs of a load get filters of this many times the size.
+constexpr uint64_t kBulkFilterGrowth = 3;
 
 // The numbers of a share are estimates, so the filter of a merged run gets room for more keys.
 uint64_t AtMostIn(const StoredRun& run, uint64_t StoredRun::*number) {
@@ -121,7 +125,8 @@ RunWriter RunStore::NewRun(uint32_t level, const RunContents& contents, Timestam
   const uint32_t block_rows =
       SIM_MAYBE("tiny-index-blocks") ? std::min(8u, options_.block_rows) : options_.block_rows;
   if (options_.shape.packed && level == 0) level = LevelOfRows(contents.rows);
-  return RunWriter(kv_, {group_, space_, (*next_run_)++, level, horizon, options_.staged, contents.graph, contents.subjects},
+  const uint64_t subjects = std::min(contents.subjects, contents.rows) * (IsLoading() ? kBulkFilterGrowth : 1);
+  return RunWriter(kv_, {group_, space_, (*next_run_)++, level, horizon, options_.staged, contents.graph, subjects},
                    options_.shape, contents.rows, block_rows);
 }
 
@@ -149,7 +154,6 @@ Status RunStore::AddAll(std::span<RunWriter* const> writers, KvBatch* more) {
   batch.Append(*more);
   failed_ = kv_.Write(&batch, false);
   QR_RETURN_IF_ERROR(failed_);
-  loading_ = false;
   for (const Written& one : written) {
     if (one.run == nullptr) {
       SIM_SOMETIMES(true, "fold-left-nothing");
@@ -158,7 +162,7 @@ Status RunStore::AddAll(std::span<RunWriter* const> writers, KvBatch* more) {
     }
     const auto behind = [&one](const auto& stored) { return stored->id > one.id; };
     stored_.insert(std::find_if(stored_.begin(), stored_.end(), behind), one.run);
-    loading_ |= one.run->packed && one.run->rows >= kBulkRunRows;
+    if (one.run->packed && one.run->rows >= kBulkRunRows) loads_until_ = kv_.env().clock().Now() + kIdleMergeDelay;
   }
   horizon_ = horizon;
   hooks_.on_change();
@@ -173,9 +177,11 @@ Status RunStore::AddAll(std::span<RunWriter* const> writers, KvBatch* more) {
 Status RunStore::PayFor(uint64_t added_rows) {
   uint32_t levels = 1;
   for (const auto& run : stored_) levels = std::max(levels, run->level + 1);
-  const uint64_t owed = added_rows * levels;
+  // The wide merges of a load begin seldom, and each has time until the next one of its level.
+  const bool wide = IsLoading() && options_.shape.permutations > 1;
+  const uint64_t owed = added_rows * (wide ? std::max<uint64_t>(merges_.size(), 1) : levels);
   rows_owed_ += owed;
-  rows_owed_max_ = kRunsOwedMax * owed;
+  rows_owed_max_ = (wide ? kBulkQuadRunsPerLevel / 2 : kRunsOwedMax) * owed;
   uint64_t paid = 0;
   while (!merges_.empty() && rows_owed_ > rows_owed_max_ && paid < kPaidAtOnceMax * owed && failed_.ok()) {
     SIM_SOMETIMES(true, "merge-hurried");
@@ -265,7 +271,7 @@ void RunStore::MergeIfScattered() {
     });
     return;
   }
-  awaits_idleness_ = loading_ = false;
+  awaits_idleness_ = false;
   if (stored_.size() < 2 || !failed_.ok()) return;
   for (StoredRuns& runs : ByKind(stored_)) {
     if (runs.size() < 2 || !failed_.ok()) continue;
@@ -302,6 +308,14 @@ Timestamp RunStore::Newest() const {
   return newest;
 }
 
+bool RunStore::IsLoading() const { return kv_.env().clock().Now() < loads_until_; }
+
+// A load asks each run of terms about every term, and each run of quads only about every subject.
+size_t RunStore::RunsToMerge(const StoredRuns& level) const {
+  if (!IsLoading() || level.empty() || level.front()->level == 0) return kRunsPerLevel;
+  return options_.shape.permutations == 1 ? kBulkRunsPerLevel : kBulkQuadRunsPerLevel;
+}
+
 void RunStore::PickMerges() {
   for (const StoredRuns& runs : ByKind(stored_)) PickMergesOf(runs);
   if (merges_.empty()) rows_owed_ = 0;
@@ -325,7 +339,7 @@ void RunStore::PickMergesOf(const StoredRuns& runs) {
     levels[run->level].push_back(run);
   }
   for (uint32_t level = 0; level < levels.size() && failed_.ok(); ++level) {
-    if (levels[level].size() < (loading_ ? kBulkRunsPerLevel : kRunsPerLevel)) continue;
+    if (levels[level].size() < RunsToMerge(levels[level])) continue;
     if (!HasRoomToMerge(levels[level])) {
       LookForRoomLater();
       continue;

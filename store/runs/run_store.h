@@ -7,7 +7,7 @@
 // Four (kRunsPerLevel) runs of one level become one of the next, like the digits of a counter, so that a row is
 // written a few times and a read looks into a few runs (an LSM tree of tiers; O'Neil 1996, "The log-structured
 // merge-tree"). A merge drops what no read at its horizon or later needs. Its slices run on workers, within the budget of
-// store/kv/background_work.h, and the loop writes what they produce. Packed runs are merged eight at a time during a bulk load,
+// store/kv/background_work.h, and the loop writes what they produce. Packed runs are merged many at a time during a bulk load,
 // and all into one when no run has come for kIdleMergeDelay.
 //
 // Merges keep up with whoever writes (Sears & Ramakrishnan 2012, "bLSM", section 4): a row that is added will be
@@ -141,6 +141,8 @@ class RunStore {
 
   RunWriter NewRun(uint32_t level, const RunContents& contents, Timestamp horizon);
   uint64_t BytesOfRows(uint64_t rows) const;
+  bool IsLoading() const;
+  size_t RunsToMerge(const StoredRuns& level) const;
   void AwaitIdleness();
   void MergeIfScattered();
   size_t SliceRows() const;
@@ -188,7 +190,7 @@ class RunStore {
   uint64_t dropped_rows_ = 0;
   const std::shared_ptr<BackgroundWork> background_ = BackgroundWork::Of(kv_);
   MonotonicTime last_added_;
-  bool loading_ = false;  // The last run that was added is of a bulk load.
+  MonotonicTime loads_until_;  // This is kIdleMergeDelay after the last run of a bulk load.
   bool awaits_idleness_ = false;
   bool rewrites_shares_ = false;  // kShareRewriteDelay has passed.
   bool scheduled_ = false;

@@ -27,6 +27,7 @@ namespace quadraft::store {
 namespace {
 
 constexpr size_t kEarlyPart = 4;  // Others are served between its slices, so they are shorter.
+constexpr size_t kFoldedRowsPerItem = kOrderCount;
 constexpr size_t kMuchBytes = 64u << 10;  // Of the writes of a transaction, whose commit is a short entry.
 constexpr int kEarlyBegunMax = 3;  // Times that work without a place begins anew, since the state has been replaced.
 // A graph, or all the others together, are counted exactly up to this many quads, which takes some milliseconds.
@@ -297,6 +298,10 @@ std::optional<GraphState::Writing> GraphState::WritingOf(const raft::Entry& entr
 
 StatusOr<bool> GraphState::WorkAhead(const raft::Entry& next) {
   QR_RETURN_IF_ERROR(failed_);
+  // The last entry's fold keeps pace with this work, or Apply would have to finish it in one long turn.
+  const size_t items = options_.applied_items_per_slice / (next.index == LogIndex{} ? kEarlyPart : 1);
+  const size_t slices = ahead_ == nullptr && early_ == nullptr ? 0 : kFoldedRowsPerItem * items / options_.index.folded_rows_per_slice;
+  for (size_t slice = 0; slice < slices && fold_; ++slice) QR_RETURN_IF_ERROR(failed_ = Annotate(FoldSlice(), StrCat("group ", group_)));
   if (next.index == LogIndex{}) return WorkEarly(next);
   if (ahead_ == nullptr) PlaceEarly(next);
   if (ahead_ == nullptr) {

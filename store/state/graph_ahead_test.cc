@@ -37,6 +37,25 @@ TEST_F(GraphStateTest, AnEntryInSlicesComesToTheSameAndShowsAtOnce) {
   for (uint64_t t = 0; t < model.at.size(); t += 9) EXPECT_EQ(*ReadAll(**state->ViewAt(Timestamp(t))), model.at[t]) << t;
 }
 
+TEST_F(GraphStateTest, LargeEntriesWithOnePredicateFindTheirQuads) {
+  Open(kSlices);
+  Random random(2, "one predicate");
+  Model model;
+  for (int i = 0; i < 24; ++i) {
+    txn::WriteSet writes;
+    for (int n = 0; n < 400; ++n) {
+      if (random.OneIn(2)) continue;
+      (i % 3 == 2 ? writes.deletes : writes.inserts)
+          .push_back({Term::Iri(StrCat("x:", n / 4)), Term::Iri(StrCat("x:p", i % 2)), Term::Iri(StrCat("x:", n % 2)),
+                      n % 4 < 2 ? Term() : Term::Iri("x:g")});
+    }
+    const ApplyResult expected = model.Add(writes);
+    EXPECT_EQ(Apply(model.entries.back()), expected) << i;
+    env.RunOne();
+  }
+  ExpectIs(*state, model.at.back());
+}
+
 // `quadraft-sim run --scenario register --seed 700259`: what came behind took the terms that the rest of it brought for new ones, and
 // quads with them for absent.
 TEST_F(GraphStateTest, WhatIsAppliedWithTheRestOfAnEntrySeesIt) {

@@ -12,9 +12,28 @@ namespace {
 
 // A bulk entry is sorted once. Two halves would be merged at once, which takes as long a turn.
 constexpr size_t kSortedTogether = kRecentRowsTogether;
+// From so many quads of a batch on, neighbours with one subject share the search for its runs.
+constexpr size_t kNarrowedFromQuads = 8;
+// After so many quads with one predicate, a batch is taken to have no other.
+constexpr size_t kOnePredicateFromQuads = 64;
 
 constexpr rdf::Term rdf::Quad::*kPositions[] = {&rdf::Quad::subject, &rdf::Quad::predicate,
                                                 &rdf::Quad::object, &rdf::Quad::graph};
+
+// For scattered subjects, this reads only the blocks of their predicate instead of nearly all. Only a dense store has that order.
+StatusOr<bool> IsThereByPredicate(const RunSet& runs, const KvSnapshot& snapshot, const IdQuad& quad, BlockCache* cache) {
+  const KeyIds key = KeyOf(quad, Permutation::kGpso);
+  const KeyPrefix prefix(key.begin(), key.end());
+  bool there = false;
+  const auto toggle = [&](RunCursor cursor) -> Status {
+    QR_RETURN_IF_ERROR(cursor.SeekTo(key));
+    for (; cursor.row() != nullptr; there = !there) QR_RETURN_IF_ERROR(cursor.Next());
+    return OkStatus();
+  };
+  for (const auto& run : runs.recent) QR_RETURN_IF_ERROR(toggle(RunCursor(*run, Permutation::kGpso, prefix)));
+  for (const auto& run : runs.stored) QR_RETURN_IF_ERROR(toggle(RunCursor(*run, snapshot, Permutation::kGpso, prefix, cache)));
+  return there;
+}
 
 }  // namespace
 
@@ -33,12 +52,28 @@ StatusOr<IdQuad> QuadWriter::IdsOf(const rdf::Quad& quad) {
   return ids;
 }
 
+StatusOr<const RunSet*> QuadWriter::RunsFor(const IdQuad& ids) {
+  if (snapshot_ == nullptr) {
+    snapshot_ = kv_.Snapshot();
+    narrowed_to_ = {};
+  }
+  if (decisions_.size() < kNarrowedFromQuads) return index_.runs().get();
+  if (ids[0] != narrowed_to_[0] || ids[3] != narrowed_to_[3]) {
+    QR_ASSIGN_OR_RETURN(narrowed_, RunsWithSubject(*index_.runs(), *snapshot_, ids));
+    narrowed_to_ = ids;
+  }
+  return &narrowed_;
+}
+
 StatusOr<bool> QuadWriter::IsThere(const IdQuad& ids) {
+  with_predicate_ = std::exchange(predicate_, ids[1]) == ids[1] ? with_predicate_ + 1 : 0;
   for (const TermId id : ids) {
     if (Dictionary::GivenSince(id, fresh_from_)) return false;  // No stored quad can use a term that this batch brings.
   }
-  if (snapshot_ == nullptr) snapshot_ = kv_.Snapshot();
-  return store::IsThere(*index_.runs(), *snapshot_, ids, Timestamp(~uint64_t{0}), index_.blocks());
+  QR_ASSIGN_OR_RETURN(const RunSet* const runs, RunsFor(ids));
+  if ((with_predicate_ >= kOnePredicateFromQuads || SIM_MAYBE("quad-sought-by-predicate")) && held_terms_->layout() == Layout::kDense)
+    return IsThereByPredicate(*runs, *snapshot_, ids, index_.blocks());
+  return store::IsThere(*runs, *snapshot_, ids, Timestamp(~uint64_t{0}), index_.blocks());
 }
 
 StatusOr<bool> QuadWriter::Decide(const IdQuad& ids, bool there, Timestamp at, FingerprintOf fingerprint) {
@@ -120,8 +155,8 @@ StatusOr<std::vector<uint64_t>> QuadWriter::StoredToggles(const IdQuad& ids) {
   for (const TermId id : ids) {
     if (Dictionary::GivenSince(id, fresh_from_)) return std::vector<uint64_t>();
   }
-  if (snapshot_ == nullptr) snapshot_ = kv_.Snapshot();
-  return TogglesOf(*index_.runs(), *snapshot_, ids, index_.blocks());
+  QR_ASSIGN_OR_RETURN(const RunSet* const runs, RunsFor(ids));
+  return TogglesOf(*runs, *snapshot_, ids, index_.blocks());
 }
 
 StatusOr<bool> QuadWriter::SetVersions(const IdQuad& ids, bool there, Timestamp since, std::span<const uint64_t> toggles,

@@ -101,6 +101,8 @@ class QuadWriter {
   void EndCorrections(Timestamp at);
   // Ids of the terms of one quad, remembering the last: neighbours share most of their terms.
   StatusOr<IdQuad> IdsOf(const rdf::Quad& quad);
+  // Returns the runs of the index that may have the quad. They are valid until the next call.
+  StatusOr<const RunSet*> RunsFor(const IdQuad& ids);
   StatusOr<bool> IsThere(const IdQuad& ids);  // In the index.
   StatusOr<std::vector<uint64_t>> StoredToggles(const IdQuad& ids);
 
@@ -115,6 +117,12 @@ class QuadWriter {
   RecentRuns sorted_;  // Earlier ones.
   absl::flat_hash_map<IdQuad, Decision> decisions_;
   std::shared_ptr<const KvSnapshot> snapshot_;     // With the runs of the index, once asked for.
+  // While there is a snapshot, these are the runs for the subject and the graph of `narrowed_to_`.
+  RunSet narrowed_;
+  IdQuad narrowed_to_{};
+  // So many quads in a row have had this predicate.
+  TermId predicate_;
+  size_t with_predicate_ = 0;
   rdf::Quad last_quad_;
   IdQuad last_ids_{};
   // Of an early writer.

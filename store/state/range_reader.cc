@@ -307,9 +307,10 @@ Status RangeReader::SortOne(ReadBudget* budget) {
     budget->Spend(kWorkOfSpill);
     return OkStatus();
   }
+  if (queue_.due()) return SortQueued(budget);
   QR_ASSIGN_OR_RETURN(const bool found, scan_->Next());
   if (!found) {
-    EndScan();
+    queue_.empty() ? EndScan() : queue_.Flush();
     return OkStatus();
   }
   ++ordinal_;
@@ -327,27 +328,26 @@ Status RangeReader::SortOne(ReadBudget* budget) {
   }
   const uint64_t key = RangeSortKey(bucket, ordinal_);
   if (!sorter_->Takes(key)) return OkStatus();
-  QR_RETURN_IF_ERROR(EncodeQuadAtHand());
-  sorter_->Add(key, record_);
-  budget->Spend(kWorkOfSortedQuad + record_.size() / sizeof(IdQuad));
+  QueuedQuad quad{.ids = scan_->quad(), .key = key};
+  QR_ASSIGN_OR_RETURN(quad.there, scan_->IsThereInTheEnd());
+  if (request_.wants_toggles()) PutToggles(&quad.toggles, request_.since, scan_->toggles());
+  queue_.Push(std::move(quad), /*with_terms=*/sorter_->may_spill());
   return OkStatus();
 }
 
-Status RangeReader::EncodeQuadAtHand() {
-  const IdQuad ids = scan_->quad();
-  QR_ASSIGN_OR_RETURN(const bool there, scan_->IsThereInTheEnd());
+Status RangeReader::SortQueued(ReadBudget* budget) {
+  QR_CHECK(sorter_.has_value());
+  QR_ASSIGN_OR_RETURN(const QueuedQuad* const quad, queue_.Pop());
+  // The window may have narrowed since the quad was scanned.
+  if (!sorter_->Takes(quad->key)) return OkStatus();
   record_.clear();
-  for (const TermId id : ids) PutFixed<uint64_t>(&record_, id.value());
-  record_.push_back(there ? 1 : 0);
-  for (const size_t position : kSortedTerms) {
-    std::string_view term;
-    if (sorter_ && sorter_->may_spill()) {
-      QR_RETURN_IF_ERROR(source_.dictionary->LookupAll({&ids[position], 1}, &looked_up_));
-      term = looked_up_.terms.front();
-    }
-    PutLengthPrefixed(&record_, term);
-  }
-  if (request_.wants_toggles()) PutToggles(&record_, request_.since, scan_->toggles());
+  for (const TermId id : quad->ids) PutFixed<uint64_t>(&record_, id.value());
+  record_.push_back(quad->there ? 1 : 0);
+  for (const size_t position : kSortedTerms)
+    PutLengthPrefixed(&record_, sorter_->may_spill() ? queue_.term(position) : std::string_view());
+  record_ += quad->toggles;
+  sorter_->Add(quad->key, record_);
+  budget->Spend(kWorkOfSortedQuad + record_.size() / sizeof(IdQuad));
   return OkStatus();
 }
 

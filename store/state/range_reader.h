@@ -26,6 +26,7 @@
 #include "store/state/content_history.h"
 #include "store/state/nesting_filter.h"
 #include "store/state/quad_filter.h"
+#include "store/state/quad_queue.h"
 #include "store/state/snapshot_chunk_builder.h"
 #include "store/state/snapshot_part_reader.h"
 #include "store/state/snapshot_sorter.h"
@@ -106,7 +107,7 @@ class RangeReader {
   // If the quad is not wanted, this may also move the scan past others that are not.
   StatusOr<bool> WantsQuadAtHand(ReadBudget* budget);
   StatusOr<bool> NestsQuadAtHand(ReadBudget* budget);
-  Status EncodeQuadAtHand();
+  Status SortQueued(ReadBudget* budget);
   Status ReadSorted();
   // Returns false, and ends the chunk, if a border comes first.
   bool AdvanceTo(uint32_t bucket);
@@ -129,7 +130,7 @@ class RangeReader {
   // The last subject whose bucket was looked up, and that bucket.
   BucketMemo buckets_;
   std::string record_;
-  EncodedTerms looked_up_;
+  QuadQueue queue_{TermsOf(*source_.dictionary)};
   ChunkBuilder chunk_;
 };
 

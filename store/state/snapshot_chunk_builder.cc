@@ -23,6 +23,7 @@ std::string_view ChunkBuilder::BytesAt(const Extent& extent) const {
 }
 
 void ChunkBuilder::AddTerm(TermId id, std::string_view encoded) {
+  if (!quads_.empty() && id == last_ids_[0]) return;
   if (slots_.try_emplace(id, static_cast<uint32_t>(terms_.size())).second)
     terms_.push_back(Keep(encoded));
 }

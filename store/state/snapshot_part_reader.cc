@@ -189,8 +189,11 @@ Status PartReader::SortOne(ReadBudget* budget) {
         std::min<uint64_t>(kWorkOfMakingRoom, sort_options_.memory_bytes / kBytesPerWork));
     return OkStatus();
   }
+  if (queue_.due()) return RecordQueued(budget);
   QR_ASSIGN_OR_RETURN(const bool found, NextQuad(budget));
   if (!found) {
+    queue_.Flush();
+    if (queue_.due()) return OkStatus();
     CloseRecord();
     merge_.reset();
     survey_.ended = true;
@@ -199,7 +202,6 @@ Status PartReader::SortOne(ReadBudget* budget) {
   }
   if (!MayBeNews()) return OkStatus();
   const TermId subject(merge_->ids()[0]);
-  if (subject != subject_ || record_.size() >= kRecordBytesTarget) CloseRecord();
   if (subject != subject_) {
     QR_ASSIGN_OR_RETURN(place_, PlaceOfSubject(*source_.dictionary, subject));
     subject_ = subject;
@@ -214,38 +216,39 @@ Status PartReader::SortOne(ReadBudget* budget) {
   }
   if (!taken) return OkStatus();
   QR_ASSIGN_OR_RETURN(const News news, NewsAt(place_, budget));
-  if (news != News::kNone) QR_RETURN_IF_ERROR(AppendToRecord(key, news, budget));
-  if (sorter_->full()) CloseRecord();
+  if (news == News::kNone) return OkStatus();
+  // Without a disk, bare ids need far fewer passes, which pays for reading the terms at random.
+  queue_.Push({QuadAtHand(), key, news == News::kThere, std::string(TogglesAtHand())},
+              /*with_terms=*/sorter_->may_spill());
   return OkStatus();
 }
 
-Status PartReader::AppendToRecord(uint64_t key, News news, ReadBudget* budget) {
-  const IdQuad ids = QuadAtHand();
+Status PartReader::RecordQueued(ReadBudget* budget) {
+  QR_ASSIGN_OR_RETURN(const QueuedQuad* const quad, queue_.Pop());
+  // The window may have narrowed since the quad was scanned.
+  if (!sorter_->Takes(quad->key)) {
+    if (!survey_.ended) --survey_.examined;
+    return OkStatus();
+  }
+  if (quad->ids[0] != recorded_[0] || record_.size() >= kRecordBytesTarget) CloseRecord();
   const size_t before = record_.size();
+  const auto append_term = [&](size_t i) {
+    PutVarint(&record_, std::rotl(quad->ids[i].value(), kIdTagBits));
+    PutLengthPrefixed(&record_, quad->ids[i] != recorded_[i] && sorter_->may_spill()
+                                    ? queue_.term(i)
+                                    : std::string_view());
+  };
   if (record_.empty()) {
-    record_key_ = key;
+    record_key_ = quad->key;
     recorded_ = {};
-    QR_RETURN_IF_ERROR(AppendTerm(ids[0], /*needed=*/true));
+    append_term(0);
   }
-  record_.push_back(news == News::kThere ? 1 : 0);
-  QR_RETURN_IF_ERROR(AppendTerm(ids[1], /*needed=*/false));  // Predicates are few, and cached.
-  QR_RETURN_IF_ERROR(AppendTerm(ids[2], /*needed=*/ids[2] != recorded_[2]));
-  QR_RETURN_IF_ERROR(AppendTerm(ids[3], /*needed=*/ids[3] != recorded_[3]));
-  PutLengthPrefixed(&record_, TogglesAtHand());
-  recorded_ = ids;
+  record_.push_back(quad->there ? 1 : 0);
+  for (size_t i = 1; i < quad->ids.size(); ++i) append_term(i);
+  PutLengthPrefixed(&record_, quad->toggles);
+  recorded_ = quad->ids;
   budget->Spend(kWorkOfQuad + (record_.size() - before) / kBytesPerWork);
-  return OkStatus();
-}
-
-// Without a disk, bare ids need far fewer passes, which pays for reading the terms at random.
-Status PartReader::AppendTerm(TermId id, bool needed) {
-  PutVarint(&record_, std::rotl(id.value(), kIdTagBits));
-  std::string_view encoded;
-  if (needed && HasSequence(id) && sorter_->may_spill()) {
-    QR_RETURN_IF_ERROR(source_.dictionary->LookupAll({&id, 1}, &looked_up_));
-    encoded = looked_up_.terms.front();
-  }
-  PutLengthPrefixed(&record_, encoded);
+  if (sorter_->full()) CloseRecord();
   return OkStatus();
 }
 

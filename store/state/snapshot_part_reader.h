@@ -21,6 +21,7 @@
 #include <string_view>
 
 #include "store/runs/run_cursor.h"
+#include "store/state/quad_queue.h"
 #include "store/state/snapshot_chunk_builder.h"
 #include "store/state/snapshot_reader.h"
 #include "store/state/snapshot_sorter.h"
@@ -82,8 +83,7 @@ class PartReader {
   std::string_view TogglesAtHand();
   Status ReadInRowOrder(ReadBudget* budget, ChunkBuilder* chunk);
   Status SortOne(ReadBudget* budget);
-  Status AppendToRecord(uint64_t key, News news, ReadBudget* budget);
-  Status AppendTerm(TermId id, bool needed);
+  Status RecordQueued(ReadBudget* budget);
   void CloseRecord();
   Status ReadSorted(ReadBudget* budget, ChunkBuilder* chunk);
   void EndPass();
@@ -105,11 +105,11 @@ class PartReader {
   std::optional<SnapshotSorter> sorter_;
   TermId subject_;   // The last subject whose place was looked up,
   Place place_ = 0;  // and that place.
+  QuadQueue queue_{TermsOf(*source_.dictionary)};
   // The record that is being written holds neighbouring quads of one subject.
   std::string record_;
   uint64_t record_key_ = 0;
   IdQuad recorded_{};  // Its last quad.
-  EncodedTerms looked_up_;
   // What is left of the record that is being read.
   SnapshotSorter::Record unread_;
   TermId unread_subject_;

@@ -16,8 +16,10 @@ namespace {
 
 // A node empties this folder when it starts, which covers a crash while a file still has its name.
 constexpr std::string_view kSortFolder = "spill";
-// A merge holds one page of each run, so a page is this part of the memory.
-constexpr size_t kSpilledRunsMax = 512;
+// A merge holds one page of each run, so a page is this part of the memory. After so many runs the
+// further ones have twice the size. With the default memory, one pass thus sorts 250 GB.
+constexpr size_t kRunsOfOneSize = 512, kRunSizeDoublingsMax = 4;
+constexpr size_t kSpilledRunsMax = kRunsOfOneSize * (kRunSizeDoublingsMax + 1);
 constexpr size_t kSpilledBytesPerSlice = 2u << 20;
 
 }  // namespace
@@ -32,8 +34,9 @@ void SnapshotSorter::Add(uint64_t key, std::string_view bytes) {
 
 // A single record is kept however large it is, so that every pass returns something.
 bool SnapshotSorter::full() const {
+  const size_t doublings = std::min(runs_.size() / kRunsOfOneSize, kRunSizeDoublingsMax);
   return entries_.size() > 1 &&
-         buffer_.size() + entries_.size() * sizeof(Entry) >= options_.memory_bytes;
+         buffer_.size() + entries_.size() * sizeof(Entry) >= options_.memory_bytes << doublings;
 }
 
 std::string_view SnapshotSorter::BytesOf(const Entry& entry) const {
@@ -80,7 +83,7 @@ Status SnapshotSorter::OpenFile() {
 // A page is a sequence of records, each as its key, its length and its bytes.
 Status SnapshotSorter::SpillSome() {
   if (file_ == nullptr) QR_RETURN_IF_ERROR(OpenFile());
-  const size_t page_bytes = options_.memory_bytes / kSpilledRunsMax;
+  const size_t page_bytes = options_.memory_bytes / kRunsOfOneSize;
   std::string pages, page;
   for (size_t bytes = 0; next_entry_ < entries_.size() && bytes < kSpilledBytesPerSlice;) {
     const uint64_t first_key = entries_[next_entry_].key;

@@ -33,6 +33,7 @@ namespace quadraft::store {
 
 struct SnapshotSortOptions {
   // The records in memory take about this much. The pages of a merge take as much again at most.
+  // Both grow slowly once the input has 512 times this size, to 21 times in all.
   size_t memory_bytes = 16u << 20;
   // The disk for the temporary file, which must outlive the sorter. Null means that there is none.
   Disk* disk = nullptr;

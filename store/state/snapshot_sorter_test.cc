@@ -67,6 +67,16 @@ TEST_F(SnapshotSorterTest, LargeInputTakesOnePassAndLeavesNoFile) {
   EXPECT_EQ(env_.memory_disk().total_bytes(), 0u);
 }
 
+TEST_F(SnapshotSorterTest, ThousandsOfTimesTheMemoryStillTakeOnePass) {
+  constexpr uint64_t kMany = 20'011;
+  input_.clear();
+  for (uint64_t n = 0; n < kMany; ++n) input_.emplace_back(n * 7919 % kMany, std::string(100, 'x'));
+  const KeyedTexts output = Sort(/*memory_bytes=*/512);
+  EXPECT_EQ(output.size(), kMany);
+  EXPECT_TRUE(std::ranges::is_sorted(output));
+  EXPECT_EQ(passes_, 1u);
+}
+
 TEST_F(SnapshotSorterTest, NearlyFullDiskIsLeftAlone) {
   constexpr uint64_t kTotal = 1u << 30;
   env_.memory_disk().set_space({.total_bytes = kTotal, .free_bytes = 3 * ReserveFor(kTotal)});

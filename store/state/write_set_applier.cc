@@ -15,9 +15,17 @@ namespace quadraft::store {
 namespace {
 
 constexpr size_t kGroupedFromInserts = 64;
+constexpr size_t kTermsTogetherMin = 32, kTermsTogetherMax = 512;
 // Inserts are applied in the order of their subjects, so many at a time, so that each block that says whether they are there is
 // read once.
 constexpr size_t kInsertsSortedFrom = 4096, kInsertsSortedTogether = 64u << 10;
+
+// Returns true if `bytes` are the dictionary's encoding of a term that is not inline.
+bool IsStoredAsItIs(std::string_view bytes) {
+  if (IsPlainDictionaryTerm(bytes)) return true;
+  const StatusOr<rdf::Term> term = rdf::DecodeTerm(bytes);
+  return term.ok() && !InlineId(*term) && rdf::EncodeTerm(*term) == bytes;
+}
 
 StatusOr<std::shared_ptr<const RunSet>> RunsOfView(const ReadView& view) {
   const std::unique_ptr<QuadScan> scan = view.Scan({.permutation = Permutation::kSpog});
@@ -124,7 +132,15 @@ Status WriteSetApplier::Step(QuadWriter* writer, Timestamp at, size_t items_max)
       part_ = static_cast<Part>(static_cast<int>(part_) + 1);
       next_ = 0;
     }
-    if (!done()) QR_RETURN_IF_ERROR(Do(writer, at, next_++));
+    if (done()) break;
+    // The first item also fills the placeholders.
+    const size_t terms = part_ == Part::kTerms && next_ > 0 ? std::min({terms_.size() - next_, items_max, kTermsTogetherMax}) : 0;
+    if (terms >= kTermsTogetherMin || (terms > 1 && SIM_MAYBE("few-terms-together"))) {
+      QR_RETURN_IF_ERROR(LookUpTogether(writer, terms));
+      items_max -= terms - 1;
+    } else {
+      QR_RETURN_IF_ERROR(Do(writer, at, next_++));
+    }
   }
   return OkStatus();
 }
@@ -200,6 +216,23 @@ Status WriteSetApplier::LookUp(QuadWriter* writer, size_t number) {
   }
   QR_ASSIGN_OR_RETURN(const auto known, writer->terms().dictionary()->Find(*decoded));
   term.id = known.value_or(kNoTerm);
+  return OkStatus();
+}
+
+Status WriteSetApplier::LookUpTogether(QuadWriter* writer, size_t count) {
+  std::vector<size_t> numbers;
+  std::vector<std::string_view> together;
+  for (; count > 0 && !done(); --count, ++next_) {
+    const size_t number = term_order_.empty() ? next_ : term_order_[next_];
+    if ((terms_[number].inserted || writer->early()) && IsStoredAsItIs(writes_.terms[number])) {
+      numbers.push_back(number);
+      together.push_back(writes_.terms[number]);
+    } else {
+      QR_RETURN_IF_ERROR(LookUp(writer, number));
+    }
+  }
+  QR_ASSIGN_OR_RETURN(const std::vector<TermId> ids, writer->terms().IdsOfEncoded(together));
+  for (size_t i = 0; i < ids.size(); ++i) terms_[numbers[i]].id = ids[i];
   return OkStatus();
 }
 

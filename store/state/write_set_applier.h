@@ -83,6 +83,8 @@ class WriteSetApplier {
   Status Do(QuadWriter* writer, Timestamp at, size_t item);
   Status Write(QuadWriter* writer, Timestamp at, size_t item);
   Status LookUp(QuadWriter* writer, size_t number);
+  // Does the same for the next `count` items.
+  Status LookUpTogether(QuadWriter* writer, size_t count);
   void GroupTerms();
   void SetPlaceholdersApart();
   void FillPlaceholders(Timestamp at);
