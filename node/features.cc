@@ -1,6 +1,7 @@
 // The list of the product's features, and the part of Node that installs them.
 #include <memory>
 
+#include "node/batched/batched_updates.h"
 #include "node/compliance/compliance.h"
 #include "node/datasets/datasets.h"
 #include "node/feature/context.h"
@@ -23,10 +24,11 @@ namespace quadraft::node {
 
 std::vector<const Feature*> ProductFeaturesAnd(std::span<const Feature* const> further) {
   // A feature may use the services of those before it while it is installed.
-  std::vector all = {&kHistoryFeature, &kInteractiveFeature, &kFeedFeature,
-                     &kSagaFeature,    &kLedgerFeature,      &kKeysFeature,
-                     &kPrivacyFeature, &kComplianceFeature,  &kOperationsFeature,
-                     &kIndexFeature,   &kDatasetsFeature,    &kMergeFeature};
+  std::vector all = {&kHistoryFeature,       &kInteractiveFeature, &kFeedFeature,
+                     &kSagaFeature,          &kLedgerFeature,      &kKeysFeature,
+                     &kPrivacyFeature,       &kComplianceFeature,  &kOperationsFeature,
+                     &kIndexFeature,         &kDatasetsFeature,    &kMergeFeature,
+                     &kBatchedUpdatesFeature};
   all.insert(all.end(), further.begin(), further.end());
   return all;
 }

@@ -24,6 +24,7 @@
 #include "tools/cli/common/verbs.h"
 #include "tools/cli/common/version.h"
 #include "tools/cli/common/world.h"
+#include "tools/cli/data/batched.h"
 #include "tools/cli/data/infer.h"
 #include "tools/cli/data/validate.h"
 #include "tools/cli/gen/command_line.h"
@@ -129,6 +130,7 @@ void AddLoad(CLI::App* app, quadraft::cli::LoadOptions* options) {
   load->add_flag("--no-resume", options->no_resume, "Send everything, even what an interrupted run of this command has stored");
   load->add_flag("--blank-nodes-by-base", options->blank_nodes_by_base, "Name blank nodes after --base instead of the file's path, to repeat a load of a release before 0c236bb1")
       ->needs("--base");
+  load->add_flag("--no-disk-check", options->no_disk_check, "Begin even if the disks seem too small for the files");
   load->add_flag("--no-prefixes", options->no_prefixes, "Do not store the prefixes that the files declare");
   load->add_flag("--quiet", options->quiet, "Print neither progress nor a summary, only warnings and errors");
 }
@@ -427,6 +429,7 @@ struct AllOptions {
   quadraft::cli::LoadOptions load;
   quadraft::cli::ConvertOptions convert;
   quadraft::cli::QueryOptions query, update;
+  bool in_batches = false;
   quadraft::cli::ValidateOptions validate;
   quadraft::cli::InferOptions infer;
   quadraft::cli::StatusOptions status;
@@ -461,6 +464,8 @@ void AddCommands(CLI::App* app, AllOptions* all) {
   AddQuery(app, &all->query);
   CLI::App* update_command = app->add_subcommand("update", "Run a SPARQL update");
   AddQueryOptions(update_command, &all->update, "The update");
+  update_command->add_flag("--in-batches", all->in_batches, "Commit an update of any size in resumable batches, which is not atomic");
+  all->others["batched"] = quadraft::cli::AddBatchedCommand(app, AddCommon);
   AddShell(app, &all->shell);
   AddValidate(app, &all->validate);
   AddInfer(app, &all->infer);
@@ -514,7 +519,7 @@ int RunCommand(CLI::App* app, const std::string& name, const AllOptions& all) {
   if (name == "convert") return RunConvert(all.convert);
   if (name == "query") return all.files.empty() ? RunQuery(all.query) : RunQueryOnFiles(all.query, all.files);
   if (name == "shell") return all.files.empty() ? RunShell(all.shell) : RunShellOnFiles(all.shell, all.files);
-  if (name == "update") return RunUpdate(all.update);
+  if (name == "update") return all.in_batches ? RunUpdateInBatches(all.update) : RunUpdate(all.update);
   if (name == "validate") return all.files.empty() ? RunValidate(all.validate) : RunValidateOnFiles(all.validate, all.files);
   if (name == "infer") return RunInfer(all.infer);
   if (name == "member") return RunMember(all.member);

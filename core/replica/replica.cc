@@ -143,7 +143,7 @@ LogIndex Replica::Propose(std::string payload, ProposalCallback done, Place plac
   const size_t bytes_max = in_pieces ? options.proposal_bytes_max : std::min(options.proposal_bytes_max, kProposalBytesLimit);
   if (bytes > bytes_max) {
     Refuse(std::move(done), InvalidArgument("a change of ", bytes, " bytes is too much for one transaction (proposal_bytes_max is ",
-                                            bytes_max, "): nothing was done; do it in parts"));
+                                            bytes_max, "): nothing was done; do it in parts, or use `quadraft update --in-batches`"));
     return LogIndex{};
   }
   if (SIM_MAYBE("proposal-refused") || proposals_.size() + waiting_.size() >= options.pending_proposals_max ||

@@ -84,6 +84,10 @@ constexpr StateKind kRows[] = {
     Record("saga/generation/", kRights, kAnyRestore, kCluster, kNoTerms),
     Graph("sagas", kDataset, kSagas),
 
+    // Without its record, an update waits in a restored cluster until it is resumed.
+    Record("batched/", kUnaffected, kThisCluster, kDataset, kNoTerms),
+    Graph("batched", kDataset, kBatchedUpdates),
+
     Record("ledger/", kFollowed, kExactMoment, kDataset, kAdministrator),
     Record("ledger-renewal", kUnaffected, kAnyRestore, kCluster, kNoTerms),
     Record("cosigner/key", kUnaffected, kAnyRestore, kCluster, kNoTerms),

@@ -32,7 +32,8 @@ enum class Holder : uint8_t {
   kPlacement,
   kExpiry,
   kFeeds,
-  // Sagas may still write while they end, so they precede the ledgers, which record all writes.
+  // These two may still write while they end, so they precede the ledgers, which record all writes.
+  kBatchedUpdates,
   kSagas,
   kLedgers,
   kDatasets,

@@ -16,7 +16,7 @@ inline constexpr Operation kQueryOrUpdate =
     OnPost("Runs a SPARQL query, or applies a SPARQL update as one transaction.")
         .With("@query @update timeout @write")
         .Takes("Sparql")
-        .Returns("QueryOrUpdateResult WritePending @read @written")
+        .Returns("QueryOrUpdateResult BatchedStarted WritePending @read @written")
         .See("usage.md");
 
 // The Graph Store Protocol.
@@ -48,7 +48,7 @@ inline constexpr Operation kFusekiPost =
     OnPost("Runs a query or an update, adds RDF data or applies a patch, by the media type.")
         .With("@query @update @target output blank-scope timeout @write")
         .Takes("SparqlOrRdf")
-        .Returns("QueryOrUpdateResult GraphCreated GraphChanged @read @written");
+        .Returns("QueryOrUpdateResult BatchedStarted GraphCreated GraphChanged @read @written");
 
 // RDF4J's REST API.
 inline constexpr Operation kRdf4jQuery =
@@ -59,7 +59,7 @@ inline constexpr Operation kRdf4jQueryOrUpdate =
     OnPost("Runs a SPARQL query or update on the union of all graphs.")
         .With("@query @update @rdf4j @write")
         .Takes("Sparql")
-        .Returns("QueryOrUpdateResult WritePending @read @written");
+        .Returns("QueryOrUpdateResult BatchedStarted WritePending @read @written");
 inline constexpr Operation kReadStatements = OnGet("Returns the statements that match a pattern.")
                                                  .With("@pattern at Quadraft-Transaction")
                                                  .Returns("Graph @rdf4j-read");
@@ -72,7 +72,7 @@ inline constexpr Operation kAddStatements =
     OnPost("Adds the statements of the body, or applies the SPARQL update in it.")
         .With("context baseURI preserveNodeId timeout.rdf4j @update @write")
         .Takes("UpdateOrRdf")
-        .Returns("UpdateResult GraphChanged @written");
+        .Returns("UpdateResult BatchedStarted GraphChanged @written");
 inline constexpr Operation kDeleteStatements =
     OnDelete("Deletes the statements that match a pattern, or all if there is no pattern.")
         .With("@pattern @conditions @session Quadraft-Transaction")

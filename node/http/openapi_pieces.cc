@@ -15,7 +15,7 @@ constexpr Group kGroups[] = {
     {"@query",
      "default-graph-uri named-graph-uri union-default-graph explain estimate @freshness "
      "entailment infer strict output Accept-Encoding"},
-    {"@update", "using-graph-uri using-named-graph-uri dry-run entailment infer strict"},
+    {"@update", "using-graph-uri using-named-graph-uri dry-run in-batches entailment infer strict"},
     {"@target", "graph default all"},
     {"@conditions", "If-Match If-None-Match"},
     {"@session", "Quadraft-Session Quadraft-Sequence Quadraft-Acknowledged"},
@@ -80,6 +80,9 @@ constexpr Parameter kParameters[] = {
      "The named graphs in the WHERE clause of an update, like USING NAMED."},
     {"dry-run", "query", "boolean",
      "Evaluates an update and returns how many quads it would change, without changing them."},
+    {"in-batches", "query", "string",
+     "Runs an update in the background and in batches, which is not atomic. The value names it. "
+     "The answer is 202, and its Location shows the progress."},
     {"graph", "query", "string",
      "The IRI of the target graph. A request has at most one of `graph`, `default` and `all`; PUT "
      "and DELETE need one, except that PUT at Fuseki's URLs defaults to `all`."},

@@ -10,6 +10,7 @@
 #include "node/base/errors.h"
 #include "node/base/json.h"
 #include "node/base/traces.h"
+#include "node/batched/batched_updates.h"
 #include "node/http/blazegraph.h"
 #include "node/http/older_programs.h"
 #include "node/http/prefixes.h"
@@ -211,6 +212,12 @@ void UpdateHandler::Submit(UpdateText& text, const http::Request& request, Succe
     *mutation.mutable_session() = **std::move(session);
   }
   if (request.by != nullptr) EncodeBy(*request.by, request.client, mutation.mutable_by());
+  if (text.request.options.in_batches) {
+    const uint64_t fingerprint = RequestFingerprint(text.request, text.base);
+    MoveInto(text, &mutation);
+    return node_.tasks.Spawn(StartInBatches(std::move(mutation), text.request.options, fingerprint,
+                                            request.by, std::move(accept), std::move(writer)));
+  }
   MoveInto(text, &mutation);
   if (!text.request.options.dry_run) {
     return node_.tasks.Spawn(Mutate(std::move(mutation), time, std::move(accept),
@@ -219,6 +226,28 @@ void UpdateHandler::Submit(UpdateText& text, const http::Request& request, Succe
   const bool warns = node_.settings.Now().union_default_graph && text.matches_only_default_graph;
   node_.tasks.Spawn(Preview(std::move(mutation), request.by, time.deadline, std::move(accept),
                             warns ? kUnionWarning : std::string_view(), std::move(writer)));
+}
+
+Task<void> UpdateHandler::StartInBatches(proto::MutationRequest update,
+                                         sparql::RequestOptions options, uint64_t fingerprint,
+                                         PrincipalPtr by, std::string accept,
+                                         http::ResponseWriter writer) {
+  writer.notes().changes = true;
+  // The evaluation and each batch have audit records of their own.
+  writer.notes().read = writer.notes().written = "";
+  StatusOr<batched::Head> started = InvalidArgument(
+      "nothing was done: an update in batches is not atomic, so it takes no dry run, condition, "
+      "session or transaction; its name makes it safe to repeat");
+  if (!options.dry_run && !update.has_condition() && !update.has_session() &&
+      TransactionOf(writer) == nullptr) {
+    started = co_await node_.services.Get<BatchedUpdates>().Submit(
+        by, options.in_batches.value_or(""), std::move(update), fingerprint);
+  }
+  if (!started.ok())
+    co_return Respond(started.status(), Success(), /*counted=*/false, accept, writer);
+  http::Response answer = StartedInBatches(*started, by == nullptr ? "" : by->dataset);
+  answer.headers.emplace_back("quadraft-outcome", "pending");
+  SendResponse(writer, std::move(answer));
 }
 
 Task<void> UpdateHandler::Preview(proto::MutationRequest request, PrincipalPtr by,

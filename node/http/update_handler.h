@@ -59,6 +59,10 @@ class UpdateHandler {
   // Runs the update whose text has been read, or responds with the error in it.
   void Submit(UpdateText& text, const http::Request& request, Success success,
               http::ResponseWriter writer);
+  // Starts `update` as a batched update, or responds with the reason why it cannot be one.
+  Task<void> StartInBatches(proto::MutationRequest update, sparql::RequestOptions options,
+                            uint64_t fingerprint, PrincipalPtr by, std::string accept,
+                            http::ResponseWriter writer);
   void NoteDuration(Duration took, const StatusOr<proto::MutationResponse>& response,
                     const std::string& text);
 

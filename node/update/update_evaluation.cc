@@ -103,6 +103,19 @@ Status CheckNotInternal(const txn::WriteSet& writes) {
   return OkStatus();
 }
 
+Status CheckEffect(const txn::WriteSet& writes, const Change& change, bool has_text,
+                   const auth::Rights* rights) {
+  // Loads and restores pass, because the data of earlier releases may have a graph of that name.
+  for (const rdf::Quad& quad : writes.inserts) {
+    if (has_text && quad.graph.value == kSystemGraph) return SystemGraphInUpdate();
+  }
+  if (change.guards_internal_graphs) {
+    QR_RETURN_IF_ERROR(CheckNotInternal(writes));
+    QR_RETURN_IF_ERROR(CheckOwnNames(DatasetIdIn(rights), writes, change.clear));
+  }
+  return rights == nullptr ? OkStatus() : CheckWrites(writes, change.clear, rights->graphs);
+}
+
 Task<StatusOr<sparql::Update>> ParseOnWorker(Env& env,
                                              std::shared_ptr<const proto::MutationRequest> request,
                                              MonotonicTime deadline) {
@@ -115,6 +128,10 @@ Task<StatusOr<sparql::Update>> ParseOnWorker(Env& env,
 }
 
 }  // namespace
+
+Status CheckClientWrites(const txn::WriteSet& writes, const auth::Rights* rights) {
+  return CheckEffect(writes, {.guards_internal_graphs = true}, /*has_text=*/true, rights);
+}
 
 StatusOr<txn::WriteSet> DecodeWithin(std::string_view encoded, size_t memory_bytes_max) {
   // Few bytes cannot expand far, and a batch of `quadraft load` must pass under any limit.
@@ -171,18 +188,8 @@ StatusOr<Evaluated> EvaluateChange(const Change& change, const DatasetView& data
           : Together(sparql::EvaluateUpdate(change.update, dataset.view, blank_prefix, limits),
                      change, limits.memory_bytes_max);
   QR_RETURN_IF_ERROR(done.status());
-  // Loads and restores pass, because the data of earlier releases may have a graph of that name.
-  for (const rdf::Quad& quad : done->effect.writes.inserts) {
-    if (!change.update.operations.empty() && quad.graph.value == kSystemGraph)
-      return SystemGraphInUpdate();
-  }
-  if (change.guards_internal_graphs) {
-    QR_RETURN_IF_ERROR(CheckNotInternal(done->effect.writes));
-    QR_RETURN_IF_ERROR(
-        CheckOwnNames(DatasetIdIn(dataset.rights.get()), done->effect.writes, change.clear));
-  }
-  if (dataset.rights != nullptr)
-    QR_RETURN_IF_ERROR(CheckWrites(done->effect.writes, change.clear, dataset.rights->graphs));
+  QR_RETURN_IF_ERROR(CheckEffect(done->effect.writes, change, !change.update.operations.empty(),
+                                 dataset.rights.get()));
   done->effect.reads.insert(done->effect.reads.end(), reads.begin(), reads.end());
   return done;
 }

@@ -188,9 +188,9 @@ Task<StatusOr<TouchedParts>> DivideAmongRemoteShards(Evaluated evaluated, ShardM
 
 Status CheckPartSize(std::string_view writes, size_t bytes_max) {
   if (writes.size() <= bytes_max) return OkStatus();
-  Status status =
-      ResourceExhausted("the update writes ", writes.size(),
-                        " bytes to one shard, and the limit for each shard is ", bytes_max);
+  Status status = ResourceExhausted(
+      "the update writes ", writes.size(), " bytes to one shard, and the limit for each shard is ",
+      bytes_max, "; use `quadraft update --in-batches`, or `quadraft load` for data");
   status.SetPayload(Absl(sparql::kHttpStatusPayload), absl::Cord("413"));
   return status;
 }

@@ -37,6 +37,7 @@ constexpr FeatureRow kFeatureRows[] = {
     {"with.recovery", "1: the restored cluster loses a shard's majority just after an erasure"},
     {"with.prefixes", "1: stored prefixes change, and queries and updates rely on them"},
     {"with.summaries", "1: clients read the VoID summary and the service description"},
+    {"with.batched", "1: updates run in batches, and some are removed on the way"},
     {"with.encryption", ""},
     {"with.elastic", ""},
 };

@@ -39,6 +39,7 @@ enum Feature : uint8_t {
   kRecovery,
   kPrefixes,
   kSummaries,
+  kBatchedUpdates,
   // The settings of every cluster scenario turn these on.
   kEncryption,
   kElastic,

@@ -318,6 +318,10 @@ Status Judge::CheckBackgroundWork(const Step& step, const oracle::Dataset& befor
       std::ranges::all_of(entry.erased, is_total) &&
       step.after.graph(entry.inserted.front().graph).size() == 1)
     return OkStatus();
+  const auto is_copy = [](const rdf::Quad& quad) { return quad.predicate.value == kCopy; };
+  if ((entry.inserted.empty() || entry.erased.empty()) &&
+      std::ranges::all_of(entry.inserted, is_copy) && std::ranges::all_of(entry.erased, is_copy))
+    return OkStatus();
   const auto is_dropped = [&](const rdf::Quad& quad) {
     return !metadata.HasDatasetWithId(rdf::DatasetOfGraph(quad.graph));
   };
@@ -342,6 +346,7 @@ bool Judge::WouldViolate(const Write& write, size_t last_metadata,
 }
 
 Status Judge::CheckVersions() const {
+  for (size_t number = 0; number < copies_.size(); ++number) QR_RETURN_IF_ERROR(CheckCopy(number));
   std::vector<const Write*> refusals;
   for (const Write& write : writes_) {
     if (write.violated_by) refusals.push_back(&write);

@@ -68,6 +68,17 @@ struct ErasureWish {
   auto operator<=>(const ErasureWish&) const = default;
 };
 
+// A batched update (batched.cc).
+struct BatchedCopy {
+  Outset start;
+  std::string graph;
+  // The cluster has reported its end, and so many insertions.
+  bool done = false;
+  uint64_t insertions = 0;
+  // This was the newest version when its removal was acknowledged.
+  std::optional<LogIndex> ended_by = std::nullopt;
+};
+
 class Judge {
  public:
   // `fail` gets the violations that a commit shows.
@@ -103,6 +114,7 @@ class Judge {
   bool IsErasedAfter(Timestamp at, const rdf::Quad& stored, const std::string& dataset) const;
   // These count the inserts that the trigger matches, and the steps of its sagas.
   uint64_t triggering_inserts() const { return triggering_inserts_; }
+  std::vector<BatchedCopy>& copies() { return copies_; }
   uint64_t saga_steps() const { return saga_steps_; }
   uint64_t shared_versions() const { return shared_versions_; }
   uint64_t expired_graphs() const { return expired_graphs_; }
@@ -125,6 +137,7 @@ class Judge {
   bool Explains(Step& step, const std::vector<const Write*>& members, const oracle::Dataset& state,
                 size_t changes) const;
   Status CheckUpdates(Step& step, const oracle::Dataset& before) const;
+  Status CheckCopy(size_t number) const;
   Status CheckBackgroundWork(const Step& step, const oracle::Dataset& before) const;
   bool WouldViolate(const Write& write, size_t last_metadata, const oracle::Dataset& state) const;
 
@@ -139,6 +152,7 @@ class Judge {
   std::set<ErasureWish> expiring_;
   std::string trigger_dataset_;
   Timestamp acknowledged_;
+  std::vector<BatchedCopy> copies_;
   uint64_t triggering_inserts_ = 0, saga_steps_ = 0, shared_versions_ = 0, expired_graphs_ = 0;
 };
 

@@ -19,6 +19,8 @@ inline constexpr std::string_view kMergeableGraph = "urn:quadraft:merge:stock";
 inline constexpr std::string_view kInsertedMark = "urn:e:mark";
 // A trigger watches the first of these predicates, and its sagas count themselves with the second.
 inline constexpr std::string_view kCount = "urn:e:count", kSagaTotal = "urn:e:total";
+// Only batched updates insert quads with this predicate.
+inline constexpr std::string_view kCopy = "urn:e:copy";
 
 // No compression hides the end of this subject, for which the disks are searched after its erasure.
 inline constexpr std::string_view kRareText = "Zq7xW9kPv3Lm", kRareSubject = "urn:e:Zq7xW9kPv3Lm";

@@ -136,6 +136,7 @@ Task<void> Workload::Operate(Client& client) {
       {kPrefixes, 2, &Workload::ChangePrefix},
       {kPrefixes, 2, &Workload::WriteWithPrefix},
       {kSummaries, 2, &Workload::ReadSummary},
+      {kBatchedUpdates, 2, &Workload::CopyInBatches},
   };
   Random& random = client.random();
   if (random.OneIn(4)) MemoryOf(client).node = random.Below(addresses_.size());
@@ -156,6 +157,7 @@ Task<void> Workload::Operate(Client& client) {
 
 Task<void> Workload::FinalReads(Client& client) {
   std::vector<Task<Status> (Workload::*)(Client&)> checks;
+  if (Has(kBatchedUpdates)) checks.push_back(&Workload::FinishCopies);
   if (Has(kTriggers)) checks.push_back(&Workload::CheckSagas);
   if (Has(kLedger)) checks.push_back(&Workload::ReadLedger);
   if (Has(kAudit)) checks.push_back(&Workload::CheckAuditLog);

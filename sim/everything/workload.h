@@ -172,6 +172,10 @@ class Workload : public ClientWorkload {
   Task<Status> Compact(Client& client, bool forced);
   Task<Status> CheckLastErasure(Client& client);
 
+  // batched.cc
+  Task<void> CopyInBatches(Client& client);
+  Task<Status> FinishCopies(Client& client);
+
   // sagas.cc
   Task<void> DefineOrders(Client& client);
   Task<void> PlaceOrder(Client& client);

@@ -31,6 +31,7 @@ constexpr Row kParameters[] = {
     {"estimate", kQuery},
     {"union-default-graph", kQuery | kGraphRead},
     {"dry-run", kUpdate},
+    {"in-batches", kUpdate},
     {"entailment", kQuery | kUpdate},
     {"infer", kQuery | kUpdate},
     {"strict", kQuery | kUpdate},

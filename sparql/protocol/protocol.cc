@@ -53,6 +53,7 @@ struct OwnFields {
   std::optional<Timestamp> after;
   std::optional<Entailment> entailment;
   bool infers = true;
+  std::optional<std::string> in_batches;
 };
 
 // Clients of RDF4J write `infer` as their language prints a boolean.
@@ -121,7 +122,8 @@ StatusOr<bool> DecodeOption(std::string_view name, const std::string& value, Own
     }
     return true;
   }
-  if (name != "consistency") return false;
+  if (name == "in-batches") fields->in_batches = value;
+  if (name != "consistency") return name == "in-batches";
   if (value == "linearizable") {
     fields->consistency = Consistency::kLinearizable;
   } else if (value == "bounded") {
@@ -139,6 +141,7 @@ StatusOr<RequestOptions> Combine(const OwnFields& fields) {
   RequestOptions options{.timeout_ms = fields.timeout_ms, .explain = fields.explain, .dry_run = fields.dry_run, .union_default_graph = fields.union_default_graph};
   options.estimate = fields.estimate;
   options.strict = fields.strict;
+  options.in_batches = fields.in_batches;
   options.entailment = fields.infers ? fields.entailment : Entailment::kSimple;
   if (options.estimate && !options.explain) options.explain = ExplainForm::kText;
   const Moment at = fields.at.value_or(Moment());

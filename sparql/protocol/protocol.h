@@ -63,6 +63,8 @@ struct RequestOptions {
   std::optional<Entailment> entailment;
   // The parameter `strict` sets this, which becomes ParseOptions::strict.
   bool strict = false;
+  // The parameter `in-batches` sets this to the name of a batched update.
+  std::optional<std::string> in_batches = std::nullopt;
 };
 
 // Reads the value of the parameter `timeout`. It returns nullopt for an empty one and for zero.

@@ -1,6 +1,8 @@
 #include "sparql/results/result_writer.h"
 
+#include "core/base/bytes.h"
 #include "core/base/check.h"
+#include "sparql/results/encoded_rows.h"
 #include "sparql/results/writers.h"
 
 namespace quadraft::sparql {
@@ -25,6 +27,24 @@ bool IsTripleFormat(ResultFormat format) {
          format == ResultFormat::kTurtle || format == ResultFormat::kTriG ||
          format == ResultFormat::kRdfXml || format == ResultFormat::kJsonLd;
 }
+
+class EncodedRowWriter : public TableWriter {
+ public:
+  explicit EncodedRowWriter(std::string* out) : out_(out) {}
+
+  void Begin(const std::vector<std::string>&) override {}
+  void RowOfViews(std::span<const rdf::TermView* const> terms) override {
+    cells_.clear();
+    for (const rdf::TermView* const term : terms) PutLengthPrefixed(&cells_, term == nullptr ? "" : rdf::EncodeTerm(term->ToTerm()));
+    PutLengthPrefixed(out_, cells_);
+  }
+  void End() override {}
+  void Ask(bool) override {}
+
+ private:
+  std::string* const out_;
+  std::string cells_;
+};
 
 }  // namespace
 
@@ -85,7 +105,7 @@ std::string_view FormatName(ResultFormat format) {
 }
 
 bool FormatFits(ResultFormat format, QueryForm form) {
-  if (format == ResultFormat::kBinaryTable) return form == QueryForm::kSelect;
+  if (format == ResultFormat::kBinaryTable || format == kEncodedRows) return form == QueryForm::kSelect;
   const bool triples = form == QueryForm::kConstruct || form == QueryForm::kDescribe;
   return triples == IsTripleFormat(format);
 }
@@ -119,6 +139,7 @@ StatusOr<std::unique_ptr<ResultWriter>> ResultWriter::New(ResultFormat format, Q
     return InvalidArgument("the answer of a ", FormName(form), " query cannot be written as ",
                            FormatName(format));
   }
+  if (format == kEncodedRows) return std::unique_ptr<ResultWriter>(std::make_unique<EncodedRowWriter>(out));
   switch (format) {
     case ResultFormat::kJson:
       return NewJsonWriter(out);

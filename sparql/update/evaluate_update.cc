@@ -20,6 +20,7 @@
 #include "sparql/update/overlay_view.h"
 #include "sparql/update/read_patterns.h"
 #include "sparql/update/scan_recorder.h"
+#include "sparql/update/size_forecast.h"
 #include "sparql/update/templates.h"
 #include "store/read/gathered_ids.h"
 #include "store/read/term_id.h"
@@ -153,9 +154,12 @@ class Evaluation {
       const InferenceRequest request{operation.entailment, operation.where.get(), /*locks=*/true};
       QR_ASSIGN_OR_RETURN(inferred, InferredView::Open(view, request, &dataset.emplace(operation.dataset), limits_));
     }
-    QR_ASSIGN_OR_RETURN(auto solutions,
-                        Solutions::Open(*operation.where, operation.variables, dataset ? *dataset : operation.dataset,
-                                        inferred != nullptr ? inferred : view, OperationLimits(), columns));
+    const auto open = [&](const QueryLimits& limits) {
+      return Solutions::Open(*operation.where, operation.variables, dataset ? *dataset : operation.dataset,
+                             inferred != nullptr ? inferred : view, limits, columns);
+    };
+    QR_ASSIGN_OR_RETURN(auto solutions, open(OperationLimits()));
+    SizeForecast forecast(*view, writes_);
     Templates deletes(&operation.deletes, "");
     Templates inserts(&operation.inserts, StrCat(blank_prefix_, "t", operations_));
     NetWrites inserted(limits_.memory_bytes_max);  // All deletes come before all inserts.
@@ -164,6 +168,7 @@ class Evaluation {
     while (true) {
       QR_ASSIGN_OR_RETURN(const size_t rows, solutions->Next(&batch));
       if (rows == 0) break;
+      if (forecast.IsDueAfter(rows)) QR_RETURN_IF_ERROR(forecast.CheckSolutions(operation, open, OperationLimits()));
       for (size_t row = 0; row < rows; ++row) {
         if (!interrupt_.Step(sizeof(rdf::Quad) * (operation.deletes.size() + operation.inserts.size()))) return interrupt_.status();
         solution.MoveTo(row);
@@ -205,10 +210,11 @@ class Evaluation {
     const size_t first = 1 - spec.prefix.size();  // The column of the subject.
     const auto scan = view->Scan(spec);
     store::ColumnBatch batch;
-    while (true) {
+    for (SizeForecast forecast(*view, writes_);;) {
       QR_RETURN_IF_ERROR(CheckInterrupted());
       QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
       if (rows == 0) return OkStatus();
+      if (graph != nullptr && forecast.IsDueAfter(rows)) QR_RETURN_IF_ERROR(forecast.CheckScan(spec));
       for (size_t row = 0; row < rows; ++row) {
         rdf::Quad quad;
         QR_ASSIGN_OR_RETURN(quad.subject, view->Lookup(batch.columns[first][row]));

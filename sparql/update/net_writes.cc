@@ -18,6 +18,13 @@ size_t BytesOf(const rdf::Quad& quad) {
 
 }  // namespace
 
+size_t NetWrites::quads_max() const { return bytes_max_ / BytesOf(rdf::Quad()); }
+
+Status NetWrites::TooLarge() const {
+  return OverOwnLimit("the update changes more quads than fit into ", bytes_max_,
+                      " bytes (memory_bytes_max): send it in parts, or use `quadraft update --in-batches` (over HTTP, in-batches=NAME)");
+}
+
 Status NetWrites::Set(rdf::Quad quad, bool inserted) {
   const auto [it, fresh] = index_.try_emplace(rdf::QuadFingerprint(quad), entries_.size());
   if (!fresh) {
@@ -29,10 +36,7 @@ Status NetWrites::Set(rdf::Quad quad, bool inserted) {
     return OkStatus();
   }
   bytes_ += BytesOf(quad);
-  if (bytes_ > bytes_max_) {
-    return OverOwnLimit("the update changes more quads than fit into ", bytes_max_,
-                             " bytes (memory_bytes_max): send it in parts");
-  }
+  if (bytes_ > bytes_max_) return TooLarge();
   entries_.push_back({std::move(quad), inserted});
   ++changes_;
   return OkStatus();

@@ -31,6 +31,9 @@ class NetWrites {
   // ResourceExhausted when the quads mentioned take more than the bound.
   Status Insert(rdf::Quad quad) { return Set(std::move(quad), true); }
   Status Delete(rdf::Quad quad) { return Set(std::move(quad), false); }
+  // No more quads than these fit, however short they are. TooLarge returns that error.
+  size_t quads_max() const;
+  Status TooLarge() const;
 
   const std::vector<Entry>& entries() const { return entries_; }  // In order of first mention.
   uint64_t changes() const { return changes_; }  // Grows with every call that changed something.

@@ -26,6 +26,7 @@ PROLOGUE = f"PREFIX : <{SCHEMA}> PREFIX sh: <http://www.w3.org/ns/shacl#> "
 # This finds a 154th of the triples, and nearly every IRI of its answer lies in another block of terms.
 SCATTERED_ANSWER = PROLOGUE + "SELECT ?s ?w { ?s :year 1999 ; :cites ?w }"
 JOIN = "?s :year ?a ; :cites ?w . ?w :year ?b FILTER(?a < ?b)"
+RENAME = "DELETE { ?s :year ?o } INSERT { ?s :date ?o } WHERE { ?s :year ?o }"
 SHAPES_GRAPH = "GRAPH <http://rdf4j.org/schema/rdf4j#SHACLShapeGraph>"
 SHAPES = ":Work sh:targetSubjectsOf :cites ; sh:path :year ; sh:maxCount 1 ; sh:minCount 1"
 WRITE_PAUSE_SECONDS = 0.02
@@ -141,8 +142,8 @@ class Trial:
         self.cluster.restart(1)
 
     def change(self) -> None:
-        def update(text: str) -> None:
-            self.cli("update", PROLOGUE + text)
+        def update(text: str, *flags: str) -> None:
+            self.cli("update", *flags, PROLOGUE + text)
 
         self.measure("Text index", lambda: self.cli("index", "create", "titles", "--text", "--predicate", SCHEMA + "title"))
         self.cluster.try_cli("index", "drop", "titles")
@@ -152,7 +153,7 @@ class Trial:
             subject = file.readline().split()[0]
         if self.measure("Erasing a subject", lambda: self.cli("erase", "--subject", subject[1:-1], "--no-compact")):
             expect(self.count(f"{{ {subject} ?p ?o }} UNION {{ ?s ?p {subject} }}"), 0)
-        if self.measure("Renaming a predicate", lambda: update("DELETE { ?s :year ?o } INSERT { ?s :date ?o } WHERE { ?s :year ?o }")):
+        if self.measure("Renaming a predicate", lambda: update(RENAME, "--in-batches")):
             expect(self.count("?s :year ?o"), 0)
         if self.measure("CLEAR DEFAULT", lambda: update("CLEAR DEFAULT")):
             expect(self.count("?s ?p ?o"), 0)

@@ -44,7 +44,7 @@ NODE_ROOMS["api"] = list(NODE_ROOMS)
 NODE_ROOMS["feature"] = list(NODE_ROOMS)
 KERNEL = list(NODE_ROOMS)
 # A feature may use the kernel, and no other feature. The one exception is that mergeable graphs start erasures.
-FEATURES = ["history", "interactive", "feed", "saga", "ledger", "keys", "privacy", "compliance", "indexes", "datasets", "merge"]
+FEATURES = ["history", "interactive", "feed", "saga", "ledger", "keys", "privacy", "compliance", "indexes", "datasets", "merge", "batched"]
 NODE_ROOMS |= dict.fromkeys(FEATURES, KERNEL) | {"merge": [*KERNEL, "privacy"]}
 # A restore puts the stored state of all features together, where no node runs.
 NODE_ROOMS["restore"] = [*KERNEL, *FEATURES]

@@ -9,6 +9,9 @@
 #include "node/base/service.h"
 #include "tools/cli/common/dry_run.h"
 #include "tools/cli/common/json_output.h"
+#include "tools/cli/data/disk_forecast.h"
+#include "tools/cli/data/load_progress.h"
+#include "tools/cli/data/shard_spread.h"
 
 namespace quadraft::cli {
 namespace {
@@ -34,6 +37,7 @@ std::vector<uint32_t> FirstBucketsOfTarget(const nlohmann::json& answer) {
 ClusterTarget::ClusterTarget(Env& env, const std::vector<std::string>& endpoints, Duration timeout,
                              bool shows_progress)
     : env_(env),
+      endpoints_(endpoints),
       shows_progress_(shows_progress),
       pool_(env, endpoints, kBatchesInFlight, timeout) {}
 
@@ -80,6 +84,13 @@ Task<Status> ClusterTarget::CheckFormats(uint32_t needed, std::string_view featu
 
 Task<Status> ClusterTarget::Begin(node::RestoredContent content) {
   content_ = std::move(content);
+  QR_CO_ASSIGN_OR_RETURN(const std::string warning,
+                         co_await ForecastClusterDisks(env_, endpoints_, content_.quads));
+  if (!warning.empty()) std::cerr << "restore: " << warning << "\n";
+  // A cluster with any quad will refuse the restore, and must stay as it is.
+  const std::string news =
+      co_await SpreadShards(env_, endpoints_, content_.quads, /*stored_max=*/0);
+  if (!news.empty()) std::cerr << "restore: " << news << "\n";
   notice_.emplace(shows_progress_ ? "\r\x1b[Krestore: stopped after " : "restore: stopped after ",
                   &written_,
                   " quads; the cluster stays closed and serves no data until the same command has "
@@ -155,7 +166,9 @@ void ClusterTarget::ShowProgress() {
   const uint64_t written = written_, total = std::max({content_.quads, written, uint64_t{1}});
   std::cerr << StrCat(kClearLine, "restore: ", written, " of ", total, " quads, ",
                       100 * written / total, " %  ",
-                      1000 * written / std::max<uint64_t>(elapsed_ms, 1), " quads/s");
+                      1000 * written / std::max<uint64_t>(elapsed_ms, 1), " quads/s",
+                      TimeLeftNote(static_cast<double>(written),
+                                   static_cast<double>(total - written), now - begun_));
 }
 
 }  // namespace quadraft::cli

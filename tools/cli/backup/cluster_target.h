@@ -56,6 +56,7 @@ class ClusterTarget {
   void ShowProgress();
 
   Env& env_;
+  const std::vector<std::string> endpoints_;
   const bool shows_progress_;
   node::RestoredContent content_;
   std::unique_ptr<node::RestoreBatches> batches_;

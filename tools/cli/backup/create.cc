@@ -11,6 +11,7 @@
 #include "store/backup/piece_maker.h"
 #include "tools/cli/backup/stream_reader.h"
 #include "tools/cli/common/cluster_client.h"
+#include "tools/cli/data/load_progress.h"
 
 namespace quadraft::cli {
 namespace {
@@ -295,16 +296,24 @@ class Creation {
     const MonotonicTime now = env_.clock().Now();
     if (!shows_progress_ || now - shown_ < kProgressInterval) return;
     shown_ = now;
-    std::fprintf(stderr, "\r\x1b[Kbackup %llu: %3.0f %%  %llu MB received, %llu MB stored",
+    // The share stands still while a node sorts its shard, and a resumed backup begins above zero.
+    if (timed_share_ == 0 || share < timed_share_) {
+      timed_share_ = share;
+      timed_from_ = now;
+    }
+    const std::string left = TimeLeftNote(share - timed_share_, 1 - share, now - timed_from_);
+    std::fprintf(stderr, "\r\x1b[Kbackup %llu: %3.0f %%  %llu MB received, %llu MB stored%s",
                  static_cast<unsigned long long>(plan_.number), 100 * share,
                  static_cast<unsigned long long>(bytes_received >> 20),
-                 static_cast<unsigned long long>(stored_bytes_ >> 20));
+                 static_cast<unsigned long long>(stored_bytes_ >> 20), left.c_str());
   }
 
   Env& env_;
   BackupStore& store_;
   Plan plan_;
   const bool shows_progress_;
+  double timed_share_ = 0;
+  MonotonicTime timed_from_;
   FirstBackupHook on_begun_;
   size_t tried_ = 0;
   bool stream_counts_ = false;

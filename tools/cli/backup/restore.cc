@@ -4,10 +4,12 @@
 #include <cstdio>
 #include <filesystem>
 #include <functional>
+#include <iostream>
 #include <limits>
 #include <optional>
 #include <utility>
 
+#include "core/env/disk_room.h"
 #include "core/env/replace_file.h"
 #include "net/env/epoll_env.h"
 #include "node/backup/reshard.h"
@@ -18,6 +20,8 @@
 #include "tools/cli/backup/target_folder.h"
 #include "tools/cli/backup/timeline.h"
 #include "tools/cli/common/login.h"
+#include "tools/cli/common/world.h"
+#include "tools/cli/data/disk_forecast.h"
 #include "tools/cli/data/load_progress.h"
 
 namespace quadraft::cli {
@@ -151,6 +155,13 @@ class Restoration {
       : env_(world.plain()), folder_env_(world.env()), request_(request), plan_(plan) {}
 
   Task<Status> Read() {
+    if (const StatusOr<DiskSpace> space = SpaceOn(folder_env_.disk()); space.ok()) {
+      QR_CO_ASSIGN_OR_RETURN(
+          const std::string warning,
+          ForecastDisk(plan_.links.empty() ? plan_.end().quads : plan_.moment.content.quads,
+                       space->free_bytes));
+      if (!warning.empty()) std::cerr << "restore: " << warning << "\n";
+    }
     QR_CO_ASSIGN_OR_RETURN(store_, OpenSource(env_, request_));
     QR_CO_ASSIGN_OR_RETURN(restore_, node::Restore::Begin(folder_env_, request_.into));
     Task<Status> read = plan_.links.empty() ? AddStatesAndLog() : AddLinks();
@@ -262,15 +273,13 @@ class Restoration {
     const MonotonicTime now = env_.clock().Now();
     if (!request_.shows_progress || now - shown_ < kProgressInterval) return;
     shown_ = now;
-    std::string line =
-        StrCat("\r\x1b[Krestore: ", pieces_done_, " of ", pieces_total_, " pieces, ");
+    std::string line = StrCat("\r\x1b[Krestore: ", pieces_done_, " of ", pieces_total_, " pieces");
     // The state has no quads until the backup is whole. Pieces of the archived log follow it.
     if (pieces_done_ < pieces_total_) {
-      const auto elapsed = static_cast<uint64_t>((now - begun_) / milliseconds(1));
-      StrAppend(&line, TimeLeftText(elapsed * (pieces_total_ - pieces_done_) / pieces_done_ / 1000),
-                " left");
+      line += TimeLeftNote(static_cast<double>(pieces_done_),
+                           static_cast<double>(pieces_total_ - pieces_done_), now - begun_);
     } else {
-      StrAppend(&line, restore_->state().quad_count(), " quads");
+      StrAppend(&line, ", ", restore_->state().quad_count(), " quads");
     }
     std::fputs(line.c_str(), stderr);
   }

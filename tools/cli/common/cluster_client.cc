@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/cord.h"
+#include "core/auth/grants.h"
 #include "net/http/percent.h"
 #include "sparql/own_limit.h"
 #include "sparql/protocol/shape_refusal.h"
@@ -77,6 +78,7 @@ ClusterClient::ClusterClient(Env& env, std::vector<std::string> endpoints)
 http::HttpClient& ClusterClient::Connection(size_t i) {
   if (!connections_[i]) {
     http::ClientOptions options = login_ ? http::ClientOptions{.headers = *login_} : ClientOptionsWithLogin(endpoints_[i]);
+    if (ignores_dataset_) std::erase_if(options.headers, [](const auto& header) { return header.first == auth::kDatasetHeader; });
     connections_[i] = std::make_unique<http::HttpClient>(env_, endpoints_[i], std::move(options));
   }
   return *connections_[i];

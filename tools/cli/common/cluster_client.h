@@ -53,6 +53,9 @@ class ClusterClient {
   // Sends these headers instead of the user's login and purpose. This is for another cluster than the user's own, and must come first.
   void UseOnlyLogin(http::Headers login) { login_ = std::move(login); }
 
+  // Leaves the command's dataset out, for requests about the whole cluster. This must come first too.
+  void IgnoreDataset() { ignores_dataset_ = true; }
+
   // A command that asks each of `count` endpoints through a client of its own calls this, so that a node that hangs delays no other.
   void AskAsOneOf(size_t count) { has_siblings_ = count > 1; }
 
@@ -69,6 +72,7 @@ class ClusterClient {
   size_t current_ = 0;
   bool reached_any_ = false;
   bool has_siblings_ = false;
+  bool ignores_dataset_ = false;
 };
 
 // What a node says of a failure: plain text or application/problem+json, without the line that repeats the status.

@@ -46,6 +46,7 @@ struct LoadOptions {
   bool blank_nodes_by_base = false;  // As in LoadReader::Options.
   bool no_prefixes = false;       // The prefixes that the files declare are not stored.
   bool no_summary = false;        // Unlike `quiet`, this keeps the progress line.
+  bool no_disk_check = false;     // The load begins even if the disks seem too small for it.
 };
 int RunLoad(const LoadOptions& options);
 

@@ -47,6 +47,7 @@ constexpr DatasetRule kDatasetRules[] = {
     {"backup", Reach::kCluster, "restore", "only --dataset limits a restore to one dataset"},
     {"backup", Reach::kNone, "list"},
     {"backup", Reach::kNone, "verify"},
+    {"batched", Reach::kChosen},
     {"cluster", Reach::kNone, "status"},
     {"compact", Reach::kCluster, "", "a compaction covers all datasets"},
     {"config", Reach::kNone, "check"},

@@ -31,7 +31,7 @@ Subcommands:
 )";
 
 constexpr std::pair<std::string_view, std::string_view> kCommandGroups[] = {
-    {"Data", "load query update shell export convert validate infer"},
+    {"Data", "load query update batched shell export convert validate infer"},
     {"Datasets and indexes", "dataset graph index"},
     {"Applications", "transaction diff patch watch feed saga trigger merge"},
     {"Nodes and clusters", "start config member node cluster shard balance partition upgrade gen"},

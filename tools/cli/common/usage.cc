@@ -31,6 +31,7 @@ constexpr std::string_view kCommandExamples[] = {
     "auth check alice 'SELECT * { GRAPH ?g { ?s ?p ?o } }'",
     "backup create /var/backups/quadraft",
     "balance pause size load",
+    "batched resume rename-years",
     "cert certs n1 10.0.0.1 node:1",
     "cluster grow --replicas 3 --yes",
     "compact --erase",

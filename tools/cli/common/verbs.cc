@@ -21,7 +21,7 @@ constexpr VerbAlias kVerbAliases[] = {
     {"merge", "list", "status"},  {"merge", "show", "status"}};
 
 constexpr const char* kCommandsThatList[] = {"graph", "group", "member",  "node", "role",
-                                             "saga",  "token", "trigger", "user"};
+                                             "saga",  "token", "trigger", "user", "batched"};
 
 }  // namespace
 

@@ -45,11 +45,17 @@ class DumpPrinter {
     reader_->OnQuad([this](rdf::Quad&& quad) { return writer_->Write(quad); });
   }
 
+  bool shows_progress() const { return shows_progress_; }
+  void Expect(double quads) { expected_ = quads; }
+
   Status Feed(std::string_view nquads) {
     quads_ += static_cast<uint64_t>(std::ranges::count(nquads, '\n'));
     if (const MonotonicTime now = clock_.Now(); shows_progress_ && now >= next_progress_) {
       next_progress_ = now + kDumpProgressInterval;
-      std::fputs(StrCat("\r\x1b[Kexport: ", Thousands(quads_), " quads  ", Rate()).c_str(), stderr);
+      const auto done = static_cast<double>(quads_);
+      const std::string left = TimeLeftNote(done, expected_ - done, now - start_);
+      std::fputs(StrCat("\r\x1b[Kexport: ", Thousands(quads_), " quads  ", Rate(), left).c_str(),
+                 stderr);
     }
     if (reader_ == nullptr) return Print(nquads);
     QR_RETURN_IF_ERROR(reader_->Feed(nquads));
@@ -92,6 +98,7 @@ class DumpPrinter {
   const MonotonicTime start_ = clock_.Now();
   MonotonicTime next_progress_ = start_ + kDumpProgressInterval;
   uint64_t quads_ = 0;
+  double expected_ = 0;
   std::string text_;
   // Both are null if the N-Quads are printed as they come.
   std::unique_ptr<rdf::Writer> writer_;
@@ -126,6 +133,24 @@ Task<Status> CheckSyntaxHasRoom(ClusterClient& client, const DumpOptions& option
                                "with --graph IRI or --graph default");
 }
 
+// The count serves only the progress line, so the result is zero if it takes long.
+Task<double> CountDumpedQuads(ClusterClient& client, const DumpOptions& options) {
+  constexpr Duration kCountTimeout = seconds(5);
+  std::string pattern = "?s ?p ?o";
+  if (options.graph.empty()) {
+    pattern = "{ ?s ?p ?o } UNION { GRAPH ?g { ?s ?p ?o } }";
+  } else if (options.graph != "default") {
+    pattern = "GRAPH ";
+    rdf::AppendNTerm(&pattern, rdf::Term::Iri(options.graph));
+    pattern += " { ?s ?p ?o }";
+  }
+  const StatusOr<nlohmann::json> rows = co_await Select(
+      client, StrCat("SELECT (COUNT(*) AS ?n) { ", pattern, " }"), kCountTimeout, options.at);
+  co_return rows.ok() && rows->size() == 1
+      ? std::strtod(BoundValue(rows->front(), "n").c_str(), nullptr)
+      : 0;
+}
+
 }  // namespace
 
 Task<Status> Dump(Env& env, std::vector<std::string> endpoints, const DumpOptions& options,
@@ -143,6 +168,7 @@ Task<Status> Dump(Env& env, std::vector<std::string> endpoints, const DumpOption
     }
   }
   DumpPrinter printer(env.clock(), syntax, prefixes, options.quiet);
+  if (printer.shows_progress()) printer.Expect(co_await CountDumpedQuads(client, options));
   DownloadReader download;
   download.silence_max = timeout;
   download.take = [&printer](std::string_view piece) {

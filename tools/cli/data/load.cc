@@ -12,25 +12,22 @@
 #include <iostream>
 #include <map>
 #include <memory>
-#include <set>
 
 #include "core/rdf/checked_term.h"
-#include "core/rdf/known_prefixes.h"
-#include "net/http/percent.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
-#include "sparql/protocol/errors.h"
 #include "tools/cli/common/control_group.h"
 #include "tools/cli/common/interrupt.h"
 #include "tools/cli/common/login.h"
-#include "tools/cli/common/prefixes.h"
 #include "tools/cli/common/quantity.h"
 #include "tools/cli/common/version.h"
 #include "tools/cli/common/world.h"
+#include "tools/cli/data/disk_forecast.h"
 #include "tools/cli/data/load_batches.h"
 #include "tools/cli/data/load_blank_nodes.h"
 #include "tools/cli/data/load_failure.h"
 #include "tools/cli/data/load_journal.h"
+#include "tools/cli/data/load_prefixes.h"
 #include "tools/cli/data/load_progress.h"
 #include "tools/cli/data/load_reader.h"
 #include "tools/cli/data/load_sender.h"
@@ -41,9 +38,6 @@ namespace {
 
 constexpr Duration kProgressInterval = milliseconds(500);
 constexpr Duration kShardsTimeout = seconds(5);
-constexpr Duration kPrefixTimeout = seconds(15);
-// A new cluster refuses prefixes until it has agreed on its formats, as does one during an upgrade.
-constexpr Duration kFirstRecordWait = seconds(3), kFirstRecordPause = milliseconds(20);
 // The shards of an elastic cluster split under a load, so the client asks for them again.
 constexpr Duration kShardsInterval = seconds(2);
 // A pipe is expected to bring so many times the quads that it has brought so far.
@@ -167,7 +161,7 @@ class Loader {
       Warn(chunk.warning);
       QR_CO_RETURN_IF_ERROR(chunk.status);
       Warn(chunk.notes);
-      for (const auto& [prefix, space] : chunk.prefixes) NotePrefix(prefix, space);
+      for (const auto& [prefix, space] : chunk.prefixes) prefixes_.Note(prefix, space);
       lost_ = lost_ || !chunk.notes.empty();
       if (sender_ && !chunk.quads.inserts().empty())
         QR_CO_RETURN_IF_ERROR(co_await Store(std::move(chunk)));
@@ -185,6 +179,7 @@ class Loader {
     if (!is_sorted_) {
       first_chunks_.push_back(std::move(chunk));
       if (batches_->TakeFull().empty()) co_return OkStatus();
+      QR_CO_RETURN_IF_ERROR(co_await CheckDisks());
       co_await BeginSorting();
       for (const LoadChunk& kept : first_chunks_) Add(kept);
       first_chunks_.clear();
@@ -195,17 +190,26 @@ class Loader {
     co_return co_await Send(batches_->TakeFull());
   }
 
-  // A failure costs only speed, because the cluster splits its shards by itself as they grow.
+  // Returns zero if that is not known, as for a pipe.
+  uint64_t ExpectedQuads() const {
+    if (!progress_.bytes_total || progress_.bytes_read == 0) return 0;
+    return static_cast<uint64_t>(static_cast<unsigned __int128>(*progress_.bytes_total) * progress_.quads_read / progress_.bytes_read);
+  }
+
+  Task<Status> CheckDisks() {
+    if (options_.no_disk_check) co_return OkStatus();
+    const StatusOr<std::string> warning = co_await ForecastClusterDisks(env_, endpoints_, ExpectedQuads());
+    if (!warning.ok()) co_return FailedPrecondition(warning.status().message(), ", or try all the same with --no-disk-check");
+    if (!warning->empty()) Warn("load: " + *warning);
+    co_return OkStatus();
+  }
+
   Task<void> SpreadIfLarge() {
-    const uint64_t parts = progress_.bytes_total ? *progress_.bytes_total / std::max<uint64_t>(progress_.bytes_read, 1) : kPipeGrowth;
-    const uint64_t quads = progress_.quads_read * parts;
+    const uint64_t quads = progress_.bytes_total ? ExpectedQuads() : progress_.quads_read * kPipeGrowth;
     if (quads < kSpreadLoadQuadsMin || std::exchange(has_spread_, true)) co_return;
-    ClusterClient client(env_, endpoints_);
-    const StatusOr<uint64_t> shards = co_await SpreadShards(env_, client, quads);
+    const std::string news = co_await SpreadShards(env_, endpoints_, quads);
+    if (!news.empty() && !options_.quiet) Warn("load: " + news);
     co_await FollowShards();
-    if (options_.quiet) co_return;
-    if (!shards.ok()) Warn(StrCat("load: going on without spreading the shards over the nodes first: ", Message(shards.status())));
-    if (shards.value_or(0) > 0) Warn(StrCat("load: the cluster now has ", *shards, " shards, so that its nodes share the load"));
   }
 
   // Without an answer about the shards, the quads are sorted as before, or not at all.
@@ -318,32 +322,10 @@ class Loader {
     co_return OkStatus();
   }
 
-  void NotePrefix(const std::string& prefix, const std::string& space) {
-    if (prefixes_.size() < kLoadedPrefixesMax && prefixes_.try_emplace(prefix, space).first->second != space) ambiguous_.insert(prefix);
-  }
-
-  void WarnOfSurprisingPrefixes() const {
-    for (const auto& [prefix, space] : prefixes_) {
-      const std::string_view usual = rdf::ImpliedNamespace(prefix);
-      if (ambiguous_.contains(prefix)) Warn(StrCat("load: the files disagree on the prefix ", http::PercentEncode(prefix), ":, so the first one counts"));
-      if (!usual.empty() && usual != space) Warn(StrCat("load: the files redefine the prefix ", prefix, ":, which otherwise means <", usual, "> in queries"));
-    }
-  }
-
-  // The quads are stored by now, so a failure is only worth a note.
   Task<void> StorePrefixes() {
-    if (prefixes_.empty() || options_.no_prefixes) co_return;
-    if (!options_.quiet) WarnOfSurprisingPrefixes();
-    ClusterClient client(env_, endpoints_);
-    const MonotonicTime give_up = env_.clock().Now() + kFirstRecordWait;
-    Status added = co_await AddPrefixes(client, prefixes_, kPrefixTimeout);
-    while (sparql::HttpStatusFor(added) == 412 && env_.clock().Now() < give_up) {
-      co_await Sleep(env_.executor(), kFirstRecordPause);
-      added = co_await AddPrefixes(client, prefixes_, kPrefixTimeout);
-    }
-    if (added.ok() || (absl::IsAlreadyExists(added) && options_.quiet)) co_return;
-    const std::string why = Message(added);
-    Warn(StrCat("load: some prefixes were not stored (--no-prefixes skips them): ", why.substr(0, why.find('\n'))));
+    if (options_.no_prefixes) co_return;
+    const std::vector<std::string> warnings = co_await prefixes_.Store(env_, endpoints_, options_.quiet);
+    for (const std::string& warning : warnings) Warn(warning);
   }
 
   int Conclude(const Status& status) const {
@@ -423,9 +405,7 @@ class Loader {
   LoadProgress progress_;
   // Part of a file was left out.
   bool lost_ = false;
-  // The first declaration of each prefix counts.
-  PrefixTable prefixes_;
-  std::set<std::string> ambiguous_;
+  LoadPrefixes prefixes_;
 
   const BlankNodeNotes blank_notes_;
   // The digests that are still to be recorded, by the position of their file.

@@ -23,6 +23,14 @@ std::string Thousands(uint64_t number) {
   return out;
 }
 
+std::string TimeLeftNote(double done, double left, Duration elapsed) {
+  if (done <= 0 || left <= 0) return "";
+  return StrCat("  ",
+                TimeLeftText(static_cast<uint64_t>(std::chrono::duration<double>(elapsed).count() *
+                                                   left / done)),
+                " left");
+}
+
 std::string ProgressLine(const LoadProgress& progress) {
   const double rate = static_cast<double>(progress.quads_timed) / std::max(progress.seconds, 1e-3);
   std::string line = StrCat("load: ", Thousands(progress.quads_done), " quads  ",

@@ -13,6 +13,7 @@
 #include "core/txn/client_write_set.h"
 #include "core/txn/write_set.h"
 #include "tools/cli/common/rdf_file.h"
+#include "tools/cli/data/disk_forecast.h"
 #include "tools/cli/data/load_batches.h"
 #include "tools/cli/data/load_blank_nodes.h"
 #include "tools/cli/data/load_journal.h"
@@ -391,6 +392,20 @@ TEST(LoadProgressTest, TimeLeftFollowsFromWhatThisRunHasStored) {
   EXPECT_EQ(ProgressLine(progress), "load: 40,000 quads  5 quads/s  40 %  3 h 20 min left");
   progress.bytes_total.reset();
   EXPECT_EQ(ProgressLine(progress), "load: 40,000 quads  5 quads/s");
+}
+
+TEST(DiskForecastTest, RefusesOnlyWhatCannotFit) {
+  constexpr uint64_t kBillion = 1'000'000'000;
+  EXPECT_TRUE(absl::IsFailedPrecondition(ForecastDisk(kBillion, 5 * kBillion).status()));
+  EXPECT_TRUE(ForecastDisk(kBillion, 7 * kBillion).value().starts_with("the disk may fill up"));
+  EXPECT_EQ(ForecastDisk(kBillion, 100 * kBillion).value(), "");
+  EXPECT_EQ(ForecastDisk(1000, 0).value(), "");
+}
+
+TEST(TimeLeftNoteTest, ExtrapolatesTheRate) {
+  EXPECT_EQ(TimeLeftNote(1, 3, seconds(3)), "  9 s left");
+  EXPECT_EQ(TimeLeftNote(0, 3, seconds(3)), "");
+  EXPECT_EQ(TimeLeftNote(4, -1, seconds(3)), "");
 }
 
 }  // namespace

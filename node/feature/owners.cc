@@ -1,30 +1,33 @@
-#include "node/saga/owners.h"
+#include "node/feature/owners.h"
 
 #include "core/rdf/text.h"
 #include "node/auth/owner_name.h"
 #include "node/base/fields.h"
 
-namespace quadraft::node::saga {
-StatusOr<auth::Principal> OwnerFor(const User& by) {
+namespace quadraft::node {
+StatusOr<auth::Principal> OwnerFor(const PrincipalPtr& by) {
   if (!HasLogin(by)) return auth::Principal();
   FieldWriter stored;
   stored.User(*by);
   if (!rdf::CheckUtf8(stored.encoded()).ok())
-    return InvalidArgument("the name or a group of this login is not UTF-8, so it can own no saga");
-  // A saga keeps its purpose, but outlives the browser login that has started it.
+    return InvalidArgument(
+        "the name or a group of this login is not UTF-8, so it can own no background work");
+  // The work keeps its purpose, but outlives the browser login that has started it.
   auth::Principal owner = *by;
   owner.session.clear();
   owner.dataset.clear();
   return owner;
 }
 
-bool IsOwner(const User& by, const auth::Principal& owner) {
+bool IsOwner(const PrincipalPtr& by, const auth::Principal& owner) {
   return !HasLogin(by) || (!owner.name.empty() && OwnerNameOf(by.get()) == OwnerNameOf(&owner));
 }
 
-bool IsOperator(Access& access, const User& by) { return access.Check(by, auth::kOperate).ok(); }
+bool IsOperator(Access& access, const PrincipalPtr& by) {
+  return access.Check(by, auth::kOperate).ok();
+}
 
-Status CheckMayChange(Access& access, const User& by, const auth::Principal& owner) {
+Status CheckMayChange(Access& access, const PrincipalPtr& by, const auth::Principal& owner) {
   if (IsOperator(access, by)) return OkStatus();
   return access.Check(by, IsOwner(by, owner) ? auth::kWriteData : auth::kOperate);
 }
@@ -51,4 +54,4 @@ std::string FurtherDatasetName(Access& access, std::string_view dataset) {
   return dataset.empty() ? std::string() : access.DatasetNameOf(dataset).value_or("(dropped)");
 }
 
-}  // namespace quadraft::node::saga
+}  // namespace quadraft::node

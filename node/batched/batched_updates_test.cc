@@ -1,0 +1,129 @@
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "node/batched/state.h"
+#include "node/testing/batched_bed.h"
+#include "node/testing/erased_restores.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr ElasticCluster::Shape kOneShard = {.nodes = 1, .shards = 1, .replicas = 0};
+
+void ExpectEffectsOfOrdinaryUpdates(BatchedBed& test) {
+  constexpr std::string_view kReset =
+      "DROP ALL ; INSERT DATA { :a :old 1, 'x'@en--rtl, 01.50, <<( :a :b 2 )>> . :b :old :a, 2 . "
+      "GRAPH :g { :a :p :b } GRAPH :h { :c :p 'd' } }";
+  for (const std::string_view text : std::initializer_list<std::string_view>{
+           kBatchedRename, "DELETE { ?s ?p ?o } INSERT { ?o ?p ?s } WHERE { ?s ?p ?o }",
+           "DELETE { ?s ?p ?o } INSERT { ?s ?p ?n } WHERE { ?s ?p ?o BIND(?o + 1 AS ?n) }",
+           "INSERT { GRAPH ?g { :x :says <<( ?s ?p ?o )>> } } WHERE { GRAPH ?g { ?s ?p ?o } }",
+           "WITH :g DELETE { ?s ?p ?o } INSERT { ?s :q ?v } USING :g USING :h WHERE { ?s ?p ?o "
+           "OPTIONAL { ?o ?q ?v } }",
+           "INSERT { :x :y :z } WHERE { ?s :old 2 }", "MOVE :g TO :h", "COPY DEFAULT TO :g",
+           "ADD :g TO DEFAULT", "MOVE :g TO :g", "COPY SILENT :none TO :g",
+           "CLEAR DEFAULT ; MOVE :h TO DEFAULT ; DROP GRAPH :g"}) {
+    SCOPED_TRACE(text);
+    ASSERT_TRUE(Says(test.bed.Update(kReset), 200));
+    ASSERT_TRUE(Says(test.bed.Update(text), 200));
+    const QuadLines expected = test.bed.Quads();
+    ASSERT_TRUE(Says(test.bed.Update(kReset), 200));
+    ASSERT_TRUE(Says(test.Start(text), 202));
+    EXPECT_EQ(test.Await(), "done") << test.Ask("GET").body;
+    EXPECT_EQ(test.bed.Quads(), expected);
+    ASSERT_TRUE(Says(test.Ask("DELETE"), 204));
+  }
+}
+
+TEST(BatchedUpdatesTest, HaveTheEffectOfOrdinaryUpdates) {
+  {
+    BatchedBed remote;
+    ExpectEffectsOfOrdinaryUpdates(remote);
+  }
+  BatchedBed local(kOneShard);
+  ExpectEffectsOfOrdinaryUpdates(local);
+}
+
+TEST(BatchedUpdatesTest, KeepStoredBlankNodesAndMakeNewOnes) {
+  BatchedBed test(kOneShard);
+  ASSERT_EQ(test.bed.Insert("_:a..b :old 1 ; :kept 2 . [] :old 3 ; :kept 4"), 200);
+  ASSERT_TRUE(Says(
+      test.Start("DELETE { ?s :old ?o } INSERT { ?s :v [ :is ?o ] } WHERE { ?s :old ?o }"), 202));
+  ASSERT_EQ(test.Await(), "done");
+  ASSERT_TRUE(
+      Says(test.bed.Update(
+               "INSERT { :pair :sum ?n } WHERE { ?s :kept ?k ; :v/:is ?o BIND(?k + ?o AS ?n) }"),
+           200, "\"inserted\": 2"));
+  EXPECT_EQ(test.bed.Quads().size(), 8);
+}
+
+TEST(BatchedUpdatesTest, ARepeatedRequestRunsOnceUntilItIsForgotten) {
+  BatchedBed test(kOneShard);
+  for (int copy = 0; copy < 2; ++copy) {
+    ASSERT_TRUE(Says(test.Start("INSERT { [] :p 1 } WHERE {}"), 202));
+    ASSERT_EQ(test.Await(), "done");
+  }
+  EXPECT_EQ(test.bed.Quads().size(), 1);
+  EXPECT_TRUE(Says(test.Start(kBatchedRename), 409, "another batched update"));
+  ASSERT_TRUE(Says(test.Ask("DELETE"), 204));
+  test.cluster.world().RunFor(seconds(1));
+  EXPECT_EQ(test.cluster.node(test.bed.node)->state().records().SummaryOf(batched::kRecords).count,
+            0);
+}
+
+TEST(BatchedUpdatesTest, RefusalsChangeNothing) {
+  BatchedBed test(kOneShard);
+  ASSERT_EQ(test.bed.Insert(":a :old 'no iri' . GRAPH :g { :a :p 1 }"), 200);
+  for (const char* name : {"", "true", "a/b", "u&dry-run=true"})
+    EXPECT_TRUE(Says(test.Start(kBatchedRename, name), 400));
+  for (const char* text : {"INSERT DATA { :a :b 1 }", "CLEAR DEFAULT ; DROP ALL"})
+    EXPECT_TRUE(Says(test.Start(text), 400, "ordinary update"));
+  for (const char* text : {"COPY :none TO :g", "MOVE :g TO <urn:quadraft:internal:x>"}) {
+    ASSERT_TRUE(Says(test.Start(text), 202));
+    EXPECT_EQ(test.Await(), "stopped");
+    ASSERT_TRUE(Says(test.Ask("DELETE"), 204));
+    EXPECT_EQ(test.Await(), "");
+  }
+  EXPECT_EQ(test.bed.Quads().size(), 2);
+}
+
+TEST(BatchedUpdatesTest, StagedInsertionsSurviveTheLossOfTheLeader) {
+  BatchedBed test;
+  test.StopHalfway();
+  EXPECT_TRUE(test.bed.Quads().empty());
+  const NodeId leader = test.cluster.leader().value_or(NodeId());
+  test.cluster.process(leader).Crash();
+  test.bed.node = NodeId{leader.value() % 5 + 1};
+  test.cluster.world().RunFor(seconds(10));
+  ASSERT_TRUE(Says(test.Start(kBatchedRename), 202));
+  EXPECT_EQ(test.Await(), "done");
+  EXPECT_EQ(test.bed.Quads().size(), 3);
+}
+
+TEST(BatchedUpdatesTest, AnErasureReachesStagedBatchesAndTheirBackups) {
+  BatchedBed test;
+  test.StopHalfway();
+  ErasedChain backup;
+  ASSERT_EQ(ExtendChain(test.bed, &backup), OkStatus());
+  EXPECT_TRUE(Says(test.bed.Erase("subject=urn:other"), 200));
+  EXPECT_NE(test.bed.Compact().find("batched update u"), std::string::npos);
+  EXPECT_TRUE(Says(test.bed.Erase("subject=urn:a"), 409, "batched update u"));
+  EXPECT_TRUE(Says(test.bed.Erase("subject=urn:a", "force=true"), 200));
+  EXPECT_TRUE(Says(test.Ask("GET"), 404));
+  EXPECT_EQ(test.bed.Compact(), "done");
+
+  const RestoredContents restored =
+      RestoreErasedStream(backup, UINT64_MAX, {.newest = test.bed.List()}).value();
+  std::string staged;
+  for (const rdf::Quad& quad : restored.quads) {
+    EXPECT_FALSE(batched::IsTextQuad(quad));
+    if (!batched::IsBatchQuad(quad)) continue;
+    const txn::WriteSet batch = batched::UnpackBatch(quad).value();
+    for (const rdf::Quad& insert : batch.inserts) staged += insert.subject.value;
+  }
+  EXPECT_EQ(staged, "urn:b");
+}
+
+}  // namespace
+}  // namespace quadraft::node

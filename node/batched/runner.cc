@@ -1,0 +1,340 @@
+#include "node/batched/runner.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/audit/graph_set.h"
+#include "core/base/mutant.h"
+#include "core/base/sim_points.h"
+#include "node/audit/audit_log.h"
+#include "node/auth/graph_use.h"
+#include "node/backup/version_holds.h"
+#include "node/batched/changes.h"
+#include "node/feature/catalog.h"
+#include "node/feature/owners.h"
+#include "node/query/queries.h"
+#include "node/update/mutations.h"
+#include "sparql/distributed/gathered_query.h"
+#include "sparql/protocol/errors.h"
+#include "sparql/results/encoded_rows.h"
+
+namespace quadraft::node::batched {
+namespace {
+
+constexpr size_t kBatchQuads = 32u << 10, kAnswerPieceBytes = 512u << 10;
+// Further updates wait for their turn.
+constexpr size_t kWorkingMax = 4;
+constexpr Duration kBusyPause = milliseconds(200);
+// An update stops after so many failures in a row, which take some minutes. Each attempt at an
+// evaluation may be long, so a lack of memory or disk space stops it sooner.
+constexpr uint32_t kFailuresMax = 30, kShortagesMax = 3;
+constexpr size_t kErrorBytesMax = 4096;
+
+// An update that has ended or stopped is not read again until its record changes.
+struct Rest {
+  std::string token;
+  MonotonicTime until;
+};
+
+bool MayPass(const Status& status, uint32_t failures) {
+  if (absl::IsResourceExhausted(status)) return failures < kShortagesMax;
+  return failures < kFailuresMax &&
+         (absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) ||
+          absl::IsAborted(status) || absl::IsCancelled(status) || OldestLeft(status).has_value());
+}
+
+std::string ErrorTextOf(const Status& status) {
+  std::string text = Message(status);
+  if (text.empty()) return ToString(status);
+  if (text.size() <= kErrorBytesMax) return text;
+  // The cut must not fall inside a UTF-8 sequence.
+  size_t end = kErrorBytesMax;
+  while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xc0) == 0x80) --end;
+  return text.substr(0, end) + "...";
+}
+
+}  // namespace
+
+// Workers share this, since they may outlive the coroutine that waits for them.
+struct Runner::Evaluation {
+  Evaluation(sparql::UpdateOperation operation, std::string blank_prefix)
+      : source(operation.source),
+        silent(operation.silent),
+        batcher(std::move(operation), std::move(blank_prefix),
+                SIM_MAYBE("small-update-batches") ? 2 : kBatchQuads),
+        query(batcher.TakeQuery()) {}
+
+  // Reads a piece of the answer if the last call has made no batch, and tries to make one.
+  Status Advance() {
+    if (run == nullptr) {
+      QR_ASSIGN_OR_RETURN(
+          run, sparql::StartQuery(std::move(query), dataset.view, sparql::kEncodedRows, limits));
+    }
+    if (quads == 0) {
+      QR_ASSIGN_OR_RETURN(const std::string piece, run->NextPiece(kAnswerPieceBytes));
+      batcher.Feed(piece, run->done());
+    }
+    QR_ASSIGN_OR_RETURN(const txn::WriteSet batch, batcher.NextBatch());
+    quads = batch.deletes.size() + batch.inserts.size();
+    inserts = !batch.inserts.empty();
+    if (quads > 0) packed = Pack(txn::EncodeWriteSet(batch));
+    // A write that is not allowed must stop the update before it has changed anything.
+    return CheckClientWrites(batch, dataset.rights.get());
+  }
+
+  const rdf::Term source;
+  const bool silent;
+  ChangeBatcher batcher;
+  sparql::Query query;
+  DatasetView dataset;
+  sparql::QueryLimits limits;
+  std::shared_ptr<sparql::RunningQuery> run;
+  // This is the same as `run` if the query reads remote shards.
+  std::shared_ptr<sparql::GatheredQuery> gathered;
+
+  // These are the results of the last call of Advance.
+  Status status;
+  size_t quads = 0;
+  bool inserts = false;
+  std::string packed;
+};
+
+Runner::Runner(const FeatureContext& context, const Heads& heads)
+    : context_(context), heads_(heads) {
+  const auto list = [&context] {
+    std::vector<JobWork> work;
+    VisitRecords(context.records(), kRecords, [&work](std::string_view key, const auto&) {
+      work.push_back({std::string(key)});
+    });
+    return work;
+  };
+  context.jobs.Add({.name = "batched-updates",
+                    .what = "runs updates in batches",
+                    .work = list,
+                    .step = [this](JobRun& run) { return Step(run); },
+                    .woken_by_records = true});
+}
+
+Task<StatusOr<Duration>> Runner::Step(JobRun& run) {
+  const std::string* const record = context_.records().Find(StrCat(kRecords, run.key()));
+  if (record == nullptr) co_return kUntilWoken;
+  const std::string token = *record;
+  Rest& rest = run.State<Rest>();
+  if (token == rest.token && context_.Now() < rest.until) co_return rest.until - context_.Now();
+  if (!context_.shards.CheckServesData().ok()) co_return kBusyPause;
+  const auto key = rdf::SplitDatasetKey(run.key());
+  QR_CO_ASSIGN_OR_RETURN(Head head,
+                         co_await heads_.Load(std::string(key.dataset), std::string(key.name)));
+  const bool done = head.progress.phase == Phase::kDone;
+  const Duration left =
+      kRemembered - microseconds(context_.WallNow().unix_us - head.progress.changed.unix_us);
+  Status status;
+  if (!head.quad || head.progress.phase == Phase::kRemoving || (done && left <= Duration(0))) {
+    status = co_await Remove(&head, token);
+  } else if (done || head.progress.stopped()) {
+    rest = {token, context_.Now() + (done ? left : kRemembered)};
+  } else if (working_ == kWorkingMax) {
+    co_return kBusyPause;
+  } else {
+    ++working_;
+    status = co_await Work(run, &head);
+    --working_;
+    if (!status.ok() && !IsChangedRead(status) && !MayPass(status, run.failures())) {
+      Progress stopped = head.progress;
+      stopped.error = ErrorTextOf(status);
+      status = co_await heads_.Set(&head, stopped);
+    }
+  }
+  if (IsChangedRead(status)) co_return kBusyPause;
+  QR_CO_RETURN_IF_ERROR(status);
+  co_return Duration(0);
+}
+
+// A client may have used the name again, in which case it changes the record.
+Task<Status> Runner::Remove(Head* head, std::string token) {
+  QR_CO_RETURN_IF_ERROR(co_await DiscardBatches(*head));
+  if (head->quad) QR_CO_RETURN_IF_ERROR(co_await heads_.Set(head, std::nullopt));
+  RecordEdit forget = [&token](std::optional<std::string>* value) {
+    if (*value == token) value->reset();
+    return OkStatus();
+  };
+  co_return co_await ChangeRecord(context_, head->record(), std::move(forget));
+}
+
+Task<Status> Runner::DiscardBatches(const Head& head) {
+  InternalQuads::Deletion deletion;
+  deletion.commit.set_origin(Origin::kCluster);
+  deletion.commit.snapshot = head.at;
+  deletion.commit.reads.push_back(head.ProgressPattern());
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await heads_.quads().Now());
+  co_return co_await heads_.quads().DeleteInParts(QuadsAt(head.BatchesPattern(), now),
+                                                  std::move(deletion));
+}
+
+Task<Status> Runner::Work(JobRun& run, Head* head) {
+  const Progress progress = head->progress;
+  const bool evaluates = progress.phase == Phase::kEvaluating;
+  if (!evaluates && progress.next_batch == progress.delete_batches + progress.insert_batches)
+    co_return co_await EndOperation(head);
+  QR_CO_RETURN_IF_ERROR(
+      CheckOwnerRight(context_.access, progress.owner, auth::kWriteData, head->dataset));
+  QR_CO_ASSIGN_OR_RETURN(const RequestScope scope,
+                         ScopeOfOwner(context_.access, progress.owner, head->dataset));
+  audit::Record record;
+  record.time = context_.WallNow();
+  record.node = context_.self;
+  record.by = progress.owner;
+  record.by.dataset = FurtherDatasetName(context_.access, head->dataset);
+  record.from = "node";
+  record.method = "DO";
+  record.path = StrCat("/update/batched/", head->name);
+  record.right = auth::NameOf(evaluates ? auth::kReadData : auth::kWriteData);
+  if (context_.audit != nullptr && context_.audit->must()) {
+    QR_CO_RETURN_IF_ERROR(context_.audit->CheckRoom());
+    QR_CO_RETURN_IF_ERROR(co_await context_.audit->Record(record, context_.Deadline()));
+  }
+  Task<Status> work =
+      evaluates ? Evaluate(run, head, scope, &record) : CommitBatch(head, scope, &record);
+  const Status status = co_await std::move(work);
+  record.status = status.ok() ? 200 : sparql::HttpStatusFor(status);
+  if (context_.audit != nullptr) context_.audit->Write(record);
+  co_return status;
+}
+
+Task<StatusOr<std::shared_ptr<Runner::Evaluation>>> Runner::BeginEvaluation(const Head& head,
+                                                                            RequestScope scope,
+                                                                            audit::Record* record) {
+  QR_CO_ASSIGN_OR_RETURN(const std::vector<rdf::Quad> texts,
+                         co_await heads_.quads().ReadNow(head.TextPattern(), 1));
+  if (texts.empty())
+    co_return FailedPrecondition(
+        "an erasure has removed its text; send the remaining operations as a new update");
+  QR_CO_ASSIGN_OR_RETURN(const std::string bytes, Unpack(texts.front().object.value));
+  const auto request = std::make_shared<proto::MutationRequest>();
+  if (!request->ParseFromString(bytes)) co_return DataLoss("its text is malformed");
+  UpdateEvaluation& updates = context_.mutations.evaluation();
+  const MonotonicTime deadline = context_.Now() + JobRun::kLongPartTime;
+  QR_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Change> change,
+                         co_await updates.PrepareStep(request, deadline));
+  std::vector<sparql::UpdateOperation>& operations = change->update.operations;
+  if (operations.size() != head.progress.operations)
+    co_return DataLoss("its text has another number of operations than before");
+  QR_CO_ASSIGN_OR_RETURN(sparql::UpdateOperation operation,
+                         AsModification(std::move(operations[head.progress.operation])));
+  auto evaluation = std::make_shared<Evaluation>(std::move(operation), updates.FreshBlankPrefix());
+  DatasetView& dataset = evaluation->dataset;
+  QR_CO_ASSIGN_OR_RETURN(
+      dataset, co_await context_.queries.ReadPart(WholeDataset(), Freshness(), deadline, scope.by(),
+                                                  /*opens_all=*/true));
+  record->read = GraphsReadBy(evaluation->query, dataset.rights.get());
+  sparql::QueryLimits& limits = evaluation->limits;
+  limits = updates.Limits(deadline);
+  if (dataset.rights != nullptr) Narrow(dataset.rights->limits, context_.env.clock(), &limits);
+  UseIndexesOfDataset(dataset.rights.get(), &limits);
+  if (dataset.shards == nullptr) co_return evaluation;
+  sparql::GatherOptions options =
+      GatherOptionsOf(context_.env, context_.resources.metrics, dataset, limits);
+  context_.resources.ConfigureFragments(&options);
+  QR_CO_ASSIGN_OR_RETURN(
+      evaluation->gathered,
+      sparql::StartGathered(std::move(evaluation->query),
+                            std::make_shared<sparql::Gatherer>(std::move(options)),
+                            sparql::kEncodedRows));
+  evaluation->run = evaluation->gathered;
+  co_return evaluation;
+}
+
+// The first commit fences off a former leader, whose batches come from another snapshot.
+Task<Status> Runner::Evaluate(JobRun& run, Head* head, RequestScope scope, audit::Record* record) {
+  Progress next = head->progress;
+  next.delete_batches = next.insert_batches = next.next_batch = next.staged_quads = 0;
+  QR_CO_RETURN_IF_ERROR(co_await heads_.Set(head, next));
+  QR_CO_RETURN_IF_ERROR(co_await DiscardBatches(*head));
+  QR_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Evaluation> evaluation,
+                         co_await BeginEvaluation(*head, std::move(scope), record));
+  do {
+    if (!run.goes_on()) co_return Unavailable("another node leads by now");
+    run.BeginPart(JobRun::kLongPartTime);
+    if (evaluation->gathered != nullptr && evaluation->quads == 0) {
+      // Without the hold the read goes on, and fails only if its versions do go.
+      (co_await context_.holds.Hold(evaluation->dataset.at)).IgnoreError();
+      evaluation->status = co_await evaluation->gathered->Fill();
+    }
+    Closure advance = [evaluation] { evaluation->status = evaluation->Advance(); };
+    if (evaluation->status.ok()) co_await RunOffloaded(context_.env.executor(), std::move(advance));
+    if (context_.Now() >= evaluation->limits.deadline)
+      co_return FailedPrecondition(
+          "its WHERE part has taken longer than a day, or than the roles of its owner allow");
+    QR_CO_RETURN_IF_ERROR(evaluation->status);
+    if (evaluation->quads > 0) QR_CO_RETURN_IF_ERROR(co_await Stage(head, *evaluation));
+  } while (evaluation->quads > 0 || !evaluation->run->done());
+  next = head->progress;
+  if (!evaluation->source.value.empty() && next.insert_batches == 0) {
+    if (!evaluation->silent)
+      co_return NotFound("there is no graph <", evaluation->source.value,
+                         "> to take quads from; SILENT would let that pass");
+    co_return co_await EndOperation(head);
+  }
+  next.phase = Phase::kCommitting;
+  co_return co_await heads_.Set(head, next);
+}
+
+Task<Status> Runner::Stage(Head* head, const Evaluation& evaluation) {
+  Progress next = head->progress;
+  const uint64_t number = (evaluation.inserts ? next.insert_batches : next.delete_batches)++;
+  next.staged_quads += evaluation.quads;
+  OptimisticCommit commit;
+  commit.internal_writes.inserts.push_back(
+      QuadAt(head->BatchPattern(evaluation.inserts, number), evaluation.packed));
+  co_return (co_await heads_.Replace(head, next, std::move(commit),
+                                     RequestScope::OfCluster(head->dataset)))
+      .status();
+}
+
+Task<Status> Runner::CommitBatch(Head* head, RequestScope scope, audit::Record* record) {
+  Progress next = head->progress;
+  uint64_t number = next.next_batch++;
+  if (QR_MUTANT("batches-insert-first"))
+    number = next.delete_batches + next.insert_batches - next.next_batch;
+  const bool inserts = number >= next.delete_batches;
+  const txn::ReadPattern place =
+      head->BatchPattern(inserts, inserts ? number - next.delete_batches : number);
+  const auto commit = std::make_shared<OptimisticCommit>();
+  QR_CO_ASSIGN_OR_RETURN(commit->internal_writes.deletes,
+                         co_await heads_.quads().Read(place, head->at, 1));
+  if (commit->internal_writes.deletes.empty()) {
+    next.error =
+        StrCat("the recovery of a shard has lost a batch of ", inserts ? "insertions" : "deletions",
+               "; if resumed, the update goes on without it");
+    co_return co_await heads_.Set(head, next);
+  }
+  const auto writes = std::make_shared<StatusOr<txn::WriteSet>>();
+  Closure unpack = [commit, writes] {
+    *writes = UnpackBatch(commit->internal_writes.deletes.front());
+  };
+  co_await RunOffloaded(context_.env.executor(), std::move(unpack));
+  QR_CO_ASSIGN_OR_RETURN(commit->writes, std::move(*writes));
+  const uint64_t quads = commit->writes.deletes.size() + commit->writes.inserts.size();
+  (inserts ? next.insertions : next.deletions) += quads;
+  next.staged_quads -= std::min(next.staged_quads, quads);
+  record->written = audit::GraphSet::kUnknown;
+  QR_CO_ASSIGN_OR_RETURN(const proto::MutationResponse response,
+                         co_await heads_.Replace(head, next, std::move(*commit), std::move(scope)));
+  if (response.has_graphs_written()) record->written = response.graphs_written();
+  record->rows = response.inserted() + response.deleted();
+  record->index = LogIndex(response.log_index());
+  context_.queries.metrics().quads_inserted_total.Add(response.inserted());
+  context_.queries.metrics().quads_deleted_total.Add(response.deleted());
+  co_return OkStatus();
+}
+
+// Batches remain if a source graph was missing, or if the recovery of a shard has brought some back.
+Task<Status> Runner::EndOperation(Head* head) {
+  QR_CO_RETURN_IF_ERROR(co_await DiscardBatches(*head));
+  Progress next = head->progress;
+  next.staged_quads = 0;
+  next.phase = ++next.operation == next.operations ? Phase::kDone : Phase::kEvaluating;
+  co_return co_await heads_.Set(head, next);
+}
+
+}  // namespace quadraft::node::batched

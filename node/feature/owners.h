@@ -1,0 +1,42 @@
+// The user who started background work, such as a saga, and what that user and others may do with it.
+// An owner without a name stands for a request that needed no login.
+#ifndef QUADRAFT_NODE_FEATURE_OWNERS_H_
+#define QUADRAFT_NODE_FEATURE_OWNERS_H_
+
+#include "core/auth/principal.h"
+#include "core/auth/roles.h"
+#include "core/base/status.h"
+#include "node/auth/request_scope.h"
+
+namespace quadraft::node {
+
+inline bool HasLogin(const PrincipalPtr& by) {
+  return by != nullptr && by->proof != auth::kOpenAccessProof;
+}
+// Returns InvalidArgument if the user's name or groups cannot be stored in a literal.
+StatusOr<auth::Principal> OwnerFor(const PrincipalPtr& by);
+// Returns true if `by` is the owner, by whichever login, or if no login was required.
+bool IsOwner(const PrincipalPtr& by, const auth::Principal& owner);
+bool IsOperator(Access& access, const PrincipalPtr& by);
+// Returns PermissionDenied unless `by` is an operator, or is the owner and may write.
+Status CheckMayChange(Access& access, const PrincipalPtr& by, const auth::Principal& owner);
+
+// Both have the rights that the owner has now, and return NotFound if the dataset has been dropped.
+StatusOr<RequestScope> ScopeOfOwner(Access& access, const auth::Principal& owner,
+                                    std::string_view dataset);
+Status CheckOwnerRight(Access& access, const auth::Principal& owner, auth::Right right,
+                       std::string_view dataset = {});
+
+// Judges a graph of `ds` by the rights that the owner has now.
+inline bool OwnerMayRead(Access& access, const auth::Principal& owner, const rdf::Term& graph) {
+  if (!rdf::DatasetOfGraph(graph).empty()) return false;
+  if (owner.name.empty()) return !access.required();
+  return MayReadGraph(access.RightsOf(owner).get(), graph);
+}
+
+// Returns the name of a further dataset, and an empty one for `ds`.
+std::string FurtherDatasetName(Access& access, std::string_view dataset);
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_FEATURE_OWNERS_H_

@@ -1,0 +1,203 @@
+#include "tools/cli/data/batched.h"
+
+#include <unistd.h>
+
+#include <CLI/CLI.hpp>
+#include <cstdlib>
+#include <iostream>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "core/base/hash.h"
+#include "net/http/percent.h"
+#include "tools/cli/common/dry_run.h"
+#include "tools/cli/common/json_output.h"
+#include "tools/cli/common/json_request.h"
+#include "tools/cli/common/world.h"
+#include "tools/cli/data/load_progress.h"
+#include "tools/cli/data/query.h"
+
+namespace quadraft::cli {
+namespace {
+
+constexpr Duration kBatchedPollPause = milliseconds(250);
+// The command outlasts elections and restarts that take less than this.
+constexpr Duration kBatchedOutageMax = seconds(120);
+constexpr size_t kBatchedNameDigits = 16;
+
+struct BatchedOptions {
+  ClientCommon common;
+  std::string verb, name, output = "table";
+  bool force = false;
+};
+
+http::Request BatchedRequest(std::string method, std::string_view name) {
+  return RequestTo(std::move(method), StrCat("/update/batched/", http::PercentEncode(name)));
+}
+
+// Every request about a batched update is safe to repeat.
+Task<StatusOr<nlohmann::json>> FetchBatched(CommandClient& client, http::Request request) {
+  const MonotonicTime end = client.env().clock().Now() + kBatchedOutageMax;
+  while (true) {
+    StatusOr<nlohmann::json> answer =
+        co_await client.FetchObject(request, {}, /*may_be_empty=*/true);
+    const bool may_pass =
+        absl::IsUnavailable(answer.status()) || absl::IsDeadlineExceeded(answer.status());
+    if (!may_pass || !client.cluster().reached_any() || client.env().clock().Now() >= end)
+      co_return answer;
+    co_await Sleep(client.env().executor(), kBatchedPollPause);
+  }
+}
+
+uint64_t CommittedQuadsOf(const nlohmann::json& update) {
+  return NumberAt(update, "deletions") + NumberAt(update, "insertions");
+}
+
+bool HasCommittedNothing(const nlohmann::json& update) {
+  return update.contains("deletions") && CommittedQuadsOf(update) == 0;
+}
+
+// `timed` of the committed quads have taken `elapsed`.
+std::string BatchedProgressLine(const nlohmann::json& update, uint64_t timed, Duration elapsed) {
+  const uint64_t staged = NumberAt(update, "staged"), operations = NumberAt(update, "operations");
+  std::string line = "update: ";
+  if (operations > 1)
+    StrAppend(&line, "operation ", NumberAt(update, "operations_done") + 1, " of ", operations,
+              "  ");
+  if (TextAt(update, "state") == "evaluating")
+    return StrCat(line, "evaluating  ", Thousands(staged), " quads staged");
+  StrAppend(&line, Thousands(CommittedQuadsOf(update)), " quads committed  ", Thousands(staged),
+            " to go");
+  return line + TimeLeftNote(static_cast<double>(timed), static_cast<double>(staged), elapsed);
+}
+
+// Returns the first state in which the update does not work.
+Task<StatusOr<nlohmann::json>> AwaitBatched(CommandClient& client,
+                                            StatusOr<nlohmann::json> update) {
+  const bool shows_progress = isatty(STDERR_FILENO) != 0;
+  MonotonicTime timed_from = client.env().clock().Now();
+  uint64_t untimed = CommittedQuadsOf(*update);
+  while (update.ok() &&
+         (TextAt(*update, "state") == "evaluating" || TextAt(*update, "state") == "committing")) {
+    const MonotonicTime now = client.env().clock().Now();
+    if (TextAt(*update, "state") == "evaluating") {
+      timed_from = now;
+      untimed = CommittedQuadsOf(*update);
+    }
+    if (shows_progress)
+      std::cerr << "\r\x1b[K"
+                << BatchedProgressLine(*update, CommittedQuadsOf(*update) - untimed,
+                                       now - timed_from);
+    co_await Sleep(client.env().executor(), kBatchedPollPause);
+    update = co_await FetchBatched(client, BatchedRequest("GET", TextAt(*update, "name")));
+  }
+  if (shows_progress) std::cerr << "\r\x1b[K";
+  co_return update;
+}
+
+// `request` starts or resumes the update. With `tidies`, the update is removed once its outcome has
+// been printed, unless it is half done.
+Task<StatusOr<int>> FollowBatched(CommandClient& client, http::Request request, std::string name,
+                                  bool tidies, std::string output) {
+  QR_CO_ASSIGN_OR_RETURN(const nlohmann::json first,
+                         co_await FetchBatched(client, std::move(request)));
+  const bool had_ended = TextAt(first, "state") == "done";
+  std::cerr << StrCat("quadraft: the batched update ", name,
+                      had_ended
+                          ? " has ended earlier, and is not run again"
+                          : " goes on even if this command ends; `quadraft batched list` shows it",
+                      "\n");
+  QR_CO_ASSIGN_OR_RETURN(const nlohmann::json last, co_await AwaitBatched(client, first));
+  const std::string state = TextAt(last, "state");
+  const std::string counts = StrCat(Thousands(NumberAt(last, "deletions")), " deletions and ",
+                                    Thousands(NumberAt(last, "insertions")), " insertions");
+  if (state == "removing") co_return Aborted("the update was dropped after ", counts);
+  if (state != "done" && !(tidies && HasCommittedNothing(last))) {
+    co_return Aborted("the update has stopped after ", counts,
+                      ", and keeps the rest for `quadraft batched resume ", name,
+                      "`. Its next step failed: ", TextAt(last, "error"));
+  }
+  if (state == "done" && !PrintsJson(output, last))
+    std::cout << (last.contains("deletions") ? "committed " + counts : "done") << "\n";
+  std::cout.flush();
+  if (tidies) {
+    const Status removed = (co_await FetchBatched(client, BatchedRequest("DELETE", name))).status();
+    if (!removed.ok() && !absl::IsNotFound(removed))
+      std::cerr << StrCat("quadraft: run `quadraft batched drop ", name,
+                          "` before you use the same text again", "\n");
+  }
+  if (state == "done") co_return 0;
+  co_return Aborted("the update has changed nothing: ", TextAt(last, "error"));
+}
+
+Task<StatusOr<int>> ManageBatched(CommandClient& client, const BatchedOptions& options) {
+  if (options.verb == "resume")
+    co_return co_await FollowBatched(client, BatchedRequest("POST", options.name), options.name,
+                                     /*tidies=*/false, options.output);
+  http::Request request = options.verb == "list" ? RequestTo("GET", "/update/batched")
+                                                 : BatchedRequest("GET", options.name);
+  QR_CO_ASSIGN_OR_RETURN(const nlohmann::json page,
+                         co_await client.FetchObject(std::move(request)));
+  if (options.verb == "drop") {
+    const std::string state = TextAt(page, "state");
+    if (!options.force && state != "done" && !(state == "stopped" && HasCommittedNothing(page))) {
+      co_return FailedPrecondition(
+          "nothing was done: the update is unfinished, so it may have deleted quads without "
+          "inserting their replacements; --force drops it all the same");
+    }
+    QR_CO_RETURN_IF_ERROR((co_await client.Fetch(BatchedRequest("DELETE", options.name))).status());
+  } else if (!PrintsJson(options.output, page)) {
+    const nlohmann::json rows =
+        options.verb == "list" ? ArrayAt(page, "updates") : nlohmann::json::array({page});
+    PrintTable(std::cout, TableOf(rows, {{"NAME", "name"},
+                                         {"STATE", "state"},
+                                         {"USER", "user"},
+                                         {"DELETIONS", "deletions"},
+                                         {"INSERTIONS", "insertions"},
+                                         {"STAGED", "staged"},
+                                         {"ERROR", "error"}}));
+  }
+  co_return 0;
+}
+
+}  // namespace
+
+int RunUpdateInBatches(const QueryOptions& options) {
+  if (!options.transaction.empty() || std::getenv("QUADRAFT_TRANSACTION") != nullptr)
+    return Complain(InvalidArgument(
+               "--in-batches is not atomic, so it cannot be part of a transaction")),
+           2;
+  const StatusOr<std::string> text = CheckedTextOf(options);
+  if (!text.ok()) return Complain(text.status()), 2;
+  const std::string name = Fingerprint(*text).ToHex().substr(0, kBatchedNameDigits);
+  http::Request request = RequestTo(
+      "POST", "/sparql", StrCat("in-batches=", name, options.strict ? "&strict=true" : ""));
+  request.headers.emplace_back("content-type", "application/sparql-update");
+  request.body = *text;
+  return RunCommand(options.common, /*only_reads=*/false, [&](CommandClient& client) {
+    return FollowBatched(client, request, name, /*tidies=*/true, options.output);
+  });
+}
+
+std::function<int()> AddBatchedCommand(CLI::App* app, const AddCommonOptions& common) {
+  const auto options = std::make_shared<BatchedOptions>();
+  CLI::App* const sub =
+      app->add_subcommand("batched", "Watch, resume and drop updates that run in batches");
+  common(sub, &options->common);
+  sub->add_option("verb", options->verb, "list; show NAME; resume NAME; drop NAME")
+      ->required()
+      ->check(CLI::IsMember({"list", "show", "resume", "drop"}));
+  sub->add_option("name", options->name, "The name of the update");
+  sub->add_flag("--force", options->force, "drop: discard the changes that are not committed yet");
+  AddOutputOption(sub, &options->output);
+  return [options] {
+    if (options->name.empty() != (options->verb == "list"))
+      return Complain(InvalidArgument("list takes no name, and the other verbs need one")), 2;
+    return RunCommand(options->common,
+                      /*only_reads=*/options->verb == "list" || options->verb == "show",
+                      [&](CommandClient& client) { return ManageBatched(client, *options); });
+  };
+}
+
+}  // namespace quadraft::cli

@@ -1,0 +1,72 @@
+#!/usr/bin/python3
+"""An update that is too large for one transaction is refused, and then runs in batches through a crash.
+
+    batched_test.py QUADRAFT
+"""
+
+import pathlib
+import sys
+
+sys.path.append(str(pathlib.Path(__file__).parents[1] / "bench"))
+from harness import PASSWORD, UPDATE_HEADERS, basic_login, expect, require, run_checks, running, say  # noqa: E402
+
+TRIPLES = 100_000
+RENAME = "DELETE { ?s <x:old> ?o } INSERT { ?s <x:new> ?o } WHERE { ?s <x:old> ?o }"
+BOOKS = ("--dataset", "books")
+
+
+def count(cluster, pattern):
+    return int(cluster.cli("query", "-o", "csv", *BOOKS, f"SELECT (COUNT(*) AS ?n) {{ {pattern} }}").split()[1])
+
+
+def check_refusals(cluster):
+    for text in (RENAME, "MOVE DEFAULT TO <x:g>"):
+        refused = cluster.try_cli("update", *BOOKS, text)
+        require(refused.returncode != 0 and "--in-batches" in refused.stdout, refused.stdout)
+    # Many solutions that make few quads still fit.
+    cluster.cli("update", *BOOKS, "INSERT { ?o <x:used> true } WHERE { ?s <x:old> ?o }")
+    refused = cluster.try_cli("update", "--in-batches", *BOOKS, "COPY <x:missing> TO DEFAULT")
+    require(refused.returncode != 0 and "has changed nothing" in refused.stdout, refused.stdout)
+
+
+def check_crash(cluster):
+    cluster.call(1, "POST", "/books/update?in-batches=rename", RENAME, UPDATE_HEADERS).must(202)
+    cluster.wait_for("a batch has committed", lambda: cluster.get(1, "/books/update/batched/rename")["deletions"] > 0)
+    cluster.kill(1)
+    cluster.restart(1)
+    expect(cluster.cli("batched", "resume", "rename", *BOOKS).splitlines()[-1], "committed 100,000 deletions and 100,000 insertions")
+    expect((count(cluster, "?s <x:old> ?o"), count(cluster, "?s <x:new> ?o")), (0, TRIPLES))
+    cluster.cli("batched", "drop", "rename", *BOOKS)
+    cluster.cli("update", "--in-batches", *BOOKS, "MOVE DEFAULT TO <x:g>")
+    expect((count(cluster, "?s ?p ?o"), count(cluster, "GRAPH <x:g> { ?s <x:new> ?o }")), (0, TRIPLES))
+    expect(cluster.get(1, "/books/update/batched"), {"updates": []})
+
+
+def check_rights(cluster):
+    def call(user, method, path, body=""):
+        return cluster.call(1, method, path, body, UPDATE_HEADERS | {"Authorization": basic_login(f"{user}:{PASSWORD}")})
+
+    cluster.add_users(owner="writer", other="writer", reader="reader", root="admin")
+    cluster.cli("config", "set", "auth", "required")
+    expect(call("reader", "POST", "/update?in-batches=mine", RENAME).status, 403)
+    call("owner", "POST", "/update?in-batches=mine", "INSERT { <x:a> <x:b> 1 } WHERE {}").must(202)
+    cluster.wait_for("it has ended", lambda: call("owner", "GET", "/update/batched/mine").json()["state"] == "done")
+    expect([call("other", method, "/update/batched/mine").status for method in ("GET", "POST", "DELETE")], [404] * 3)
+    expect(call("other", "GET", "/update/batched").json(), {"updates": []})
+    expect(call("root", "GET", "/update/batched/mine").json()["user"], "owner")
+
+
+def main():
+    with running(sys.argv[1], 1, "--query-memory-mb", "16") as cluster:
+        cluster.await_formats()
+        cluster.cli("dataset", "create", "books")
+        data = cluster.folder / "data.nt"
+        data.write_text("".join(f"<x:{number}> <x:old> <x:o{number % 7}> .\n" for number in range(TRIPLES)))
+        cluster.cli("load", str(data), *BOOKS)
+        for check in (check_refusals, check_crash, check_rights):
+            check(cluster)
+    say("batched updates: ok")
+
+
+if __name__ == "__main__":
+    run_checks(main)
