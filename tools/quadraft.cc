@@ -464,7 +464,7 @@ void AddCommands(CLI::App* app, AllOptions* all) {
   AddQuery(app, &all->query);
   CLI::App* update_command = app->add_subcommand("update", "Run a SPARQL update");
   AddQueryOptions(update_command, &all->update, "The update");
-  update_command->add_flag("--in-batches", all->in_batches, "Commit an update of any size in resumable batches, which is not atomic");
+  update_command->add_flag("--in-batches", all->in_batches, "Commit a large update in resumable batches, which is not atomic");
   all->others["batched"] = quadraft::cli::AddBatchedCommand(app, AddCommon);
   AddShell(app, &all->shell);
   AddValidate(app, &all->validate);

@@ -69,11 +69,12 @@ Task<StatusOr<bool>> BatchedUpdates::AwaitUnfinished(Wait wait) {
     }
     if (!std::exchange(wait.force, false)) {
       const std::string dataset = FurtherDatasetName(context_.access, heads.front().dataset);
-      co_return Aborted("the batched update ", heads.front().name,
-                        dataset.empty() ? "" : " in the dataset ", dataset,
-                        " is unfinished, and may have copies of the data (`quadraft batched "
-                        "list`); let it end, or use --force, which "
-                        "discards the changes that it has not committed");
+      co_return Aborted(
+          "the batched update ", heads.front().name, dataset.empty() ? "" : " in the dataset ",
+          dataset,
+          " is unfinished, and may have copies of the data; finish it (`quadraft batched resume`). "
+          "--force would discard its staged insertions, which LOSES the data that it is rewriting, "
+          "and may leave its blank nodes behind");
     }
     for (const Head& head : heads) {
       context_.env.Log(

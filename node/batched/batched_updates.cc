@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "node/auth/owner_name.h"
+#include "node/base/fields.h"
 #include "node/batched/changes.h"
 #include "node/feature/catalog.h"
 #include "node/feature/owners.h"
@@ -27,7 +29,7 @@ Status CheckBatchedName(std::string_view name) {
     return OkStatus();
   return InvalidArgument(
       "nothing was done: a batched update needs a name, such as in-batches=rename-years, of up to ",
-      kBatchedNameBytesMax, " letters, digits, hyphens and underscores");
+      kBatchedNameBytesMax, " letters, digits, hyphens and underscores, other than true and false");
 }
 
 // The message of a conflict names an internal quad.
@@ -66,6 +68,20 @@ Task<Status> BatchedUpdates::Wake(const Head& head) {
       "the outcome is unknown: the cluster may not have noticed the request yet; send it again");
 }
 
+Task<Status> BatchedUpdates::SetOwner(PrincipalPtr by, batched::Progress* progress) {
+  QR_CO_ASSIGN_OR_RETURN(progress->owner, OwnerFor(by));
+  if (!HasLogin(by)) co_return OkStatus();
+  const std::string name = OwnerNameOf(by.get());
+  progress->owner_generation = GenerationIn(context_.records(), name);
+  RecordEdit begin_counting = [](std::optional<std::string>* value) {
+    FieldWriter zero;
+    zero.Number(0);
+    if (!*value) *value = zero.encoded();
+    return OkStatus();
+  };
+  co_return co_await ChangeRecord(context_, GenerationRecordOf(name), std::move(begin_counting));
+}
+
 Task<Status> BatchedUpdates::Create(Head* head, PrincipalPtr by, proto::MutationRequest update,
                                     uint64_t fingerprint) {
   if (context_.records().SummaryOf(batched::kRecords).count >= batched::kUpdatesMax) {
@@ -83,7 +99,7 @@ Task<Status> BatchedUpdates::Create(Head* head, PrincipalPtr by, proto::Mutation
   co_await RunOffloaded(context_.env.executor(), std::move(read));
   batched::Progress progress{.fingerprint = fingerprint};
   QR_CO_ASSIGN_OR_RETURN(progress.operations, *operations);
-  QR_CO_ASSIGN_OR_RETURN(progress.owner, OwnerFor(by));
+  QR_CO_RETURN_IF_ERROR(co_await SetOwner(by, &progress));
   OptimisticCommit commit;
   commit.internal_writes.inserts.push_back(batched::QuadAt(head->TextPattern(), *text));
   co_return (co_await heads_.Replace(head, progress, std::move(commit),
@@ -162,6 +178,14 @@ Task<StatusOr<batched::Head>> BatchedUpdates::Find(PrincipalPtr by, std::string 
 Task<StatusOr<batched::Head>> BatchedUpdates::Resume(PrincipalPtr by, std::string name) {
   QR_CO_ASSIGN_OR_RETURN(Head head, co_await Find(by, std::move(name)));
   QR_CO_RETURN_IF_ERROR(CheckMayChange(context_.access, by, head.progress.owner));
+  batched::Progress& progress = head.progress;
+  const bool has_no_owner = progress.owner.name.ends_with(kRemovedOwnerSuffix) ||
+                            (progress.owner.name.empty() && HasLogin(by));
+  if (has_no_owner && progress.stopped() && progress.phase == batched::Phase::kCommitting) {
+    QR_CO_RETURN_IF_ERROR(context_.access.Check(by, auth::kAdmin));
+    QR_CO_RETURN_IF_ERROR(co_await SetOwner(by, &progress));
+    progress.operations = progress.operation + 1;
+  }
   co_return co_await Continue(std::move(head));
 }
 

@@ -1,5 +1,5 @@
-// The service for updates in batches (docs/adr/0058-batched-updates.md). Any node takes the clients'
-// commands, and the runner does the work.
+// The service for updates in batches (docs/adr/0058-batched-updates.md). Any node takes the
+// clients' commands, and the runner does the work.
 #ifndef QUADRAFT_NODE_BATCHED_BATCHED_UPDATES_H_
 #define QUADRAFT_NODE_BATCHED_BATCHED_UPDATES_H_
 
@@ -29,6 +29,8 @@ class BatchedUpdates : public TermHolder {
   // These show only the updates of `by`, unless that is an operator, and otherwise return NotFound.
   Task<StatusOr<std::vector<Head>>> List(PrincipalPtr by);
   Task<StatusOr<Head>> Find(PrincipalPtr by, std::string name);
+  // An admin takes over the staged batches of a removed user, but not the later operations, which
+  // would read with the admin's rights.
   Task<StatusOr<Head>> Resume(PrincipalPtr by, std::string name);
   // No batch commits after this has succeeded. The staged ones are discarded in the background.
   Task<Status> Remove(PrincipalPtr by, std::string name);
@@ -42,6 +44,7 @@ class BatchedUpdates : public TermHolder {
   Task<StatusOr<std::string>> Admit(PrincipalPtr by);
   Task<Status> Create(Head* head, PrincipalPtr by, proto::MutationRequest update,
                       uint64_t fingerprint);
+  Task<Status> SetOwner(PrincipalPtr by, batched::Progress* progress);
   Task<Status> Wake(const Head& head);
   Task<StatusOr<Head>> Continue(Head head);
   Task<Status> Abandon(Head head);

@@ -19,8 +19,7 @@ void ExpectEffectsOfOrdinaryUpdates(BatchedBed& test) {
            kBatchedRename, "DELETE { ?s ?p ?o } INSERT { ?o ?p ?s } WHERE { ?s ?p ?o }",
            "DELETE { ?s ?p ?o } INSERT { ?s ?p ?n } WHERE { ?s ?p ?o BIND(?o + 1 AS ?n) }",
            "INSERT { GRAPH ?g { :x :says <<( ?s ?p ?o )>> } } WHERE { GRAPH ?g { ?s ?p ?o } }",
-           "WITH :g DELETE { ?s ?p ?o } INSERT { ?s :q ?v } USING :g USING :h WHERE { ?s ?p ?o "
-           "OPTIONAL { ?o ?q ?v } }",
+           "WITH :g DELETE { ?s ?p ?o } INSERT { ?s :q ?o, ?unbound } USING :h WHERE { ?s ?p ?o }",
            "INSERT { :x :y :z } WHERE { ?s :old 2 }", "MOVE :g TO :h", "COPY DEFAULT TO :g",
            "ADD :g TO DEFAULT", "MOVE :g TO :g", "COPY SILENT :none TO :g",
            "CLEAR DEFAULT ; MOVE :h TO DEFAULT ; DROP GRAPH :g"}) {
@@ -79,7 +78,8 @@ TEST(BatchedUpdatesTest, RefusalsChangeNothing) {
     EXPECT_TRUE(Says(test.Start(kBatchedRename, name), 400));
   for (const char* text : {"INSERT DATA { :a :b 1 }", "CLEAR DEFAULT ; DROP ALL"})
     EXPECT_TRUE(Says(test.Start(text), 400, "ordinary update"));
-  for (const char* text : {"COPY :none TO :g", "MOVE :g TO <urn:quadraft:internal:x>"}) {
+  for (const char* text : {"COPY :none TO :g", "MOVE :g TO <urn:quadraft:internal:x>",
+                           "MOVE :g TO <urn:quadraft:merge:none>"}) {
     ASSERT_TRUE(Says(test.Start(text), 202));
     EXPECT_EQ(test.Await(), "stopped");
     ASSERT_TRUE(Says(test.Ask("DELETE"), 204));

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "core/audit/graph_set.h"
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "core/rdf/internal_graph.h"
 #include "node/audit/audit_log.h"
 #include "node/auth/graph_use.h"
 #include "node/backup/version_holds.h"
@@ -13,6 +15,7 @@
 #include "node/feature/catalog.h"
 #include "node/feature/owners.h"
 #include "node/query/queries.h"
+#include "node/update/dry_run.h"
 #include "node/update/mutations.h"
 #include "sparql/distributed/gathered_query.h"
 #include "sparql/protocol/errors.h"
@@ -22,18 +25,23 @@ namespace quadraft::node::batched {
 namespace {
 
 constexpr size_t kBatchQuads = 32u << 10, kAnswerPieceBytes = 512u << 10;
+// The evaluation of a batch, with its shapes, gets at least so much memory for each quad.
+constexpr size_t kMemoryBytesPerQuad = 8u << 10, kBatchQuadsMin = 256;
 // Further updates wait for their turn.
 constexpr size_t kWorkingMax = 4;
 constexpr Duration kBusyPause = milliseconds(200);
 // An update stops after so many failures in a row, which take some minutes. Each attempt at an
 // evaluation may be long, so a lack of memory or disk space stops it sooner.
-constexpr uint32_t kFailuresMax = 30, kShortagesMax = 3;
+constexpr uint32_t kFailuresMax = 150, kShortagesMax = 3;
 constexpr size_t kErrorBytesMax = 4096;
 
 // An update that has ended or stopped is not read again until its record changes.
 struct Rest {
   std::string token;
   MonotonicTime until;
+  bool is_half_done = false;
+  // So many steps have failed in a row since the last rest.
+  uint32_t failures = 0;
 };
 
 bool MayPass(const Status& status, uint32_t failures) {
@@ -45,6 +53,9 @@ bool MayPass(const Status& status, uint32_t failures) {
 
 std::string ErrorTextOf(const Status& status) {
   std::string text = Message(status);
+  // That holds only for the last step, and would mislead.
+  constexpr std::string_view kNothingDone = "nothing was done: ";
+  if (text.starts_with(kNothingDone)) text.erase(0, kNothingDone.size());
   if (text.empty()) return ToString(status);
   if (text.size() <= kErrorBytesMax) return text;
   // The cut must not fall inside a UTF-8 sequence.
@@ -57,11 +68,11 @@ std::string ErrorTextOf(const Status& status) {
 
 // Workers share this, since they may outlive the coroutine that waits for them.
 struct Runner::Evaluation {
-  Evaluation(sparql::UpdateOperation operation, std::string blank_prefix)
+  Evaluation(sparql::UpdateOperation operation, std::string blank_prefix, size_t quads_max)
       : source(operation.source),
         silent(operation.silent),
         batcher(std::move(operation), std::move(blank_prefix),
-                SIM_MAYBE("small-update-batches") ? 2 : kBatchQuads),
+                SIM_MAYBE("small-update-batches") ? 2 : quads_max),
         query(batcher.TakeQuery()) {}
 
   // Reads a piece of the answer if the last call has made no batch, and tries to make one.
@@ -78,14 +89,21 @@ struct Runner::Evaluation {
     quads = batch.deletes.size() + batch.inserts.size();
     inserts = !batch.inserts.empty();
     if (quads > 0) packed = Pack(txn::EncodeWriteSet(batch));
+    const auto is_mergeable = [](const rdf::Quad& quad) {
+      return rdf::IsMergeableGraph(quad.graph);
+    };
+    names_mergeable_graph =
+        std::ranges::any_of(inserts ? batch.inserts : batch.deletes, is_mergeable);
     // A write that is not allowed must stop the update before it has changed anything.
     return CheckClientWrites(batch, dataset.rights.get());
   }
 
+  const std::shared_ptr<std::atomic<bool>> ended = std::make_shared<std::atomic<bool>>(false);
   const rdf::Term source;
   const bool silent;
   ChangeBatcher batcher;
   sparql::Query query;
+  PrincipalPtr by;
   DatasetView dataset;
   sparql::QueryLimits limits;
   std::shared_ptr<sparql::RunningQuery> run;
@@ -95,7 +113,7 @@ struct Runner::Evaluation {
   // These are the results of the last call of Advance.
   Status status;
   size_t quads = 0;
-  bool inserts = false;
+  bool inserts = false, names_mergeable_graph = false;
   std::string packed;
 };
 
@@ -108,11 +126,12 @@ Runner::Runner(const FeatureContext& context, const Heads& heads)
     });
     return work;
   };
-  context.jobs.Add({.name = "batched-updates",
-                    .what = "runs updates in batches",
-                    .work = list,
-                    .step = [this](JobRun& run) { return Step(run); },
-                    .woken_by_records = true});
+  job_ = &context.jobs.Add({.name = "batched-updates",
+                            .what = "runs updates in batches",
+                            .work = list,
+                            .step = [this](JobRun& run) { return Step(run); },
+                            .retry_max = seconds(2),
+                            .woken_by_records = true});
 }
 
 Task<StatusOr<Duration>> Runner::Step(JobRun& run) {
@@ -120,7 +139,12 @@ Task<StatusOr<Duration>> Runner::Step(JobRun& run) {
   if (record == nullptr) co_return kUntilWoken;
   const std::string token = *record;
   Rest& rest = run.State<Rest>();
-  if (token == rest.token && context_.Now() < rest.until) co_return rest.until - context_.Now();
+  if (token == rest.token && context_.Now() < rest.until) {
+    if (!rest.is_half_done) co_return rest.until - context_.Now();
+    // This reaches /tasks and the alert JobStalled.
+    co_return FailedPrecondition(
+        "a batched update has stopped half done; `quadraft batched list` in its dataset says why");
+  }
   if (!context_.shards.CheckServesData().ok()) co_return kBusyPause;
   const auto key = rdf::SplitDatasetKey(run.key());
   QR_CO_ASSIGN_OR_RETURN(Head head,
@@ -132,14 +156,19 @@ Task<StatusOr<Duration>> Runner::Step(JobRun& run) {
   if (!head.quad || head.progress.phase == Phase::kRemoving || (done && left <= Duration(0))) {
     status = co_await Remove(&head, token);
   } else if (done || head.progress.stopped()) {
-    rest = {token, context_.Now() + (done ? left : kRemembered)};
+    rest = {token, context_.Now() + (done ? left : kRemembered),
+            head.progress.phase == Phase::kCommitting};
   } else if (working_ == kWorkingMax) {
     co_return kBusyPause;
   } else {
     ++working_;
     status = co_await Work(run, &head);
     --working_;
-    if (!status.ok() && !IsChangedRead(status) && !MayPass(status, run.failures())) {
+    rest.failures = status.ok() ? 0 : rest.failures + 1;
+    // Like a client's inserts, a batch goes on by itself once a full disk has room again.
+    const bool awaits_room = head.progress.phase == Phase::kCommitting && !status.ok() &&
+                             sparql::HttpStatusFor(status) == 507;
+    if (!status.ok() && !IsChangedRead(status) && !awaits_room && !MayPass(status, rest.failures)) {
       Progress stopped = head.progress;
       stopped.error = ErrorTextOf(status);
       status = co_await heads_.Set(&head, stopped);
@@ -164,6 +193,14 @@ Task<Status> Runner::Remove(Head* head, std::string token) {
 Task<Status> Runner::DiscardBatches(const Head& head) {
   InternalQuads::Deletion deletion;
   deletion.commit.set_origin(Origin::kCluster);
+  // The progress is always removed last.
+  deletion.before_part = [this, &head] {
+    if (!head.quad)
+      context_.env.Log(LogLevel::kWarning,
+                       StrCat("the recovery of a shard has lost the batched update ", head.name,
+                              ", which may have been half done"));
+    return OkStatus();
+  };
   deletion.commit.snapshot = head.at;
   deletion.commit.reads.push_back(head.ProgressPattern());
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await heads_.quads().Now());
@@ -208,7 +245,8 @@ Task<StatusOr<std::shared_ptr<Runner::Evaluation>>> Runner::BeginEvaluation(cons
                          co_await heads_.quads().ReadNow(head.TextPattern(), 1));
   if (texts.empty())
     co_return FailedPrecondition(
-        "an erasure has removed its text; send the remaining operations as a new update");
+        "an erasure has removed its text; drop it, and send the remaining operations as a new "
+        "update");
   QR_CO_ASSIGN_OR_RETURN(const std::string bytes, Unpack(texts.front().object.value));
   const auto request = std::make_shared<proto::MutationRequest>();
   if (!request->ParseFromString(bytes)) co_return DataLoss("its text is malformed");
@@ -221,7 +259,11 @@ Task<StatusOr<std::shared_ptr<Runner::Evaluation>>> Runner::BeginEvaluation(cons
     co_return DataLoss("its text has another number of operations than before");
   QR_CO_ASSIGN_OR_RETURN(sparql::UpdateOperation operation,
                          AsModification(std::move(operations[head.progress.operation])));
-  auto evaluation = std::make_shared<Evaluation>(std::move(operation), updates.FreshBlankPrefix());
+  const size_t quads_max = std::clamp(
+      updates.Limits(deadline).memory_bytes_max / kMemoryBytesPerQuad, kBatchQuadsMin, kBatchQuads);
+  auto evaluation =
+      std::make_shared<Evaluation>(std::move(operation), updates.FreshBlankPrefix(), quads_max);
+  evaluation->by = scope.by();
   DatasetView& dataset = evaluation->dataset;
   QR_CO_ASSIGN_OR_RETURN(
       dataset, co_await context_.queries.ReadPart(WholeDataset(), Freshness(), deadline, scope.by(),
@@ -229,11 +271,13 @@ Task<StatusOr<std::shared_ptr<Runner::Evaluation>>> Runner::BeginEvaluation(cons
   record->read = GraphsReadBy(evaluation->query, dataset.rights.get());
   sparql::QueryLimits& limits = evaluation->limits;
   limits = updates.Limits(deadline);
+  limits.cancelled = evaluation->ended.get();
   if (dataset.rights != nullptr) Narrow(dataset.rights->limits, context_.env.clock(), &limits);
   UseIndexesOfDataset(dataset.rights.get(), &limits);
   if (dataset.shards == nullptr) co_return evaluation;
   sparql::GatherOptions options =
       GatherOptionsOf(context_.env, context_.resources.metrics, dataset, limits);
+  options.owner = evaluation->ended;
   context_.resources.ConfigureFragments(&options);
   QR_CO_ASSIGN_OR_RETURN(
       evaluation->gathered,
@@ -252,6 +296,8 @@ Task<Status> Runner::Evaluate(JobRun& run, Head* head, RequestScope scope, audit
   QR_CO_RETURN_IF_ERROR(co_await DiscardBatches(*head));
   QR_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Evaluation> evaluation,
                          co_await BeginEvaluation(*head, std::move(scope), record));
+  const absl::Cleanup end = [&evaluation] { *evaluation->ended = true; };
+  context_.tasks.Spawn(Watch(run.key(), *head, evaluation->ended));
   do {
     if (!run.goes_on()) co_return Unavailable("another node leads by now");
     run.BeginPart(JobRun::kLongPartTime);
@@ -279,7 +325,35 @@ Task<Status> Runner::Evaluate(JobRun& run, Head* head, RequestScope scope, audit
   co_return co_await heads_.Set(head, next);
 }
 
+Task<void> Runner::Watch(std::string key, Head head, std::shared_ptr<std::atomic<bool>> ended) {
+  std::string seen;
+  while (true) {
+    co_await Sleep(context_.env.executor(), kBusyPause);
+    const std::string* const record = context_.records().Find(head.record());
+    if (*ended || record == nullptr || job_->Find(key) == nullptr) break;
+    if (*record == seen) continue;
+    const std::string token = *record;
+    const StatusOr<Head> now = co_await heads_.Load(head.dataset, head.name);
+    if (!now.ok()) continue;
+    if (!now->quad || now->progress.phase != Phase::kEvaluating ||
+        now->progress.fingerprint != head.progress.fingerprint)
+      break;
+    seen = token;
+  }
+  *ended = true;
+}
+
 Task<Status> Runner::Stage(Head* head, const Evaluation& evaluation) {
+  // Such a graph may be missing or share its batch with others, which resuming would not mend.
+  if (evaluation.names_mergeable_graph) {
+    proto::MutationRequest batch;
+    QR_CO_ASSIGN_OR_RETURN(*batch.mutable_write_set(), Unpack(evaluation.packed));
+    if (evaluation.by != nullptr) EncodeBy(*evaluation.by, "", batch.mutable_by());
+    const StatusOr<QuadCounts> tried =
+        co_await DryRun(context_.env.executor(), context_.mutations.evaluation(), context_.queries,
+                        std::move(batch), evaluation.by, context_.Now() + JobRun::kPartTime);
+    QR_CO_RETURN_IF_ERROR(tried.status());
+  }
   Progress next = head->progress;
   const uint64_t number = (evaluation.inserts ? next.insert_batches : next.delete_batches)++;
   next.staged_quads += evaluation.quads;
@@ -328,7 +402,7 @@ Task<Status> Runner::CommitBatch(Head* head, RequestScope scope, audit::Record* 
   co_return OkStatus();
 }
 
-// Batches remain if a source graph was missing, or if the recovery of a shard has brought some back.
+// Batches remain if a source graph was missing, or if a recovery has brought some back.
 Task<Status> Runner::EndOperation(Head* head) {
   QR_CO_RETURN_IF_ERROR(co_await DiscardBatches(*head));
   Progress next = head->progress;

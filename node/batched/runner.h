@@ -4,6 +4,7 @@
 #ifndef QUADRAFT_NODE_BATCHED_RUNNER_H_
 #define QUADRAFT_NODE_BATCHED_RUNNER_H_
 
+#include <atomic>
 #include <memory>
 
 #include "node/batched/state.h"
@@ -29,12 +30,15 @@ class Runner {
   Task<StatusOr<std::shared_ptr<Evaluation>>> BeginEvaluation(const Head& head, RequestScope scope,
                                                               audit::Record* record);
   Task<Status> Evaluate(JobRun& run, Head* head, RequestScope scope, audit::Record* record);
+  // Cancels the evaluation once the update is removed or this node stops running it.
+  Task<void> Watch(std::string key, Head head, std::shared_ptr<std::atomic<bool>> ended);
   Task<Status> Stage(Head* head, const Evaluation& evaluation);
   Task<Status> CommitBatch(Head* head, RequestScope scope, audit::Record* record);
   Task<Status> EndOperation(Head* head);
 
   const FeatureContext& context_;
   const Heads& heads_;
+  const LeaderJob* job_ = nullptr;
   size_t working_ = 0;
 };
 

@@ -6,6 +6,7 @@
 #include "core/base/compress.h"
 #include "core/base/mutant.h"
 #include "node/base/fields.h"
+#include "node/feature/owners.h"
 
 namespace quadraft::node::batched {
 namespace {
@@ -16,11 +17,11 @@ constexpr char kCompressed = 'c', kPlain = 'p';
 // This is above the size of any entry of the log.
 constexpr size_t kUnpackedBytesMax = size_t{1} << 31;
 
-constexpr uint64_t Progress::* kCounters[] = {&Progress::fingerprint,    &Progress::operation,
-                                              &Progress::operations,     &Progress::delete_batches,
-                                              &Progress::insert_batches, &Progress::next_batch,
-                                              &Progress::staged_quads,   &Progress::deletions,
-                                              &Progress::insertions,     &Progress::version};
+constexpr uint64_t Progress::* kCounters[] = {
+    &Progress::fingerprint,    &Progress::operation,       &Progress::operations,
+    &Progress::delete_batches, &Progress::insert_batches,  &Progress::next_batch,
+    &Progress::staged_quads,   &Progress::deletions,       &Progress::insertions,
+    &Progress::version,        &Progress::owner_generation};
 
 std::string EncodeProgress(const Progress& progress) {
   FieldWriter out;
@@ -48,6 +49,7 @@ StatusOr<Head> HeadIn(const rdf::Quad& quad, Timestamp at) {
 // Nothing runs an update that has no record.
 StatusOr<Head> HeadIn(const rdf::Quad& quad, Timestamp at, const txn::RecordTable& records) {
   QR_ASSIGN_OR_RETURN(Head head, HeadIn(quad, at));
+  head.progress.owner = PresentOwner(records, head.progress.owner, head.progress.owner_generation);
   if (records.Find(head.record()) == nullptr && head.progress.phase != Phase::kDone &&
       !head.progress.stopped())
     head.progress.error =
@@ -115,6 +117,12 @@ StatusOr<std::string> ProgressWithoutTerms(const rdf::Quad& quad) {
   QR_ASSIGN_OR_RETURN(Head head, HeadIn(quad, Timestamp()));
   if (head.progress.stopped()) head.progress.error = "an erasure has removed the reason";
   return EncodeProgress(head.progress);
+}
+
+bool SaysHalfDone(std::string_view literal) {
+  const StatusOr<Head> head = HeadIn(QuadAt(Head().ProgressPattern(), literal), Timestamp());
+  return head.ok() && head->progress.phase < Phase::kDone &&
+         head->progress.deletions + head->progress.insertions > 0;
 }
 
 Task<StatusOr<Head>> Heads::Load(std::string dataset, std::string name) const {

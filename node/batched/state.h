@@ -34,6 +34,7 @@ struct Progress {
   // Unless this is empty, the update has stopped in its phase.
   std::string error = {};
   auth::Principal owner = {};
+  uint64_t owner_generation = 0;
   // This tells a repeated request from another one with the same name.
   uint64_t fingerprint = 0;
   uint64_t operation = 0, operations = 0;
@@ -76,6 +77,9 @@ StatusOr<std::string> Unpack(std::string_view literal);
 StatusOr<txn::WriteSet> UnpackBatch(const rdf::Quad& quad);
 // Returns the literal of a progress quad with another text for its error, which may name terms.
 StatusOr<std::string> ProgressWithoutTerms(const rdf::Quad& quad);
+// Returns true for the progress of an unfinished update that has committed a batch, and false for
+// any other literal of the graph.
+bool SaysHalfDone(std::string_view literal);
 
 class Heads {
  public:

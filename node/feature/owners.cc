@@ -32,6 +32,22 @@ Status CheckMayChange(Access& access, const PrincipalPtr& by, const auth::Princi
   return access.Check(by, IsOwner(by, owner) ? auth::kWriteData : auth::kOperate);
 }
 
+// The record outlives the account, so it does not spell out its name.
+std::string GenerationRecordOf(std::string_view owner) {
+  return StrCat("saga/generation/", Fingerprint(owner).ToHex());
+}
+
+uint64_t GenerationIn(const txn::RecordTable& records, std::string_view owner) {
+  const std::string* const stored = records.Find(GenerationRecordOf(owner));
+  return stored == nullptr ? 0 : FieldReader(*stored).Number();
+}
+
+auth::Principal PresentOwner(const txn::RecordTable& records, const auth::Principal& owner,
+                             uint64_t generation) {
+  if (generation >= GenerationIn(records, OwnerNameOf(&owner))) return owner;
+  return {.name = StrCat(owner.name, kRemovedOwnerSuffix), .proof = "password"};
+}
+
 StatusOr<RequestScope> ScopeOfOwner(Access& access, const auth::Principal& owner,
                                     std::string_view dataset) {
   return RequestScope::OfOwner(access, std::make_shared<const auth::Principal>(owner), dataset);

@@ -1,4 +1,4 @@
-// The user who started background work, such as a saga, and what that user and others may do with it.
+// The user who started background work, such as a saga, and what that user and others may do.
 // An owner without a name stands for a request that needed no login.
 #ifndef QUADRAFT_NODE_FEATURE_OWNERS_H_
 #define QUADRAFT_NODE_FEATURE_OWNERS_H_
@@ -20,6 +20,15 @@ bool IsOwner(const PrincipalPtr& by, const auth::Principal& owner);
 bool IsOperator(Access& access, const PrincipalPtr& by);
 // Returns PermissionDenied unless `by` is an operator, or is the owner and may write.
 Status CheckMayChange(Access& access, const PrincipalPtr& by, const auth::Principal& owner);
+
+// A record counts the removed accounts of a name (OwnerNameOf), so that a later user of that name
+// inherits no work. A removal counts if the cluster has sagas, or if the record exists already.
+std::string GenerationRecordOf(std::string_view owner);
+uint64_t GenerationIn(const txn::RecordTable& records, std::string_view owner);
+// Returns `owner`, or a user without rights if its account of that generation has been removed.
+auth::Principal PresentOwner(const txn::RecordTable& records, const auth::Principal& owner,
+                             uint64_t generation);
+inline constexpr std::string_view kRemovedOwnerSuffix = " (removed)";
 
 // Both have the rights that the owner has now, and return NotFound if the dataset has been dropped.
 StatusOr<RequestScope> ScopeOfOwner(Access& access, const auth::Principal& owner,

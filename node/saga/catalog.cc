@@ -8,6 +8,7 @@
 #include "node/auth/owner_name.h"
 #include "node/base/fields.h"
 #include "node/cluster/cluster_metadata.h"
+#include "node/feature/owners.h"
 #include "node/shard/shards.h"
 
 namespace quadraft::node::saga {
@@ -17,11 +18,6 @@ constexpr std::string_view kSagaEpochRecord = "saga/epoch";
 constexpr uint32_t kFormatsWithOwnerGenerations = 17;
 // A full table of records must never prevent the removal of an account.
 constexpr size_t kRecordsForGenerationsMax = txn::kRecordsMax / 2;
-
-// The record outlives the account, so it does not spell out its name.
-std::string GenerationRecordOf(std::string_view owner) {
-  return StrCat("saga/generation/", Fingerprint(owner).ToHex());
-}
 
 DefinitionRecord DecodeDefinitionRecord(std::string_view, std::string_view encoded) {
   FieldReader in(encoded);
@@ -241,10 +237,11 @@ Task<Status> Catalog::Disown(std::vector<txn::RecordChange>* changes, MonotonicT
       changes->push_back(ChangeOf(trigger));
     }
   }
-  if (!used() || context_.system.formats() < kFormatsWithOwnerGenerations ||
+  if (context_.system.formats() < kFormatsWithOwnerGenerations ||
       records().summary().count >= kRecordsForGenerationsMax)
     co_return OkStatus();
   for (const std::string& owner : removed) {
+    if (!used() && records().Find(GenerationRecordOf(owner)) == nullptr) continue;
     FieldWriter next;
     next.Number(GenerationOf(owner) + 1);
     changes->push_back({GenerationRecordOf(owner), next.encoded(), std::nullopt});
@@ -253,13 +250,11 @@ Task<Status> Catalog::Disown(std::vector<txn::RecordChange>* changes, MonotonicT
 }
 
 uint64_t Catalog::GenerationOf(std::string_view owner) const {
-  const std::string* const stored = records().Find(GenerationRecordOf(owner));
-  return stored == nullptr ? 0 : FieldReader(*stored).Number();
+  return GenerationIn(records(), owner);
 }
 
 auth::Principal Catalog::OwnerOf(const SagaState& state) const {
-  if (state.owner_generation >= GenerationOf(OwnerNameOf(&state.owner))) return state.owner;
-  return {.name = StrCat(state.owner.name, " (removed)"), .proof = "password"};
+  return PresentOwner(records(), state.owner, state.owner_generation);
 }
 
 txn::RecordChange Catalog::ChangeOf(const TriggerRecord& trigger) const {

@@ -39,7 +39,7 @@ struct BatchedBed {
     }
     return "endless";
   }
-  // Leaves an update that has deleted the quads of :a and :b, and whose insertions the shapes refuse.
+  // Leaves an update that has deleted :a and :b, and whose insertions the shapes refuse.
   void StopHalfway() {
     EXPECT_TRUE(
         Says(bed.Update(InsertionOf(StrCat(":a :old 1, 2 . :b :old 3 . ", kOneValueShape))), 200));

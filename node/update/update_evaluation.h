@@ -94,7 +94,7 @@ StatusOr<Evaluated> EvaluateChange(const Change& change, const DatasetView& data
                                    std::string_view blank_prefix, const sparql::QueryLimits& limits,
                                    QuadsNeeded needed = QuadsNeeded::kAll);
 
-// Makes the checks of EvaluateChange for writes that a client's text has led to. `rights` may be null.
+// Makes the checks of EvaluateChange for the writes of a client's text. `rights` may be null.
 Status CheckClientWrites(const txn::WriteSet& writes, const auth::Rights* rights);
 
 // Decodes a client's write set, unless its quads would need more than `memory_bytes_max`. The

@@ -12,6 +12,8 @@ from harness import PASSWORD, UPDATE_HEADERS, basic_login, expect, require, run_
 
 TRIPLES = 100_000
 RENAME = "DELETE { ?s <x:old> ?o } INSERT { ?s <x:new> ?o } WHERE { ?s <x:old> ?o }"
+SHAPES = "GRAPH <http://rdf4j.org/schema/rdf4j#SHACLShapeGraph>"
+ONE_VALUE = "<x:S> sh:targetSubjectsOf <x:new> ; sh:path <x:new> ; sh:maxCount 1"
 BOOKS = ("--dataset", "books")
 
 
@@ -42,18 +44,40 @@ def check_crash(cluster):
     expect(cluster.get(1, "/books/update/batched"), {"updates": []})
 
 
+def check_removal(cluster):
+    """Four updates take all of the cluster's turns, and would run for hours without a solution."""
+    endless = "INSERT { ?s <x:p> ?t } WHERE { GRAPH <x:g> { ?s ?p ?o . ?t ?q ?u } FILTER(STRLEN(CONCAT(STR(?s), STR(?t))) = 1) }"
+    for name in "abcd":
+        cluster.call(1, "POST", f"/books/update?in-batches={name}", endless, UPDATE_HEADERS).must(202)
+    for name in "abcd":
+        cluster.cli("batched", "drop", name, "--force", *BOOKS)
+    cluster.cli("update", "--in-batches", "INSERT { <x:s> <x:old> 1, 2 } WHERE {}")
+
+
 def check_rights(cluster):
     def call(user, method, path, body=""):
         return cluster.call(1, method, path, body, UPDATE_HEADERS | {"Authorization": basic_login(f"{user}:{PASSWORD}")})
 
     cluster.add_users(owner="writer", other="writer", reader="reader", root="admin")
+    cluster.cli("update", f"PREFIX sh: <http://www.w3.org/ns/shacl#> INSERT DATA {{ {SHAPES} {{ {ONE_VALUE} }} }}")
     cluster.cli("config", "set", "auth", "required")
+    cluster.login = f"root:{PASSWORD}"
     expect(call("reader", "POST", "/update?in-batches=mine", RENAME).status, 403)
-    call("owner", "POST", "/update?in-batches=mine", "INSERT { <x:a> <x:b> 1 } WHERE {}").must(202)
-    cluster.wait_for("it has ended", lambda: call("owner", "GET", "/update/batched/mine").json()["state"] == "done")
-    expect([call("other", method, "/update/batched/mine").status for method in ("GET", "POST", "DELETE")], [404] * 3)
-    expect(call("other", "GET", "/update/batched").json(), {"updates": []})
-    expect(call("root", "GET", "/update/batched/mine").json()["user"], "owner")
+    call("owner", "POST", "/update?in-batches=mine", RENAME).must(202)
+    cluster.wait_for("it has stopped", lambda: call("owner", "GET", "/update/batched/mine").json()["state"] == "stopped")
+    cluster.wait_for("the tasks show it", lambda: "half done" in call("root", "GET", "/tasks").text)
+    place = str(cluster.folder / "backup")
+    cluster.cli("backup", "create", place)
+    copied = cluster.command("backup", "restore", place, "--into", cluster.endpoints(), "--dataset", "ds", "--as", "copy")
+    require(copied.returncode != 0 and "INCOMPLETE" in copied.stdout, copied.stdout)
+
+    cluster.cli("user", "remove", "owner")
+    cluster.add_users(owner="writer")
+    for user in ("other", "owner"):
+        expect([call(user, method, "/update/batched/mine").status for method in ("GET", "POST", "DELETE")], [404] * 3)
+        expect(call(user, "GET", "/update/batched").json(), {"updates": []})
+    cluster.cli("update", f"DROP {SHAPES}")
+    expect(cluster.cli("batched", "resume", "mine").splitlines()[-1], "committed 2 deletions and 2 insertions")
 
 
 def main():
@@ -63,7 +87,7 @@ def main():
         data = cluster.folder / "data.nt"
         data.write_text("".join(f"<x:{number}> <x:old> <x:o{number % 7}> .\n" for number in range(TRIPLES)))
         cluster.cli("load", str(data), *BOOKS)
-        for check in (check_refusals, check_crash, check_rights):
+        for check in (check_refusals, check_crash, check_removal, check_rights):
             check(cluster)
     say("batched updates: ok")
 

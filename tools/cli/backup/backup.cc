@@ -300,8 +300,14 @@ int RestoreOneDataset(const BackupOptions& options, const RestoreRequest& reques
   }
   if (!is_encrypted)
     WarnOfPlainCopy(options, result->backup, "dataset", "restore into an encrypted cluster");
-  if (result->refused.empty()) return 0;
   for (const Status& refusal : result->refused) ComplainOfRead(refusal);
+  if (result->half_done_updates > 0) {
+    return ComplainOfRead(
+        FailedPrecondition("the dataset is INCOMPLETE: a batched update was half done at that "
+                           "moment, and the copy lacks its staged insertions; restore another "
+                           "moment, or restore the whole cluster and resume the update"));
+  }
+  if (result->refused.empty()) return 0;
   std::cerr << "quadraft: next: the data is complete; add those definitions yourself\n";
   return 1;
 }

@@ -1,6 +1,7 @@
 #include "tools/cli/backup/cluster_target.h"
 
 #include <algorithm>
+#include <cstdio>
 #include <iostream>
 #include <nlohmann/json.hpp>
 #include <utility>
@@ -140,7 +141,7 @@ Task<Status> ClusterTarget::SendReady() {
 
 Task<StatusOr<store::SnapshotEnd>> ClusterTarget::Finish() {
   QR_CO_RETURN_IF_ERROR(co_await EndStream());
-  if (shows_progress_) std::cerr << kClearLine;
+  if (shows_progress_) std::fputs(std::string(kClearLine).c_str(), stderr);
   const std::optional<node::RestoreBatches::Tables>& complete = batches_->tables();
   if (!complete) co_return DataLoss("the backup has no whole state: it was not finished");
   const node::RestoreBatches::Tables& tables = *complete;
@@ -164,11 +165,12 @@ void ClusterTarget::ShowProgress() {
   const auto elapsed_ms = static_cast<uint64_t>((now - begun_) / milliseconds(1));
   // The changes of an incremental backup come on top of the final number.
   const uint64_t written = written_, total = std::max({content_.quads, written, uint64_t{1}});
-  std::cerr << StrCat(kClearLine, "restore: ", written, " of ", total, " quads, ",
-                      100 * written / total, " %  ",
-                      1000 * written / std::max<uint64_t>(elapsed_ms, 1), " quads/s",
-                      TimeLeftNote(static_cast<double>(written),
-                                   static_cast<double>(total - written), now - begun_));
+  const std::string line =
+      StrCat(kClearLine, "restore: ", written, " of ", total, " quads, ", 100 * written / total,
+             " %  ", 1000 * written / std::max<uint64_t>(elapsed_ms, 1), " quads/s",
+             TimeLeftNote(static_cast<double>(written), static_cast<double>(total - written),
+                          now - begun_));
+  std::fputs(line.c_str(), stderr);
 }
 
 }  // namespace quadraft::cli

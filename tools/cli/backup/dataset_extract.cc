@@ -8,6 +8,7 @@
 #include "core/rdf/dataset_graph.h"
 #include "core/rdf/internal_graph.h"
 #include "core/txn/write_set.h"
+#include "node/batched/state.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/cluster/dataset_records.h"
 #include "sparql/shacl/commit/shapes_root.h"
@@ -75,6 +76,7 @@ StatusOr<DatasetOutline> OutlineOfDataset(const txn::RecordTable& records, std::
 StatusOr<txn::WriteSetBuilder> DatasetQuads::Take(std::string_view write_set) {
   QR_ASSIGN_OR_RETURN(const txn::WriteSetParts parts, txn::ParseWriteSet(write_set));
   txn::WriteSetBuilder data;
+  const std::string batched = rdf::EncodeTerm(node::batched::GraphOf(id_));
   // These describe the graph of the previous quad. Without a target, its quads are left out.
   std::optional<uint32_t> graph;
   std::string own_name;
@@ -90,6 +92,10 @@ StatusOr<txn::WriteSetBuilder> DatasetQuads::Take(std::string_view write_set) {
         has_renamed_ = true;
       }
       own_name = rdf::EncodeTerm(own);
+    }
+    if (parts.terms[quad[3]] == batched) {
+      QR_ASSIGN_OR_RETURN(const rdf::Term object, rdf::DecodeTerm(parts.terms[quad[2]]));
+      if (node::batched::SaysHalfDone(object.value)) ++half_done_updates_;
     }
     if (target == nullptr) continue;
     target->Insert(

@@ -52,10 +52,13 @@ class DatasetQuads {
   StatusOr<txn::WriteSetBuilder> Take(std::string_view write_set);
   const txn::WriteSetBuilder& shapes() const { return shapes_; }
   bool has_renamed() const { return has_renamed_; }
+  // Returns how many batched updates of the dataset had committed a part of their batches.
+  size_t half_done_updates() const { return half_done_updates_; }
 
  private:
   const std::string id_;
   txn::WriteSetBuilder shapes_;
+  size_t half_done_updates_ = 0;
   bool has_renamed_ = false;
 };
 

@@ -1,6 +1,7 @@
 #include "tools/cli/backup/dataset_restore.h"
 
 #include <algorithm>
+#include <cstdio>
 #include <iostream>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -90,11 +91,12 @@ class DatasetFiller {
     Status status = co_await SendData(state);
     const Status finished = co_await sender_.Finish();
     status.Update(finished);
-    if (shows_progress_) std::cerr << "\r\x1b[K";
+    if (shows_progress_) std::fputs("\r\x1b[K", stderr);
     if (!status.ok()) co_return Annotate(status, advice_);
     co_await SendDefinitions();
     status = co_await SendShapes();
     result_->quads = sender_.stored();
+    result_->half_done_updates = quads_.half_done_updates();
     result_->renamed_graphs = quads_.has_renamed();
     co_return Annotate(status, StrCat("the dataset ", options_.new_name,
                                       " has its data, but storing its shapes has failed; repair "
@@ -144,7 +146,8 @@ class DatasetFiller {
     co_await Sleep(env_.executor(), Duration(0));
     if (shows_progress_ && env_.clock().Now() - shown_ >= kDatasetProgressInterval) {
       shown_ = env_.clock().Now();
-      std::cerr << StrCat("\r\x1b[Krestore: ", sender_.stored().load(), " quads stored");
+      std::fputs(StrCat("\r\x1b[Krestore: ", sender_.stored().load(), " quads stored").c_str(),
+                 stderr);
     }
     co_return co_await SendBatches(batches->TakeFull());
   }

@@ -34,6 +34,8 @@ struct RestoredDataset {
   // Some graphs have got names below kRestoredGraphPrefix (dataset_extract.h).
   bool renamed_graphs = false;
   size_t expiry_rules = 0;
+  // The copy lacks the staged changes of so many batched updates.
+  size_t half_done_updates = 0;
 };
 
 // Returns AlreadyExists, and changes nothing, if the cluster has a dataset with the new name. The

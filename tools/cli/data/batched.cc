@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <cstdio>
 #include <cstdlib>
 #include <iostream>
 #include <memory>
@@ -14,6 +15,7 @@
 #include "tools/cli/common/dry_run.h"
 #include "tools/cli/common/json_output.h"
 #include "tools/cli/common/json_request.h"
+#include "tools/cli/common/login.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/data/load_progress.h"
 #include "tools/cli/data/query.h"
@@ -41,7 +43,7 @@ Task<StatusOr<nlohmann::json>> FetchBatched(CommandClient& client, http::Request
   const MonotonicTime end = client.env().clock().Now() + kBatchedOutageMax;
   while (true) {
     StatusOr<nlohmann::json> answer =
-        co_await client.FetchObject(request, {}, /*may_be_empty=*/true);
+        co_await client.FetchObject(request, Duration(0), /*may_be_empty=*/true);
     const bool may_pass =
         absl::IsUnavailable(answer.status()) || absl::IsDeadlineExceeded(answer.status());
     if (!may_pass || !client.cluster().reached_any() || client.env().clock().Now() >= end)
@@ -86,13 +88,14 @@ Task<StatusOr<nlohmann::json>> AwaitBatched(CommandClient& client,
       untimed = CommittedQuadsOf(*update);
     }
     if (shows_progress)
-      std::cerr << "\r\x1b[K"
-                << BatchedProgressLine(*update, CommittedQuadsOf(*update) - untimed,
-                                       now - timed_from);
+      std::fputs(("\r\x1b[K" + BatchedProgressLine(*update, CommittedQuadsOf(*update) - untimed,
+                                                   now - timed_from))
+                     .c_str(),
+                 stderr);
     co_await Sleep(client.env().executor(), kBatchedPollPause);
     update = co_await FetchBatched(client, BatchedRequest("GET", TextAt(*update, "name")));
   }
-  if (shows_progress) std::cerr << "\r\x1b[K";
+  if (shows_progress) std::fputs("\r\x1b[K", stderr);
   co_return update;
 }
 
@@ -102,6 +105,7 @@ Task<StatusOr<int>> FollowBatched(CommandClient& client, http::Request request, 
                                   bool tidies, std::string output) {
   QR_CO_ASSIGN_OR_RETURN(const nlohmann::json first,
                          co_await FetchBatched(client, std::move(request)));
+  const std::string flag = SelectedDataset().empty() ? "" : " --dataset " + SelectedDataset();
   const bool had_ended = TextAt(first, "state") == "done";
   std::cerr << StrCat("quadraft: the batched update ", name,
                       had_ended
@@ -115,7 +119,7 @@ Task<StatusOr<int>> FollowBatched(CommandClient& client, http::Request request, 
   if (state == "removing") co_return Aborted("the update was dropped after ", counts);
   if (state != "done" && !(tidies && HasCommittedNothing(last))) {
     co_return Aborted("the update has stopped after ", counts,
-                      ", and keeps the rest for `quadraft batched resume ", name,
+                      ", and keeps the rest for `quadraft batched resume ", name, flag,
                       "`. Its next step failed: ", TextAt(last, "error"));
   }
   if (state == "done" && !PrintsJson(output, last))
@@ -124,7 +128,7 @@ Task<StatusOr<int>> FollowBatched(CommandClient& client, http::Request request, 
   if (tidies) {
     const Status removed = (co_await FetchBatched(client, BatchedRequest("DELETE", name))).status();
     if (!removed.ok() && !absl::IsNotFound(removed))
-      std::cerr << StrCat("quadraft: run `quadraft batched drop ", name,
+      std::cerr << StrCat("quadraft: run `quadraft batched drop ", name, flag,
                           "` before you use the same text again", "\n");
   }
   if (state == "done") co_return 0;

@@ -18,8 +18,8 @@ inline constexpr uint64_t kSpreadLoadQuadsMin = 5'000'000;
 inline constexpr uint64_t kSpreadStoredQuadsMax = 2'000'000;
 
 // Prepares the cluster for about so many further quads, and returns what the user should be told.
-// That is nothing if the cluster is classic, holds more than `stored_max` quads, has enough shards, or has a paused
-// balancer. A failure costs only speed, because shards also split by themselves as they grow.
+// That is nothing if the cluster is classic, holds more than `stored_max` quads, has enough shards,
+// or has a paused balancer. A failure costs only speed, because shards also split as they grow.
 Task<std::string> SpreadShards(Env& env, std::vector<std::string> endpoints, uint64_t quads,
                                uint64_t stored_max = kSpreadStoredQuadsMax);
 
