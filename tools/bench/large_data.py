@@ -12,6 +12,7 @@ To cap the memory, run the script in a control group, for example with systemd-r
 import argparse
 import contextlib
 import pathlib
+import re
 import statistics
 import subprocess
 import threading
@@ -77,6 +78,8 @@ class Trial:
 
     def measure(self, name: str, work: Callable[[], object]) -> bool:
         """Returns whether the operation has succeeded."""
+        if not re.search(self.options.only, name):
+            return False
         await_quiet(self.cluster.pids(), self.options.settle)
         try:
             self.figures[f"{name}, s"] = seconds_of(work)
@@ -112,11 +115,14 @@ class Trial:
         self.cluster.load(self.data)
         ended = time.monotonic()
         watcher.stop()
-        first = min((at for at, quads in progress if quads >= self.triples / 10), default=ended) - begun
+        # The client hashes the whole file first, which would make the first tenth look slow.
+        sending = max((at for at, quads in progress if quads == 0), default=begun)
+        first = min((at for at, quads in progress if quads >= self.triples / 10), default=ended) - sending
         last = ended - max((at for at, quads in progress if quads <= self.triples * 0.9 and at < ended), default=begun)
         self.figures |= {"Load, s": ended - begun, "Rate of its last tenth over its first": first / last,
                          "p99 of small writes during it over the calm one": p99(busy) / p99(calm),
                          "Peak memory of the load, MB": self.cluster.peak_memory_bytes(1) / MB}
+        say(f"{self.triples} triples: {self.figures}, with a p99 of {p99(busy):.3f} s")
 
     def summarize(self) -> None:
         answer = self.cluster.attempt(1, "GET", f"/.well-known/void?timeout={int(self.options.seconds * 1000)}")
@@ -236,7 +242,7 @@ def measure_size(triples: int, options: argparse.Namespace) -> Figures:
     with contextlib.ExitStack() as stack:
         data = temporary_folder(stack) / "data.nt"
         subprocess.run([options.generate, options.data, "--triples", str(triples), "--out", data], check=True)
-        with running(options.quadraft, 1) as cluster:
+        with running(options.quadraft, 1, *(["--cache-mb", options.cache_mb] if options.cache_mb else [])) as cluster:
             cluster.await_formats()
             trial = Trial(cluster, data, triples, options)
             for part in (trial.load, trial.read, trial.copy, trial.change):
@@ -261,6 +267,8 @@ def cell(figure: float | str) -> str:
 def main() -> None:
     parser = Arguments(__doc__, "quadraft", "generate", goals=True, triples=[10_000_000, 100_000_000], seconds=600, settle=120)
     parser.add("--data", default="scattered", choices=["scattered", "scattered-skewed", "scattered-by-predicate"], help="the generator")
+    parser.add("--only", default="", help="after the load, time only the operations whose names match this regular expression")
+    parser.add("--cache-mb", default="", help="the cache of the single node; 768 is its default with 4 GB")
     parser.add("--virtuoso", action="store_true", help="also load the data into Virtuoso, and give ratios to its times")
     parser.add("--elastic", action="store_true", help="also rotate keys, split, move, repartition and replicate on two nodes")
     parser.add("--three-nodes", action="store_true", help="also load the data into three nodes with one replica")
