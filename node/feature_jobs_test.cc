@@ -67,6 +67,9 @@ void GiveFailingWork(OperationsCluster& cluster) {
   FailJobsWith(cluster, Unavailable("broken"));
   must("PUT", "/expiry?graph=urn:g&after=1000");
   must("POST", "/members?add=4");
+  EXPECT_TRUE(Says(bed.Ask("POST", "/update?in-batches=u", "CLEAR DEFAULT",
+                           {{"content-type", "application/sparql-update"}}),
+                   202));
   // A graph whose record is damaged never starts.
   cluster.node(bed.node)->shards().system().Propose(
       txn::EncodeRecordChanges({{"merge/graph/damaged", "?"}}), [](const auto&) {});

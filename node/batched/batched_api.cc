@@ -71,7 +71,8 @@ constexpr Path kBatchedPaths[] = {
 
 constexpr openapi::Response kBatchedResponses[] = {
     {"BatchedUpdates", 200, "The body lists the updates.", "application/json=BatchedUpdates"},
-    {"BatchedStarted", 202, "The update runs in batches.", "application/json=BatchedUpdate"},
+    {"BatchedStarted", 202, "The update runs in batches.", "application/json=BatchedUpdate",
+     "Location Quadraft-Outcome"},
     {"BatchedUpdate", 200, "The body is the progress of the update.",
      "application/json=BatchedUpdate"},
 };
@@ -97,7 +98,7 @@ ApiPart BatchedApi() {
           .schemas = kBatchedSchemas,
           .placeholders = kBatchedPlaceholders,
           .scope = DatasetScope::kOne,
-          .manual = "updating.md",
+          .manual = "develop/updating.md",
           .audit = kAuditShowsNoQuads};
 }
 

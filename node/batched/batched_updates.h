@@ -35,6 +35,7 @@ class BatchedUpdates : public TermHolder {
   // No batch commits after this has succeeded. The staged ones are discarded in the background.
   Task<Status> Remove(PrincipalPtr by, std::string name);
 
+  void EndStreams() override { runner_.Stop(); }
   Holder holder() const override { return Holder::kBatchedUpdates; }
   Task<Status> AddToErasure(ErasureAttempt& attempt) override;
   Task<StatusOr<bool>> BeforeCompaction(ErasureRequest request) override;

@@ -326,8 +326,9 @@ Task<Status> Runner::Evaluate(JobRun& run, Head* head, RequestScope scope, audit
 }
 
 Task<void> Runner::Watch(std::string key, Head head, std::shared_ptr<std::atomic<bool>> ended) {
+  evaluations_.push_back(ended);
   std::string seen;
-  while (true) {
+  while (!stopped_) {
     co_await Sleep(context_.env.executor(), kBusyPause);
     const std::string* const record = context_.records().Find(head.record());
     if (*ended || record == nullptr || job_->Find(key) == nullptr) break;
@@ -341,6 +342,12 @@ Task<void> Runner::Watch(std::string key, Head head, std::shared_ptr<std::atomic
     seen = token;
   }
   *ended = true;
+  std::erase(evaluations_, ended);
+}
+
+void Runner::Stop() {
+  stopped_ = true;
+  for (const auto& ended : evaluations_) *ended = true;
 }
 
 Task<Status> Runner::Stage(Head* head, const Evaluation& evaluation) {

@@ -6,6 +6,7 @@
 
 #include <atomic>
 #include <memory>
+#include <vector>
 
 #include "node/batched/state.h"
 #include "node/cluster/leader_job.h"
@@ -18,6 +19,9 @@ class Runner {
   static constexpr Duration kRemembered = seconds(7 * 24 * 3600);
 
   Runner(const FeatureContext& context, const Heads& heads);
+
+  // Cancels the evaluations, because a node that stops waits for its workers.
+  void Stop();
 
  private:
   struct Evaluation;
@@ -39,6 +43,9 @@ class Runner {
   const FeatureContext& context_;
   const Heads& heads_;
   const LeaderJob* job_ = nullptr;
+  // Each flag cancels one evaluation.
+  std::vector<std::shared_ptr<std::atomic<bool>>> evaluations_;
+  bool stopped_ = false;
   size_t working_ = 0;
 };
 

@@ -417,6 +417,11 @@ class OpenApiTest : public testing::Test {
     Send("POST", "/sagas/resume?scan=true", 200);
     Send("DELETE", "/sagas/order", 204);
     Get("/sagas/order", 404);
+    Send("POST", "/update?in-batches=none", 202, kUpdateType, "DELETE WHERE { ?s <urn:none> ?o }");
+    Get("/update/batched");
+    Get("/update/batched/none");
+    Send("POST", "/update/batched/none", 200);
+    Send("DELETE", "/update/batched/none", 204);
   }
 
   void UseMerges() {

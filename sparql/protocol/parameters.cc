@@ -18,6 +18,8 @@ constexpr uint8_t kGraphs = kGraphRead | kGraphWrite, kAll = kQuery | kUpdate | 
 struct Row {
   std::string_view name;
   uint8_t kinds;  // Of requests that take it.
+  // The list in the error message keeps its released text. An unlisted name is still suggested.
+  bool listed = true;
 };
 constexpr Row kParameters[] = {
     {"query", kQuery},
@@ -31,7 +33,7 @@ constexpr Row kParameters[] = {
     {"estimate", kQuery},
     {"union-default-graph", kQuery | kGraphRead},
     {"dry-run", kUpdate},
-    {"in-batches", kUpdate},
+    {.name = "in-batches", .kinds = kUpdate, .listed = false},
     {"entailment", kQuery | kUpdate},
     {"infer", kQuery | kUpdate},
     {"strict", kQuery | kUpdate},
@@ -91,7 +93,8 @@ std::string_view Nearest(uint8_t kind, std::string_view name) {
 std::string NamesFor(uint8_t kind) {
   std::string names;
   for (const Row& row : kParameters) {
-    if ((row.kinds & kind) != 0) StrAppend(&names, names.empty() ? "" : ", ", row.name);
+    if (row.listed && (row.kinds & kind) != 0)
+      StrAppend(&names, names.empty() ? "" : ", ", row.name);
   }
   return names;
 }

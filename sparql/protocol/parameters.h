@@ -19,8 +19,8 @@ namespace quadraft::sparql {
 
 enum class RequestKind : uint8_t { kQuery = 1, kUpdate = 2, kGraphRead = 4, kGraphWrite = 8 };
 
-// InvalidArgument: see above. It names the parameter that was probably meant, or else all that
-// there are.
+// InvalidArgument: see above. It names the parameter that was probably meant, or else lists the
+// common ones.
 Status CheckParameter(RequestKind kind, std::string_view name);
 
 // Reads the parameter `blank-nodes` of a request for a patch. Returns true if the client asks for

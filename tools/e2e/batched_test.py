@@ -4,6 +4,7 @@
     batched_test.py QUADRAFT
 """
 
+import os
 import pathlib
 import sys
 
@@ -49,6 +50,8 @@ def check_removal(cluster):
     endless = "INSERT { ?s <x:p> ?t } WHERE { GRAPH <x:g> { ?s ?p ?o . ?t ?q ?u } FILTER(STRLEN(CONCAT(STR(?s), STR(?t))) = 1) }"
     for name in "abcd":
         cluster.call(1, "POST", f"/books/update?in-batches={name}", endless, UPDATE_HEADERS).must(202)
+    cluster.stop(1)
+    cluster.restart(1)
     for name in "abcd":
         cluster.cli("batched", "drop", name, "--force", *BOOKS)
     cluster.cli("update", "--in-batches", "INSERT { <x:s> <x:old> 1, 2 } WHERE {}")
@@ -62,10 +65,11 @@ def check_rights(cluster):
     cluster.cli("update", f"PREFIX sh: <http://www.w3.org/ns/shacl#> INSERT DATA {{ {SHAPES} {{ {ONE_VALUE} }} }}")
     cluster.cli("config", "set", "auth", "required")
     cluster.login = f"root:{PASSWORD}"
+    os.environ |= {"QUADRAFT_USER": "root", "QUADRAFT_PASSWORD_FILE": str(cluster.secret_file("password", PASSWORD))}
     expect(call("reader", "POST", "/update?in-batches=mine", RENAME).status, 403)
     call("owner", "POST", "/update?in-batches=mine", RENAME).must(202)
     cluster.wait_for("it has stopped", lambda: call("owner", "GET", "/update/batched/mine").json()["state"] == "stopped")
-    cluster.wait_for("the tasks show it", lambda: "half done" in call("root", "GET", "/tasks").text)
+    cluster.wait_for("the tasks show it", lambda: "half done" in call("root", "GET", "/tasks?jobs=all").text)
     place = str(cluster.folder / "backup")
     cluster.cli("backup", "create", place)
     copied = cluster.command("backup", "restore", place, "--into", cluster.endpoints(), "--dataset", "ds", "--as", "copy")
