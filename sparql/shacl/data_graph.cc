@@ -21,7 +21,7 @@ bool MayBeSubject(TermId id) {
 }  // namespace
 
 void SortAndDeduplicate(IdSet* ids) {
-  std::ranges::sort(*ids);
+  if (!std::ranges::is_sorted(*ids)) std::ranges::sort(*ids);
   ids->erase(std::unique(ids->begin(), ids->end()), ids->end());
 }
 
@@ -74,16 +74,17 @@ Status DataGraph::Scan(bool by_predicate, std::vector<TermId> prefix, RowVisitor
   if (std::ranges::count(spec.prefix, store::IdTag::kLocal, store::TagOf) > 0) return OkStatus();
   const auto scan = view_->Scan(spec);
   MemoryCharge charge(context_);
-  while (true) {
+  for (size_t held = 0;;) {
     QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch_));
     QR_RETURN_IF_ERROR(context_->CountWork(kWorkPerScan + rows * sizeof(TermId)));
     if (rows == 0) return OkStatus();
     if (observer_ != nullptr) QR_RETURN_IF_ERROR(observer_->OnRows(rows));
-    if (rows == store::kBatchRows) QR_RETURN_IF_ERROR(charge.Add(rows * 4 * sizeof(TermId)));
+    if (rows == store::kBatchRows)
+      QR_RETURN_IF_ERROR(charge.Set((held + rows) * 2 * sizeof(TermId)));
     const auto& columns = batch_.columns;
     for (size_t row = 0; row < rows; ++row) {
       if (is_one_graph || Includes(columns.back()[row]))
-        visit(columns[0][row], columns[std::min<size_t>(1, columns.size() - 1)][row]);
+        held = visit(columns[0][row], columns[std::min<size_t>(1, columns.size() - 1)][row]);
     }
   }
 }
@@ -112,8 +113,15 @@ StatusOr<IdSet> DataGraph::Subjects(TermId predicate, TermId object) {
 
 StatusOr<IdSet> DataGraph::EndsOf(TermId predicate, bool objects) {
   IdSet ends;
+  // A node may have many such triples, so duplicates go whenever the list has doubled.
+  size_t limit = store::kBatchRows;
   QR_RETURN_IF_ERROR(Scan(/*by_predicate=*/true, {predicate}, [&](TermId object, TermId subject) {
     ends.push_back(objects ? object : subject);
+    if (ends.size() == limit) {
+      SortAndDeduplicate(&ends);
+      limit = std::max(limit, 2 * ends.size());
+    }
+    return ends.size();
   }));
   SortAndDeduplicate(&ends);
   return ends;
@@ -124,6 +132,7 @@ StatusOr<std::vector<std::pair<TermId, TermId>>> DataGraph::PropertiesOf(TermId 
   if (!MayBeSubject(subject)) return properties;
   QR_RETURN_IF_ERROR(Scan(/*by_predicate=*/false, {subject}, [&](TermId predicate, TermId object) {
     properties.emplace_back(predicate, object);
+    return 2 * properties.size();
   }));
   properties.erase(std::unique(properties.begin(), properties.end()), properties.end());
   return properties;
@@ -131,7 +140,10 @@ StatusOr<std::vector<std::pair<TermId, TermId>>> DataGraph::PropertiesOf(TermId 
 
 StatusOr<IdSet> DataGraph::Step(TermId predicate, const IdSet& nodes, bool inverse) {
   IdSet reached;
-  const auto add = [&reached](TermId node, TermId) { reached.push_back(node); };
+  const auto add = [&reached](TermId node, TermId) {
+    reached.push_back(node);
+    return reached.size();
+  };
   for (const TermId node : nodes) {
     if (inverse) {
       QR_RETURN_IF_ERROR(Scan(/*by_predicate=*/true, {predicate, node}, add));

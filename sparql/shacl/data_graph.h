@@ -77,7 +77,7 @@ class DataGraph {
 
  private:
   struct Walk;
-  using RowVisitor = absl::FunctionRef<void(TermId first, TermId second)>;
+  using RowVisitor = absl::FunctionRef<size_t(TermId first, TermId second)>;
 
   DataGraph(std::shared_ptr<const store::ReadView> view, const Dataset& dataset,
             ExecContext* context)
@@ -85,7 +85,8 @@ class DataGraph {
 
   bool Includes(TermId graph) const;
   // Scans the triples that begin with `prefix` in the order SPO, or POS with `by_predicate`. The
-  // visitor gets the next two columns, of which the second may be the graph.
+  // visitor gets the next two columns, of which the second may be the graph. It returns how many
+  // ids it holds by now, and those count against the query's memory.
   Status Scan(bool by_predicate, std::vector<TermId> prefix, RowVisitor visit);
   StatusOr<IdSet> Step(TermId predicate, const IdSet& nodes, bool inverse);
   // Leaves out the nodes that the same repetition has returned before in this walk.

@@ -144,6 +144,15 @@ TEST(CommitCheckTest, PlantedBugsChangeTheVerdict) {
   }
 }
 
+TEST(CommitCheckTest, NewShapesNeedMemoryForTheirTargetsAndNotForTheirTriples) {
+  std::string data;
+  for (int i = 0; i < 40'000; ++i) StrAppend(&data, ":s", i % 200, " :cites :s", i / 200, " . ");
+  const txn::WriteSet writes{
+      .inserts = Trig(InRoot(":S sh:targetSubjectsOf :cites ; sh:nodeKind sh:IRI"))};
+  KnowledgeBed bed(Trig(data), {.memory_bytes_max = 512U << 10});
+  EXPECT_EQ(SummaryOf(bed.CheckCommit({.writes = writes})), "conforms");
+}
+
 // The schema is read from another view, so the store has never seen the predicate.
 TEST(CommitCheckTest, AnUnknownPredicateIsLocked) {
   const auto locks_age = [] {
