@@ -266,6 +266,7 @@ void AddBackup(CLI::App* app, quadraft::cli::BackupOptions* options) {
   backup->add_option("verb", options->verb, quadraft::cli::BackupVerbsHelp())
       ->required()->check(CLI::IsMember(quadraft::cli::BackupVerbs()));
   backup->add_option("place", options->place, "A folder, or s3://BUCKET/PREFIX (with AWS_ACCESS_KEY_ID and the like)")->required();
+  backup->add_flag("--no-disk-check", options->no_disk_check, "create, restore, verify: begin even if the disks seem too small");
   backup->add_flag("--full", options->full, "create, schedule: take a full backup instead of an incremental one");
   backup->add_option("--number", options->number, "verify, restore: which backup; restore then leaves out the archived log (default: the last, with the log)");
   backup->add_option("--data", options->data, "restore: folder of the new node, which must be empty or not exist");

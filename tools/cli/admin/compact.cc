@@ -149,6 +149,12 @@ Task<StatusOr<PlacementClient::Progress>> LookAtCompaction(PlacementClient& clie
   PlacementClient::Progress progress;
   progress.done = TextAt(*report, "state") != "running";
   progress.text = CompactionProgressText(*report);
+  double done = 0, total = 0;
+  for (const json& node : ArrayAt(*report, "nodes")) {
+    done += RealAt(node, "done");
+    total += RealAt(node, "total");
+  }
+  if (total > 0) progress.share = done / total;
   co_return progress;
 }
 

@@ -11,6 +11,7 @@
 #include "net/http/percent.h"
 #include "tools/cli/common/dry_run.h"
 #include "tools/cli/common/json_request.h"
+#include "tools/cli/common/time_left.h"
 
 namespace quadraft::cli {
 namespace {
@@ -65,16 +66,18 @@ Task<Status> PlacementClient::Await(Look look, Duration wait) {
   const MonotonicTime begun = env_.clock().Now();
   MonotonicTime answered = begun, next_print = begun;
   std::string printed;
+  ShareTimer timer;
   while (true) {
     const StatusOr<Progress> progress = co_await look();
     const MonotonicTime now = env_.clock().Now();
     if (progress.ok()) {
       if (progress->done) co_return OkStatus();
       answered = now;
+      const std::string left = timer.Note(progress->share, now);
       if (progress->text != printed && now >= next_print) {
         printed = progress->text;
         next_print = now + kProgressInterval;
-        std::cerr << printed;
+        std::cerr << std::string(printed).insert(printed.find_last_not_of('\n') + 1, left);
       }
     } else if (!absl::IsUnavailable(progress.status()) &&
                !absl::IsDeadlineExceeded(progress.status())) {

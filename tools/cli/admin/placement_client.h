@@ -31,6 +31,8 @@ class PlacementClient : public CommandClient {
   struct Progress {
     bool done = false;
     std::string text;
+    // This part of the present step is done. Await adds the remaining time to the last line.
+    double share = 0;
   };
   using Look = std::function<Task<StatusOr<Progress>>()>;
   // Looks again and again, and prints what changes to standard error. A cluster that does not

@@ -149,7 +149,8 @@ Task<StatusOr<PlacementClient::Progress>> LookAtMove(PlacementClient& client, ui
   QR_CO_ASSIGN_OR_RETURN(const json balance, co_await client.Get("/balance"));
   for (const json& move : ArrayAt(balance, "moves")) {
     if (NumberAt(move, "id") == id)
-      co_return Progress{false, StrCat("move ", id, ": ", StageText(move), "\n")};
+      co_return Progress{false, StrCat("move ", id, ": ", StageText(move), "\n"),
+                         RealAt(move, "share")};
   }
   const Status cancelled = Aborted("move ", id, " was cancelled, by an operator or because node ",
                                    options.to, " died, filled up or is being decommissioned");

@@ -33,7 +33,8 @@ Task<StatusOr<PlacementClient::Progress>> LookAtCut(PlacementClient& client, jso
   const uint64_t id = NumberAt(*cut, "id");
   QR_CO_ASSIGN_OR_RETURN(const json balance, co_await client.Get("/balance"));
   for (const json& running : ArrayAt(balance, "cuts")) {
-    if (NumberAt(running, "id") == id) co_return Progress{false, RunningCutText(running, balance)};
+    if (NumberAt(running, "id") == id)
+      co_return Progress{false, RunningCutText(running, balance), RealAt(running, "share")};
   }
   for (const json& ended : ArrayAt(balance, "ended_cuts")) {
     if (NumberAt(ended, "id") != id) continue;

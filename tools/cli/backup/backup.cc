@@ -42,8 +42,10 @@ Task<int> Create(Env& env, const BackupOptions& options, std::vector<std::string
   if (!store.ok()) co_return Complain(store.status()), 2;
   ErasureCopier erasures(env, **store, CopierOptionsOf(options, endpoints));
   FirstBackupHook announce = [&erasures] { return erasures.CopyOrSay(); };
-  const auto number = co_await CreateBackup(env, **store, endpoints, options.full,
-                                            isatty(STDERR_FILENO) == 1, std::move(announce));
+  const std::string checked = options.no_disk_check ? "" : options.place;
+  const auto number =
+      co_await CreateBackup(env, **store, endpoints, options.full, isatty(STDERR_FILENO) == 1,
+                            std::move(announce), checked);
   if (!number.ok()) co_return ComplainOfRead(number.status());
   const auto catalog = co_await ReadCatalog(**store);
   if (!catalog.ok()) co_return ComplainOfRead(catalog.status());
@@ -199,6 +201,7 @@ int Verify(const BackupOptions& options) {
                                      .into = {.kv = {.block_cache_bytes = OfflineCacheBytes()}},
                                      .with_log = true,
                                      .shows_progress = isatty(STDERR_FILENO) == 1,
+                                     .checks_disk = !options.no_disk_check,
                                      .common = options.common,
                                      .keys = *keys,
                                      .is_trial = true});
@@ -364,6 +367,7 @@ int Restore(const BackupOptions& options) {
                          .data = options.data,
                          .number = options.number,
                          .shows_progress = isatty(STDERR_FILENO) == 1,
+                         .checks_disk = !options.no_disk_check,
                          .common = options.common,
                          .keys = *keys};
   request.keep_expired = options.keep_expired;

@@ -10,8 +10,8 @@
 #include "node/base/service.h"
 #include "tools/cli/common/dry_run.h"
 #include "tools/cli/common/json_output.h"
+#include "tools/cli/common/time_left.h"
 #include "tools/cli/data/disk_forecast.h"
-#include "tools/cli/data/load_progress.h"
 #include "tools/cli/data/shard_spread.h"
 
 namespace quadraft::cli {
@@ -36,10 +36,11 @@ std::vector<uint32_t> FirstBucketsOfTarget(const nlohmann::json& answer) {
 }  // namespace
 
 ClusterTarget::ClusterTarget(Env& env, const std::vector<std::string>& endpoints, Duration timeout,
-                             bool shows_progress)
+                             bool shows_progress, bool checks_disk)
     : env_(env),
       endpoints_(endpoints),
       shows_progress_(shows_progress),
+      checks_disk_(checks_disk),
       pool_(env, endpoints, kBatchesInFlight, timeout) {}
 
 http::Request ClusterTarget::RequestFor(std::string_view step, std::string body) const {
@@ -85,9 +86,10 @@ Task<Status> ClusterTarget::CheckFormats(uint32_t needed, std::string_view featu
 
 Task<Status> ClusterTarget::Begin(node::RestoredContent content) {
   content_ = std::move(content);
-  QR_CO_ASSIGN_OR_RETURN(const std::string warning,
-                         co_await ForecastClusterDisks(env_, endpoints_, content_.quads));
-  if (!warning.empty()) std::cerr << "restore: " << warning << "\n";
+  if (checks_disk_) {
+    const auto forecast = co_await ForecastClusterDisks(env_, endpoints_, content_.quads);
+    QR_CO_RETURN_IF_ERROR(HeedForecast("restore", forecast));
+  }
   // A cluster with any quad will refuse the restore, and must stay as it is.
   const std::string news =
       co_await SpreadShards(env_, endpoints_, content_.quads, /*stored_max=*/0);

@@ -31,7 +31,7 @@ class ClusterTarget {
 
   // A request is repeated for `timeout` before the restore fails.
   ClusterTarget(Env& env, const std::vector<std::string>& endpoints, Duration timeout,
-                bool shows_progress);
+                bool shows_progress, bool checks_disk);
 
   // Returns FailedPrecondition unless the cluster writes at least those formats.
   Task<Status> CheckFormats(uint32_t needed, std::string_view feature);
@@ -57,7 +57,7 @@ class ClusterTarget {
 
   Env& env_;
   const std::vector<std::string> endpoints_;
-  const bool shows_progress_;
+  const bool shows_progress_, checks_disk_;
   node::RestoredContent content_;
   std::unique_ptr<node::RestoreBatches> batches_;
   // An earlier attempt has written and verified all quads.

@@ -11,7 +11,9 @@
 #include "store/backup/piece_maker.h"
 #include "tools/cli/backup/stream_reader.h"
 #include "tools/cli/common/cluster_client.h"
-#include "tools/cli/data/load_progress.h"
+#include "tools/cli/common/json_output.h"
+#include "tools/cli/common/time_left.h"
+#include "tools/cli/data/disk_forecast.h"
 
 namespace quadraft::cli {
 namespace {
@@ -296,12 +298,7 @@ class Creation {
     const MonotonicTime now = env_.clock().Now();
     if (!shows_progress_ || now - shown_ < kProgressInterval) return;
     shown_ = now;
-    // The share stands still while a node sorts its shard, and a resumed backup begins above zero.
-    if (timed_share_ == 0 || share < timed_share_) {
-      timed_share_ = share;
-      timed_from_ = now;
-    }
-    const std::string left = TimeLeftNote(share - timed_share_, 1 - share, now - timed_from_);
+    const std::string left = timer_.Note(share, now);
     std::fprintf(stderr, "\r\x1b[Kbackup %llu: %3.0f %%  %llu MB received, %llu MB stored%s",
                  static_cast<unsigned long long>(plan_.number), 100 * share,
                  static_cast<unsigned long long>(bytes_received >> 20),
@@ -312,8 +309,7 @@ class Creation {
   BackupStore& store_;
   Plan plan_;
   const bool shows_progress_;
-  double timed_share_ = 0;
-  MonotonicTime timed_from_;
+  ShareTimer timer_;
   FirstBackupHook on_begun_;
   size_t tried_ = 0;
   bool stream_counts_ = false;
@@ -360,6 +356,7 @@ Task<StatusOr<BackupSources>> SourcesOf(Env& env, std::vector<std::string> endpo
     }
     sources.encrypted |= status.contains("encryption") && status["encryption"] == "on";
     if (status.contains("witness")) continue;
+    sources.quads = std::max(sources.quads, NumberAt(status, "quads"));
     if (status.contains("cluster")) sources.cluster = status["cluster"].get<std::string>();
     ranked.emplace_back(status.contains("leader") && status["leader"] == status["node"] ? 1 : 0,
                         endpoint);
@@ -382,13 +379,17 @@ Status CheckProtection(const BackupStore& store, const BackupSources& sources) {
 
 Task<StatusOr<uint64_t>> CreateBackup(Env& env, BackupStore& store,
                                       std::vector<std::string> endpoints, bool full,
-                                      bool shows_progress, FirstBackupHook on_first) {
+                                      bool shows_progress, FirstBackupHook on_first,
+                                      std::string_view checked_folder) {
   QR_CO_ASSIGN_OR_RETURN(const std::shared_ptr<void> lock, store.Lock());
   QR_CO_ASSIGN_OR_RETURN(const Catalog catalog, co_await ReadCatalog(store));
   QR_CO_ASSIGN_OR_RETURN(Plan plan, co_await PlanOf(store, catalog, full));
   QR_CO_ASSIGN_OR_RETURN(BackupSources sources,
                          co_await SourcesOf(env, std::move(endpoints), catalog));
   QR_CO_RETURN_IF_ERROR(CheckProtection(store, sources));
+  if (plan.upon == 0 && !plan.resumes)
+    QR_CO_RETURN_IF_ERROR(
+        CheckRoomAt("backup", std::string(checked_folder), sources.quads, kBackedUpQuadBytes));
   const uint64_t number = plan.number;
   if (plan.resumes) {
     std::fprintf(

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "tools/cli/backup/catalog.h"
@@ -20,10 +21,11 @@ using FirstBackupHook = std::function<Task<void>()>;
 
 // Goes on with one that was broken off. Unless `full`, or nothing is there to build upon, it is
 // what has changed since the last one. Errors leave what has come for the next try. Returns its
-// number.
+// number. A full backup is refused if `checked_folder` is given and has no room for it.
 Task<StatusOr<uint64_t>> CreateBackup(Env& env, BackupStore& store,
                                       std::vector<std::string> endpoints, bool full,
-                                      bool shows_progress, FirstBackupHook on_first = nullptr);
+                                      bool shows_progress, FirstBackupHook on_first = nullptr,
+                                      std::string_view checked_folder = {});
 
 struct BackupSources {
   // In the order in which to ask them: followers, then the leader.
@@ -31,6 +33,8 @@ struct BackupSources {
   std::string cluster;  // Its number; empty: not known.
   // A node has said that the cluster's data is encrypted.
   bool encrypted = false;
+  // This is zero if no node has counted them.
+  uint64_t quads = 0;
 };
 // FailedPrecondition: the catalog has another cluster's backups, which would be mixed up with this
 // one's, and removed for them.

@@ -20,9 +20,9 @@
 #include "tools/cli/backup/target_folder.h"
 #include "tools/cli/backup/timeline.h"
 #include "tools/cli/common/login.h"
+#include "tools/cli/common/time_left.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/data/disk_forecast.h"
-#include "tools/cli/data/load_progress.h"
 
 namespace quadraft::cli {
 namespace {
@@ -155,12 +155,11 @@ class Restoration {
       : env_(world.plain()), folder_env_(world.env()), request_(request), plan_(plan) {}
 
   Task<Status> Read() {
-    if (const StatusOr<DiskSpace> space = SpaceOn(folder_env_.disk()); space.ok()) {
-      QR_CO_ASSIGN_OR_RETURN(
-          const std::string warning,
-          ForecastDisk(plan_.links.empty() ? plan_.end().quads : plan_.moment.content.quads,
-                       space->free_bytes));
-      if (!warning.empty()) std::cerr << "restore: " << warning << "\n";
+    if (const StatusOr<DiskSpace> space = SpaceOn(folder_env_.disk());
+        space.ok() && request_.checks_disk) {
+      const uint64_t quads = plan_.links.empty() ? plan_.end().quads : plan_.moment.content.quads;
+      QR_CO_RETURN_IF_ERROR(
+          HeedForecast("restore", ForecastDisk(quads, space->free_bytes, kStoredQuadBytes)));
     }
     QR_CO_ASSIGN_OR_RETURN(store_, OpenSource(env_, request_));
     QR_CO_ASSIGN_OR_RETURN(restore_, node::Restore::Begin(folder_env_, request_.into));
@@ -420,7 +419,8 @@ StatusOr<node::Restored> FillCluster(const RestoreRequest& request, const Plan& 
   if (!folder.empty()) QR_RETURN_IF_ERROR(world->Protect(RestoreWorld::Use::kScratch));
   Env& env = world->plain();
   Restoration restoration(*world, request, plan);
-  ClusterTarget target(env, endpoints, seconds(request.common.timeout_s), request.shows_progress);
+  ClusterTarget target(env, endpoints, seconds(request.common.timeout_s), request.shows_progress,
+                       request.checks_disk);
   StatusOr<node::Restored> result =
       world->Run(needs_log ? SendAssembled(restoration, target)
                            : StreamChain(env, world->env(), request, plan, target));

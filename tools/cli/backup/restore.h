@@ -25,6 +25,7 @@ struct RestoreRequest {
   bool with_log = false;     // Entries of the archived log, up to what `into` says.
   std::string cluster_name;  // Of the new cluster; empty: one is made.
   bool shows_progress = false;
+  bool checks_disk = true;
   ClientCommon common;  // Its certificates, for a bucket.
   // These open a sealed place.
   store::BackupKeys keys;

@@ -220,6 +220,7 @@ struct BackupOptions {
   bool keep_expired = false;       // restore: keep the graphs whose time to live has ended.
   std::string dataset;             // restore: the only dataset to bring back, or empty.
   std::string new_dataset;         // restore: the name that it gets, or empty for its own.
+  bool no_disk_check = false;      // create, restore, verify: begin even if the disks seem too small.
 };
 int RunBackup(const BackupOptions& options);
 

@@ -16,6 +16,7 @@
 #include "tools/cli/common/json_output.h"
 #include "tools/cli/common/json_request.h"
 #include "tools/cli/common/login.h"
+#include "tools/cli/common/time_left.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/data/load_progress.h"
 #include "tools/cli/data/query.h"

@@ -1,6 +1,8 @@
 #include "tools/cli/data/disk_forecast.h"
 
 #include <algorithm>
+#include <filesystem>
+#include <iostream>
 #include <utility>
 
 #include "tools/cli/common/dry_run.h"
@@ -11,23 +13,34 @@
 namespace quadraft::cli {
 namespace {
 
-// LUBM takes 7 bytes a quad at rest. Data with scattered links takes up to the second number while
-// it is merged (docs/operate/sizing.md).
-constexpr uint64_t kCompactQuadBytes = 6, kAmpleQuadBytes = 64;
 // A smaller load finds out soon enough.
 constexpr uint64_t kForecastQuadsMin = 5'000'000;
 constexpr Duration kForecastTimeout = seconds(5);
 
 }  // namespace
 
-StatusOr<std::string> ForecastDisk(uint64_t quads, uint64_t free_bytes) {
-  if (quads < kForecastQuadsMin || free_bytes / kAmpleQuadBytes >= quads) return std::string();
-  const std::string need = StrCat(
-      "about ", Thousands(quads), " quads usually need between ",
-      Thousands(quads * kCompactQuadBytes >> 20), " and ", Thousands(quads * kAmpleQuadBytes >> 20),
-      " MB for each replica, and ", Thousands(free_bytes >> 20), " MB are free");
-  if (free_bytes / kCompactQuadBytes >= quads) return "the disk may fill up: " + need;
-  return FailedPrecondition("nothing was done: ", need, "; enlarge the disks or add nodes");
+StatusOr<std::string> ForecastDisk(uint64_t quads, uint64_t free_bytes, QuadBytes each) {
+  if (quads < kForecastQuadsMin || free_bytes / each.ample >= quads) return std::string();
+  const std::string need =
+      StrCat("about ", Thousands(quads), " quads usually need between ",
+             Thousands(quads * each.compact >> 20), " and ", Thousands(quads * each.ample >> 20),
+             " MB for each copy, and ", Thousands(free_bytes >> 20), " MB are free");
+  if (free_bytes / each.compact >= quads) return "the disk may fill up: " + need;
+  return FailedPrecondition("nothing was done: ", need,
+                            "; provide more space, or try all the same with --no-disk-check");
+}
+
+Status HeedForecast(std::string_view command, const StatusOr<std::string>& forecast) {
+  if (forecast.ok() && !forecast->empty()) std::cerr << command << ": " << *forecast << "\n";
+  return forecast.status();
+}
+
+Status CheckRoomAt(std::string_view command, const std::string& path, uint64_t quads,
+                   QuadBytes each) {
+  std::error_code error;
+  const std::filesystem::space_info space = std::filesystem::space(path, error);
+  if (error || space.capacity == 0) return OkStatus();
+  return HeedForecast(command, ForecastDisk(quads, space.available, each));
 }
 
 Task<StatusOr<std::string>> ForecastClusterDisks(Env& env, std::vector<std::string> endpoints,
@@ -53,7 +66,8 @@ Task<StatusOr<std::string>> ForecastClusterDisks(Env& env, std::vector<std::stri
     replicas = std::min(nodes, balance.ok() ? NumberAt(*balance, "replicas") : 1);
   }
   if (replicas == 0) co_return std::string();
-  co_return ForecastDisk(quads - std::min(quads, held / replicas), all_free / replicas);
+  co_return ForecastDisk(quads - std::min(quads, held / replicas), all_free / replicas,
+                         kStoredQuadBytes);
 }
 
 }  // namespace quadraft::cli

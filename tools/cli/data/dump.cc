@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <iostream>
 #include <memory>
 #include <utility>
@@ -19,7 +20,9 @@
 #include "tools/cli/common/prefixes.h"
 #include "tools/cli/common/select.h"
 #include "tools/cli/common/terminal.h"
+#include "tools/cli/common/time_left.h"
 #include "tools/cli/common/world.h"
+#include "tools/cli/data/disk_forecast.h"
 #include "tools/cli/data/load_progress.h"
 
 namespace quadraft::cli {
@@ -28,6 +31,7 @@ namespace {
 constexpr Duration kDumpProgressInterval = milliseconds(500);
 // A node refuses a longer time limit.
 constexpr Duration kDumpTimeMax = seconds(86'400);
+constexpr const char* kOutputPath = "/proc/self/fd/1";
 constexpr std::string_view kIncompleteDump = "the export broke off, so the output is INCOMPLETE";
 
 // Takes N-Quads, whose lines it can count, and prints them in the wanted syntax.
@@ -133,7 +137,7 @@ Task<Status> CheckSyntaxHasRoom(ClusterClient& client, const DumpOptions& option
                                "with --graph IRI or --graph default");
 }
 
-// The count serves only the progress line, so the result is zero if it takes long.
+// The count serves only the progress line and the forecast, so the result is zero if it takes long.
 Task<double> CountDumpedQuads(ClusterClient& client, const DumpOptions& options) {
   constexpr Duration kCountTimeout = seconds(5);
   std::string pattern = "?s ?p ?o";
@@ -168,7 +172,15 @@ Task<Status> Dump(Env& env, std::vector<std::string> endpoints, const DumpOption
     }
   }
   DumpPrinter printer(env.clock(), syntax, prefixes, options.quiet);
-  if (printer.shows_progress()) printer.Expect(co_await CountDumpedQuads(client, options));
+  std::error_code unknown;
+  const bool checks_disk =
+      !options.no_disk_check && std::filesystem::is_regular_file(kOutputPath, unknown);
+  double quads = 0;
+  if (printer.shows_progress() || checks_disk) quads = co_await CountDumpedQuads(client, options);
+  printer.Expect(quads);
+  if (checks_disk)
+    QR_CO_RETURN_IF_ERROR(
+        CheckRoomAt("export", kOutputPath, static_cast<uint64_t>(quads), kExportedQuadBytes));
   DownloadReader download;
   download.silence_max = timeout;
   download.take = [&printer](std::string_view piece) {

@@ -19,6 +19,7 @@ struct DumpOptions {
   // If this is not empty, the dump has the data of this time or timestamp.
   std::string at;
   bool quiet = false;
+  bool no_disk_check = false;
 };
 
 // Streams one snapshot to standard output, and shows its progress on standard error. An error says

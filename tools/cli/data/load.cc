@@ -199,7 +199,7 @@ class Loader {
   Task<Status> CheckDisks() {
     if (options_.no_disk_check) co_return OkStatus();
     const StatusOr<std::string> warning = co_await ForecastClusterDisks(env_, endpoints_, ExpectedQuads());
-    if (!warning.ok()) co_return FailedPrecondition(warning.status().message(), ", or try all the same with --no-disk-check");
+    if (!warning.ok()) co_return warning.status();
     if (!warning->empty()) Warn("load: " + *warning);
     co_return OkStatus();
   }

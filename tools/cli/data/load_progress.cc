@@ -3,15 +3,9 @@
 #include <algorithm>
 
 #include "core/base/strings.h"
+#include "tools/cli/common/time_left.h"
 
 namespace quadraft::cli {
-
-std::string TimeLeftText(uint64_t seconds) {
-  const uint64_t minutes = (seconds + 30) / 60;
-  if (seconds < 120) return StrCat(seconds, " s");
-  if (minutes < 120) return StrCat(minutes, " min");
-  return StrCat(minutes / 60, " h ", minutes % 60, " min");
-}
 
 std::string Thousands(uint64_t number) {
   const std::string digits = StrCat(number);
@@ -21,14 +15,6 @@ std::string Thousands(uint64_t number) {
     out.push_back(digits[i]);
   }
   return out;
-}
-
-std::string TimeLeftNote(double done, double left, Duration elapsed) {
-  if (done <= 0 || left <= 0) return "";
-  return StrCat("  ",
-                TimeLeftText(static_cast<uint64_t>(std::chrono::duration<double>(elapsed).count() *
-                                                   left / done)),
-                " left");
 }
 
 std::string ProgressLine(const LoadProgress& progress) {

@@ -6,16 +6,10 @@
 #include <optional>
 #include <string>
 
-#include "core/env/time.h"
-
 namespace quadraft::cli {
 
 // Returns "1,234,567".
 std::string Thousands(uint64_t number);
-// Returns "9 s", "12 min" or "2 h 5 min".
-std::string TimeLeftText(uint64_t seconds);
-// Returns "  9 s left" for work of which `done` has taken `elapsed`, or nothing if that is unknown.
-std::string TimeLeftNote(double done, double left, Duration elapsed);
 
 struct LoadProgress {
   // The size of all files, unless one is a pipe, and how much of them has been parsed.

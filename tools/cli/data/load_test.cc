@@ -13,6 +13,7 @@
 #include "core/txn/client_write_set.h"
 #include "core/txn/write_set.h"
 #include "tools/cli/common/rdf_file.h"
+#include "tools/cli/common/time_left.h"
 #include "tools/cli/data/disk_forecast.h"
 #include "tools/cli/data/load_batches.h"
 #include "tools/cli/data/load_blank_nodes.h"
@@ -396,10 +397,33 @@ TEST(LoadProgressTest, TimeLeftFollowsFromWhatThisRunHasStored) {
 
 TEST(DiskForecastTest, RefusesOnlyWhatCannotFit) {
   constexpr uint64_t kBillion = 1'000'000'000;
-  EXPECT_TRUE(absl::IsFailedPrecondition(ForecastDisk(kBillion, 5 * kBillion).status()));
-  EXPECT_TRUE(ForecastDisk(kBillion, 7 * kBillion).value().starts_with("the disk may fill up"));
-  EXPECT_EQ(ForecastDisk(kBillion, 100 * kBillion).value(), "");
-  EXPECT_EQ(ForecastDisk(1000, 0).value(), "");
+  EXPECT_TRUE(
+      absl::IsFailedPrecondition(ForecastDisk(kBillion, 5 * kBillion, kStoredQuadBytes).status()));
+  EXPECT_TRUE(ForecastDisk(kBillion, 7 * kBillion, kStoredQuadBytes)
+                  .value()
+                  .starts_with("the disk may fill up"));
+  EXPECT_EQ(ForecastDisk(kBillion, 100 * kBillion, kStoredQuadBytes).value(), "");
+  EXPECT_EQ(ForecastDisk(1000, 0, kStoredQuadBytes).value(), "");
+}
+
+TEST(DiskForecastTest, AsksTheFileSystemOfAPath) {
+  constexpr uint64_t kTooMany = uint64_t{1} << 52;
+  EXPECT_TRUE(absl::IsFailedPrecondition(CheckRoomAt("backup", ".", kTooMany, kBackedUpQuadBytes)));
+  EXPECT_TRUE(CheckRoomAt("backup", ".", 1000, kBackedUpQuadBytes).ok());
+  EXPECT_TRUE(CheckRoomAt("backup", "s3://bucket/backups", kTooMany, kBackedUpQuadBytes).ok());
+}
+
+TEST(ShareTimerTest, FollowsTheRecentRateAndStartsOverWithTheWork) {
+  ShareTimer timer;
+  const auto note = [&](double sixteenths, int at) {
+    return timer.Note(sixteenths / 16, MonotonicTime() + seconds(at));
+  };
+  EXPECT_EQ(note(0, 0), "");
+  EXPECT_EQ(note(1, 100), "");
+  EXPECT_EQ(note(2, 160), "  14 min left");
+  EXPECT_EQ(note(9, 190), "  30 s left");
+  EXPECT_EQ(note(4, 200), "");
+  EXPECT_EQ(note(8, 204), "  8 s left");
 }
 
 TEST(TimeLeftNoteTest, ExtrapolatesTheRate) {

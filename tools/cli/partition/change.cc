@@ -66,7 +66,8 @@ Task<StatusOr<PlacementClient::Progress>> LookAtChange(PlacementClient& client, 
   QR_CO_ASSIGN_OR_RETURN(*status, co_await client.Get(kChangePath));
   const json running = status->value("running", json::object());
   if (NumberAt(running, "id") != id) co_return PlacementClient::Progress{.done = true};
-  co_return PlacementClient::Progress{.text = RunningChangeText(running)};
+  co_return PlacementClient::Progress{.text = RunningChangeText(running),
+                                      .share = RealAt(running, "share")};
 }
 
 // Sends the request, and waits for the end of the change that the answer names.

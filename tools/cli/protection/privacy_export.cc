@@ -186,6 +186,8 @@ void AddDumpFlags(CLI::App* command, DumpOptions* options) {
           ->add_option("--at", options->at,
                        "Print the data as it was at this time (2027-01-05T10:00:00Z) or timestamp")
           ->check(NotEmpty),
+      command->add_flag("--no-disk-check", options->no_disk_check,
+                        "Begin even if the disk of the output seems too small"),
       command->add_flag("--quiet", options->quiet, "Print neither progress nor a summary")};
   for (CLI::Option* const flag : flags) flag->excludes("--subject", "--anonymize");
 }
