@@ -187,6 +187,7 @@ constexpr std::string_view kSometimesNames[] = {
     "lowest-table-rewritten",
     // store/state
     "early-work-corrected",
+    "correction-deferred",
     "early-work-placed-unfinished",
     "merge-without-room",
     "old-versions-dropped",

@@ -289,7 +289,10 @@ MonotonicTime Replica::next_deadline() const {
   return deadline;
 }
 
-bool Replica::more_to_do() const { return CanApply() || output_again_ || propose_again_ || WorksOutPieces(); }
+bool Replica::more_to_do() const {
+  if (output_again_ || propose_again_ || (CanApply() && !works_ahead_)) return true;
+  return (CanApply() || WorksOutPieces()) && !state_machine_->awaits_workers();
+}
 
 uint64_t Replica::Advance(MonotonicTime now) {
   uint64_t sync_id = 0;

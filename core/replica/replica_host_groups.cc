@@ -102,6 +102,9 @@ Status ReplicaHost::AddReplica(GroupId group, raft::Configuration founding, Stat
   QR_RETURN_IF_ERROR(admission_.CheckOwner(replica->raft().configuration()));
   recovered_.erase(group);
   Replica& added = *replicas_.emplace(group, std::move(replica)).first->second;
+  machine->OffloadWorkAhead([this, alive = alive_, group] {
+    if (Replica* const waiting = *alive ? Find(group) : nullptr) Touch(*waiting);
+  });
   from_own_start_.clear();
   if (!started_) return OkStatus();
   Mark(added);

@@ -6,6 +6,7 @@
 #ifndef QUADRAFT_CORE_REPLICA_STATE_MACHINE_H_
 #define QUADRAFT_CORE_REPLICA_STATE_MACHINE_H_
 
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -68,6 +69,10 @@ class StateMachine {
   // A part of the work for a large entry, the next one that Apply gets: called turn after turn until it says true, so that none of
   // them is long. Nothing of it shows before Apply, which takes the entry whether all is done or not. Errors are as Apply's.
   virtual StatusOr<bool> WorkAhead(const raft::Entry& next) { return true; }
+  // From now on WorkAhead may hand its work to workers. It makes no progress while awaits_workers() is true, and `resume` is
+  // called on the event loop when that ends.
+  virtual void OffloadWorkAhead(const std::function<void()>& resume) {}
+  virtual bool awaits_workers() const { return false; }
   // An entry is much work although it is short.
   virtual bool IsMuchWork(const raft::Entry& entry) const { return false; }
 

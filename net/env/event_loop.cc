@@ -73,7 +73,8 @@ class EventLoop::WatchImpl : public EventLoop::Watch {
   std::unique_ptr<Registration> registration_;
 };
 
-EventLoop::EventLoop(int offload_threads) : EventLoop(offload_threads, 1) {}
+// One urgent thread is for LevelDB, and the others work out large entries.
+EventLoop::EventLoop(int offload_threads) : EventLoop(offload_threads, 1 + offload_threads) {}
 
 EventLoop::EventLoop(int offload_threads, int urgent_threads)
     : epoll_(epoll_create1(EPOLL_CLOEXEC)),

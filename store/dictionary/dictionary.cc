@@ -208,7 +208,7 @@ StatusOr<std::optional<TermId>> Dictionary::FindEncoded(const Hash128& fingerpri
                                                         std::string_view bytes, const TermMarks* used) const {
   if (const auto id = cache_.Find(fingerprint, bytes); id && (used == nullptr || used->Has(SequenceOf(*id)))) return id;
   if (const auto id = recent_.Find(fingerprint, bytes)) return id;
-  Sought term{fingerprint, bytes};
+  SoughtTerm term{fingerprint, bytes};
   QR_RETURN_IF_ERROR(FindInRuns({&term, 1}, used));
   if (term.id == kNoTerm) return blocks_from_ == 0 ? std::optional<TermId>() : FindInLists(fingerprint, bytes);
   cache_.InsertByTerm(fingerprint, bytes, term.id);

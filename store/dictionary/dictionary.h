@@ -87,6 +87,7 @@ class Dictionary {
  private:
   friend class DictionaryWriter;
   friend class TermConversion;  // It reads both layouts of one store (store/conversion/conversion.h).
+  friend class TermSearch;
   friend class TermSweep;
   // What the store says of it (key 'n').
   struct Extent {
@@ -122,13 +123,8 @@ class Dictionary {
   Status ReadBlock(uint64_t number, TermBlock* block) const;
   StatusOr<std::optional<TermId>> FindEncoded(const Hash128& fingerprint,
                                               std::string_view bytes, const TermMarks* used = nullptr) const;
-  struct Sought {
-    Hash128 fingerprint;
-    std::string_view bytes;
-    TermId id = kNoTerm;
-  };
-  // Sets the id of each term that the runs have. A few hundred terms at once are fastest.
-  Status FindInRuns(std::span<Sought> terms, const TermMarks* used = nullptr) const;
+  // Sets the id of each term that has none yet, if the runs have it. A few hundred terms at once are fastest.
+  Status FindInRuns(std::span<SoughtTerm> terms, const TermMarks* used = nullptr) const;
   StatusOr<std::optional<TermId>> FindInLists(const Hash128& fingerprint, std::string_view bytes) const;
   // Whether `id` is that of the term.
   StatusOr<bool> Is(TermId id, std::string_view bytes) const;

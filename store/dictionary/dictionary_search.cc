@@ -222,9 +222,14 @@ StatusOr<bool> Dictionary::Is(TermId id, std::string_view bytes) const {
 
 // Replaced runs are swept only after SetRuns, so a snapshot that is taken together with the runs
 // has their blocks. Most searches for one term are served by the cache, and are spared its cost.
-Status Dictionary::FindInRuns(std::span<Sought> terms, const TermMarks* used) const {
+Status Dictionary::FindInRuns(std::span<SoughtTerm> terms, const TermMarks* used) const {
   MostlyFew<uint64_t> keys;
-  for (const Sought& term : terms) keys.push_back(IndexRow(term.fingerprint, kNoTerm).ids[0]);
+  MostlyFew<SoughtTerm*> unknown;
+  for (SoughtTerm& term : terms) {
+    if (term.id != kNoTerm) continue;
+    unknown.push_back(&term);
+    keys.push_back(IndexRow(term.fingerprint, kNoTerm).ids[0]);
+  }
   MostlyFew<Candidate> candidates;
   for (bool reads_store = terms.size() > 1, complete = false; !complete; reads_store = true) {
     std::shared_ptr<const StoredRuns> runs;
@@ -239,12 +244,12 @@ Status Dictionary::FindInRuns(std::span<Sought> terms, const TermMarks* used) co
   }
   MostlyFew<TermId> ids;
   for (const auto [term, named] : candidates)
-    ids.push_back(layout_ == Layout::kDense ? MakeTermId(TagOfEncoded(terms[term].bytes), named)
+    ids.push_back(layout_ == Layout::kDense ? MakeTermId(TagOfEncoded(unknown[term]->bytes), named)
                                             : TermId(named));
   const std::vector<CachedTerms> blocks =
       ids.size() > 1 ? CachedBlocksWith(ids) : std::vector<CachedTerms>();
   for (size_t i = 0; i < ids.size(); ++i) {
-    Sought& term = terms[candidates[i].term];
+    SoughtTerm& term = *unknown[candidates[i].term];
     // The block of an unused term may be gone.
     if (term.id != kNoTerm || (used != nullptr && !used->Has(SequenceOf(ids[i])))) continue;
     bool same = i < blocks.size() && blocks[i].Has(SlotOf(SequenceOf(ids[i])), term.bytes);

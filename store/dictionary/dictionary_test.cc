@@ -8,6 +8,7 @@
 
 #include "store/dictionary/term_block.h"
 #include "store/dictionary/term_cache.h"
+#include "store/dictionary/term_search.h"
 #include "store/kv/keys.h"
 #include "store/testing/memory_env.h"
 
@@ -99,10 +100,25 @@ TEST_P(DictionaryTest, ManyTermsGetTheIdsThatEachWouldGet) {
   for (int round = 0; round < 30; ++round) {
     std::vector<std::string> terms(clashing() ? 20 : 400);
     for (std::string& term : terms) term = rdf::EncodeTerm(Term::Iri(StrCat("http://example/", random.Below(terms.size() * 10))));
-    const std::vector<TermId> ids = writer->IdsOfEncoded(std::vector<std::string_view>(terms.begin(), terms.end())).value();
-    for (size_t i = 0; i < terms.size(); ++i) {
-      ASSERT_EQ(known.try_emplace(terms[i], ids[i]).first->second, ids[i]);
-      ASSERT_EQ(rdf::EncodeTerm(*dictionary->Lookup(ids[i])), terms[i]);
+    {
+      TermSearch search(*writer);
+      for (const std::string& term : terms) search.Add(term);
+      // Others add and flush terms before a worker's search, and between that and its use.
+      for (const bool runs : {round % 3 > 0, false}) {
+        for (int i = 0; i < 5; ++i) {
+          const std::string& term = terms[random.Below(terms.size())];
+          known.try_emplace(term, writer->IdOfEncoded(term).value());
+        }
+        if (random.Below(2) == 0) Flush();
+        ASSERT_TRUE(!runs || search.Run().ok());
+      }
+      ASSERT_TRUE(search.Complete().ok());
+      for (size_t i = 0; i < terms.size(); ++i) {
+        ASSERT_EQ(search.IdAt(i, /*adds=*/false).value() != kNoTerm, known.contains(terms[i]));
+        const TermId id = search.IdAt(i, /*adds=*/true).value();
+        ASSERT_EQ(known.try_emplace(terms[i], id).first->second, id);
+        ASSERT_EQ(rdf::EncodeTerm(*dictionary->Lookup(id)), terms[i]);
+      }
     }
     if (round % 2 == 1) Flush();
     if (round % 10 == 9) Open();

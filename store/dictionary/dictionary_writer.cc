@@ -123,29 +123,7 @@ StatusOr<TermId> DictionaryWriter::FindOrAdd(std::string_view bytes) {
   return UseOrAdd({fingerprint, bytes, known.value_or(kNoTerm)});
 }
 
-// Few of a load's terms come again soon, so these bypass the cache of single terms.
-StatusOr<std::vector<TermId>> DictionaryWriter::IdsOfEncoded(std::span<const std::string_view> terms) {
-  std::vector<Dictionary::Sought> sought;
-  sought.reserve(terms.size());
-  for (const std::string_view bytes : terms) sought.push_back({dictionary_->options_.fingerprint(bytes), bytes});
-  QR_RETURN_IF_ERROR(dictionary_->FindInRuns(sought));
-  for (const Dictionary::Sought& term : sought) {
-    if (term.id == kNoTerm) dictionary_->recent_.Prefetch(term.fingerprint);
-  }
-  std::vector<TermId> ids;
-  ids.reserve(terms.size());
-  for (Dictionary::Sought& term : sought) {
-    if (term.id == kNoTerm) term.id = dictionary_->recent_.Find(term.fingerprint, term.bytes).value_or(kNoTerm);
-    if (term.id == kNoTerm && dictionary_->blocks_from_ != 0) {
-      QR_ASSIGN_OR_RETURN(const auto listed, dictionary_->FindInLists(term.fingerprint, term.bytes));
-      term.id = listed.value_or(kNoTerm);
-    }
-    ids.push_back(UseOrAdd(term));
-  }
-  return ids;
-}
-
-TermId DictionaryWriter::UseOrAdd(const Dictionary::Sought& term) {
+TermId DictionaryWriter::UseOrAdd(const SoughtTerm& term) {
   const auto& [fingerprint, bytes, known] = term;
   if (known != kNoTerm && marks_ != nullptr && !QR_MUTANT("revived-term-not-marked")) marks_->Mark(SequenceOf(known));
   if (known != kNoTerm) return known;
@@ -330,7 +308,7 @@ StatusOr<uint64_t> DictionaryWriter::CheckBlocks() const {
 }
 
 Status DictionaryWriter::CheckFindable(uint64_t first_sequence, std::span<const std::string_view> terms) const {
-  std::vector<Dictionary::Sought> sought;
+  std::vector<SoughtTerm> sought;
   std::vector<TermId> ids;
   for (size_t i = 0; i < terms.size(); ++i) {
     if (terms[i].empty()) continue;

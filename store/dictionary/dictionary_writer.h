@@ -58,8 +58,6 @@ class DictionaryWriter {
   StatusOr<TermId> IdOf(const rdf::Term& term);
   // The same for an encoded term, which is faster. Returns DataLoss if the bytes are no term.
   StatusOr<TermId> IdOfEncoded(std::string_view bytes);
-  // The same for hundreds of terms, which is several times faster. Each is well-formed, and none is inline.
-  StatusOr<std::vector<TermId>> IdsOfEncoded(std::span<const std::string_view> terms);
   // Ids that are given from now on begin here.
   uint64_t next_sequence() const { return dictionary_->recent_.end_sequence(); }
   // Bytes of terms that no flush has begun to write.
@@ -84,6 +82,7 @@ class DictionaryWriter {
   StatusOr<uint64_t> Check() const;
 
  private:
+  friend class TermSearch;
   friend class TermSweep;
   struct Holders;
   struct FlushTask {
@@ -100,7 +99,7 @@ class DictionaryWriter {
   void RenewHandle();
   Status ReadTail();
   StatusOr<TermId> FindOrAdd(std::string_view bytes);
-  TermId UseOrAdd(const Dictionary::Sought& term);
+  TermId UseOrAdd(const SoughtTerm& term);
   void BeginFlush();
   Status WriteBlocks();
   Status WriteRows();

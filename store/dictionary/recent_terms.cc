@@ -4,6 +4,15 @@ namespace quadraft::store {
 
 std::optional<TermId> RecentTerms::Find(const Hash128& fingerprint, std::string_view bytes) const {
   std::lock_guard lock(mutex_);
+  return FindLocked(fingerprint, bytes);
+}
+
+void RecentTerms::FindAll(std::span<SoughtTerm> terms) const {
+  std::lock_guard lock(mutex_);
+  for (SoughtTerm& term : terms) term.id = FindLocked(term.fingerprint, term.bytes).value_or(term.id);
+}
+
+std::optional<TermId> RecentTerms::FindLocked(const Hash128& fingerprint, std::string_view bytes) const {
   const auto it = newest_.find(fingerprint);
   if (it == newest_.end()) {
     // A writer adds the term once it has searched the store, and by then the slot is in the cache.

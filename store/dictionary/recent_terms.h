@@ -6,6 +6,7 @@
 #include <deque>
 #include <mutex>  // lint: allow determinism: Offload workers read the dictionary, too
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -22,12 +23,20 @@ struct RecentTerm {
   uint64_t older = 0;  // Another recent term of this fingerprint: its sequence; 0: none.
 };
 
+struct SoughtTerm {
+  Hash128 fingerprint;
+  std::string_view bytes;
+  TermId id = {};
+};
+
 class RecentTerms {
  public:
   // `first_sequence` is that of the first term that is added.
   explicit RecentTerms(uint64_t first_sequence) : first_(first_sequence) {}
 
   std::optional<TermId> Find(const Hash128& fingerprint, std::string_view bytes) const;
+  // Sets the id of each term that is here.
+  void FindAll(std::span<SoughtTerm> terms) const;
   bool Lookup(uint64_t sequence, std::string* bytes, TermId* id) const;
   // The store has every term before this one.
   uint64_t stored_end() const;
@@ -46,6 +55,7 @@ class RecentTerms {
   void DropFirst();
 
  private:
+  std::optional<TermId> FindLocked(const Hash128& fingerprint, std::string_view bytes) const;
   const RecentTerm* Find(uint64_t sequence) const {  // nullptr: it went.
     return sequence >= first_ ? &terms_[sequence - first_] : nullptr;
   }

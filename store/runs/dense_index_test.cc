@@ -99,6 +99,21 @@ TEST_F(DenseIndexTest, ALargeRunFiltersOnlyItsSubjects) {
   EXPECT_FALSE(*IsThere(*index_->runs(), *snapshot, quad, Timestamp(1)));
 }
 
+TEST_F(DenseIndexTest, ALoadThatIsNotGroupedBySubjectFiltersWholeQuadsUntilItEnds) {
+  AddRun(kBulkRunRows);
+  std::vector<QuadChange> changes(kBulkRunRows);
+  for (uint64_t i = 0; i < changes.size(); ++i)
+    changes[i] = {QuadNumber(kBulkRunRows + 4 * i, 1), Timestamp(1)};
+  index_->Add(changes);
+  KvBatch nothing;
+  ASSERT_TRUE(index_->Fold(&nothing).ok());
+  Open();
+  EXPECT_TRUE(index_->runs()->stored.back()->filter_whole);
+  EXPECT_TRUE(*IsThere(*index_->runs(), *kv_->Snapshot(), changes.back().quad, Timestamp(1)));
+  env_.RunUntilIdle();
+  EXPECT_FALSE(index_->runs()->stored.back()->filter_whole);
+}
+
 TEST_F(DenseIndexTest, AFilterIsReadOnlyWhenItIsAsked) {
   AddRun(100);
   KvBatch damage;
@@ -141,6 +156,20 @@ TEST_F(DenseIndexTest, AnIdleIndexMergesAllRunsButNotForAFewNewRows) {
   env_.RunUntilIdle();
   EXPECT_EQ(index_->runs()->stored.size(), 2u);
   ExpectAllQuadsInEveryOrder();
+}
+
+TEST_F(DenseIndexTest, AFewQuadsOfOtherGraphsStayOutOfTheRunOfALargeGraph) {
+  for (uint64_t batch = 0; batch < 8; ++batch) {
+    index_->Add({{QuadNumber(batch, /*graph=*/2 + batch), Timestamp(1)}});
+    AddRun(kBulkRunRows);
+  }
+  env_.RunUntilIdle();
+  uint64_t other_rows = 0;
+  for (const auto& run : index_->runs()->stored) {
+    EXPECT_EQ(run->graph == 1, run->rows == 8 * kBulkRunRows);
+    if (run->graph != 1) other_rows += run->rows;
+  }
+  EXPECT_EQ(other_rows, 8U);
 }
 
 TEST_F(DenseIndexTest, BackgroundJobsRunInOrderUnlessTheyAreCancelled) {

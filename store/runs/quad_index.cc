@@ -106,7 +106,14 @@ Status QuadIndex::BeginFold() {
   };
   const auto users = std::ranges::find_if_not(recent_, [](const auto& run) { return IsInternal(*run); });
   if (users != recent_.begin()) begin({recent_.begin(), users});
-  if (users != recent_.end() || folds_.empty()) begin({users, recent_.end()});
+  // The rows of a load into one graph get a run of their own, which has half of the orders.
+  const auto bulk = std::find_if(users, recent_.end(), [](const auto& run) { return run->graph != 0 && run->size() >= kBulkRunRows; });
+  auto others = users;
+  if (bulk != recent_.end() && options_.layout == Layout::kDense) {
+    others = std::stable_partition(users, recent_.end(), [graph = (*bulk)->graph](const auto& run) { return run->graph == graph; });
+    begin({users, others});
+  }
+  if (others != recent_.end() || folds_.empty()) begin({others, recent_.end()});
   recent_.clear();
   recent_rows_ = 0;
   DrawFoldRows();
@@ -118,7 +125,7 @@ Status QuadIndex::BeginFold() {
 StatusOr<bool> QuadIndex::FoldSlice() {
   QR_RETURN_IF_ERROR(failed());
   const size_t rows_max = options_.folded_rows_per_slice;
-  RunCopier& fold = folds_.front().writer().complete() ? folds_.back() : folds_.front();
+  RunCopier& fold = *std::find_if(folds_.begin(), folds_.end() - 1, [](RunCopier& one) { return !one.writer().complete(); });
   failed_ = fold.CopySome(SIM_MAYBE("short-fold-slice") ? std::min<size_t>(rows_max, 16) : rows_max).status();
   QR_RETURN_IF_ERROR(failed_);
   return folds_.back().writer().complete();

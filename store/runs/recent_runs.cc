@@ -136,6 +136,7 @@ void AddRecent(std::shared_ptr<const RecentRun> run, RecentRuns* runs) {
     if (last.size() >= kRecentRatio * run->size() ||
         last.size() + run->size() > kRecentRowsTogether || IsInternal(last) != internal)
       break;
+    if (last.graph != run->graph && run->graph != 0 && run->size() >= kBulkRunRows) break;
     run = Merged(last, *run);
     end = runs->erase(std::prev(end));
   }

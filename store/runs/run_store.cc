@@ -1,6 +1,7 @@
 #include "store/runs/run_store.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "core/base/bytes.h"
@@ -22,6 +23,7 @@ constexpr size_t kOffloadedSlices = 64;  // A worker does so many slices' worth 
 // An idle store merges all runs if those beside the largest have this part of its rows. So each such merge is paid for by
 // new rows.
 constexpr uint64_t kScatteredPart = 8;
+constexpr uint64_t kMainGraphRowsMin = 8 * kBulkRunRows;
 constexpr uint64_t kShareMarginPart = 8;
 // With this fan-in, a load of 60 million quads merges each row once, and one of two billion twice.
 constexpr size_t kBulkQuadRunsPerLevel = 32;
@@ -48,6 +50,26 @@ std::vector<StoredRuns> ByKind(const StoredRuns& runs) {
   std::vector<StoredRuns> kinds(2);
   for (const auto& run : runs) kinds[IsInternal(*run) ? 1 : 0].push_back(run);
   std::erase(kinds, StoredRuns());
+  return kinds;
+}
+
+// A run with several graphs has twice the orders. If one large graph has nearly all rows, its runs are therefore merged only
+// with each other, and a few quads of other graphs do not double its size.
+std::vector<StoredRuns> ByKindAndMainGraph(const StoredRuns& runs) {
+  std::map<uint64_t, uint64_t> rows_by_graph;
+  uint64_t rows = 0;
+  for (const auto& run : runs) {
+    if (IsInternal(*run)) continue;
+    rows += run->rows;
+    if (run->graph != 0) rows_by_graph[run->graph] += run->rows;
+  }
+  std::vector<StoredRuns> kinds = ByKind(runs);
+  for (const auto& [graph, own] : rows_by_graph) {
+    if (own == rows || rows - own >= own / kScatteredPart || own < kMainGraphRowsMin) continue;
+    StoredRuns users = std::exchange(kinds.front(), {}), others;
+    for (auto& run : users) (run->graph == graph ? kinds.front() : others).push_back(std::move(run));
+    kinds.push_back(std::move(others));
+  }
   return kinds;
 }
 
@@ -126,8 +148,12 @@ RunWriter RunStore::NewRun(uint32_t level, const RunContents& contents, Timestam
       SIM_MAYBE("tiny-index-blocks") ? std::min(8u, options_.block_rows) : options_.block_rows;
   if (options_.shape.packed && level == 0) level = LevelOfRows(contents.rows);
   const uint64_t subjects = std::min(contents.subjects, contents.rows) * (IsLoading() ? kBulkFilterGrowth : 1);
+  // If a load's file is not grouped by subject, many runs have each subject. Only a filter of whole quads then spares their blocks.
+  const bool ungrouped = IsLoading() && contents.subjects > contents.rows / 2;
+  RunShape shape = options_.shape;
+  if (shape.packed && contents.rows > kWholeFilterRowsMax && !ungrouped) shape.filter_whole = false;
   return RunWriter(kv_, {group_, space_, (*next_run_)++, level, horizon, options_.staged, contents.graph, subjects},
-                   options_.shape, contents.rows, block_rows);
+                   shape, contents.rows, block_rows);
 }
 
 Status RunStore::Add(RunWriter* writer, KvBatch* more) { return AddAll({&writer, 1}, more); }
@@ -179,9 +205,12 @@ Status RunStore::PayFor(uint64_t added_rows) {
   for (const auto& run : stored_) levels = std::max(levels, run->level + 1);
   // The wide merges of a load begin seldom, and each has time until the next one of its level.
   const bool wide = IsLoading() && options_.shape.permutations > 1;
-  const uint64_t owed = added_rows * (wide ? std::max<uint64_t>(merges_.size(), 1) : levels);
+  const auto large_merges = std::ranges::count_if(merges_, [](const auto& merge) { return merge->rows >= kBulkRunRows; });
+  const uint64_t owed = added_rows * (wide ? std::max<uint64_t>(static_cast<uint64_t>(large_merges), 1) : levels);
   rows_owed_ += owed;
-  rows_owed_max_ = (wide ? kBulkQuadRunsPerLevel / 2 : kRunsOwedMax) * owed;
+  // During a load the allowance falls gradually, so that a writer who heeds lags() never has to merge.
+  const uint64_t kept = IsLoading() ? rows_owed_max_ - std::min(rows_owed_max_, owed) : 0;
+  rows_owed_max_ = std::max(kept, (wide ? kBulkQuadRunsPerLevel / 2 : kRunsOwedMax) * owed);
   uint64_t paid = 0;
   while (!merges_.empty() && rows_owed_ > rows_owed_max_ && paid < kPaidAtOnceMax * owed && failed_.ok()) {
     SIM_SOMETIMES(true, "merge-hurried");
@@ -193,6 +222,8 @@ Status RunStore::PayFor(uint64_t added_rows) {
   ScheduleMerge();  // A hurried slice has cancelled the worker's job.
   return failed_;
 }
+
+bool RunStore::lags() const { return merging() && rows_owed_ > rows_owed_max_ - rows_owed_max_ / kRunsOwedMax; }
 
 Status RunStore::Adopt(RunStore* staged, KvBatch* more) {
   QR_RETURN_IF_ERROR(failed_);
@@ -273,7 +304,7 @@ void RunStore::MergeIfScattered() {
   }
   awaits_idleness_ = false;
   if (stored_.size() < 2 || !failed_.ok()) return;
-  for (StoredRuns& runs : ByKind(stored_)) {
+  for (StoredRuns& runs : ByKindAndMainGraph(stored_)) {
     if (runs.size() < 2 || !failed_.ok()) continue;
     const uint64_t rows = ContentsOf(runs).rows;
     uint64_t largest = 0;
@@ -313,11 +344,12 @@ bool RunStore::IsLoading() const { return kv_.env().clock().Now() < loads_until_
 // A load asks each run of terms about every term, and each run of quads only about every subject.
 size_t RunStore::RunsToMerge(const StoredRuns& level) const {
   if (!IsLoading() || level.empty() || level.front()->level == 0) return kRunsPerLevel;
+  if (std::ranges::all_of(level, [](const auto& run) { return run->rows < kBulkRunRows; })) return kRunsPerLevel;
   return options_.shape.permutations == 1 ? kBulkRunsPerLevel : kBulkQuadRunsPerLevel;
 }
 
 void RunStore::PickMerges() {
-  for (const StoredRuns& runs : ByKind(stored_)) PickMergesOf(runs);
+  for (const StoredRuns& runs : ByKindAndMainGraph(stored_)) PickMergesOf(runs);
   if (merges_.empty()) rows_owed_ = 0;
 }
 

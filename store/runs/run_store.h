@@ -124,6 +124,8 @@ class RunStore {
   // many they are behind.
   uint64_t rows_merged() const { return rows_merged_; }
   uint64_t rows_owed() const { return rows_owed_; }
+  // Returns true if the writer of another run like the last one may have to merge.
+  bool lags() const;
   // Of merging in the background, which no call could return. Final.
   const Status& failed() const { return failed_; }
 

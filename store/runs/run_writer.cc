@@ -43,7 +43,7 @@ RunWriter::RunWriter(KvStore& kv, const Place& place, const RunShape& shape, uin
   if (shape.packed) {
     run_->graph = place.graph;
     if (place.graph != 0) orders_ = static_cast<int>(kGraphFirstOrders.size());
-    if (rows_max > kWholeFilterRowsMax || SIM_MAYBE("filter-of-subjects")) run_->filter_whole = false;
+    if (SIM_MAYBE("filter-of-subjects")) run_->filter_whole = false;
     keys = std::min(rows_max, place.subjects_max) + (run_->filter_whole ? rows_max : 0);
   }
   run_->filter = RowFilter::ForKeys(keys);

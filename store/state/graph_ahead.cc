@@ -4,6 +4,8 @@
 // An entry without an index has no place in the log yet, and others are applied before it (docs/adr/0017-small-updates-pass.md). Its work is
 // early_ until it has one, and corrected when they change a quad of its own (quad_writer.h).
 //
+// For a replica, workers search the dictionary, decide the quads and sort the rows. The loop gives the new ids and folds the last entry.
+//
 // An entry that empties most of what there is: the rest moves to a new space, which takes the place of the old one as a snapshot's does.
 // So a large graph is gone in the time that the others take, and not a row of it is read.
 //
@@ -18,6 +20,7 @@
 #include "core/txn/session.h"
 #include "core/txn/stamp.h"
 #include "store/state/graph_state.h"
+#include "store/state/offloaded_steps.h"
 #include "store/state/quad_sums.h"
 #include "store/state/quad_writer.h"
 #include "store/state/term_collector.h"
@@ -28,6 +31,11 @@ namespace {
 
 constexpr size_t kEarlyPart = 4;  // Others are served between its slices, so they are shorter.
 constexpr size_t kFoldedRowsPerItem = kOrderCount;
+constexpr size_t kSlicesPerJob = 2;
+constexpr size_t kDeferredCorrectionsMax = 1u << 20;
+// Early work waits for merges that lag, which the loop would otherwise have to do. After a second it goes on in any case.
+constexpr Duration kMergePause = milliseconds(2);
+constexpr int kMergePausesMax = 500;
 constexpr size_t kMuchBytes = 64u << 10;  // Of the writes of a transaction, whose commit is a short entry.
 constexpr int kEarlyBegunMax = 3;  // Times that work without a place begins anew, since the state has been replaced.
 // A graph, or all the others together, are counted exactly up to this many quads, which takes some milliseconds.
@@ -83,7 +91,9 @@ struct GraphState::Ahead {
         fresh(std::move(into)),
         moves(fresh != nullptr && fresh->space() != state.index_->space()),
         writer(state.kv_, *state.terms_, fresh == nullptr ? *state.index_ : *fresh, &meta),
-        applier(writing.encoded) {
+        applier(writing.encoded),
+        job_items(state.resume_work_ == nullptr ? 0 : kSlicesPerJob * state.options_.applied_items_per_slice),
+        offloaded(state.kv_.env().executor(), state.resume_work_) {
     if (index == LogIndex{}) writer.BeginEarly();
     if (!state.counters_.empty()) writer.ReportTo(&changes.emplace(state.partitioner()));
     if (moves) {
@@ -95,11 +105,15 @@ struct GraphState::Ahead {
 
   // A slice. What moves goes into the store as it comes. Errors are the store's.
   Status Step(size_t items) {
+    if (offloaded.busy()) return OkStatus();
+    QR_RETURN_IF_ERROR(Join());
     if (fresh != nullptr && fresh->folding()) return FoldSlice();
     if (applier.done() && index != LogIndex{}) {
       stamped = writer.Stamp(writing.at);
       return OkStatus();
     }
+    if (Offload()) return OkStatus();
+    if (job_items > 0 && applier.terms_left() > 0) items = std::min(items, applier.terms_left());
     QR_RETURN_IF_ERROR(applier.Step(&writer, writing.at, items));
     if (fresh == nullptr) {
       writer.Pause();
@@ -109,6 +123,19 @@ struct GraphState::Ahead {
     const bool fills_bulk_run = fresh->stored_rows() >= kBulkRunRows && fresh->recent_rows() < kBulkRunRows;
     return fresh->WantsFold() && !fills_bulk_run ? fresh->BeginFold() : OkStatus();
   }
+  bool Offload() {
+    if (job_items == 0 || fresh != nullptr) return false;
+    std::vector<OffloadedSteps::Job> jobs = applier.NextJobs(&writer, writing.at, job_items);
+    if (jobs.empty()) return false;
+    writer.Detach();
+    offloaded.Start(std::move(jobs));
+    return true;
+  }
+  // Takes the applier and the writer back from the workers.
+  Status Join() {
+    QR_RETURN_IF_ERROR(offloaded.Join());
+    return writer.Attach();
+  }
   Status FoldSlice() {
     QR_ASSIGN_OR_RETURN(const bool written, fresh->FoldSlice());
     KvBatch nothing;
@@ -116,7 +143,7 @@ struct GraphState::Ahead {
   }
   bool done() const {
     const bool written = fresh == nullptr || !fresh->folding();
-    return applier.done() && written && (index == LogIndex{} || !writer.early() || stamped);
+    return !offloaded.busy() && applier.done() && written && (index == LogIndex{} || !writer.early() || stamped);
   }
 
   LogIndex index;  // Zero: it has no place yet.
@@ -130,7 +157,15 @@ struct GraphState::Ahead {
   std::optional<BucketChanges> changes;  // It is set if the state had a counter when the work began.
   QuadWriter writer;
   WriteSetApplier applier;
+  const size_t job_items;  // It is zero if the loop does all the work.
+  int merge_pauses = 0;
+  OffloadedSteps offloaded;  // It ends first, because its jobs use the other members.
 };
+
+bool GraphState::awaits_workers() const {
+  const std::shared_ptr<Ahead>& work = ahead_ != nullptr ? ahead_ : early_;
+  return work != nullptr && work->offloaded.busy() && !fold_;
+}
 
 // Work without a place may wait for long, so it begins anew.
 bool GraphState::PrepareWorkForCounters() {
@@ -258,6 +293,11 @@ StatusOr<bool> GraphState::WorkEarly(const raft::Entry& entry) {
   const size_t items = std::max<size_t>(options_.applied_items_per_slice / kEarlyPart, 1);
   const Status status = early_->Step(SIM_MAYBE("small-apply-batch") ? 2 : items);
   if (!status.ok()) return failed_ = Annotate(status, StrCat("group ", group_));
+  const bool may_pause = resume_work_ != nullptr && early_->done() && early_->merge_pauses < kMergePausesMax;
+  if (may_pause && (index_->stored().lags() || terms_->index().lags() || kv_.lags())) {
+    ++early_->merge_pauses;
+    early_->offloaded.Pause(kMergePause);
+  }
   return early_->done();
 }
 
@@ -274,6 +314,7 @@ void GraphState::PlaceEarly(const raft::Entry& next) {
 
 Status GraphState::WriteInOrder(QuadWriter* writer) {
   if (early_ != nullptr) QR_RETURN_IF_ERROR(writer->ComeBefore(&early_->writer));
+  if (early_ != nullptr && early_->writer.deferred_corrections() > kDeferredCorrectionsMax) QR_RETURN_IF_ERROR(early_->Join());
   writer->Write();
   return OkStatus();
 }
@@ -300,7 +341,7 @@ StatusOr<bool> GraphState::WorkAhead(const raft::Entry& next) {
   QR_RETURN_IF_ERROR(failed_);
   // The last entry's fold keeps pace with this work, or Apply would have to finish it in one long turn.
   const size_t items = options_.applied_items_per_slice / (next.index == LogIndex{} ? kEarlyPart : 1);
-  const size_t slices = ahead_ == nullptr && early_ == nullptr ? 0 : kFoldedRowsPerItem * items / options_.index.folded_rows_per_slice;
+  const size_t slices = ahead_ == nullptr && early_ == nullptr ? 0 : std::max<size_t>(kFoldedRowsPerItem * items / options_.index.folded_rows_per_slice, 1);
   for (size_t slice = 0; slice < slices && fold_; ++slice) QR_RETURN_IF_ERROR(failed_ = Annotate(FoldSlice(), StrCat("group ", group_)));
   if (next.index == LogIndex{}) return WorkEarly(next);
   if (ahead_ == nullptr) PlaceEarly(next);
@@ -364,6 +405,7 @@ StatusOr<ApplyResult> GraphState::ApplyWrites(const raft::Entry& entry, const Wr
     PlaceEarly(entry);
   }
   const bool known = ahead_ != nullptr && ahead_->index == entry.index;
+  if (known) QR_RETURN_IF_ERROR(*fatal = ahead_->Join());
   WriteSetApplier whole(known ? std::string_view() : writing.encoded);
   WriteSetApplier& applier = known ? ahead_->applier : whole;
   if (whole.clear()) {

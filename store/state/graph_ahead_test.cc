@@ -56,6 +56,24 @@ TEST_F(GraphStateTest, LargeEntriesWithOnePredicateFindTheirQuads) {
   ExpectIs(*state, model.at.back());
 }
 
+TEST_F(GraphStateTest, LargeEntriesWithFewObjectsFindTheirQuads) {
+  Open({});
+  Random random(2, "few objects");
+  Model model;
+  for (int i = 0; i < 4; ++i) {
+    txn::WriteSet writes;
+    for (int n = 0; n < 9000; ++n) {
+      if (random.OneIn(2)) continue;
+      (i == 2 ? writes.deletes : writes.inserts)
+          .push_back({Term::Iri(StrCat("x:", n / 2)), Term::Iri("x:year"), Term::Literal(StrCat(n % 5), rdf::kXsdInteger), Term()});
+    }
+    const ApplyResult expected = model.Add(writes);
+    EXPECT_EQ(Apply(model.entries.back()), expected) << i;
+    env.RunUntilIdle();
+  }
+  ExpectIs(*state, model.at.back());
+}
+
 // `quadraft-sim run --scenario register --seed 700259`: what came behind took the terms that the rest of it brought for new ones, and
 // quads with them for absent.
 TEST_F(GraphStateTest, WhatIsAppliedWithTheRestOfAnEntrySeesIt) {
@@ -253,9 +271,10 @@ TEST_F(GraphStateTest, OnAFullDiskGraphsAreEmptiedAndTheLogKeepsThem) {
 }
 
 // docs/adr/0017-small-updates-pass.md: worked out before it has its place, while others change the same few quads, and whole graphs of them.
-void OthersComeBefore(GraphStateTest& test, const GraphState::Options& options, bool clears) {
+void OthersComeBefore(GraphStateTest& test, const GraphState::Options& options, bool clears, bool offloads = false) {
   test.Open(options);
   const auto& state = test.state;
+  if (offloads) state->OffloadWorkAhead([] {});
   Random random(7, "early");
   Model model;
   for (int round = 0; round < 40; ++round) {
@@ -295,6 +314,38 @@ void OthersComeBefore(GraphStateTest& test, const GraphState::Options& options, 
 
 TEST_F(GraphStateTest, WhatHasNoPlaceYetComesAfterWhatIsAppliedMeanwhile) {
   OthersComeBefore(*this, kSlices, false);
+}
+
+TEST_F(GraphStateTest, OthersPassWhileWorkersHaveAnEntry) {
+  GraphState::Options options = kSlices;
+  options.applied_items_per_slice = 24;
+  options.moved_from = 10;
+  OthersComeBefore(*this, options, /*clears=*/true, /*offloads=*/true);
+}
+
+TEST_F(GraphStateTest, EveryWaitForWorkersEndsWithAResumption) {
+  Open(kSlices);
+  const auto resumed = std::make_shared<int>(0);
+  state->OffloadWorkAhead([resumed] { ++*resumed; });
+  Random random(7, "resumed");
+  Model model;
+  int waits = 0;
+  for (int round = 0; round < 10; ++round) {
+    const ApplyResult expected = model.Add(RandomWrites(random, 80));
+    while (!state->WorkAhead(model.entries.back()).value()) {
+      if (!state->awaits_workers()) continue;
+      for (++waits; *resumed < waits;) ASSERT_TRUE(env.RunOne());
+      ASSERT_FALSE(state->awaits_workers());
+    }
+    ASSERT_EQ(Apply(model.entries.back()), expected);
+  }
+  ExpectIs(*state, model.at.back());
+  EXPECT_GT(waits, 10);
+  // Work that is given up must not leave the replica waiting either.
+  const raft::Entry early{.payload = model.entries.back().payload};
+  while (!state->awaits_workers()) ASSERT_FALSE(state->WorkAhead(early).value());
+  ASSERT_TRUE(state->WorkAhead({}).value());
+  EXPECT_EQ(*resumed, waits + 1);
 }
 
 TEST_F(GraphStateTest, GraphsAreEmptiedBeforeWhatHasNoPlaceYet) {

@@ -168,6 +168,8 @@ class GraphState : public replica::StateMachine, private CollectedState, private
   // Not zero: the first piece of a proposal whose end is not applied yet. The log must still have all from there on.
   LogIndex open_pieces() const { return meta_.open_pieces; }
   StatusOr<bool> WorkAhead(const raft::Entry& next) override;
+  void OffloadWorkAhead(const std::function<void()>& resume) override { resume_work_ = resume; }
+  bool awaits_workers() const override;
   bool IsMuchWork(const raft::Entry& entry) const override;
   StatusOr<std::vector<StatusOr<std::string>>> Apply(std::span<const raft::Entry> entries) override;
   bool StoresMuch(LogIndex index) const override;
@@ -420,6 +422,7 @@ class GraphState : public replica::StateMachine, private CollectedState, private
   std::shared_ptr<Ahead> early_;              // One without a place in the log.
   std::shared_ptr<const std::string> early_payload_;
   int early_begun_ = 0;
+  std::function<void()> resume_work_;
   std::shared_ptr<SnapshotStaging> staging_;  // May build upon the index.
   bool begin_anew_ = false;                   // What was built upon before was wrong: next time upon nothing.
   bool timestamped_snapshots_ = false;

@@ -17,12 +17,15 @@ constexpr size_t kNarrowedFromQuads = 8;
 // After so many quads with one predicate, a batch is taken to have no other.
 constexpr size_t kOnePredicateFromQuads = 64;
 
+constexpr size_t kPassedQuadsMax = 4096;
+constexpr size_t kOwnBlocksFromQuads = 4096, kOwnBlocksMax = 512;
+
 constexpr rdf::Term rdf::Quad::*kPositions[] = {&rdf::Quad::subject, &rdf::Quad::predicate,
                                                 &rdf::Quad::object, &rdf::Quad::graph};
 
-// For scattered subjects, this reads only the blocks of their predicate instead of nearly all. Only a dense store has that order.
-StatusOr<bool> IsThereByPredicate(const RunSet& runs, const KvSnapshot& snapshot, const IdQuad& quad, BlockCache* cache) {
-  const KeyIds key = KeyOf(quad, Permutation::kGpso);
+// For scattered subjects, this reads only the blocks of their predicate instead of nearly all. Only a dense store has GPSO.
+StatusOr<bool> IsThereByPredicate(const RunSet& runs, const KvSnapshot& snapshot, const IdQuad& quad, Permutation order, BlockCache* cache) {
+  const KeyIds key = KeyOf(quad, order);
   const KeyPrefix prefix(key.begin(), key.end());
   bool there = false;
   const auto toggle = [&](RunCursor cursor) -> Status {
@@ -30,8 +33,12 @@ StatusOr<bool> IsThereByPredicate(const RunSet& runs, const KvSnapshot& snapshot
     for (; cursor.row() != nullptr; there = !there) QR_RETURN_IF_ERROR(cursor.Next());
     return OkStatus();
   };
-  for (const auto& run : runs.recent) QR_RETURN_IF_ERROR(toggle(RunCursor(*run, Permutation::kGpso, prefix)));
-  for (const auto& run : runs.stored) QR_RETURN_IF_ERROR(toggle(RunCursor(*run, snapshot, Permutation::kGpso, prefix, cache)));
+  for (const auto& run : runs.recent) QR_RETURN_IF_ERROR(toggle(RunCursor(*run, order, prefix)));
+  const KeyIds whole = KeyOf(quad, Permutation::kSpog);
+  for (const auto& run : runs.stored) {
+    if (run->filter_whole && run->filter.Excludes(HashForFilters(whole))) continue;
+    QR_RETURN_IF_ERROR(toggle(RunCursor(*run, snapshot, order, prefix, cache)));
+  }
   return there;
 }
 
@@ -57,23 +64,37 @@ StatusOr<const RunSet*> QuadWriter::RunsFor(const IdQuad& ids) {
     snapshot_ = kv_.Snapshot();
     narrowed_to_ = {};
   }
-  if (decisions_.size() < kNarrowedFromQuads) return index_.runs().get();
+  const auto all = [this] { return detached_runs_ != nullptr ? detached_runs_.get() : index_.runs().get(); };
+  if (decisions_.size() < kNarrowedFromQuads) return all();
   if (ids[0] != narrowed_to_[0] || ids[3] != narrowed_to_[3]) {
-    QR_ASSIGN_OR_RETURN(narrowed_, RunsWithSubject(*index_.runs(), *snapshot_, ids));
+    QR_ASSIGN_OR_RETURN(narrowed_, RunsWithSubject(*all(), *snapshot_, ids));
     narrowed_to_ = ids;
   }
   return &narrowed_;
 }
 
+// A large batch is sorted and reads each block once. In the store's cache, its decoded blocks would only displace the dictionary.
+BlockCache* QuadWriter::Blocks() {
+  if (detached_runs_ == nullptr && decisions_.capacity() < kOwnBlocksFromQuads) return index_.blocks();
+  if (own_blocks_ == nullptr) own_blocks_ = std::make_shared<BlockCache>(kOwnBlocksMax);
+  return own_blocks_.get();
+}
+
+bool QuadWriter::HasFreshTerm(const IdQuad& ids) const {
+  return std::ranges::any_of(ids, [this](TermId id) { return Dictionary::GivenSince(id, fresh_from_); });
+}
+
 StatusOr<bool> QuadWriter::IsThere(const IdQuad& ids) {
-  with_predicate_ = std::exchange(predicate_, ids[1]) == ids[1] ? with_predicate_ + 1 : 0;
-  for (const TermId id : ids) {
-    if (Dictionary::GivenSince(id, fresh_from_)) return false;  // No stored quad can use a term that this batch brings.
-  }
+  with_predicate_ = sought_[1] == ids[1] ? with_predicate_ + 1 : 0;
+  with_rising_object_ = with_predicate_ > 0 && sought_[2] <= ids[2] ? with_rising_object_ + 1 : 0;
+  sought_ = ids;
+  if (HasFreshTerm(ids) && (passed_.empty() || !passed_.contains(ids))) return false;  // No stored quad can use a term that this batch brings.
+  BlockCache* const blocks = Blocks();
+  const Permutation order = with_rising_object_ >= std::min(with_predicate_, kOnePredicateFromQuads) ? Permutation::kGpos : Permutation::kGpso;
   QR_ASSIGN_OR_RETURN(const RunSet* const runs, RunsFor(ids));
   if ((with_predicate_ >= kOnePredicateFromQuads || SIM_MAYBE("quad-sought-by-predicate")) && held_terms_->layout() == Layout::kDense)
-    return IsThereByPredicate(*runs, *snapshot_, ids, index_.blocks());
-  return store::IsThere(*runs, *snapshot_, ids, Timestamp(~uint64_t{0}), index_.blocks());
+    return IsThereByPredicate(*runs, *snapshot_, ids, order, blocks);
+  return store::IsThere(*runs, *snapshot_, ids, Timestamp(~uint64_t{0}), blocks);
 }
 
 StatusOr<bool> QuadWriter::Decide(const IdQuad& ids, bool there, Timestamp at, FingerprintOf fingerprint) {
@@ -114,7 +135,7 @@ void QuadWriter::Count(bool added, const IdQuad& ids, const Hash128& fingerprint
 void QuadWriter::CountObject(bool added, TermId object, size_t encoded_size) {
   const uint64_t bytes = LiteralBytesOf(object, encoded_size);
   if (report_ != nullptr) report_->CountLiteral(added, bytes);
-  if (terms_.dictionary()->layout() != Layout::kDense) return;
+  if (held_terms_->layout() != Layout::kDense) return;
   meta_.literal_bytes += added ? bytes : 0 - bytes;
 }
 
@@ -152,11 +173,9 @@ StatusOr<bool> QuadWriter::Delete(const rdf::Quad& quad, Timestamp at) {
 }
 
 StatusOr<std::vector<uint64_t>> QuadWriter::StoredToggles(const IdQuad& ids) {
-  for (const TermId id : ids) {
-    if (Dictionary::GivenSince(id, fresh_from_)) return std::vector<uint64_t>();
-  }
+  if (HasFreshTerm(ids)) return std::vector<uint64_t>();
   QR_ASSIGN_OR_RETURN(const RunSet* const runs, RunsFor(ids));
-  return TogglesOf(*runs, *snapshot_, ids, index_.blocks());
+  return TogglesOf(*runs, *snapshot_, ids, Blocks());
 }
 
 StatusOr<bool> QuadWriter::SetVersions(const IdQuad& ids, bool there, Timestamp since, std::span<const uint64_t> toggles,
@@ -201,17 +220,37 @@ void QuadWriter::Write() {
 
 void QuadWriter::Pause() {
   snapshot_.reset();
-  if (changes_.size() < kSortedTogether) return;
-  AddRecentChanges(changes_, &sorted_);
+  SortIfMany();
+}
+
+void QuadWriter::SortIfMany() {
+  if (changes_.size() >= kSortedTogether) Sort();
+}
+
+void QuadWriter::Sort() {
+  if (!changes_.empty()) AddRecentChanges(changes_, &sorted_);
   changes_.clear();
+}
+
+void QuadWriter::Detach() {
+  detached_runs_ = index_.runs();
+  snapshot_ = kv_.Snapshot();
+  narrowed_to_ = {};
+}
+
+Status QuadWriter::Attach() {
+  detached_runs_.reset();
+  snapshot_.reset();
+  SIM_SOMETIMES(!deferred_.empty(), "correction-deferred");
+  if (QR_MUTANT("deferred-correction-lost")) deferred_.clear();
+  for (const IdQuad& ids : std::exchange(deferred_, {})) QR_RETURN_IF_ERROR(Correct(ids));
+  return OkStatus();
 }
 
 void QuadWriter::BeginEarly() { early_ = true; }
 
 Status QuadWriter::ComeBefore(QuadWriter* early) const {
   if (QR_MUTANT("early-work-not-corrected")) return OkStatus();
-  // These quads may use terms that the early writer has brought.
-  if (!sorted_.empty() || !changes_.empty()) early->fresh_from_ = terms_.next_sequence();
   for (const auto& run : sorted_) {
     for (const Row& row : run->rows[static_cast<size_t>(Permutation::kGspo)])
       QR_RETURN_IF_ERROR(early->Correct(QuadOf(row.ids, Permutation::kGspo)));
@@ -221,8 +260,16 @@ Status QuadWriter::ComeBefore(QuadWriter* early) const {
 }
 
 Status QuadWriter::Correct(const IdQuad& ids) {
+  if (detached_runs_ != nullptr) {
+    deferred_.push_back(ids);
+    return OkStatus();
+  }
   const auto it = decisions_.find(ids);
-  if (it == decisions_.end()) return OkStatus();  // It has not been looked up yet, and will be found as it is then.
+  if (it == decisions_.end()) {  // It has not been looked up yet, and will be found as it is then.
+    if (passed_.size() == kPassedQuadsMax) fresh_from_ = terms_.next_sequence();
+    if (HasFreshTerm(ids)) passed_.insert(ids);
+    return OkStatus();
+  }
   rdf::Quad quad;
   for (size_t i = 0; i < 4; ++i) {
     QR_ASSIGN_OR_RETURN(quad.*kPositions[i], terms_.dictionary()->Lookup(ids[i]));

@@ -27,6 +27,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "absl/functional/function_ref.h"
 #include "core/base/hash.h"
 #include "core/rdf/term.h"
@@ -77,6 +78,15 @@ class QuadWriter {
   void Write();  // Into the index.
   void Pause();  // The loop goes on to something else. Sorts what there is, so that Write has little left to do.
 
+  void SortIfMany();
+  void Sort();
+
+  // Between these two, one worker may insert and delete by ids, and sort. It sees the index as it was at Detach. The loop may
+  // only pass this writer to ComeBefore, and Attach makes those corrections.
+  void Detach();
+  Status Attach();
+  size_t deferred_corrections() const { return deferred_.size(); }
+
   void BeginEarly();
   // Before this one's Write, when an early writer is at work on the same index.
   Status ComeBefore(QuadWriter* early) const;
@@ -96,6 +106,8 @@ class QuadWriter {
   };
   StatusOr<bool> Decide(const IdQuad& ids, bool there, Timestamp at, FingerprintOf fingerprint);
   Status Correct(const IdQuad& ids);  // Somebody who comes before has changed it.
+  BlockCache* Blocks();
+  bool HasFreshTerm(const IdQuad& ids) const;
   void Count(bool added, const IdQuad& ids, const Hash128& fingerprint);
 
   void EndCorrections(Timestamp at);
@@ -113,16 +125,21 @@ class QuadWriter {
   GraphMeta& meta_;
   BucketChanges* report_ = nullptr;
   uint64_t fresh_from_;  // Terms from here on are new to the index.
+  absl::flat_hash_set<IdQuad> passed_;  // The exceptions: others have written these quads with such terms.
   std::vector<QuadChange> changes_;
   RecentRuns sorted_;  // Earlier ones.
   absl::flat_hash_map<IdQuad, Decision> decisions_;
   std::shared_ptr<const KvSnapshot> snapshot_;     // With the runs of the index, once asked for.
+  std::shared_ptr<BlockCache> own_blocks_;
+  // These are set while the writer is detached.
+  std::shared_ptr<const RunSet> detached_runs_;
+  std::vector<IdQuad> deferred_;
   // While there is a snapshot, these are the runs for the subject and the graph of `narrowed_to_`.
   RunSet narrowed_;
   IdQuad narrowed_to_{};
-  // So many quads in a row have had this predicate.
-  TermId predicate_;
-  size_t with_predicate_ = 0;
+  // So many quads in a row have had the predicate of `sought_`, and so many of them an object that did not fall.
+  IdQuad sought_{};
+  size_t with_predicate_ = 0, with_rising_object_ = 0;
   rdf::Quad last_quad_;
   IdQuad last_ids_{};
   // Of an early writer.

@@ -16,9 +16,10 @@ namespace {
 
 constexpr size_t kGroupedFromInserts = 64;
 constexpr size_t kTermsTogetherMin = 32, kTermsTogetherMax = 512;
-// Inserts are applied in the order of their subjects, so many at a time, so that each block that says whether they are there is
-// read once.
-constexpr size_t kInsertsSortedFrom = 4096, kInsertsSortedTogether = 64u << 10;
+constexpr uint64_t kCloserObjectsPart = 8;
+constexpr size_t kSearchJobsMax = 32;
+// Quads are sorted so many at a time, so that each block that says whether they are there is read once.
+constexpr size_t kQuadsSortedFrom = 4096, kQuadsSortedTogether = 64u << 10;
 
 // Returns true if `bytes` are the dictionary's encoding of a term that is not inline.
 bool IsStoredAsItIs(std::string_view bytes) {
@@ -96,16 +97,26 @@ void WriteSetApplier::GroupTerms() {
   StableSortByKey(groups, &term_order_);
 }
 
-const WriteSetApplier::Numbers& WriteSetApplier::InsertInTurn(size_t item) {
-  if (writes_.inserts.size() < kInsertsSortedFrom) return writes_.inserts[item];
-  const size_t offset = item % kInsertsSortedTogether, first = item - offset;
-  if (offset == 0) {
-    std::vector<uint64_t> subjects(std::min(kInsertsSortedTogether, writes_.inserts.size() - first));
-    for (size_t i = 0; i < subjects.size(); ++i) subjects[i] = terms_[writes_.inserts[first + i][0]].id.value();
-    insert_order_ = RowNumbers(subjects.size());
-    StableSortByKey(subjects, &insert_order_);
+// The order is by subject. Quads of one predicate whose objects lie closer together than their subjects are sorted by object first.
+void WriteSetApplier::SortWindow(std::span<const Numbers> quads) {
+  std::vector<uint64_t> subjects(quads.size()), objects(quads.size());
+  bool one_predicate = true;
+  for (size_t i = 0; i < quads.size(); ++i) {
+    subjects[i] = terms_[quads[i][0]].id.value();
+    objects[i] = terms_[quads[i][2]].id.value();
+    one_predicate &= quads[i][1] == quads.front()[1];
   }
-  return writes_.inserts[first + insert_order_[offset]];
+  quad_order_ = RowNumbers(quads.size());
+  StableSortByKey(subjects, &quad_order_);
+  const auto span_of = [](const std::vector<uint64_t>& ids) { return std::ranges::max(ids) - std::ranges::min(ids); };
+  if (one_predicate && span_of(objects) < span_of(subjects) / kCloserObjectsPart) StableSortByKey(objects, &quad_order_);
+}
+
+const WriteSetApplier::Numbers& WriteSetApplier::QuadInTurn(std::span<const Numbers> quads, size_t item) {
+  if (quads.size() < kQuadsSortedFrom) return quads[item];
+  const size_t offset = item % kQuadsSortedTogether, first = item - offset;
+  if (offset == 0) SortWindow(quads.subspan(first, std::min(kQuadsSortedTogether, quads.size() - first)));
+  return quads[first + quad_order_[offset]];
 }
 
 size_t WriteSetApplier::ItemsOf(Part part) const {
@@ -134,15 +145,43 @@ Status WriteSetApplier::Step(QuadWriter* writer, Timestamp at, size_t items_max)
     }
     if (done()) break;
     // The first item also fills the placeholders.
-    const size_t terms = part_ == Part::kTerms && next_ > 0 ? std::min({terms_.size() - next_, items_max, kTermsTogetherMax}) : 0;
-    if (terms >= kTermsTogetherMin || (terms > 1 && SIM_MAYBE("few-terms-together"))) {
-      QR_RETURN_IF_ERROR(LookUpTogether(writer, terms));
-      items_max -= terms - 1;
+    const size_t terms = next_ > 0 ? std::min({terms_left(), items_max, kTermsTogetherMax}) : 0;
+    if (windows_.empty() && (terms >= kTermsTogetherMin || (terms > 1 && SIM_MAYBE("few-terms-together"))))
+      windows_.push_back({next_, next_ + terms, TermSearch(writer->terms())});
+    if (!windows_.empty()) {
+      items_max -= std::min(items_max, windows_.front().end - next_) - 1;
+      QR_RETURN_IF_ERROR(LookUpWindow(writer));
     } else {
       QR_RETURN_IF_ERROR(Do(writer, at, next_++));
     }
   }
   return OkStatus();
+}
+
+// New ids come from the loop, and so do the steps of a clear, which read a view and write into the index.
+std::vector<std::function<Status()>> WriteSetApplier::NextJobs(QuadWriter* writer, Timestamp at, size_t items) {
+  std::vector<std::function<Status()>> jobs;
+  if (terms_left() == 0 && !done() && !clear_) {
+    jobs.emplace_back([this, writer, at, items] {
+      QR_RETURN_IF_ERROR(Step(writer, at, items));
+      done() ? writer->Sort() : writer->SortIfMany();
+      return OkStatus();
+    });
+  }
+  if (terms_left() == 0 || next_ == 0 || !windows_.empty() || !TermSearch(writer->terms()).may_leave_loop()) return jobs;
+  for (size_t item = next_; item < terms_.size() && jobs.size() < kSearchJobsMax;) {
+    const size_t first = windows_.size(), end = std::min(terms_.size(), item + items);
+    for (; item < end; item = windows_.back().end)
+      windows_.push_back({item, std::min(end, item + kTermsTogetherMax), TermSearch(writer->terms())});
+    jobs.emplace_back([this, first, last = windows_.size()] {
+      for (size_t i = first; i < last; ++i) {
+        Fill(&windows_[i]);
+        QR_RETURN_IF_ERROR(windows_[i].search.Run());
+      }
+      return OkStatus();
+    });
+  }
+  return jobs;
 }
 
 // A quad that has gone keeps its rows, so the terms of deletes get ids as well.
@@ -169,7 +208,7 @@ Status WriteSetApplier::Do(QuadWriter* writer, Timestamp at, size_t item) {
   switch (part_) {
     case Part::kTerms:
       if (item == 0 && needs_timestamp()) FillPlaceholders(at);
-      return LookUp(writer, term_order_.empty() ? item : term_order_[item]);
+      return LookUp(writer, TermInTurn(item));
     case Part::kWhatStays:
       stays_.insert(IdsOf(writes_.inserts[item]));
       return OkStatus();
@@ -185,12 +224,13 @@ Status WriteSetApplier::Do(QuadWriter* writer, Timestamp at, size_t item) {
 }
 
 Status WriteSetApplier::Write(QuadWriter* writer, Timestamp at, size_t item) {
-  static_assert(txn::kBatchQuadsMax < kInsertsSortedFrom, "listed inserts keep their positions");
+  static_assert(txn::kBatchQuadsMax < kQuadsSortedFrom, "listed quads keep their positions");
   const bool deletes = part_ == Part::kDeletes;
-  if (!deletes && item == 0 && writes_.inserts.size() >= kInsertsSortedFrom)
-    writer->Reserve(std::min(writes_.inserts.size(), kInsertsSortedTogether));
+  const std::span<const Numbers> quads = deletes ? writes_.deletes : writes_.inserts;
+  if (item == 0 && quads.size() >= kQuadsSortedFrom) writer->Reserve(std::min(quads.size(), kQuadsSortedTogether));
+  const Numbers& quad = QuadInTurn(quads, item);
   const uint64_t changes = inserted_ + deleted_;
-  QR_RETURN_IF_ERROR(deletes ? Delete(writer, at, writes_.deletes[item]) : Insert(writer, at, InsertInTurn(item)));
+  QR_RETURN_IF_ERROR(deletes ? Delete(writer, at, quad) : Insert(writer, at, quad));
   if (changes == inserted_ + deleted_ && !clear_ && writes_.deletes.size() + writes_.inserts.size() <= txn::kBatchQuadsMax)
     unchanged_.push_back(static_cast<uint32_t>(deletes ? item : writes_.deletes.size() + item));
   return OkStatus();
@@ -219,20 +259,27 @@ Status WriteSetApplier::LookUp(QuadWriter* writer, size_t number) {
   return OkStatus();
 }
 
-Status WriteSetApplier::LookUpTogether(QuadWriter* writer, size_t count) {
-  std::vector<size_t> numbers;
-  std::vector<std::string_view> together;
-  for (; count > 0 && !done(); --count, ++next_) {
-    const size_t number = term_order_.empty() ? next_ : term_order_[next_];
-    if ((terms_[number].inserted || writer->early()) && IsStoredAsItIs(writes_.terms[number])) {
-      numbers.push_back(number);
-      together.push_back(writes_.terms[number]);
+void WriteSetApplier::Fill(TermWindow* window) const {
+  for (size_t item = window->begin; item < window->end; ++item) {
+    const std::string_view bytes = writes_.terms[TermInTurn(item)];
+    window->sought.push_back(IsStoredAsItIs(bytes));
+    if (window->sought.back()) window->search.Add(bytes);
+  }
+}
+
+Status WriteSetApplier::LookUpWindow(QuadWriter* writer) {
+  TermWindow window = std::move(windows_.front());
+  windows_.pop_front();
+  if (window.sought.empty()) Fill(&window);
+  QR_RETURN_IF_ERROR(window.search.Complete());
+  for (size_t sought = 0; next_ < window.end && !done(); ++next_) {
+    const size_t number = TermInTurn(next_);
+    if (window.sought[next_ - window.begin]) {
+      QR_ASSIGN_OR_RETURN(terms_[number].id, window.search.IdAt(sought++, terms_[number].inserted || writer->early()));
     } else {
       QR_RETURN_IF_ERROR(LookUp(writer, number));
     }
   }
-  QR_ASSIGN_OR_RETURN(const std::vector<TermId> ids, writer->terms().IdsOfEncoded(together));
-  for (size_t i = 0; i < ids.size(); ++i) terms_[numbers[i]].id = ids[i];
   return OkStatus();
 }
 

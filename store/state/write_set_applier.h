@@ -13,6 +13,8 @@
 #define QUADRAFT_STORE_STATE_WRITE_SET_APPLIER_H_
 
 #include <cstdint>
+#include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -24,6 +26,7 @@
 #include "core/base/status.h"
 #include "core/txn/clear.h"
 #include "core/txn/write_set.h"
+#include "store/dictionary/term_search.h"
 #include "store/read/read_view.h"
 #include "store/runs/run_cursor.h"
 #include "store/state/quad_writer.h"
@@ -45,11 +48,16 @@ class WriteSetApplier {
   void MoveTheRestFrom(std::shared_ptr<const ReadView> view, uint64_t quads) { MoveTheRestFrom(std::move(view), quads, nullptr, nullptr); }
   // So many terms and quads more, at most. Errors are the store's, and final.
   Status Step(QuadWriter* writer, Timestamp at, size_t items_max);
+  // Returns jobs of about `items` each, which workers may run at the same time in place of the next steps. There are none if the
+  // next step needs the event loop. Nothing else may use the applier until each job has ended or is dropped, and the writer is
+  // detached for that time.
+  std::vector<std::function<Status()>> NextJobs(QuadWriter* writer, Timestamp at, size_t items);
   // Takes the place of all steps for a chunk of a timestamped snapshot (QuadWriter::SetVersions). `next_toggles` is called for
   // each delete and then for each insert, and its errors are returned.
   using NextToggles = absl::FunctionRef<StatusOr<std::span<const uint64_t>>()>;
   Status SetVersions(QuadWriter* writer, Timestamp since, NextToggles next_toggles);
   const txn::WriteSetParts& writes() const { return writes_; }
+  size_t terms_left() const { return part_ == Part::kTerms ? terms_.size() - next_ : 0; }
   bool done() const { return part_ == Part::kDone; }
   // Returns true if the first step must already have the final timestamp (core/txn/commit_placeholder.h).
   bool needs_timestamp() const { return !placeholders_.empty(); }
@@ -70,6 +78,13 @@ class WriteSetApplier {
     TermId id = kNoTerm;    // kNoTerm: no quad has it.
 
   };
+  // The terms of the items from `begin` to `end`, which are looked up together.
+  struct TermWindow {
+    size_t begin, end;
+    TermSearch search;
+    // This says for each item whether the search has it. It is empty until the search is filled.
+    std::vector<bool> sought = {};
+  };
   // What the rest is moved from.
   struct OldRows {
     std::shared_ptr<const RunSet> runs;
@@ -83,13 +98,16 @@ class WriteSetApplier {
   Status Do(QuadWriter* writer, Timestamp at, size_t item);
   Status Write(QuadWriter* writer, Timestamp at, size_t item);
   Status LookUp(QuadWriter* writer, size_t number);
-  // Does the same for the next `count` items.
-  Status LookUpTogether(QuadWriter* writer, size_t count);
+  // Does the same for the first window, and removes that.
+  Status LookUpWindow(QuadWriter* writer);
+  void Fill(TermWindow* window) const;
+  size_t TermInTurn(size_t item) const { return term_order_.empty() ? item : term_order_[item]; }
   void GroupTerms();
   void SetPlaceholdersApart();
   void FillPlaceholders(Timestamp at);
   Status FindSpared();
-  const Numbers& InsertInTurn(size_t item);
+  const Numbers& QuadInTurn(std::span<const Numbers> quads, size_t item);
+  void SortWindow(std::span<const Numbers> quads);
   Status ClearNext(QuadWriter* writer, Timestamp at);
   Status BeginMove();
   Status MoveNext(QuadWriter* writer, Timestamp at);
@@ -106,7 +124,8 @@ class WriteSetApplier {
   txn::WriteSetParts writes_;
   std::vector<Term> terms_;  // By their numbers.
   std::vector<uint32_t> term_order_;    // In which they are looked up; empty: by their numbers.
-  std::vector<uint32_t> insert_order_;  // It sorts the present window of inserts by subject.
+  std::deque<TermWindow> windows_;      // The first one begins at the next item.
+  std::vector<uint32_t> quad_order_;    // It sorts the present window of deletes or inserts.
   // The last terms of `writes_` are the names of graphs that get the timestamp, and this holds their bytes.
   std::vector<std::string> placeholders_;
   Part part_ = Part::kTerms;
