@@ -27,6 +27,9 @@ PROLOGUE = f"PREFIX : <{SCHEMA}> PREFIX sh: <http://www.w3.org/ns/shacl#> "
 # This finds a 154th of the triples, and nearly every IRI of its answer lies in another block of terms.
 SCATTERED_ANSWER = PROLOGUE + "SELECT ?s ?w { ?s :year 1999 ; :cites ?w }"
 JOIN = "?s :year ?a ; :cites ?w . ?w :year ?b FILTER(?a < ?b)"
+# The console's pages that depend on the size of the data ask these.
+CONSOLE_COUNTS = [f"SELECT ?key (COUNT(*) AS ?n) {{ {pattern} }} GROUP BY ?key ORDER BY DESC(?n) ?key LIMIT 100"
+                  for pattern in ("GRAPH ?key { ?s ?p ?o }", "?s a ?key", "?s ?key ?o")]
 RENAME = "DELETE { ?s :year ?o } INSERT { ?s :date ?o } WHERE { ?s :year ?o }"
 SHAPES_GRAPH = "GRAPH <http://rdf4j.org/schema/rdf4j#SHACLShapeGraph>"
 SHAPES = ":Work sh:targetSubjectsOf :cites ; sh:path :year ; sh:maxCount 1 ; sh:minCount 1"
@@ -135,6 +138,7 @@ class Trial:
         self.figures["Disk, MB"] = self.cluster.disk_bytes(1) / MB
         self.figures |= scattered_answer(self.cluster.http_ports[1], SCATTERED_ANSWER, "application/sparql-query")
         self.measure("Join over all citations", lambda: self.count(JOIN))
+        self.measure("Counts of the console", lambda: [self.cli("query", text) for text in CONSOLE_COUNTS])
         self.measure("VoID summary", self.summarize)
         self.measure("Export", lambda: self.cli("export", output=subprocess.DEVNULL))
 
