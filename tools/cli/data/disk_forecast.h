@@ -1,5 +1,5 @@
-// Refuses a large load, restore, backup or export beforehand if the disks cannot hold it. The size of a quad varies
-// with the data, so this refuses only what would not fit even in the most compact form.
+// Refuses a large load, restore, backup or export beforehand if the disks cannot hold it. The size
+// of a quad varies with the data, so this refuses only what would not fit in the most compact form.
 #ifndef QUADRAFT_TOOLS_CLI_DATA_DISK_FORECAST_H_
 #define QUADRAFT_TOOLS_CLI_DATA_DISK_FORECAST_H_
 
