@@ -201,10 +201,10 @@ int Verify(const BackupOptions& options) {
                                      .into = {.kv = {.block_cache_bytes = OfflineCacheBytes()}},
                                      .with_log = true,
                                      .shows_progress = isatty(STDERR_FILENO) == 1,
-                                     .checks_disk = !options.no_disk_check,
                                      .common = options.common,
                                      .keys = *keys,
-                                     .is_trial = true});
+                                     .is_trial = true,
+                                     .checks_disk = !options.no_disk_check});
   std::error_code error;
   std::filesystem::remove_all(folder, error);
   if (!result.ok()) return ComplainOfRead(result.status());
@@ -367,9 +367,9 @@ int Restore(const BackupOptions& options) {
                          .data = options.data,
                          .number = options.number,
                          .shows_progress = isatty(STDERR_FILENO) == 1,
-                         .checks_disk = !options.no_disk_check,
                          .common = options.common,
-                         .keys = *keys};
+                         .keys = *keys,
+                         .checks_disk = !options.no_disk_check};
   request.keep_expired = options.keep_expired;
   request.into.kv.block_cache_bytes = OfflineCacheBytes();
   request.into.id = NodeId{options.node};

@@ -31,7 +31,7 @@ class ClusterTarget {
 
   // A request is repeated for `timeout` before the restore fails.
   ClusterTarget(Env& env, const std::vector<std::string>& endpoints, Duration timeout,
-                bool shows_progress, bool checks_disk);
+                bool shows_progress, bool checks_disk = true);
 
   // Returns FailedPrecondition unless the cluster writes at least those formats.
   Task<Status> CheckFormats(uint32_t needed, std::string_view feature);

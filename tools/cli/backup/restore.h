@@ -25,7 +25,6 @@ struct RestoreRequest {
   bool with_log = false;     // Entries of the archived log, up to what `into` says.
   std::string cluster_name;  // Of the new cluster; empty: one is made.
   bool shows_progress = false;
-  bool checks_disk = true;
   ClientCommon common;  // Its certificates, for a bucket.
   // These open a sealed place.
   store::BackupKeys keys;
@@ -37,6 +36,7 @@ struct RestoreRequest {
   bool keep_expired = false;
   // The erasures of the cluster that receives the data. They apply together with the place's.
   privacy::ErasureList target_erasures = {};
+  bool checks_disk = true;
 };
 
 struct RestoreResult {
