@@ -170,13 +170,15 @@ std::vector<std::function<Status()>> WriteSetApplier::NextJobs(QuadWriter* write
   }
   if (terms_left() == 0 || next_ == 0 || !windows_.empty() || !TermSearch(writer->terms()).may_leave_loop()) return jobs;
   for (size_t item = next_; item < terms_.size() && jobs.size() < kSearchJobsMax;) {
-    const size_t first = windows_.size(), end = std::min(terms_.size(), item + items);
-    for (; item < end; item = windows_.back().end)
+    std::vector<TermWindow*> own;
+    for (const size_t end = std::min(terms_.size(), item + items); item < end; item = windows_.back().end) {
       windows_.push_back({item, std::min(end, item + kTermsTogetherMax), TermSearch(writer->terms())});
-    jobs.emplace_back([this, first, last = windows_.size()] {
-      for (size_t i = first; i < last; ++i) {
-        Fill(&windows_[i]);
-        QR_RETURN_IF_ERROR(windows_[i].search.Run());
+      own.push_back(&windows_.back());
+    }
+    jobs.emplace_back([this, own = std::move(own)] {
+      for (TermWindow* const window : own) {
+        Fill(window);
+        QR_RETURN_IF_ERROR(window->search.Run());
       }
       return OkStatus();
     });

@@ -13,8 +13,8 @@
 #define QUADRAFT_STORE_STATE_WRITE_SET_APPLIER_H_
 
 #include <cstdint>
-#include <deque>
 #include <functional>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -124,7 +124,7 @@ class WriteSetApplier {
   txn::WriteSetParts writes_;
   std::vector<Term> terms_;  // By their numbers.
   std::vector<uint32_t> term_order_;    // In which they are looked up; empty: by their numbers.
-  std::deque<TermWindow> windows_;      // The first one begins at the next item.
+  std::list<TermWindow> windows_;       // The first one begins at the next item.
   std::vector<uint32_t> quad_order_;    // It sorts the present window of deletes or inserts.
   // The last terms of `writes_` are the names of graphs that get the timestamp, and this holds their bytes.
   std::vector<std::string> placeholders_;
