@@ -52,35 +52,12 @@ std::string Record(BackupRecordKind kind, std::string_view bytes) {
   return out;
 }
 
-// Has a worker compress records and then sends them, while its owner reads the next ones.
-class CompressingSender {
- public:
-  CompressingSender(Executor& executor, http::ResponseWriter& writer)
-      : executor_(executor), writer_(writer) {}
-
-  // The last records must have been sent.
-  void Begin(std::string records) {
-    const auto bytes = std::make_shared<std::string>(std::move(records));
-    on_sent_ = std::make_shared<Closure>([] {});
-    executor_.Offload([bytes] { *bytes = store::CompressBackupRecords(*bytes); },
-                      [this, bytes, alive = std::weak_ptr(on_sent_)] {
-                        if (alive.expired()) return;
-                        writer_.Write(std::move(*bytes)).IgnoreError();
-                        (*std::exchange(on_sent_, nullptr))();
-                      });
-  }
-  Task<void> AwaitSent() {
-    if (on_sent_ == nullptr) co_return;
-    co_await Callback<bool>(
-        [&](auto done) { *on_sent_ = [done = std::move(done)]() mutable { done(true); }; });
-  }
-
- private:
-  Executor& executor_;
-  http::ResponseWriter& writer_;
-  // This is null unless records are being compressed.
-  std::shared_ptr<Closure> on_sent_;
-};
+Task<std::string> Compressed(Executor& executor, std::string records) {
+  const auto bytes = std::make_shared<std::string>(std::move(records));
+  Closure compress = [bytes] { *bytes = store::CompressBackupRecords(*bytes); };
+  co_await RunOffloaded(executor, std::move(compress));
+  co_return std::move(*bytes);
+}
 
 // Returns false if the client has gone.
 Task<bool> WaitForTurn(Env& env, replica::Pacer& pacer, http::ResponseWriter& writer) {
@@ -266,12 +243,10 @@ Task<Status> Backups::SendChunks(std::string head, Source source, bool compresse
   if (!head.empty())
     writer.Write(compresses ? store::CompressBackupRecords(head) : head).IgnoreError();
   replica::Pacer pacer(throttle_);
-  CompressingSender sender(env_.executor(), writer);
   uint64_t work = Work();
   while (co_await WaitForTurn(env_, pacer, writer)) {
     const MonotonicTime begun = env_.clock().Now();
     const StatusOr<std::string> chunk = co_await source->NextChunk(pacer.Portion(chunk_bytes_));
-    co_await sender.AwaitSent();
     if (!chunk.ok()) {
       env_.Log(LogLevel::kError, StrCat("a backup was broken off: ", Message(chunk.status())));
       co_return chunk.status();
@@ -280,13 +255,13 @@ Task<Status> Backups::SendChunks(std::string head, Source source, bool compresse
     place.Count(chunk->size(), source->share_read());
     pacer.Sent(chunk->size(), env_.clock().Now());
     std::string bytes = Record(BackupRecordKind::kChunk, *chunk);
-    compresses ? sender.Begin(std::move(bytes)) : writer.Write(std::move(bytes)).IgnoreError();
+    if (compresses) bytes = co_await Compressed(env_.executor(), std::move(bytes));
+    writer.Write(std::move(bytes)).IgnoreError();
     // A small chunk was little work. Its time was mostly spent waiting for other nodes.
     if (shards_.stamped() && chunk->size() < kSmallChunkBytes) continue;
-    if (const uint64_t before = std::exchange(work, Work()); before == work) continue;
-    co_await sender.AwaitSent();
     const Duration pause = kPausesPerReading * (env_.clock().Now() - begun);
-    co_await Sleep(env_.executor(), std::min(pause, kPauseMax));
+    if (std::exchange(work, Work()) != work)
+      co_await Sleep(env_.executor(), std::min(pause, kPauseMax));
   }
   co_return Cancelled("the client has gone");
 }
