@@ -1,5 +1,6 @@
 #include "tools/cli/admin/compact.h"
 
+#include <algorithm>
 #include <iostream>
 #include <nlohmann/json.hpp>
 #include <set>
@@ -149,12 +150,12 @@ Task<StatusOr<PlacementClient::Progress>> LookAtCompaction(PlacementClient& clie
   PlacementClient::Progress progress;
   progress.done = TextAt(*report, "state") != "running";
   progress.text = CompactionProgressText(*report);
-  double done = 0, total = 0;
+  // The nodes may be at steps with different units, so the one with the smallest share counts.
+  progress.share = 1;
   for (const json& node : ArrayAt(*report, "nodes")) {
-    done += RealAt(node, "done");
-    total += RealAt(node, "total");
+    if (const double total = RealAt(node, "total"); total > 0)
+      progress.share = std::min(progress.share, RealAt(node, "done") / total);
   }
-  if (total > 0) progress.share = done / total;
   co_return progress;
 }
 
