@@ -188,5 +188,26 @@ TEST_F(DenseIndexTest, BackgroundJobsRunInOrderUnlessTheyAreCancelled) {
   EXPECT_FALSE(fourth.pending());
 }
 
+TEST_F(DenseIndexTest, PausedMergeGoesOnAsSoonAsItFallsBehind) {
+  WorkBudget& budget = *kv_->budget();
+  const auto run_under_commits = [&] {
+    const MonotonicTime end = env_.clock().Now() + milliseconds(100);
+    for (bool more = true; more && env_.clock().Now() < end; more = env_.RunOne())
+      budget.NoteCommit();
+  };
+  budget.SetLimits({.percent = 1});
+  budget.NoteCommit();
+  budget.Charge({WorkKind::kMerge, kDenseGroup}, seconds(1));
+  // The merge begins with the debt of the last two runs, which is below half of the allowance.
+  for (const uint64_t quads : {100, 100, 10, 100}) AddRun(quads);
+  run_under_commits();
+  ASSERT_TRUE(index_->merging());
+  ASSERT_EQ(index_->rows_merged(), 0u);
+  AddRun(100);
+  ASSERT_EQ(index_->rows_merged(), 0u) << "the writer did not have to merge";
+  run_under_commits();
+  EXPECT_GT(index_->rows_merged(), 0u);
+}
+
 }  // namespace
 }  // namespace quadraft::store

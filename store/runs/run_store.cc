@@ -466,6 +466,8 @@ void RunStore::OffloadSlice() {
   // With half of the allowed debt the merges stop pausing, because a writer would soon have to merge on the loop.
   const bool behind = 2 * rows_owed_ >= rows_owed_max_;
   const WorkAccount account{WorkKind::kMerge, group_};
+  // The pause is taken here and not in the queue, where a slice would go on pausing however far the merges fell behind.
+  if (!behind && kv_.budget()->Pause(account) > Duration(0)) return ScheduleMerge();
   const size_t wanted = SIM_MAYBE("short-merge-slice") ? 16 : SliceRows() * kOffloadedSlices;
   const size_t rows_max = behind ? wanted : kv_.budget()->Portion(account, wanted);
   task.job = background_->Run([&task, rows_max] { task.copied = task.copier.CopySome(rows_max); },
@@ -473,7 +475,7 @@ void RunStore::OffloadSlice() {
                                 failed_.Update(Collect(task));
                                 ScheduleMerge();
                               },
-                              account, behind);
+                              account, /*urgent=*/true);
 }
 
 Status RunStore::Collect(MergeTask& task) {
