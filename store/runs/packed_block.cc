@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <functional>
+#include <numeric>
 
 #include "core/base/bytes.h"
 #include "core/base/check.h"
@@ -203,6 +205,15 @@ class PackedBlockDecoder {
       return false;
     }
     rows_[0].ids[column] = id = std::rotr(id, kTagBits);
+    if (with_lead_[column] + with_earlier_lead_ == 0) {
+      for (Row& row : rows_) row.ids[column] = id;
+      return true;
+    }
+    const auto changes = std::span(tags.numbers).first(with_earlier_lead_);
+    const bool one_tag =
+        std::reduce(changes.begin(), changes.end(), uint64_t{0}, std::bit_or()) == 0;
+    if (one_tag && contexts_.count == 1 && !QR_MUTANT("packed-gap-not-noted"))
+      return DecodeIdsOfOneTag(column, gaps.numbers.data(), differences.numbers.data());
     IdPredictor predictor(id, contexts_.count);
     for (size_t i = 1; i < rows_.size(); ++i) {
       const uint64_t lead = leads_.numbers[i - 1];
@@ -215,6 +226,23 @@ class PackedBlockDecoder {
         if (next <= id) return false;
         id = next;
         if (!QR_MUTANT("packed-gap-not-noted")) predictor.Note(context, id);
+      }
+      rows_[i].ids[column] = id;
+    }
+    return true;
+  }
+
+  // With one context and no change of the tag, each id is predicted by the one before it.
+  bool DecodeIdsOfOneTag(size_t column, const uint64_t* gaps, const uint64_t* differences) {
+    uint64_t id = rows_[0].ids[column];
+    for (size_t i = 1; i < rows_.size(); ++i) {
+      const uint64_t lead = leads_.numbers[i - 1];
+      if (lead < column) {
+        id += ToSigned(*differences++);
+      } else if (lead == column) {
+        const uint64_t next = id + *gaps++ + 1;
+        if (next <= id) return false;
+        id = next;
       }
       rows_[i].ids[column] = id;
     }
