@@ -25,6 +25,7 @@ constexpr std::string_view kMaybeNames[] = {
     "early-semi-join",         // EXISTS is answered from a table from the first row on.
     "early-spill",             // A query's sorts, joins and groups go by way of the disk from the first row on.
     "evaluation-gives-way",    // An update's evaluation counts as long from the start.
+    "far-objects",             // A sender treats objects as scattered over a dictionary beyond the cache.
     "few-terms-together",      // A few terms get their ids as many would.
     "few-writes-abridged",     // A small write set stays encoded and is latched like a bulk entry.
     "filter-of-subjects",      // A small packed run filters only subjects, as a large one does.
@@ -60,6 +61,7 @@ constexpr std::string_view kMaybeNames[] = {
     "small-join-distributed",  // A query over remote shards runs as a distributed join, however small.
     "small-merge-batch",       // A round of a mergeable graph merges one leaf in each transaction.
     "small-radix-sort",        // A few changes are sorted as many would be.
+    "small-snapshot-batch",    // The workers of a snapshot's receiver take a few chunks at a time.
     "small-snapshot-sort",     // A snapshot's sender sorts by way of the disk, a little at a time.
     "small-snapshot-window",   // One snapshot chunk at a time.
     "small-update-batches",    // A batched update commits two quads at a time.
@@ -89,6 +91,7 @@ constexpr std::string_view kSometimesNames[] = {
     "conflict-truncated",
     "decisions-share-entry",
     "early-read-waited",
+    "far-term-sorted",
     "fingerprint-clash",
     "filter-in-pieces",
     "fold-hurried",
@@ -196,6 +199,7 @@ constexpr std::string_view kSometimesNames[] = {
     "shared-run-not-swept",
     "shared-run-rewritten",
     "snapshot-base-too-old",
+    "snapshot-batch-from-worker",
     "snapshot-of-changes",
     "snapshot-resumed",
     "snapshot-sort-spilled",

@@ -6,14 +6,16 @@
 #include <utility>
 #include <vector>
 
-#include "store/state/quad_queue.h"
 #include "store/state/snapshot_chunk.h"
 #include "store/state/snapshot_chunk_builder.h"
+#include "store/state/term_queue.h"
 
 namespace quadraft::store {
 namespace {
 
 constexpr size_t kTableChunkBytes = 1u << 20;
+// The terms of these columns are looked up together. Predicates are too few for that to pay.
+constexpr std::array<size_t, 3> kQueuedColumns = {0, 2, 3};
 
 class ViewReader : public replica::SnapshotReader {
  public:
@@ -47,36 +49,36 @@ class ViewReader : public replica::SnapshotReader {
  private:
   Status ReadQuads(size_t bytes_target) {
     while (quads_.bytes() < bytes_target || quads_.quads() == 0) {
-      if (queue_.due()) {
-        QR_RETURN_IF_ERROR(AddQueued());
-        continue;
-      }
       if (row_ == rows_) {
         row_ = 0;
         QR_ASSIGN_OR_RETURN(rows_, scan_->Next(&batch_));
         if (rows_ == 0) break;
+        for (size_t row = 0; row < rows_; ++row) {
+          for (const size_t column : kQueuedColumns) {
+            if (IsNewAt(row, column)) queue_.Push(batch_.columns[column][row]);
+          }
+        }
       }
-      const std::array<TermId, 4> ids = {batch_.columns[0][row_], batch_.columns[1][row_],
-                                         batch_.columns[2][row_], batch_.columns[3][row_]};
-      ++row_;
-      // The scan is sorted, so the copies of a quad follow each other.
-      const bool copy = std::exchange(previous_, ids) == ids;
-      if (copy) {
-        QR_RETURN_IF_ERROR(SkipCopy(ids));
-      } else {
-        queue_.Push({.ids = ids});
-      }
-      if (row_ == rows_) queue_.Flush();
+      QR_RETURN_IF_ERROR(AddRow(row_++));
     }
     return OkStatus();
   }
 
-  Status AddQueued() {
-    QR_ASSIGN_OR_RETURN(const QueuedQuad* const quad, queue_.Pop());
-    for (size_t i = 0; i < quad->ids.size(); ++i) {
-      if (!queue_.term(i).empty()) quads_.AddTerm(quad->ids[i], queue_.term(i));
+  bool IsNewAt(size_t row, size_t column) const {
+    return row == 0 || batch_.columns[column][row] != batch_.columns[column][row - 1];
+  }
+
+  Status AddRow(size_t row) {
+    const std::array<TermId, 4> ids = {batch_.columns[0][row], batch_.columns[1][row],
+                                       batch_.columns[2][row], batch_.columns[3][row]};
+    // The scan is sorted, so the copies of a quad follow each other.
+    const bool copy = std::exchange(previous_, ids) == ids;
+    for (const size_t column : kQueuedColumns) {
+      if (!IsNewAt(row, column)) continue;
+      QR_ASSIGN_OR_RETURN(const std::string_view term, queue_.Pop());
+      if (!copy) quads_.AddTerm(ids[column], term);
     }
-    return quads_.Add({.ids = quad->ids});
+    return copy ? SkipCopy(ids) : quads_.Add({.ids = ids});
   }
 
   Status SkipCopy(const std::array<TermId, 4>& ids) {
@@ -94,7 +96,7 @@ class ViewReader : public replica::SnapshotReader {
   std::unique_ptr<QuadScan> scan_;  // Null: all quads were read.
   ColumnBatch batch_;
   size_t row_ = 0, rows_ = 0;  // The next row of the batch, and how many it has.
-  QuadQueue queue_{TermsOf(*view_)};
+  TermQueue queue_{TermsOf(*view_)};
   ChunkBuilder quads_;
   uint64_t quads_expected_ = 0;
   std::optional<std::array<TermId, 4>> previous_;  // The last row that was read.

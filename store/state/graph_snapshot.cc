@@ -14,10 +14,9 @@
 #include "core/env/disk_room.h"
 #include "store/runs/run_watcher.h"
 #include "store/state/graph_state.h"
-#include "store/state/quad_writer.h"
 #include "store/state/snapshot_chunk.h"
+#include "store/state/snapshot_intake.h"
 #include "store/state/term_collector.h"
-#include "store/state/write_set_applier.h"
 
 namespace quadraft::store {
 
@@ -28,7 +27,8 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
       : state_(state), index_(index), term_(term), configuration_(std::move(configuration)) {}
   ~GraphSnapshotWriter() override {
     if (committed_ || staging_ == nullptr || state_.staging_ != staging_) return;
-    if (failed_.ok() && !staging_->base.empty()) return;  // The next stream goes on.
+    if (failed_.ok() && !staging_->base.empty() && DrainQuads().ok()) return;  // The next stream goes on.
+    intake_.reset();
     SIM_SOMETIMES(true, "snapshot-staging-given-up");
     state_.failed_.Update(state_.DropStaging());
   }
@@ -68,6 +68,7 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
     if (state_.StagesClear()) return Aborted("snapshot: this replica is still emptying a large graph");
     QR_ASSIGN_OR_RETURN(const std::optional<QuadChunk> quads, ParseQuadChunk(bytes));
     if (quads) return AddQuads(*quads);
+    QR_RETURN_IF_ERROR(DrainQuads());
     QR_ASSIGN_OR_RETURN(SnapshotChunk chunk, DecodeSnapshotChunk(bytes));
     QR_RETURN_IF_ERROR(TakeNumber(chunk.number));
     if (const auto* start = std::get_if<SnapshotStart>(&chunk.content)) {
@@ -111,45 +112,29 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
     return OkStatus();
   }
 
-  // The quads take the path of a bulk entry, so each term is looked up once and none is copied.
   Status AddQuads(const QuadChunk& chunk) {
     QR_RETURN_IF_ERROR(TakeNumber(chunk.number));
     QR_RETURN_IF_ERROR(NeedStaging());
     if (chunk.since.has_value() != sender_.has_value())
       return DataLoss("snapshot: the kind of chunk ", chunk.number, " does not fit the first one");
     if (chunk.through && *chunk.through < through_) return DataLoss("snapshot: place ", *chunk.through, " after ", through_);
-    WriteSetApplier applier(chunk.writes);
-    if (applier.clear() || (!chunk.through && !applier.writes().deletes.empty())) return DataLoss("snapshot chunk: deletes");
-    const BaseTimes times = sender_ ? sender_->times : BaseTimes();
-    QuadWriter writer(state_.kv_, *state_.terms_, *staging_->index, &staging_->meta);
-    QR_RETURN_IF_ERROR(chunk.since ? SetVersions(*chunk.since, chunk.toggles, times, &applier, &writer)
-                                   : applier.Step(&writer, at(), SIZE_MAX));
-    QR_RETURN_IF_ERROR(applier.malformed());
-    if (!chunk.through && applier.inserted() + applier.internal_inserted() != applier.writes().inserts.size())
-      return DataLoss("snapshot: chunk ", chunk.number, " holds a quad twice");
-    writer.Write();
-    if (chunk.through) {
-      through_ = *chunk.through;
-      AdvanceBase(&staging_->base, through_, index_, state_.options_.stamped ? times : BaseTimes());
+    through_ = chunk.through.value_or(through_);
+    if (!intake_) {
+      intake_.emplace(SnapshotIntake::Parts{.kv = state_.kv_,
+                                            .terms = *state_.terms_,
+                                            .staging = staging_,
+                                            .account = {WorkKind::kSnapshot, state_.group_},
+                                            .index = index_,
+                                            .times = sender_ ? sender_->times : BaseTimes(),
+                                            .at = at(),
+                                            .stamped = state_.options_.stamped,
+                                            .check = [this] { return StillOfUse(); },
+                                            .fold = [this] { return state_.MaybeFoldStaged(); }});
     }
-    return state_.MaybeFoldStaged();
+    return intake_->Add(chunk);
   }
 
-  Status SetVersions(Timestamp since, std::string_view encoded, const BaseTimes& times, WriteSetApplier* applier,
-                     QuadWriter* writer) const {
-    // A state that was restored has its rows at timestamp 1 before anything is written.
-    const uint64_t last = std::max<uint64_t>(times.last.value(), 1);
-    Toggles toggles;
-    const auto next = [&]() -> StatusOr<std::span<const uint64_t>> {
-      if (!GetToggles(&encoded, since, &toggles)) return DataLoss("snapshot chunk: malformed timestamps");
-      if (!toggles.empty() && toggles.back() > last) return DataLoss("snapshot: a row at ", toggles.back(), ", above the last timestamp ", last);
-      if (!state_.options_.stamped && !toggles.empty() && QR_MUTANT("snapshot-seen-too-late")) toggles.back() = last + 1;
-      return std::span<const uint64_t>(toggles);
-    };
-    QR_RETURN_IF_ERROR(applier->SetVersions(writer, since, next));
-    QR_RETURN_IF_ERROR(applier->malformed());
-    return encoded.empty() ? OkStatus() : DataLoss("snapshot chunk: malformed timestamps");
-  }
+  Status DrainQuads() { return intake_ ? intake_->Drain() : OkStatus(); }
 
   // Of a stamped state the rows are older than all that may yet come; who reads before the whole is turned away (horizon).
   Timestamp at() const {
@@ -200,6 +185,7 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
   std::optional<SnapshotEnd> end_;
   Status failed_;
   bool committed_ = false;
+  std::optional<SnapshotIntake> intake_;
 };
 
 StatusOr<std::string> GraphState::SnapshotBase() {

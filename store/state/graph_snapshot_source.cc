@@ -26,6 +26,13 @@ namespace {
 constexpr size_t kSmallSortBytes = 2048;
 constexpr uint64_t kSmallWorkPerChunk = 1024;
 
+// A cached block of terms takes two to three times its stored size.
+bool TermsOutgrowCache(const KvStore& kv) {
+  constexpr uint64_t kCachedPerStoredByte = 3;
+  const uint64_t stored = kv.ApproximateBytes(PackedTermsKey(0), PackedTermsKey(UINT64_MAX));
+  return stored * kCachedPerStoredByte > kv.cache()->capacity() || SIM_MAYBE("far-objects");
+}
+
 }  // namespace
 
 BaseParts GraphState::OwnBase(bool timestamped) const {
@@ -87,7 +94,8 @@ SnapshotSource GraphState::RowsNow(std::shared_ptr<StateStats> stats) const {
   source.dense = source.dictionary->layout() == Layout::kDense;
   source.sort = {.memory_bytes = options_.snapshot_sort_bytes,
                  .disk = &kv_.env().disk(),
-                 .file_number = kv_.env().random("snapshot/sort").Next()};
+                 .file_number = kv_.env().random("snapshot/sort").Next(),
+                 .sorts_far_terms = TermsOutgrowCache(kv_)};
   if (SIM_MAYBE("small-snapshot-sort")) {
     source.sort.memory_bytes = kSmallSortBytes;
     source.work_per_chunk = kSmallWorkPerChunk;

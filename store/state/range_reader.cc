@@ -1,34 +1,19 @@
-// The sort key of a quad is its bucket, followed by its ordinal in the scan. Its record exists only
-// in memory and in the sorter's file:
-//
-//   record := ids (4 x 8)  there (1)  subject (with its length)  object (with its length)  toggles
-//
-// The two terms are read during the scan, because they lie in the dictionary in that order. They
-// are empty if the sorter has no disk, since bare ids need fewer passes.
 #include "store/state/range_reader.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
-#include "core/base/bytes.h"
 #include "core/base/check.h"
 #include "store/runs/run_cursor.h"
+#include "store/state/quad_sorter.h"
 #include "store/state/quad_sums.h"
 #include "store/state/snapshot_chunk.h"
 
 namespace quadraft::store {
 namespace {
 
-constexpr int kRangeOrdinalBits = 44;
-// What the steps cost, in the units of ReadBudget.
-constexpr uint64_t kWorkOfSortedQuad = 24, kWorkOfSeek = 8, kWorkOfSpill = 64u << 10;
-// The positions in a quad of the terms that a record holds.
-constexpr std::array<size_t, 2> kSortedTerms = {0, 2};
-
-uint64_t RangeSortKey(uint32_t bucket, uint64_t ordinal) {
-  return uint64_t{bucket} << kRangeOrdinalBits | ordinal;
-}
+// This is the cost of a seek, in the units of ReadBudget.
+constexpr uint64_t kWorkOfSeek = 8;
 
 }  // namespace
 
@@ -218,7 +203,7 @@ RangeReader::RangeReader(VersionSource source, const Request& request)
     : source_(std::move(source)),
       request_(request),
       through_(request.from),
-      pass_from_(RangeSortKey(request.from, 0)),
+      pass_from_(QuadSorter::KeyOf(request.from, 0)),
       chunk_(TermsOf(*source_.dictionary)) {
   QR_CHECK(request.buckets.Contains(request.from)) << request.from << " in " << request.buckets;
   QR_CHECK(request.nesting == nullptr || !request.wants_toggles());
@@ -233,7 +218,12 @@ StatusOr<std::string> RangeReader::NextChunk(size_t bytes_target) {
          chunk_.bytes() < std::max<size_t>(bytes_target, 1)) {
     budget.Spend(1);
     if (!sorter_) QR_RETURN_IF_ERROR(BeginPass());
-    QR_RETURN_IF_ERROR(scan_ != nullptr ? SortOne(&budget) : ReadSorted());
+    if (sorter_->busy()) {
+      QR_ASSIGN_OR_RETURN(const uint64_t work, sorter_->Work());
+      budget.Spend(work);
+    } else {
+      QR_RETURN_IF_ERROR(scan_ != nullptr ? SortOne(&budget) : ReadSorted());
+    }
   }
   const ChunkBuilder::Encoded encoded = chunk_.Take();
   QuadChunk chunk{.number = chunks_++, .through = through_, .writes = encoded.writes};
@@ -248,7 +238,8 @@ Status RangeReader::BeginPass() {
     QR_ASSIGN_OR_RETURN(filter_,
                         QuadFilter::For(*request_.patterns, *source_.dictionary, !changes));
   }
-  sorter_.emplace(source_.sort, pass_from_, RangeSortKey(request_.end(), 0));
+  sorter_ = std::make_unique<QuadSorter>(*source_.dictionary, source_.sort, pass_from_,
+                                         QuadSorter::KeyOf(request_.end(), 0));
   const Timestamp since = changes ? request_.since : request_.until;
   scan_ = std::make_unique<Scan>(source_, changes, since, request_.until,
                                  filter_ ? &*filter_ : nullptr);
@@ -262,7 +253,6 @@ Status RangeReader::BeginPass() {
 }
 
 void RangeReader::EndScan() {
-  QR_CHECK(sorter_.has_value());
   if (nesting_ != nullptr && scan_->order() == Permutation::kOspg) {
     scan_->RestartIn(Permutation::kGspo);
     return;
@@ -301,16 +291,9 @@ StatusOr<bool> RangeReader::WantsQuadAtHand(ReadBudget* budget) {
 }
 
 Status RangeReader::SortOne(ReadBudget* budget) {
-  QR_CHECK(sorter_.has_value());
-  if (sorter_->full()) {
-    sorter_->MakeRoom();
-    budget->Spend(kWorkOfSpill);
-    return OkStatus();
-  }
-  if (queue_.due()) return SortQueued(budget);
   QR_ASSIGN_OR_RETURN(const bool found, scan_->Next());
   if (!found) {
-    queue_.empty() ? EndScan() : queue_.Flush();
+    EndScan();
     return OkStatus();
   }
   ++ordinal_;
@@ -326,28 +309,12 @@ Status RangeReader::SortOne(ReadBudget* budget) {
                    " has a quad of bucket ", bucket,
                    ", which `quadraft fsck` reports as misplaced");
   }
-  const uint64_t key = RangeSortKey(bucket, ordinal_);
+  const uint64_t key = QuadSorter::KeyOf(bucket, ordinal_);
   if (!sorter_->Takes(key)) return OkStatus();
-  QueuedQuad quad{.ids = scan_->quad(), .key = key};
-  QR_ASSIGN_OR_RETURN(quad.there, scan_->IsThereInTheEnd());
-  if (request_.wants_toggles()) PutToggles(&quad.toggles, request_.since, scan_->toggles());
-  queue_.Push(std::move(quad), /*with_terms=*/sorter_->may_spill());
-  return OkStatus();
-}
-
-Status RangeReader::SortQueued(ReadBudget* budget) {
-  QR_CHECK(sorter_.has_value());
-  QR_ASSIGN_OR_RETURN(const QueuedQuad* const quad, queue_.Pop());
-  // The window may have narrowed since the quad was scanned.
-  if (!sorter_->Takes(quad->key)) return OkStatus();
-  record_.clear();
-  for (const TermId id : quad->ids) PutFixed<uint64_t>(&record_, id.value());
-  record_.push_back(quad->there ? 1 : 0);
-  for (const size_t position : kSortedTerms)
-    PutLengthPrefixed(&record_, sorter_->may_spill() ? queue_.term(position) : std::string_view());
-  record_ += quad->toggles;
-  sorter_->Add(quad->key, record_);
-  budget->Spend(kWorkOfSortedQuad + record_.size() / sizeof(IdQuad));
+  QR_ASSIGN_OR_RETURN(const bool there, scan_->IsThereInTheEnd());
+  toggles_.clear();
+  if (request_.wants_toggles()) PutToggles(&toggles_, request_.since, scan_->toggles());
+  sorter_->Add(key, scan_->quad(), there, toggles_);
   return OkStatus();
 }
 
@@ -359,38 +326,14 @@ bool RangeReader::AdvanceTo(uint32_t bucket) {
 }
 
 Status RangeReader::ReadSorted() {
-  QR_CHECK(sorter_.has_value());
-  const std::optional<SnapshotSorter::Record> record =
-      held_ ? std::exchange(held_, std::nullopt) : sorter_->Next();
-  const uint64_t key = record ? record->key : sorter_->end();
-  if (!AdvanceTo(static_cast<uint32_t>(key >> kRangeOrdinalBits))) {
-    held_ = record;
-    return OkStatus();
-  }
-  if (!record) {
-    pass_from_ = key;
-    // A disk that has failed once is not used again, so that the next pass makes progress.
-    if (sorter_->disk_failed()) source_.sort.disk = nullptr;
-    sorter_.reset();
-    return OkStatus();
-  }
-  std::string_view rest = record->bytes;
-  // Within a chunk the quads return to the order of their ids, in which they compress better.
-  ChunkBuilder::Change change{.ids = {}, .rank = record->key - RangeSortKey(through_, 0)};
-  for (TermId& id : change.ids) {
-    id = TermId(LoadFixed<uint64_t>(rest.data()));
-    rest.remove_prefix(sizeof(uint64_t));
-  }
-  change.there = rest.front() != 0;
-  rest.remove_prefix(1);
-  for (const size_t position : kSortedTerms) {
-    std::string_view term;
-    const bool whole = GetLengthPrefixed(&rest, &term);
-    QR_CHECK(whole) << "the sorter's checksums have vouched for these bytes";
-    if (!term.empty()) chunk_.AddTerm(change.ids[position], term);
-  }
-  change.toggles = rest;
-  return chunk_.Add(change);
+  const std::optional<uint32_t> bucket = sorter_->NextPlace();
+  if (!AdvanceTo(bucket.value_or(QuadSorter::PlaceOfKey(sorter_->end())))) return OkStatus();
+  if (bucket) return sorter_->MoveNextTo(&chunk_);
+  pass_from_ = sorter_->end();
+  // A disk that has failed once is not used again, so that the next pass makes progress.
+  if (sorter_->disk_failed()) source_.sort.disk = nullptr;
+  sorter_.reset();
+  return OkStatus();
 }
 
 }  // namespace quadraft::store

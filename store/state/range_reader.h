@@ -26,7 +26,6 @@
 #include "store/state/content_history.h"
 #include "store/state/nesting_filter.h"
 #include "store/state/quad_filter.h"
-#include "store/state/quad_queue.h"
 #include "store/state/snapshot_chunk_builder.h"
 #include "store/state/snapshot_part_reader.h"
 #include "store/state/snapshot_sorter.h"
@@ -107,7 +106,6 @@ class RangeReader {
   // If the quad is not wanted, this may also move the scan past others that are not.
   StatusOr<bool> WantsQuadAtHand(ReadBudget* budget);
   StatusOr<bool> NestsQuadAtHand(ReadBudget* budget);
-  Status SortQueued(ReadBudget* budget);
   Status ReadSorted();
   // Returns false, and ends the chunk, if a border comes first.
   bool AdvanceTo(uint32_t bucket);
@@ -122,15 +120,12 @@ class RangeReader {
   std::unique_ptr<NestingFilter> nesting_;
   // A pass has both until its scan has ended, and then only the sorter.
   std::unique_ptr<Scan> scan_;
-  std::optional<SnapshotSorter> sorter_;
-  // The sorter has returned this record, and it belongs behind a border.
-  std::optional<SnapshotSorter::Record> held_;
+  std::unique_ptr<QuadSorter> sorter_;
   bool at_border_ = false;
   uint64_t ordinal_ = 0;
   // The last subject whose bucket was looked up, and that bucket.
   BucketMemo buckets_;
-  std::string record_;
-  QuadQueue queue_{TermsOf(*source_.dictionary)};
+  std::string toggles_;
   ChunkBuilder chunk_;
 };
 

@@ -1,42 +1,22 @@
-// The sort key of a quad is its place, followed by its ordinal in the scan. A record has the key of
-// its first quad, and exists only in memory and in the sorter's file:
-//
-//   record := subject:term quad+
-//   quad   := there (1) predicate:term object:term graph:term toggles (with their length)
-//   term   := id (varint, rotated so that the tag is last) encoding (with its length)
-//
-// An encoding is empty if the term is cheap to look up in any order, or the record has just had it.
 #include "store/state/snapshot_part_reader.h"
 
 #include <algorithm>
-#include <bit>
 #include <span>
 
-#include "core/base/bytes.h"
-#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "store/read/term_id.h"
+#include "store/state/quad_sorter.h"
 #include "store/state/snapshot_chunk.h"
 
 namespace quadraft::store {
 namespace {
 
-constexpr int kOrdinalBits = 44;
-constexpr int kIdTagBits = 64 - kIdValueBits;
-constexpr size_t kRecordBytesTarget = 4096;
-
 // What the steps cost, in the units of ReadBudget.
-constexpr uint64_t kWorkOfSubject = 8, kWorkOfQuad = 8, kWorkOfPointRead = 32;
-constexpr uint64_t kBytesPerWork = 32;
-constexpr uint64_t kWorkOfMakingRoom = 64u << 10;
+constexpr uint64_t kWorkOfSubject = 8, kWorkOfPointRead = 32;
 
 // A long first pass counts for this much of the whole. That is less than its share of the time,
 // because the size of a stream is extrapolated from its share and the bytes that were sent.
 constexpr double kShareOfSorting = 0.05;
-
-uint64_t SortKey(Place place, uint64_t ordinal) {
-  return uint64_t{place} << kOrdinalBits | ordinal;
-}
 
 double Ratio(uint64_t part, uint64_t whole) {
   return whole == 0 ? 0 : static_cast<double>(part) / static_cast<double>(whole);
@@ -50,21 +30,6 @@ StatusOr<Place> PlaceOfSubject(const Dictionary& dictionary, TermId subject) {
   return static_cast<Place>(tag) << kBucketBits | bucket;
 }
 
-// The sorter's checksums have vouched for these bytes.
-std::string_view TakeBytes(std::string_view* record) {
-  std::string_view bytes;
-  const bool whole = GetLengthPrefixed(record, &bytes);
-  QR_CHECK(whole);
-  return bytes;
-}
-
-TermId TakeId(std::string_view* record) {
-  uint64_t rotated = 0;
-  const bool whole = GetVarint(record, &rotated);
-  QR_CHECK(whole);
-  return TermId(std::rotr(rotated, kIdTagBits));
-}
-
 }  // namespace
 
 PartReader::PartReader(const SnapshotSource& source, const Part& part)
@@ -73,13 +38,19 @@ PartReader::PartReader(const SnapshotSource& source, const Part& part)
       sorts_(part.ordered && source.dense),
       through_(part.base.from),
       sort_options_(source.sort),
-      pass_from_(SortKey(part.base.from, 0)) {}
+      pass_from_(QuadSorter::KeyOf(part.base.from, 0)) {}
+
+PartReader::PartReader(PartReader&&) noexcept = default;
+PartReader::~PartReader() = default;
 
 Status PartReader::Read(size_t bytes_target, ReadBudget* budget, ChunkBuilder* chunk) {
   while (!done_ && !budget->spent() && chunk->bytes() < bytes_target) {
     if (!merge_ && !sorter_) QR_RETURN_IF_ERROR(BeginScan());
     if (!sorts_) {
       QR_RETURN_IF_ERROR(ReadInRowOrder(budget, chunk));
+    } else if (sorter_->busy()) {
+      QR_ASSIGN_OR_RETURN(const uint64_t work, sorter_->Work());
+      budget->Spend(work);
     } else if (merge_) {
       QR_RETURN_IF_ERROR(SortOne(budget));
     } else {
@@ -112,7 +83,9 @@ Status PartReader::BeginScan() {
     merge_->AddRetired(space, *source_.snapshot);
     for (const auto& run : space.runs->stored) survey_.rows += run->whole().rows;
   }
-  if (sorts_) sorter_.emplace(sort_options_, pass_from_, SortKey(part_.end, 0));
+  if (sorts_)
+    sorter_ = std::make_unique<QuadSorter>(*source_.dictionary, sort_options_, pass_from_,
+                                           QuadSorter::KeyOf(part_.end, 0));
   const uint64_t first[] = {sorts_ ? 0 : uint64_t{part_.base.from} << kPlaceShift};
   return merge_->SeekTo(first);
 }
@@ -181,22 +154,10 @@ Status PartReader::ReadInRowOrder(ReadBudget* budget, ChunkBuilder* chunk) {
       {.ids = QuadAtHand(), .there = news == News::kThere, .toggles = TogglesAtHand()});
 }
 
-// A record is closed before the sorter makes room, because the window may then end at its key.
 Status PartReader::SortOne(ReadBudget* budget) {
-  if (sorter_->full()) {
-    sorter_->MakeRoom();
-    budget->Spend(
-        std::min<uint64_t>(kWorkOfMakingRoom, sort_options_.memory_bytes / kBytesPerWork));
-    return OkStatus();
-  }
-  if (queue_.due()) return RecordQueued(budget);
   QR_ASSIGN_OR_RETURN(const bool found, NextQuad(budget));
   if (!found) {
-    queue_.Flush();
-    if (queue_.due()) return OkStatus();
-    CloseRecord();
     merge_.reset();
-    survey_.ended = true;
     sorter_->Finish();
     return OkStatus();
   }
@@ -208,7 +169,7 @@ Status PartReader::SortOne(ReadBudget* budget) {
     budget->Spend(kWorkOfSubject);
   }
   if (place_ < part_.base.from || place_ >= part_.end) return OkStatus();
-  const uint64_t key = SortKey(place_, ordinal_);
+  const uint64_t key = QuadSorter::KeyOf(place_, ordinal_);
   const bool taken = sorter_->Takes(key);
   if (!survey_.ended) {
     ++survey_.candidates;
@@ -217,84 +178,33 @@ Status PartReader::SortOne(ReadBudget* budget) {
   if (!taken) return OkStatus();
   QR_ASSIGN_OR_RETURN(const News news, NewsAt(place_, budget));
   if (news == News::kNone) return OkStatus();
-  // Without a disk, bare ids need far fewer passes, which pays for reading the terms at random.
-  queue_.Push({QuadAtHand(), key, news == News::kThere, std::string(TogglesAtHand())},
-              /*with_terms=*/sorter_->may_spill());
+  sorter_->Add(key, QuadAtHand(), news == News::kThere, TogglesAtHand());
   return OkStatus();
 }
 
-Status PartReader::RecordQueued(ReadBudget* budget) {
-  QR_ASSIGN_OR_RETURN(const QueuedQuad* const quad, queue_.Pop());
-  // The window may have narrowed since the quad was scanned.
-  if (!sorter_->Takes(quad->key)) {
-    if (!survey_.ended) --survey_.examined;
+void PartReader::EndSurvey() {
+  survey_.ended = true;
+  survey_.bytes = sorter_->totals().bytes_added;
+  survey_.examined -= sorter_->totals().quads_dropped;
+}
+
+Status PartReader::ReadSorted(ReadBudget* budget, ChunkBuilder* chunk) {
+  if (!survey_.ended) EndSurvey();
+  budget->Spend(1);
+  const std::optional<Place> place = sorter_->NextPlace();
+  if (!place) {
+    EndPass();
     return OkStatus();
   }
-  if (quad->ids[0] != recorded_[0] || record_.size() >= kRecordBytesTarget) CloseRecord();
-  const size_t before = record_.size();
-  const auto append_term = [&](size_t i) {
-    PutVarint(&record_, std::rotl(quad->ids[i].value(), kIdTagBits));
-    PutLengthPrefixed(&record_, quad->ids[i] != recorded_[i] && sorter_->may_spill()
-                                    ? queue_.term(i)
-                                    : std::string_view());
-  };
-  if (record_.empty()) {
-    record_key_ = quad->key;
-    recorded_ = {};
-    append_term(0);
-  }
-  record_.push_back(quad->there ? 1 : 0);
-  for (size_t i = 1; i < quad->ids.size(); ++i) append_term(i);
-  PutLengthPrefixed(&record_, quad->toggles);
-  recorded_ = quad->ids;
-  budget->Spend(kWorkOfQuad + (record_.size() - before) / kBytesPerWork);
-  if (sorter_->full()) CloseRecord();
-  return OkStatus();
-}
-
-void PartReader::CloseRecord() {
-  if (record_.empty()) return;
-  sorter_->Add(record_key_, record_);
-  if (!survey_.ended) survey_.bytes += record_.size();
-  record_.clear();
-}
-
-// A chunk may end within a record, so each quad brings its subject along.
-Status PartReader::ReadSorted(ReadBudget* budget, ChunkBuilder* chunk) {
-  budget->Spend(1);
-  if (unread_.bytes.empty()) {
-    const std::optional<SnapshotSorter::Record> record = sorter_->Next();
-    if (!record) {
-      EndPass();
-      return OkStatus();
-    }
-    unread_ = *record;
-    unread_subject_ = TakeId(&unread_.bytes);
-    unread_subject_term_ = TakeBytes(&unread_.bytes);
-    bytes_returned_ += record->bytes.size() - unread_.bytes.size();
-    through_ = std::max(through_, static_cast<Place>(record->key >> kOrdinalBits));
-  }
-  std::string_view& rest = unread_.bytes;
-  const size_t before = rest.size();
-  ChunkBuilder::Change change{.ids = {unread_subject_},
-                              .there = rest.front() != 0,
-                              .rank = unread_.key & ((uint64_t{1} << kOrdinalBits) - 1)};
-  rest.remove_prefix(1);
-  if (!unread_subject_term_.empty()) chunk->AddTerm(unread_subject_, unread_subject_term_);
-  for (size_t i = 1; i < change.ids.size(); ++i) {
-    change.ids[i] = TakeId(&rest);
-    if (const std::string_view term = TakeBytes(&rest); !term.empty())
-      chunk->AddTerm(change.ids[i], term);
-  }
-  change.toggles = TakeBytes(&rest);
-  bytes_returned_ += before - rest.size();
-  return chunk->Add(change);
+  through_ = std::max(through_, *place);
+  return sorter_->MoveNextTo(chunk);
 }
 
 // A disk that has failed once is not used again, so that the next pass makes progress.
 void PartReader::EndPass() {
   pass_from_ = sorter_->end();
-  done_ = pass_from_ >= SortKey(part_.end, 0);
+  done_ = pass_from_ >= QuadSorter::KeyOf(part_.end, 0);
+  bytes_returned_ += sorter_->totals().bytes_returned;
   if (sorter_->disk_failed()) sort_options_.disk = nullptr;
   sorter_.reset();
 }
@@ -305,8 +215,9 @@ double PartReader::share_read() const {
   const double scanned = std::min(1.0, Ratio(survey_.rows_read, survey_.rows));
   // The rows before a part's first place are not counted anywhere.
   if (!sorts_) return part_.base.from == 0 ? scanned : 0;
-  const double returned = std::min(
-      1.0, Ratio(bytes_returned_, survey_.bytes) * Ratio(survey_.examined, survey_.candidates));
+  const uint64_t bytes = bytes_returned_ + (sorter_ ? sorter_->totals().bytes_returned : 0);
+  const double returned =
+      std::min(1.0, Ratio(bytes, survey_.bytes) * Ratio(survey_.examined, survey_.candidates));
   if (!survey_.was_long) return returned;
   return kShareOfSorting * scanned + (1 - kShareOfSorting) * returned;
 }

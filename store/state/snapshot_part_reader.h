@@ -1,7 +1,7 @@
 // Reads the quads that a snapshot must carry for one part of its base, in the order of places.
 //
 // The rows of a bucketed store are in that order already. Those of a dense store are read once in
-// their own order, in which their terms lie as well, and go through a SnapshotSorter together with
+// their own order, in which their terms lie as well, and go through a QuadSorter together with
 // those terms. Only the quads that are to be sent are sorted. Within a chunk the quads return to
 // the sender's order, so that the receiver gives related terms neighbouring ids.
 //
@@ -16,18 +16,20 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "store/runs/run_cursor.h"
-#include "store/state/quad_queue.h"
 #include "store/state/snapshot_chunk_builder.h"
 #include "store/state/snapshot_reader.h"
 #include "store/state/snapshot_sorter.h"
 #include "store/state/space_merge.h"
 
 namespace quadraft::store {
+
+class QuadSorter;
 
 // Bounds the time of one call. The unit is the work of passing over one row.
 class ReadBudget {
@@ -53,6 +55,8 @@ class PartReader {
 
   // `source` must outlive the reader.
   PartReader(const SnapshotSource& source, const Part& part);
+  PartReader(PartReader&&) noexcept;
+  ~PartReader();
 
   // Adds quads until `chunk` has `bytes_target`, the budget is spent or the part has ended.
   Status Read(size_t bytes_target, ReadBudget* budget, ChunkBuilder* chunk);
@@ -83,8 +87,7 @@ class PartReader {
   std::string_view TogglesAtHand();
   Status ReadInRowOrder(ReadBudget* budget, ChunkBuilder* chunk);
   Status SortOne(ReadBudget* budget);
-  Status RecordQueued(ReadBudget* budget);
-  void CloseRecord();
+  void EndSurvey();
   Status ReadSorted(ReadBudget* budget, ChunkBuilder* chunk);
   void EndPass();
 
@@ -102,19 +105,10 @@ class PartReader {
 
   SnapshotSortOptions sort_options_;
   uint64_t pass_from_;  // All lower keys have been read.
-  std::optional<SnapshotSorter> sorter_;
-  TermId subject_;   // The last subject whose place was looked up,
-  Place place_ = 0;  // and that place.
-  QuadQueue queue_{TermsOf(*source_.dictionary)};
-  // The record that is being written holds neighbouring quads of one subject.
-  std::string record_;
-  uint64_t record_key_ = 0;
-  IdQuad recorded_{};  // Its last quad.
-  // What is left of the record that is being read.
-  SnapshotSorter::Record unread_;
-  TermId unread_subject_;
-  std::string_view unread_subject_term_;
-  uint64_t bytes_returned_ = 0;
+  std::unique_ptr<QuadSorter> sorter_;
+  TermId subject_;               // The last subject whose place was looked up,
+  Place place_ = 0;              // and that place.
+  uint64_t bytes_returned_ = 0;  // Earlier passes have returned records of this size.
 };
 
 }  // namespace quadraft::store

@@ -37,8 +37,11 @@ struct SnapshotSortOptions {
   size_t memory_bytes = 16u << 20;
   // The disk for the temporary file, which must outlive the sorter. Null means that there is none.
   Disk* disk = nullptr;
-  // This names the file, and must differ from that of every other sorter on the disk.
+  // This names the file while it is opened, and must differ from that of every sorter that another
+  // thread may use at that moment.
   uint64_t file_number = 0;
+  // This tells a QuadSorter that the cache cannot hold the dictionary.
+  bool sorts_far_terms = false;
 };
 
 class SnapshotSorter {
@@ -59,7 +62,7 @@ class SnapshotSorter {
   // Returns true if the disk has reported an error or returned other bytes than were written.
   bool disk_failed() const { return disk_failed_; }
 
-  // The key must be in the window and differ from all others.
+  // The key must be in the window. If keys repeat, a further pass may make no progress.
   void Add(uint64_t key, std::string_view bytes);
   bool full() const;
   // Does a few milliseconds of the work that makes full() false. After one call, neither Add nor

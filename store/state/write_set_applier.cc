@@ -160,19 +160,23 @@ Status WriteSetApplier::Step(QuadWriter* writer, Timestamp at, size_t items_max)
 
 // New ids come from the loop, and so do the steps of a clear, which read a view and write into the index.
 std::vector<std::function<Status()>> WriteSetApplier::NextJobs(QuadWriter* writer, Timestamp at, size_t items) {
+  if (terms_left() > 0) return next_ > 0 ? SearchJobs(writer->terms(), items) : std::vector<std::function<Status()>>();
+  if (done() || clear_) return {};
+  return {[this, writer, at, items] {
+    QR_RETURN_IF_ERROR(Step(writer, at, items));
+    done() ? writer->Sort() : writer->SortIfMany();
+    return OkStatus();
+  }};
+}
+
+std::vector<std::function<Status()>> WriteSetApplier::SearchJobs(DictionaryWriter& dictionary, size_t items) {
   std::vector<std::function<Status()>> jobs;
-  if (terms_left() == 0 && !done() && !clear_) {
-    jobs.emplace_back([this, writer, at, items] {
-      QR_RETURN_IF_ERROR(Step(writer, at, items));
-      done() ? writer->Sort() : writer->SortIfMany();
-      return OkStatus();
-    });
-  }
-  if (terms_left() == 0 || next_ == 0 || !windows_.empty() || !TermSearch(writer->terms()).may_leave_loop()) return jobs;
+  const bool awaits_timestamp = next_ == 0 && needs_timestamp();
+  if (terms_left() == 0 || awaits_timestamp || !windows_.empty() || !TermSearch(dictionary).may_leave_loop()) return jobs;
   for (size_t item = next_; item < terms_.size() && jobs.size() < kSearchJobsMax;) {
     std::vector<TermWindow*> own;
     for (const size_t end = std::min(terms_.size(), item + items); item < end; item = windows_.back().end) {
-      windows_.push_back({item, std::min(end, item + kTermsTogetherMax), TermSearch(writer->terms())});
+      windows_.push_back({item, std::min(end, item + kTermsTogetherMax), TermSearch(dictionary)});
       own.push_back(&windows_.back());
     }
     jobs.emplace_back([this, own = std::move(own)] {
@@ -187,11 +191,15 @@ std::vector<std::function<Status()>> WriteSetApplier::NextJobs(QuadWriter* write
 }
 
 // A quad that has gone keeps its rows, so the terms of deletes get ids as well.
-Status WriteSetApplier::SetVersions(QuadWriter* writer, Timestamp since, NextToggles next_toggles) {
-  for (const Numbers& quad : writes_.deletes) {
-    for (const uint32_t number : quad) terms_[number].inserted = true;
+Status WriteSetApplier::LookUpTerms(QuadWriter* writer, Timestamp at, bool of_deletes) {
+  for (size_t i = 0; of_deletes && i < writes_.deletes.size(); ++i) {
+    for (const uint32_t number : writes_.deletes[i]) terms_[number].inserted = true;
   }
-  QR_RETURN_IF_ERROR(Step(writer, since, terms_.size()));
+  return Step(writer, at, terms_left());
+}
+
+Status WriteSetApplier::SetVersions(QuadWriter* writer, Timestamp since, NextToggles next_toggles) {
+  QR_RETURN_IF_ERROR(LookUpTerms(writer, since, /*of_deletes=*/true));
   part_ = Part::kDone;
   if (!malformed_.ok()) return OkStatus();
   writer->Reserve(writes_.deletes.size() + writes_.inserts.size());

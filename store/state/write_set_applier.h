@@ -52,6 +52,11 @@ class WriteSetApplier {
   // next step needs the event loop. Nothing else may use the applier until each job has ended or is dropped, and the writer is
   // detached for that time.
   std::vector<std::function<Status()>> NextJobs(QuadWriter* writer, Timestamp at, size_t items);
+  // Returns jobs of about `items` terms each, which search the dictionary for the next steps. They need no writer, and the same
+  // rules hold for them.
+  std::vector<std::function<Status()>> SearchJobs(DictionaryWriter& dictionary, size_t items);
+  // Takes all steps that give ids, after which a worker may take the others. SetVersions needs `of_deletes`.
+  Status LookUpTerms(QuadWriter* writer, Timestamp at, bool of_deletes);
   // Takes the place of all steps for a chunk of a timestamped snapshot (QuadWriter::SetVersions). `next_toggles` is called for
   // each delete and then for each insert, and its errors are returned.
   using NextToggles = absl::FunctionRef<StatusOr<std::span<const uint64_t>>()>;
