@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <iostream>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_format.h"
@@ -137,8 +138,8 @@ Task<Status> CheckSyntaxHasRoom(ClusterClient& client, const DumpOptions& option
                                "with --graph IRI or --graph default");
 }
 
-// The count serves only the progress line and the forecast, so the result is zero if it takes long.
-Task<double> CountDumpedQuads(ClusterClient& client, const DumpOptions& options) {
+// The count serves only the progress line and the forecast, so there is none if it takes long.
+Task<std::optional<double>> CountDumpedQuads(ClusterClient& client, const DumpOptions& options) {
   constexpr Duration kCountTimeout = seconds(5);
   std::string pattern = "?s ?p ?o";
   if (options.graph.empty()) {
@@ -150,9 +151,8 @@ Task<double> CountDumpedQuads(ClusterClient& client, const DumpOptions& options)
   }
   const StatusOr<nlohmann::json> rows = co_await Select(
       client, StrCat("SELECT (COUNT(*) AS ?n) { ", pattern, " }"), kCountTimeout, options.at);
-  co_return rows.ok() && rows->size() == 1
-      ? std::strtod(BoundValue(rows->front(), "n").c_str(), nullptr)
-      : 0;
+  if (!rows.ok() || rows->size() != 1) co_return std::nullopt;
+  co_return std::strtod(BoundValue(rows->front(), "n").c_str(), nullptr);
 }
 
 }  // namespace
@@ -175,12 +175,16 @@ Task<Status> Dump(Env& env, std::vector<std::string> endpoints, const DumpOption
   std::error_code unknown;
   const bool checks_disk =
       !options.no_disk_check && std::filesystem::is_regular_file(kOutputPath, unknown);
-  double quads = 0;
+  std::optional<double> quads;
   if (printer.shows_progress() || checks_disk) quads = co_await CountDumpedQuads(client, options);
-  printer.Expect(quads);
-  if (checks_disk)
+  printer.Expect(quads.value_or(0));
+  if (checks_disk && quads) {
     QR_CO_RETURN_IF_ERROR(
-        CheckRoomAt("export", kOutputPath, static_cast<uint64_t>(quads), kExportedQuadBytes));
+        CheckRoomAt("export", kOutputPath, static_cast<uint64_t>(*quads), kExportedQuadBytes));
+  } else if (checks_disk && !options.quiet) {
+    std::cerr
+        << "export: the quads could not be counted quickly, so the free space is not checked\n";
+  }
   DownloadReader download;
   download.silence_max = timeout;
   download.take = [&printer](std::string_view piece) {
