@@ -136,6 +136,7 @@ class Trial:
     def read(self) -> None:
         self.measure("COUNT(*)", lambda: expect(self.count("?s ?p ?o"), self.triples))
         self.figures["Disk, MB"] = self.cluster.disk_bytes(1) / MB
+        self.figures["Written so far, MB"] = self.cluster.metric(1, "quadraft_disk_written_bytes_total") / MB
         self.figures |= scattered_answer(self.cluster.http_ports[1], SCATTERED_ANSWER, "application/sparql-query")
         self.measure("Join over all citations", lambda: self.count(JOIN))
         self.measure("Counts of the console", lambda: [self.cli("query", text) for text in CONSOLE_COUNTS])
