@@ -1,5 +1,5 @@
 // Both kinds of record begin with the id (8). A request goes on with its key (8), and is sorted by
-// the id's sequence number. The other kind goes on with the encoded term, and is sorted by that key.
+// the id's sequence number. The other kind goes on with the encoded term, and has that key.
 #include "store/state/far_terms.h"
 
 #include "core/base/bytes.h"

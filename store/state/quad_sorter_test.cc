@@ -15,7 +15,7 @@ namespace {
 constexpr uint32_t kPlaces = 50;
 constexpr uint64_t kSubjects = 40'000, kTermBlocks = 2 * kSubjects / 64;
 
-// Each subject has a title of its own and links to any other. The cache holds a few blocks of terms.
+// Each subject has its own title and links to any other. The cache holds a few blocks of terms.
 struct QuadSorterTest : testing::Test {
   void SetUp() override {
     kv = *KvStore::Open(env, "state", Tiny());

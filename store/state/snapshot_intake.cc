@@ -41,7 +41,7 @@ struct SnapshotIntake::Chunk {
 struct SnapshotIntake::Batch {
   std::list<Chunk> chunks;
   size_t quads = 0, bytes = 0;
-  // This is what the sums of the staging place will be. A fold may record the present ones meanwhile.
+  // These will be the sums of the staging place. A fold may record the present ones meanwhile.
   GraphMeta meta;
   std::unique_ptr<QuadWriter> writer;
   bool decided = false;
