@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <linux/filter.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
@@ -23,6 +24,8 @@ namespace {
 
 constexpr int kBacklog = 1024;
 constexpr int kAcceptsPerEvent = 64;
+// A listener that closes waits so long for the handshakes that have begun.
+constexpr int kLastHandshakeMs = 10;
 constexpr Duration kAcceptPause = milliseconds(100);  // Out of descriptors: look again then.
 constexpr Duration kNextAddressAfter = milliseconds(250);
 constexpr int kKeepAliveIdleS = 5;
@@ -91,7 +94,13 @@ class Acceptor : public std::enable_shared_from_this<Acceptor> {
   }
   void Stop() {
     if (watch_ != nullptr) DropConnectionAttempts(socket_.get());
-    if (watch_ != nullptr) Accept();  // A client that the system has greeted may have sent its request.
+    // A client that the system has greeted may have sent its request, and the end of its
+    // handshake may still be under way.
+    pollfd ready = {.fd = socket_.get(), .events = POLLIN};
+    for (int taken = 0; watch_ != nullptr && taken <= kBacklog; taken += kAcceptsPerEvent) {
+      if (poll(&ready, 1, kLastHandshakeMs) == 0) break;
+      Accept();
+    }
     watch_ = nullptr;
     socket_.Reset();
   }
