@@ -14,6 +14,10 @@ using raft::EntryKind;
 
 namespace {
 
+// A short proposal that passes a long one takes several turns, and each turn compresses and writes
+// a piece. Those pieces are therefore shorter by this factor.
+constexpr size_t kPassedPiecePart = 4;
+
 bool IsPiece(const raft::Entry& entry) { return entry.kind == EntryKind::kPiece || entry.kind == EntryKind::kLastPiece; }
 
 std::shared_ptr<const std::string> Joined(const std::vector<std::shared_ptr<const std::string>>& payloads) {
@@ -124,7 +128,7 @@ bool Replica::ProposeFirst() {
 
 // As ProposeFirst: all of it, then the empty piece, and once this node's state machine is ready its place.
 bool Replica::ProposeForLater(Waiting& first) {
-  const size_t piece_bytes = shared_.options.piece_bytes;
+  const size_t piece_bytes = std::max<size_t>(shared_.options.piece_bytes / kPassedPiecePart, 1);
   if (!first.all_there) {
     const bool begun = first.proposed > 0;
     const bool empty = first.proposed >= first.payload.size();
