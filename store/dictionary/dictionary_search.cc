@@ -13,6 +13,7 @@
 #include "absl/container/inlined_vector.h"
 #include "core/base/bytes.h"
 #include "core/base/mutant.h"
+#include "core/base/sim_points.h"
 #include "store/dictionary/dictionary.h"
 #include "store/dictionary/packed_terms.h"
 #include "store/dictionary/term_marks.h"
@@ -26,6 +27,11 @@ using MostlyFew = absl::InlinedVector<T, 4>;
 
 // The filters of the term so many places ahead are prefetched.
 constexpr size_t kFilteredAhead = 2;
+// The cache needs about this much for a term and its row of the index. If it is too small for all,
+// it takes only one of so many blocks of terms that searches miss at random places. That spares the
+// work of caching them, and leaves the room to the index, which serves more terms with each byte.
+constexpr uint64_t kCachedBytesPerTerm = 30;
+constexpr uint64_t kMissesPerCachedBlock = 16;
 
 struct Candidate {
   size_t term = 0;
@@ -248,12 +254,22 @@ Status Dictionary::FindInRuns(std::span<SoughtTerm> terms, const TermMarks* used
                                             : TermId(named));
   const std::vector<CachedTerms> blocks =
       ids.size() > 1 ? CachedBlocksWith(ids) : std::vector<CachedTerms>();
+  const bool exceeds_cache = recent_.stored_end() * kCachedBytesPerTerm > cache().capacity() ||
+                             SIM_MAYBE("terms-outgrow-cache");
+  const auto is_missed_alone = [&](size_t i) {
+    return i > 0 && blocks[i].comparable == nullptr &&
+           BlockOf(SequenceOf(ids[i])) != BlockOf(SequenceOf(ids[i - 1]));
+  };
   for (size_t i = 0; i < ids.size(); ++i) {
     SoughtTerm& term = *unknown[candidates[i].term];
     // The block of an unused term may be gone.
     if (term.id != kNoTerm || (used != nullptr && !used->Has(SequenceOf(ids[i])))) continue;
     bool same = i < blocks.size() && blocks[i].Has(SlotOf(SequenceOf(ids[i])), term.bytes);
-    if (!same) {
+    if (exceeds_cache && is_missed_alone(i) && block_misses_ % kMissesPerCachedBlock != 0) {
+      ++block_misses_;
+      QR_ASSIGN_OR_RETURN(const std::string stored, StoredBytes(ids[i]));
+      same = stored == term.bytes;
+    } else if (!same) {
       QR_ASSIGN_OR_RETURN(same, Is(ids[i], term.bytes));
     }
     if (same) term.id = ids[i];

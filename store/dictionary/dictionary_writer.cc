@@ -10,12 +10,27 @@
 #include "store/dictionary/term_block.h"
 #include "store/dictionary/term_marks.h"
 #include "store/kv/keys.h"
+#include "store/runs/radix_sort.h"
 
 namespace quadraft::store {
 namespace {
 
 constexpr RunShape kFingerprintShape{.permutations = 1, .filter_first = true};
 constexpr size_t kInlineEncodingBytesMax = 8;  // A longer plain string is never inline.
+
+// This happens within one turn of the event loop, for tens of thousands of rows during a load.
+std::vector<Row> SortedIndexRows(const std::vector<Row>& rows) {
+  std::vector<uint64_t> keys(rows.size());
+  std::vector<uint32_t> order = RowNumbers(rows.size());
+  for (const size_t column : {1, 0}) {
+    std::ranges::transform(rows, keys.begin(), [column](const Row& row) { return row.ids[column]; });
+    if (!std::ranges::is_sorted(order, {}, [&keys](uint32_t row) { return keys[row]; })) StableSortByKey(keys, &order);
+  }
+  std::vector<Row> sorted;
+  sorted.reserve(rows.size());
+  for (const uint32_t row : order) sorted.push_back(rows[row]);
+  return sorted;
+}
 
 }  // namespace
 
@@ -208,7 +223,7 @@ Status DictionaryWriter::WriteRows() {
       if (term.id == TermId()) continue;
       flush_->rows.push_back(dictionary_->IndexRow(term.fingerprint, term.id));
     }
-    std::sort(flush_->rows.begin(), flush_->rows.end(), [](const Row& a, const Row& b) { return IdsBelow(a.ids, b.ids); });
+    flush_->rows = SortedIndexRows(flush_->rows);
     flush_->run.emplace(runs_->NewRun(flush_->rows.size()));
     return flush_->run->Begin();
   }
