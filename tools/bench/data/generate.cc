@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include <fstream>
+#include <map>
 #include <sstream>
 #include <string>
 
@@ -22,7 +23,7 @@ namespace quadraft::bench {
 namespace {
 
 struct Options {
-  std::string benchmark, out = "-", queries, tables;
+  std::string benchmark, out = "-", queries, tables, counts;
   uint64_t triples = 100'000, seed = 1, draws = 1;
 };
 
@@ -31,11 +32,35 @@ int Complain(const std::string& what) {
   return 1;
 }
 
-void WriteData(const Benchmark& benchmark, const Options& options, const TripleWriter::Sink& sink) {
-  TripleWriter out(sink);
+using Counts = std::map<std::string, uint64_t, std::less<>>;
+
+// Counts the lines by their predicate, and those of rdf:type by their predicate and class.
+void CountLines(std::string_view lines, Counts* counts) {
+  const std::string type = StrCat("<", kRdf, "type>");
+  for (size_t line = 0; line < lines.size(); line = lines.find('\n', line) + 1) {
+    const size_t begin = lines.find(' ', line) + 1;
+    size_t end = lines.find(' ', begin);
+    if (lines.substr(begin, end - begin) == type) end = lines.find(' ', end + 1);
+    const std::string_view key = lines.substr(begin, end - begin);
+    const auto known = counts->find(key);
+    ++(known != counts->end() ? known->second : (*counts)[std::string(key)]);
+  }
+}
+
+Status WriteData(const Benchmark& benchmark, const Options& options, const TripleWriter::Sink& sink) {
+  std::ofstream file;
+  if (!options.counts.empty()) file.open(options.counts);
+  if (!file) return Unavailable(options.counts, ": ", strerror(errno));
+  Counts counts;
+  TripleWriter out([&](std::string_view lines) {
+    if (file.is_open()) CountLines(lines, &counts);
+    sink(lines);
+  });
   benchmark.generate(options.triples, options.seed, &out);
   out.Flush();
   fprintf(stderr, "generate: %llu triples of %s\n", static_cast<unsigned long long>(out.triples()), options.benchmark.c_str());
+  for (const auto& [key, count] : counts) file << count << ' ' << key << '\n';
+  return !file.is_open() || file.flush() ? OkStatus() : Unavailable(options.counts, ": ", strerror(errno));
 }
 
 Status WriteTables(const Options& options, const TripleWriter::Sink& sink) {
@@ -80,7 +105,7 @@ int Run(const Options& options) {
   if (!options.tables.empty()) {
     if (const Status done = WriteTables(options, sink); !done.ok()) return Complain(Message(done));
   } else if (options.queries.empty()) {
-    WriteData(benchmark, options, sink);
+    if (const Status done = WriteData(benchmark, options, sink); !done.ok()) return Complain(Message(done));
   } else if (const Status done = WriteQueries(benchmark, options, sink); !done.ok()) {
     return Complain(Message(done));
   }
@@ -114,6 +139,7 @@ int main(int argc, char** argv) {
   app.add_option("--tables", options.tables, "With tpch: convert the .tbl files of this folder instead of generating data")
       ->check(CLI::ExistingDirectory)
       ->excludes("--triples", "--seed", "--queries");
+  app.add_option("--counts", options.counts, "Also write to this file how many triples each predicate has, and each class")->excludes("--queries", "--tables");
   CLI11_PARSE(app, argc, argv);
   return quadraft::bench::Run(options);
 }
