@@ -509,6 +509,12 @@ constexpr Planted kPlanted[] = {
      "a repeated update is looked for only among what was applied in earlier batches (Raft thesis, "
      "section 6.3)",
      "append"},
+    {"run-table-not-synced",
+     "the files of a run table are listed in the store before they are durable", "everything", "",
+     "//store/kv:run_table_mutant_test"},
+    {"run-table-removed-early",
+     "the files of a run table are removed before the deletion of their list is durable",
+     "everything", "", "//store/kv:run_table_mutant_test"},
     {"run-with-miss-counts",
      "the second run of a query counts although it has missed quads of other nodes",
      "elastic"},

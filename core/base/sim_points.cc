@@ -48,6 +48,7 @@ constexpr std::string_view kMaybeNames[] = {
     "short-fold-slice",        // Recent quads are written a few rows at a time.
     "short-merge-slice",       // Runs are merged a few rows at a time.
     "short-result-piece",      // Answers stream in pieces of some bytes.
+    "short-run-table-part",    // A file of a run table ends after a few blocks.
     "short-scan-batch",        // An index scan gives one row at a time.
     "short-shard-page",        // A shard answers another node with a few rows at a time.
     "short-sweep",             // The keys of a given-up space go one by one.
@@ -61,6 +62,7 @@ constexpr std::string_view kMaybeNames[] = {
     "small-join-distributed",  // A query over remote shards runs as a distributed join, however small.
     "small-merge-batch",       // A round of a mergeable graph merges one leaf in each transaction.
     "small-radix-sort",        // A few changes are sorted as many would be.
+    "small-run-table",         // A small run gets a table, and a worker writes its fold.
     "small-snapshot-batch",    // The workers of a snapshot's receiver take a few chunks at a time.
     "small-snapshot-sort",     // A snapshot's sender sorts by way of the disk, a little at a time.
     "small-snapshot-window",   // One snapshot chunk at a time.
@@ -121,6 +123,9 @@ constexpr std::string_view kSometimesNames[] = {
     "removed-leader-stepped-down",
     "removed-node-was-told",
     "run-swept",
+    "run-table-left-by-crash",
+    "run-table-removed",
+    "run-table-written",
     "runs-merged",
     "second-change-refused",
     "snapshot-needed",

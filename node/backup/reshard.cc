@@ -6,10 +6,12 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "core/base/mutant.h"
 #include "core/replica/identity.h"
 #include "node/backup/portable_records.h"
 #include "node/cluster/cluster_metadata.h"
+#include "node/shard/format_guard.h"
 #include "node/shard/shards.h"
 #include "node/shard/storage.h"
 #include "node/txn/marks.h"
@@ -141,6 +143,17 @@ Status WriteOwnIdentity(Env& env, NodeId node, std::string_view path) {
                                 std::string(path), identity);
 }
 
+Status UseFinalizedFormats(Disk& disk, const txn::RecordTable& records, store::GraphState* state) {
+  const std::string* const text = records.Find(kFormatsRecord);
+  uint32_t formats = 0;
+  if (text == nullptr || !absl::SimpleAtoi(*text, &formats) || formats < kFormatsWithRunTables)
+    return OkStatus();
+  QR_RETURN_IF_ERROR(GuardFormats(disk, kFormatsWithRunTables));
+  state->AllowDatatypeFilter();
+  state->AllowRunTables();
+  return OkStatus();
+}
+
 Task<Status> Reshard(Env& env, ReshardOptions options, const store::GraphState& from) {
   QR_CO_RETURN_IF_ERROR(CheckFolderIsUnused(env.disk()));
   auto opened = Storage::Open(env, {.id = options.id,
@@ -152,6 +165,8 @@ Task<Status> Reshard(Env& env, ReshardOptions options, const store::GraphState& 
                                     .state = {.keyed_tables = from.tables().kinds()}});
   if (!opened.ok()) co_return opened.status();
   Storage& storage = **opened;
+  QR_CO_RETURN_IF_ERROR(UseFinalizedFormats(env.disk(), from.records(),
+                                            &storage.state(meta::MetaData::kFirstGroup)));
   const LogIndex start = RestoredLogStart(from);
   std::vector<uint32_t> begins;
   const std::shared_ptr<const store::ReadView> view = from.WholeView();

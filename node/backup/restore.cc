@@ -43,6 +43,18 @@ StatusOr<std::unique_ptr<Restore>> Restore::Begin(Env& env, const RestoreOptions
   return restore;
 }
 
+Status Restore::Preview(const store::BackupRecord& record) {
+  if (record.kind != store::BackupRecordKind::kChunk) return OkStatus();
+  QR_ASSIGN_OR_RETURN(const auto quads, store::ParseQuadChunk(record.bytes));
+  if (quads) return OkStatus();
+  QR_ASSIGN_OR_RETURN(store::SnapshotChunk chunk, store::DecodeSnapshotChunk(record.bytes));
+  const std::optional<store::SnapshotTableRows> rows = store::TableRowsOf(std::move(chunk));
+  if (!rows || rows->table != store::kRecordTableId) return OkStatus();
+  txn::RecordTable records;
+  for (const std::string& row : rows->encoded) QR_RETURN_IF_ERROR(records.Restore(row));
+  return UseFinalizedFormats(env_.disk(), records, &storage_->state(kGroup));
+}
+
 Status Restore::Add(const store::BackupRecord& record) {
   switch (record.kind) {
     case store::BackupRecordKind::kStream: {

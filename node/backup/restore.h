@@ -71,6 +71,9 @@ class Restore {
  public:
   static StatusOr<std::unique_ptr<Restore>> Begin(Env& env, const RestoreOptions& options);
 
+  // Takes any records of the first backup in advance, because its metadata follows its quads. If
+  // they say that the cluster was finalized, the quads are stored in the formats that it allowed.
+  Status Preview(const store::BackupRecord& record);
   // Returns DataLoss if the backup is damaged or records are missing before this one. Returns
   // FailedPrecondition if the archived log cannot tell what was committed at `until_unix_ms`.
   Status Add(const store::BackupRecord& record);

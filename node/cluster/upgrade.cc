@@ -97,6 +97,7 @@ void Upgrade::Follow() {
   // A node with a full disk must keep running, so it tries again at the next change of a record.
   const Status guarded = GuardFormats(env_.disk(), replicas_.formats());
   if (guarded.ok()) guarded_ = replicas_.formats();
+  if (guarded_ >= kFormatsWithRunTables) shard_.state().AllowRunTables();
   if (guarded.ok() || std::exchange(has_warned_, true)) return;
   env_.Log(LogLevel::kWarning,
            StrCat("the folder could not be marked as finalized, so take care not to start an older "

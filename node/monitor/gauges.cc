@@ -242,7 +242,8 @@ void AddStore(const GaugeSources& s, const store::StateStats& state, List* out) 
   out->Gauge("quadraft_disk_read_only", "1 while inserts are refused for lack of space.", s.disk_read_only);
   out->Gauge("quadraft_store_dead_bytes", "Disk space of deleted quads that has not been reclaimed yet.", state.dead_bytes);
   out->Counter("quadraft_store_forgotten_terms_total", "Terms that the dictionary has forgotten because no quad used them.", state.terms_forgotten);
-  out->Gauge("quadraft_kv_size_bytes", "Approximate size of LevelDB's files.", kv.size_bytes);
+  out->Gauge("quadraft_kv_size_bytes",
+             "Approximate size of the tables of LevelDB and of large runs.", kv.size_bytes);
   out->Gauge("quadraft_kv_memory_bytes", "Approximate memory of LevelDB's write buffers and block cache.", kv.memory_bytes);
   AddCaches(state, kv, out);
   for (size_t kind = 0; kind < store::kWorkKindNames.size(); ++kind) {

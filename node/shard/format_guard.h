@@ -15,6 +15,9 @@
 
 namespace quadraft::node {
 
+// A folder that is guarded for these formats may have run tables (store/kv/run_table.h).
+inline constexpr uint32_t kFormatsWithRunTables = 17;
+
 // Returns true if `name`, which was listed in `state/`, is a guard and not a file of the store.
 bool IsFormatGuard(std::string_view name);
 

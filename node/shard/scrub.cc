@@ -18,14 +18,11 @@ struct Slice {
   Status status;
 
   void Read(const store::KvStore& kv) {
-    bytes = 0;
-    const auto it = kv.NewIterator(/*fill_cache=*/false);
-    for (it->Seek(from); it->Valid() && bytes < kSliceBytes; it->Next())
-      bytes += it->key().size() + it->value().size();
-    status = it->status();
-    done = !it->Valid();
+    const StatusOr<uint64_t> read = kv.Verify(&from, kSliceBytes);
+    status = read.status();
+    bytes = read.value_or(0);
+    done = !read.ok() || from.empty();
     if (done) return;
-    from = it->key();
     const uint64_t before = kv.ApproximateBytes({}, from), all = kv.ApproximateBytes({}, "\xff");
     share = static_cast<double>(before) / static_cast<double>(std::max({all, before, uint64_t{1}}));
   }

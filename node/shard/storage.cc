@@ -280,10 +280,8 @@ Status Storage::OpenSound(bool suspected) {
   if (!suspected) return OkStatus();
   QR_RETURN_IF_ERROR(CheckStates());
   // Damage may also lie in values that no state needs. The scrub would find it again and again.
-  const auto it = kv_->NewIterator(/*fill_cache=*/false);
-  it->SeekToFirst();
-  while (it->Valid()) it->Next();
-  return it->status();
+  std::string from;
+  return kv_->Verify(&from, UINT64_MAX).status();
 }
 
 std::vector<const store::GraphState*> Storage::OpenedStates() const {

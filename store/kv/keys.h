@@ -6,6 +6,7 @@
 //   'P'                                              -> a plan as JSON        core/shard/partitioner.h
 //   'T'                                              -> a filter              store/dictionary/datatype_filter.h
 //   'a' space (4) transaction                        -> what became of it     core/txn/transaction_table.h
+//   'b' space (4) run (4)                            -> a list of files       store/kv/run_table.h
 //   'b' space (4) run (4) permutation (1) block (4)  -> a block of rows       store/runs/block.h
 //   'c' space (4) run (4) serial (8) number (4)      -> a value of a companion store/companions
 //   'd' fingerprint (16)                             -> ids (8 each)          of before runs of fingerprints
@@ -147,6 +148,9 @@ inline std::string RunPrefix(char kind, SpaceId space, RunId run) {
   PutBigEndian32(&key, run);
   return key;
 }
+inline constexpr size_t kRunPrefixBytes = 1 + sizeof(SpaceId) + sizeof(RunId);
+inline std::string RunTableKey(SpaceId space, RunId run) { return RunPrefix(kBlockKind, space, run); }
+inline bool IsRunTableKey(std::string_view key) { return key.size() == kRunPrefixBytes && key.front() == kBlockKind; }
 inline std::string RunKey(SpaceId space, RunId run) { return RunPrefix(kRunKind, space, run); }
 inline std::string StagedRunKey(SpaceId space, RunId run) { return RunPrefix(kStagedRunKind, space, run); }
 inline std::string HoldersKey(SpaceId space, RunId run) { return RunPrefix(kHoldersKind, space, run); }

@@ -16,6 +16,7 @@
 #include "leveldb/filter_policy.h"
 #include "store/kv/counting_cache.h"
 #include "store/kv/leveldb_env.h"
+#include "store/kv/run_table_set.h"
 #include "store/kv/torn_tail.h"
 #include "store/kv/work_budget.h"
 #include "store/log/durable_directory.h"
@@ -57,6 +58,7 @@ struct Core {
       background->core = nullptr;
     }
     RunAll();
+    run_tables.reset();
     db.reset();
   }
 
@@ -70,31 +72,37 @@ struct Core {
     return Unavailable("state: ", text);
   }
 
-  StatusOr<bool> Get(std::string_view key, std::string* value,
-                     const leveldb::Snapshot* snapshot, bool fill_cache = true) const {
+  static leveldb::ReadOptions ReadOptions(bool fill_cache, const leveldb::Snapshot* snapshot) {
     leveldb::ReadOptions options;
-    options.fill_cache = fill_cache;
     options.verify_checksums = !QR_MUTANT("kv-checksum-ignored");
+    options.fill_cache = fill_cache;
     options.snapshot = snapshot;
-    const leveldb::Status status = db->Get(options, {key.data(), key.size()}, value);
+    return options;
+  }
+
+  // `tables` are those of the snapshot. Without one, both pointers are null.
+  StatusOr<bool> Get(std::string_view key, std::string* value, const leveldb::Snapshot* snapshot,
+                     const RunTables* tables, bool fill_cache = true) const {
+    std::shared_ptr<const RunTables> current;
+    if (tables == nullptr && MayBeInRunTable(key)) tables = (current = run_tables->current()).get();
+    const RunTable* const table = tables == nullptr ? nullptr : FindRunTable(*tables, key);
+    const leveldb::ReadOptions options = ReadOptions(fill_cache, snapshot);
+    const leveldb::Status status = table != nullptr ? table->Get(options, key, value) : db->Get(options, {key.data(), key.size()}, value);
     if (status.IsNotFound()) return false;
     if (!status.ok()) return Map(status);
     return true;
   }
 
-  leveldb::Iterator* NewIterator(bool fill_cache, const leveldb::Snapshot* snapshot) const {
-    leveldb::ReadOptions options;
-    options.verify_checksums = !QR_MUTANT("kv-checksum-ignored");
-    options.fill_cache = fill_cache;
-    options.snapshot = snapshot;
-    return db->NewIterator(options);
+  leveldb::Iterator* NewIterator(bool fill_cache, const leveldb::Snapshot* snapshot, const RunTable::Part* part = nullptr) const {
+    const leveldb::ReadOptions options = ReadOptions(fill_cache, snapshot);
+    return part != nullptr ? part->table->NewIterator(options) : db->NewIterator(options);
   }
 
   uint64_t ApproximateBytes(std::string_view begin, std::string_view end) const {
     const leveldb::Range range({begin.data(), begin.size()}, {end.data(), end.size()});
     uint64_t bytes = 0;
     db->GetApproximateSizes(&range, 1, &bytes);
-    return bytes;
+    return bytes + BytesInRunTables(*run_tables->current(), begin, end);
   }
 
   // One piece of LevelDB's background work that no worker has begun; false: there is none.
@@ -167,6 +175,7 @@ struct Core {
   std::unique_ptr<leveldb::Cache> cache;  // Counts LevelDB's use of shared_cache.
   std::unique_ptr<const leveldb::FilterPolicy> filter;
   std::unique_ptr<leveldb::DB> db;
+  std::unique_ptr<RunTableSet> run_tables;
   Status failed;
   std::vector<std::pair<std::type_index, std::weak_ptr<void>>> shared;
   const std::shared_ptr<Background> background = std::make_shared<Background>(this);
@@ -221,7 +230,7 @@ KvOptions KvOptions::Small() {
 }
 
 KvSnapshot::KvSnapshot(std::shared_ptr<Core> core)
-    : core_(std::move(core)), era_(core_->BeginSnapshot()), snapshot_(core_->db->GetSnapshot()) {}
+    : core_(std::move(core)), era_(core_->BeginSnapshot()), snapshot_(core_->db->GetSnapshot()), run_tables_(core_->run_tables->current()) {}
 KvSnapshot::~KvSnapshot() {
   core_->db->ReleaseSnapshot(snapshot_);
   core_->EndSnapshot(era_);
@@ -281,6 +290,9 @@ StatusOr<std::unique_ptr<KvStore>> KvStore::Open(Env& env, const std::string& di
   if (!status.ok() && core->adapter->disk().waits())  // It reads what it has just written, in a new folder.
     return ResourceExhausted("state: the disk is full");
   if (!status.ok()) return core->Map(status);
+  core->run_tables = std::make_unique<RunTableSet>(
+      env.executor(), RunTablePlace{level, directory, [core = core.get()](const leveldb::Status& error) { return core->Map(error); }});
+  QR_RETURN_IF_ERROR(core->run_tables->Open(KvStore(core)));
   // LevelDB passes over some errors, after which the adapter would never remove a file again.
   QR_RETURN_IF_ERROR(Annotate(core->adapter->first_error(), "state"));
   core->adapter->TakeNewLog();
@@ -305,10 +317,17 @@ Status KvStore::Write(KvBatch* batch, bool sync) {
 
 Status KvStore::WriteUncounted(KvBatch* batch, bool sync) {
   QR_RETURN_IF_ERROR(core_->failed);
-  core_->MakeRoom(*batch);
-  leveldb::WriteOptions options;
-  options.sync = sync && !QR_MUTANT("kv-sync-skipped");
-  core_->failed = core_->Map(core_->db->Write(options, &batch->batch_));
+  StatusOr<RunTableChange> change = core_->run_tables->Prepare(std::exchange(batch->added_tables_, {}), batch->deleted_tables_, batch);
+  if (change.ok()) {
+    sync |= !change->removed.empty() && !QR_MUTANT("run-table-removed-early");
+    core_->MakeRoom(*batch);
+    leveldb::WriteOptions options;
+    options.sync = sync && !QR_MUTANT("kv-sync-skipped");
+    core_->failed = core_->Map(core_->db->Write(options, &batch->batch_));
+    if (core_->failed.ok()) core_->failed = core_->run_tables->Commit(*std::move(change));
+  } else {
+    core_->failed = change.status();
+  }
   if (QR_MUTANT("kv-error-ignored")) core_->failed = OkStatus();
   if (!core_->failed.ok()) {
     core_->env.Log(LogLevel::kError,
@@ -337,24 +356,27 @@ Status KvStore::Sync() {
 }
 
 StatusOr<bool> KvStore::Get(std::string_view key, std::string* value) const {
-  return core_->Get(key, value, nullptr);
+  return core_->Get(key, value, nullptr, nullptr);
 }
 StatusOr<bool> KvSnapshot::Get(std::string_view key, std::string* value) const {
-  return core_->Get(key, value, snapshot_);
+  return core_->Get(key, value, snapshot_, run_tables_.get());
 }
 
 StatusOr<bool> KvStore::GetUncached(std::string_view key, std::string* value) const {
-  return core_->Get(key, value, nullptr, /*fill_cache=*/false);
+  return core_->Get(key, value, nullptr, nullptr, /*fill_cache=*/false);
 }
 StatusOr<bool> KvSnapshot::GetUncached(std::string_view key, std::string* value) const {
-  return core_->Get(key, value, snapshot_, /*fill_cache=*/false);
+  return core_->Get(key, value, snapshot_, run_tables_.get(), /*fill_cache=*/false);
 }
 
 // Only LevelDB knows where a key lies, so each Get goes as far as its first read.
 void KvSnapshot::Prefetch(std::span<const std::string> keys) const {
   const OnlyHintReads hints;
   std::string value;
-  for (const std::string& key : keys) Get(key, &value).IgnoreError();
+  for (const std::string& key : keys) {
+    const RunTable* const table = FindRunTable(*run_tables_, key);
+    table != nullptr ? table->Prefetch(key) : Get(key, &value).IgnoreError();
+  }
 }
 
 bool KvSnapshot::ShouldPrefetch() { return TakeColdReadCredit(); }
@@ -366,6 +388,38 @@ std::unique_ptr<KvIterator> KvStore::NewIterator(bool fill_cache) const {
 std::unique_ptr<KvIterator> KvSnapshot::NewIterator(bool fill_cache) const {
   return std::unique_ptr<KvIterator>(
       new KvIterator(core_, core_->NewIterator(fill_cache, snapshot_)));
+}
+
+std::unique_ptr<KvIterator> KvSnapshot::NewBlockIterator(std::string_view key) const {
+  std::unique_ptr<KvIterator> it(new KvIterator(core_, core_->NewIterator(false, snapshot_, PartFrom(*run_tables_, key))));
+  it->run_tables_ = run_tables_;
+  return it;
+}
+
+// The values of a run table follow its key in the order of all keys.
+StatusOr<uint64_t> KvStore::Verify(std::string* from, uint64_t bytes_max) const {
+  const std::shared_ptr<const RunTables> tables = core_->run_tables->current();
+  uint64_t bytes = 0;
+  do {
+    const RunTable::Part* const part = PartFrom(*tables, *from);
+    const std::unique_ptr<leveldb::Iterator> it(core_->NewIterator(false, nullptr, part));
+    for (it->Seek(*from); it->Valid() && bytes < bytes_max; it->Next()) {
+      bytes += it->key().size() + it->value().size();
+      *from = it->key().ToString() + '\0';
+      if (IsRunTableKey({it->key().data(), it->key().size()})) break;
+    }
+    QR_RETURN_IF_ERROR(core_->Map(it->status()));
+    if (!it->Valid()) *from = part == nullptr ? "" : part->last_key + '\0';
+  } while (bytes < bytes_max && !from->empty());
+  return bytes;
+}
+
+void KvStore::AllowRunTables() { core_->run_tables->Allow(); }
+std::shared_ptr<RunTableWriter> KvStore::NewRunTable(SpaceId space, RunId run) const {
+  return core_->run_tables->NewWriter(RunTableKey(space, run));
+}
+bool KvStore::HasRunTable(SpaceId space, RunId run) const {
+  return FindRunTable(*core_->run_tables->current(), BlockKey(space, run, 0, 0)) != nullptr;
 }
 
 std::shared_ptr<const KvSnapshot> KvStore::Snapshot() const {
@@ -418,7 +472,7 @@ bool KvStore::ProvokeMerge(const std::string& key, uint64_t table_bytes) {
   std::string value;
   const uint64_t reads = std::max(table_bytes / kv_internal::kTableBytesPerRead, kv_internal::kReadsPerTableMin);
   for (uint64_t i = 0; i < reads && !begun(); ++i) {
-    if (!core_->Get(key, &value, nullptr).ok()) return false;  // Who needs what lies there will hear of it.
+    if (!Get(key, &value).ok()) return false;  // Who needs what lies there will hear of it.
   }
   return begun();
 }

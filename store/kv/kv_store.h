@@ -15,6 +15,9 @@
 // LevelDB's background work is offloaded, a piece at a time. What no worker has begun is done within a Write
 // that could not go on without it: when half of the next memtable is full, or level 0 grows to kLevel0FilesMax.
 // That stalls the loop for hundreds of milliseconds: who writes in the background asks lags() first.
+//
+// The blocks and the filter of a large run may lie in files of their own (run_table.h). Get and
+// ApproximateBytes find them there, but NewIterator does not.
 #ifndef QUADRAFT_STORE_KV_KV_STORE_H_
 #define QUADRAFT_STORE_KV_KV_STORE_H_
 
@@ -29,6 +32,7 @@
 #include "core/env/env.h"
 #include "leveldb/write_batch.h"
 #include "store/kv/cache_counts.h"
+#include "store/kv/keys.h"
 #include "store/kv/shared_cache.h"
 #include "store/kv/table_list.h"
 
@@ -52,6 +56,11 @@ struct KvOptions {
   static KvOptions Small();  // For simulated nodes, of which many share a process.
 };
 
+class RunTable;
+class RunTableWriter;
+// It is sorted by the tables' keys.
+using RunTables = std::vector<std::shared_ptr<const RunTable>>;
+
 class KvBatch {
  public:
   void Put(std::string_view key, std::string_view value) {
@@ -61,12 +70,20 @@ class KvBatch {
   void Delete(std::string_view key) {
     batch_.Delete({key.data(), key.size()});
     ++count_;
+    if (IsRunTableKey(key)) deleted_tables_.emplace_back(key);
+  }
+  // The table's values come into the store with this batch. Deleting its RunTableKey removes them.
+  void AddRunTable(std::shared_ptr<RunTableWriter> table) {
+    added_tables_.push_back(std::move(table));
+    ++count_;
   }
   void Append(const KvBatch& more) {  // Behind what is here.
     batch_.Append(more.batch_);
     count_ += more.count_;
+    added_tables_.insert(added_tables_.end(), more.added_tables_.begin(), more.added_tables_.end());
+    deleted_tables_.insert(deleted_tables_.end(), more.deleted_tables_.begin(), more.deleted_tables_.end());
   }
-  void Clear() { batch_.Clear(), count_ = 0; }
+  void Clear() { batch_.Clear(), count_ = 0, added_tables_.clear(), deleted_tables_.clear(); }
   size_t count() const { return count_; }
   size_t bytes() const { return batch_.ApproximateSize(); }
 
@@ -74,6 +91,8 @@ class KvBatch {
   friend class KvStore;
   leveldb::WriteBatch batch_;
   size_t count_ = 0;
+  std::vector<std::shared_ptr<RunTableWriter>> added_tables_;
+  std::vector<std::string> deleted_tables_;
 };
 
 struct KvStats {
@@ -98,6 +117,8 @@ class KvSnapshot {
   // Does the same for a caller that caches the value in another form.
   StatusOr<bool> GetUncached(std::string_view key, std::string* value) const;
   std::unique_ptr<KvIterator> NewIterator(bool fill_cache = true) const;
+  // Returns an iterator that has the block `key` and some of those that follow it in its run.
+  std::unique_ptr<KvIterator> NewBlockIterator(std::string_view key) const;
   uint64_t ApproximateBytes(std::string_view begin,
                             std::string_view end) const;  // Of the store as it is now.
   // Has the disk begin to fetch the blocks of these keys, and does not wait for it. That costs about as much as a cached Get
@@ -111,6 +132,7 @@ class KvSnapshot {
   std::shared_ptr<kv_internal::Core> core_;
   const uint64_t era_;
   const leveldb::Snapshot* snapshot_;
+  const std::shared_ptr<const RunTables> run_tables_;
 };
 
 // Holds the store open. Key and value are valid until the next move.
@@ -132,6 +154,7 @@ class KvIterator {
   friend class KvSnapshot;
   KvIterator(std::shared_ptr<kv_internal::Core> core, leveldb::Iterator* iterator);
   std::shared_ptr<kv_internal::Core> core_;
+  std::shared_ptr<const RunTables> run_tables_;  // It keeps the file open that `iterator_` may read.
   std::unique_ptr<leveldb::Iterator> iterator_;
 };
 
@@ -160,6 +183,17 @@ class KvStore {
 
   // Bytes on disk between two keys, about; what is still in memory does not count.
   uint64_t ApproximateBytes(std::string_view begin, std::string_view end) const;
+
+  // Checks the checksums of about `bytes_max` of all values, those of run tables included, from the
+  // key *from on. Returns the bytes read, and sets *from to where to go on, or clears it at the end.
+  StatusOr<uint64_t> Verify(std::string* from, uint64_t bytes_max) const;
+
+  // Released programs cannot read run tables, so the folder must first be guarded against them. A
+  // store that has such a table needs no permission.
+  void AllowRunTables();
+  // Returns null if they are not allowed.
+  std::shared_ptr<RunTableWriter> NewRunTable(SpaceId space, RunId run) const;
+  bool HasRunTable(SpaceId space, RunId run) const;
 
   KvStats stats() const;
 

@@ -36,6 +36,8 @@ thread_local bool only_hints_reads = false;
 // lint: allow determinism: it stays zero in the simulator, where a read takes no time
 thread_local int cold_read_credits = 0;
 
+bool IsTable(std::string_view name) { return name.ends_with(".ldb") || name.ends_with(kRunTableSuffix); }
+
 class Adapter;
 
 class SequentialReader : public leveldb::SequentialFile {
@@ -197,6 +199,7 @@ class Adapter : public LevelDbEnv, public leveldb::Env {
   std::atomic<bool> keeps_files_ = false;  // An error has left the state of the files unknown.
   bool new_log_ = false;
   std::atomic<bool> names_unsynced_ = false;
+  std::mutex names_mutex_;
   std::atomic<Writer*> log_ = nullptr;  // The newest write-ahead log, while it is open.
   std::string log_name_;                // For the loop.
   Closure on_scheduled_;
@@ -286,7 +289,7 @@ quadraft::Status Adapter::Start() {
   QR_RETURN_IF_ERROR(disk_.CreateDirectory(directory_));
   QR_ASSIGN_OR_RETURN(const auto names, disk_.List(directory_));
   for (const std::string& name : names) {
-    if (!name.ends_with(".ldb")) continue;
+    if (!IsTable(name)) continue;
     const std::string path = StrCat(directory_, "/", name);
     QR_ASSIGN_OR_RETURN(tables_[path], disk_.Open(path, OpenMode::kRead));
   }
@@ -306,6 +309,7 @@ std::vector<uint64_t> Adapter::TableFiles() const {
   std::vector<uint64_t> numbers;
   numbers.reserve(tables_.size());
   for (const auto& [path, file] : tables_) {
+    if (path.ends_with(kRunTableSuffix)) continue;
     std::from_chars(path.data() + directory_.size() + 1, path.data() + path.size(), numbers.emplace_back());
   }
   return numbers;
@@ -354,6 +358,8 @@ leveldb::Status Adapter::MapHarmless(const quadraft::Status& status) {
 
 quadraft::Status Adapter::SyncNames() {
   if (QR_MUTANT("new-names-not-synced")) return quadraft::OkStatus();
+  // A thread that finds the flag cleared must wait for the sync of the thread that cleared it.
+  const std::lock_guard lock(names_mutex_);
   // Taken back first: a name that another thread makes meanwhile is for the next one.
   if (!names_unsynced_.exchange(false)) return quadraft::OkStatus();
   quadraft::Status status = disk_.SyncDirectory(directory_);
@@ -392,7 +398,7 @@ leveldb::Status Adapter::NewWritableFile(const std::string& name, leveldb::Writa
   if (!opened.ok()) return Map(opened.status());
   names_unsynced_ = true;
   std::shared_ptr<File> file = std::move(*opened);
-  const bool is_table = name.ends_with(".ldb");
+  const bool is_table = IsTable(name);
   if (is_table) {
     std::lock_guard lock(mutex_);
     tables_[name] = file;

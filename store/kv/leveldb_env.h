@@ -35,6 +35,9 @@
 
 namespace quadraft::store {
 
+// The files of run_table.h are kept open like LevelDB's own tables. LevelDB ignores their names.
+inline constexpr std::string_view kRunTableSuffix = ".run";
+
 class LevelDbEnv {
  public:
   virtual ~LevelDbEnv() = default;  // After the database.
@@ -72,7 +75,7 @@ class LevelDbEnv {
   // of the old one. After an error of ReplaceManifest every write fails.
   virtual StatusOr<std::string> ReadManifest() { return Unimplemented("no manifest"); }
   virtual Status ReplaceManifest(std::string_view bytes) { return Unimplemented("no manifest"); }
-  // Returns the numbers of the table files in the directory.
+  // Returns the numbers of LevelDB's own table files in the directory.
   virtual std::vector<uint64_t> TableFiles() const { return {}; }
 };
 

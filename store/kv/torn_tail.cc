@@ -12,6 +12,7 @@
 #include "core/base/sim_points.h"
 #include "core/env/framed_disk.h"
 #include "core/env/replace_file.h"
+#include "store/kv/leveldb_env.h"
 
 namespace quadraft::store {
 namespace {
@@ -252,7 +253,7 @@ Status CutTornTails(Env& env, const std::string& directory) {
       QR_RETURN_IF_ERROR(disk.Remove(StrCat(directory, "/", name)));
       continue;
     }
-    tables |= name.ends_with(".ldb");
+    tables |= name.ends_with(".ldb") || name.ends_with(kRunTableSuffix);
     if (!name.ends_with(".log")) continue;
     uint64_t number = 0;
     std::from_chars(name.data(), name.data() + name.size(), number);

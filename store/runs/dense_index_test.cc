@@ -1,6 +1,7 @@
 // Tests what is particular to the runs of a dense store. quad_index_test.cc covers both layouts.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <set>
 
 #include "store/runs/block_cache.h"
@@ -30,16 +31,23 @@ class DenseIndexTest : public testing::Test {
     return {TermId(100 + number / 4), TermId(10 + number % 4), TermId(number * 7 % 1000),
             TermId(graph)};
   }
-  // Stores `count` new quads as one run.
-  void AddRun(uint64_t count, uint64_t graph = 1) {
+  void AddRecent(uint64_t count, uint64_t graph = 1) {
     std::vector<QuadChange> changes;
     for (; count > 0; --count) {
       changes.push_back({QuadNumber(quads_.size(), graph), Timestamp(1)});
       quads_.insert(changes.back().quad);
     }
     index_->Add(changes);
+  }
+  // Stores `count` new quads as one run.
+  void AddRun(uint64_t count, uint64_t graph = 1) {
+    AddRecent(count, graph);
     KvBatch nothing;
     ASSERT_TRUE(index_->Fold(&nothing).ok());
+  }
+  size_t RunFiles() {
+    const auto is_run = [](const std::string& name) { return name.ends_with(".run"); };
+    return static_cast<size_t>(std::ranges::count_if(*env_.disk().List("state"), is_run));
   }
   void ExpectAllQuadsInEveryOrder() {
     const auto snapshot = kv_->Snapshot();
@@ -85,6 +93,70 @@ TEST_F(DenseIndexTest, OneGraphTakesFourOrdersAndTwoTakeEight) {
   EXPECT_EQ(KeysOfKind(kBlockKind), 8u);
   Open();
   ExpectAllQuadsInEveryOrder();
+}
+
+TEST_F(DenseIndexTest, LargeRunsLieInTablesOnceTheseAreAllowed) {
+  constexpr uint64_t kLarge = kRunTableRowsMin / 4;
+  AddRun(kLarge);
+  EXPECT_EQ(RunFiles(), 0u);
+  kv_->AllowRunTables();
+  AddRun(100);
+  EXPECT_EQ(RunFiles(), 0u);
+  AddRun(kLarge);
+  EXPECT_EQ(RunFiles(), 1u);
+  ExpectAllQuadsInEveryOrder();
+
+  Open();
+  index_->MergeAll();
+  env_.RunUntilIdle();
+  EXPECT_EQ(RunFiles(), 1u) << "the merged run has one, and that of its input is gone";
+  EXPECT_EQ(KeysOfKind(kBlockKind), 1u) << "LevelDB has only the list of files";
+  EXPECT_EQ(KeysOfKind(kFilterKind), 0u);
+  Open();
+  ExpectAllQuadsInEveryOrder();
+  EXPECT_TRUE(*IsThere(*index_->runs(), *kv_->Snapshot(), QuadNumber(77, 1), Timestamp(1)));
+
+  sweeper_->Add(kDenseSpace);
+  env_.RunUntilIdle();
+  EXPECT_EQ(RunFiles(), 0u);
+}
+
+TEST_F(DenseIndexTest, AWorkerWritesALargeFold) {
+  kv_->AllowRunTables();
+  AddRecent(kRunTableRowsMin / 4);
+  ASSERT_EQ(index_->BeginFold(), OkStatus());
+  EXPECT_TRUE(index_->fold_is_offloaded());
+  env_.RunUntilIdle();
+  EXPECT_FALSE(index_->fold_is_offloaded());
+  env_.memory_disk().ClearFault();
+  EXPECT_TRUE(*index_->FoldSlice());
+  EXPECT_EQ(env_.memory_disk().calls(), 0u) << "the worker has left nothing for the loop";
+  KvBatch nothing;
+  ASSERT_EQ(index_->FinishFold(&nothing), OkStatus());
+  ExpectAllQuadsInEveryOrder();
+}
+
+TEST_F(DenseIndexTest, TheErrorOfAnOffloadedFoldIsFinal) {
+  kv_->AllowRunTables();
+  AddRecent(kRunTableRowsMin / 4);
+  ASSERT_EQ(index_->BeginFold(), OkStatus());
+  env_.memory_disk().FailOnly(2);
+  env_.RunUntilIdle();
+  EXPECT_TRUE(absl::IsUnavailable(index_->FoldSlice().status()));
+  EXPECT_FALSE(index_->failed().ok());
+  EXPECT_EQ(index_->runs()->recent.size(), 1u);
+}
+
+TEST_F(DenseIndexTest, ARunThatHasLostAllItsFilesDoesNotOpen) {
+  kv_->AllowRunTables();
+  AddRun(kRunTableRowsMin / 4);
+  const std::string path = StrCat("state/", kDenseSpace, "-", FirstRun().id, "-0.run");
+  index_.reset();
+  sweeper_.reset();
+  kv_.reset();
+  ASSERT_EQ(env_.disk().Remove(path), OkStatus());
+  kv_ = *KvStore::Open(env_, "state", KvOptions::Small());
+  EXPECT_TRUE(absl::IsDataLoss(LoadRuns(*kv_, kDenseSpace, kDenseQuadShape).status()));
 }
 
 TEST_F(DenseIndexTest, ALargeRunFiltersOnlyItsSubjects) {

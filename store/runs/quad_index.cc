@@ -119,16 +119,39 @@ Status QuadIndex::BeginFold() {
   DrawFoldRows();
   Changed();
   for (RunCopier& fold : folds_) QR_RETURN_IF_ERROR(failed_ = fold.writer().Begin());
+  OffloadFold();
   return OkStatus();
+}
+
+// The job has a queue of its own, because writes depend on it and must not wait for slices of merges.
+void QuadIndex::OffloadFold() {
+  std::vector<RunCopier*> offloaded;
+  for (RunCopier& fold : folds_) {
+    if (!fold.writer().has_table()) continue;
+    fold.writer().HoldWrites();
+    offloaded.push_back(&fold);
+  }
+  if (offloaded.empty()) return;
+  auto write = [this, offloaded] {
+    for (RunCopier* const fold : offloaded) {
+      while (offloaded_fold_.ok() && !fold->writer().sealed()) offloaded_fold_ = fold->CopySome(SIZE_MAX).status();
+    }
+  };
+  const auto queue = std::make_shared<BackgroundWork>(kv_.env().executor(), 1, kv_.budget());
+  fold_job_ = queue->Run(std::move(write), [] {}, {WorkKind::kFold, stored_->group()}, /*urgent=*/true);
 }
 
 StatusOr<bool> QuadIndex::FoldSlice() {
   QR_RETURN_IF_ERROR(failed());
+  fold_job_.Cancel();
+  QR_RETURN_IF_ERROR(failed_ = offloaded_fold_);
+  const auto is_sealed = [](RunCopier& fold) { return fold.writer().sealed(); };
+  const auto fold = std::ranges::find_if_not(folds_, is_sealed);
+  if (fold == folds_.end()) return true;
   const size_t rows_max = options_.folded_rows_per_slice;
-  RunCopier& fold = *std::find_if(folds_.begin(), folds_.end() - 1, [](RunCopier& one) { return !one.writer().complete(); });
-  failed_ = fold.CopySome(SIM_MAYBE("short-fold-slice") ? std::min<size_t>(rows_max, 16) : rows_max).status();
+  failed_ = fold->CopySome(SIM_MAYBE("short-fold-slice") ? std::min<size_t>(rows_max, 16) : rows_max).status();
   QR_RETURN_IF_ERROR(failed_);
-  return folds_.back().writer().complete();
+  return std::ranges::all_of(folds_, is_sealed);
 }
 
 Status QuadIndex::FinishFold(KvBatch* more) {
@@ -149,12 +172,13 @@ Status QuadIndex::FinishFold(KvBatch* more) {
 }
 
 Status QuadIndex::Fold(KvBatch* more) {
-  if (recent_.empty()) {
+  QR_CHECK(!folding() || recent_.empty()) << "rows have come during the fold";
+  if (!folding() && recent_.empty()) {
     QR_RETURN_IF_ERROR(failed());
     failed_ = kv_.Write(more, false);
     return failed_;
   }
-  QR_RETURN_IF_ERROR(BeginFold());
+  if (!folding()) QR_RETURN_IF_ERROR(BeginFold());
   for (bool done = false; !done;) {
     QR_ASSIGN_OR_RETURN(done, FoldSlice());
   }

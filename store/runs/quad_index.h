@@ -83,11 +83,13 @@ class QuadIndex {
   // All rows that are recent now go into a stored run; what comes meanwhile does not. One at a time. Errors are
   // final.
   Status BeginFold();
+  // A worker writes a large fold into its run table. FoldSlice blocks for it while this is true.
+  bool fold_is_offloaded() const { return fold_job_.pending(); }
   StatusOr<bool> FoldSlice();  // True: all is written, and FinishFold may be called.
   // In one write with `more` (the state's own record of how far it was when the fold began).
   Status FinishFold(KvBatch* more);
   bool folding() const { return !folds_.empty(); }
-  // The three in one; not while another one is under way. OK: nothing is recent.
+  // The three in one, or the last two if no rows have come since BeginFold. OK: nothing is recent.
   Status Fold(KvBatch* more);
 
   // What lies in `staged` (OpenStaged; nothing recent) is of this index from now on, in one write with `more`. Nothing
@@ -125,6 +127,7 @@ class QuadIndex {
     DrawFoldRows();
   }
 
+  void OffloadFold();
   void Changed() {
     taken_.reset();
     taken_for_users_.reset();
@@ -141,7 +144,8 @@ class QuadIndex {
   uint64_t dropped_rows_ = 0;
   Random random_;
   size_t fold_rows_ = 0;  // When the next fold is wanted.
-  std::vector<RunCopier> folds_;  // A fold writes one run of internal rows, one of users' rows, or both.
+  // A fold writes up to three runs: of internal rows, of a load's graph, and of the users' other rows.
+  std::vector<RunCopier> folds_;
   std::unique_ptr<RunStore> stored_;
   BlockCache blocks_{kv_.cache()};
   const QuadIndex* under_ = nullptr;
@@ -149,6 +153,8 @@ class QuadIndex {
   mutable std::shared_ptr<const RunSet> taken_under_;  // and what `under` gave then.
   mutable std::shared_ptr<const RunSet> taken_for_users_;
   Status failed_;
+  Status offloaded_fold_;   // The result of fold_job_.
+  BackgroundJob fold_job_;  // While it is pending, the folds with a table belong to the worker.
 };
 
 }  // namespace quadraft::store

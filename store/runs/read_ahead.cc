@@ -22,7 +22,8 @@ const std::string* ReadAhead::Find(const StoredRun& run, const KvSnapshot& snaps
 
   first_ = number;
   blocks_.clear();
-  const auto iterator = snapshot.NewIterator(/*fill_cache=*/false);
+  const auto iterator = snapshot.NewBlockIterator(
+      BlockKey(run.space, run.id, run.SlotOf(permutation), static_cast<uint32_t>(number)));
   for (size_t i = 0; i < count; ++i) {
     const std::string key =
         BlockKey(run.space, run.id, run.SlotOf(permutation), static_cast<uint32_t>(number + i));

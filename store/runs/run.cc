@@ -200,6 +200,9 @@ StatusOr<std::shared_ptr<const StoredRun>> LoadRun(const KvStore& kv, SpaceId sp
   QR_RETURN_IF_ERROR(DecodeRunMeta(meta, shape, run.get()));
   QR_RETURN_IF_ERROR(LoadFences(kv, shape, run.get()));
   if (run->packed) {
+    std::string files;
+    QR_ASSIGN_OR_RETURN(const bool has_table, kv.GetUncached(RunTableKey(space, id), &files));
+    if (has_table && !kv.HasRunTable(space, id)) return DataLoss("index: the files of run ", id, " of space ", space, " are missing");
     run->lazy_filter = std::make_unique<LazyFilter>(space, id, run->filter_words, run->filter_piece_words);
   } else {
     QR_ASSIGN_OR_RETURN(run->filter, LoadFilter(kv, space, id, run->filter_words, &run->filter_pieces));

@@ -40,6 +40,7 @@ inline constexpr RunShape kQuadShape{
 inline constexpr RunShape kDenseQuadShape{
     .permutations = kOrderCount, .filter_whole = true, .filter_first = true, .packed = true};
 // A packed run with more rows than this filters only its subjects, which takes a tenth of the memory.
+// The exception is a load whose quads are not grouped by subject (RunStore::NewRun).
 inline constexpr uint64_t kWholeFilterRowsMax = 16u << 10;
 inline constexpr size_t kFencesPerPiece = 8u << 10;  // In one value of the store, for packed runs.
 

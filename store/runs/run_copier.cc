@@ -1,5 +1,7 @@
 #include "store/runs/run_copier.h"
 
+#include <algorithm>
+
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 
@@ -7,6 +9,8 @@ namespace quadraft::store {
 namespace {
 
 constexpr size_t kUnwrittenBytesMax = 4 * kRunBatchBytes;
+// A slice for a run table has about as many bytes.
+constexpr size_t kTableSliceRowsMax = 256u << 10;
 
 }  // namespace
 
@@ -36,6 +40,7 @@ StatusOr<size_t> RunCopier::CopyNext(RunMerge& merge, size_t rows_max) {
 }
 
 StatusOr<size_t> RunCopier::CopySome(size_t rows_max) {
+  if (writer_.has_table()) rows_max = std::min(rows_max, kTableSliceRowsMax);
   size_t rows = 0;
   while (rows < rows_max && !writer_.complete()) {
     if (!merge_) {
@@ -50,6 +55,7 @@ StatusOr<size_t> RunCopier::CopySome(size_t rows_max) {
     }
     if (writer_.unwritten_bytes() >= kUnwrittenBytesMax) break;
   }
+  if (writer_.complete()) QR_RETURN_IF_ERROR(writer_.SealSlice());
   return rows;
 }
 

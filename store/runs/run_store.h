@@ -82,6 +82,7 @@ class RunStore {
                                                   const Options& options, Hooks hooks,
                                                   const RunStore* beside = nullptr);
 
+  GroupId group() const { return group_; }
   SpaceId space() const { return space_; }
   const StoredRuns& runs() const { return stored_; }  // By id.
   bool has_shares() const;
@@ -161,7 +162,7 @@ class RunStore {
   bool HasRoomToMergeAll(uint64_t live_rows) const;
   Timestamp Newest() const;  // Of all rows that are stored.
   void LookForRoomLater();
-  void ScheduleMerge();
+  void ScheduleMerge(Duration pause = Duration(0));
   Status MergeSlice();
   Status FinishMerge();
   // `added_rows` counts the rows of all permutations together.

@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "store/kv/run_table.h"
 #include "store/runs/block.h"
 #include "store/runs/packed_block.h"
 
@@ -13,6 +14,7 @@ namespace quadraft::store {
 namespace {
 
 constexpr size_t kShortFilterPiece = 4;  // Words; in the simulator.
+constexpr size_t kFilterPiecesPerSlice = 16;
 
 template <typename T>
 std::string_view BytesOf(std::span<const T> items) {
@@ -28,7 +30,8 @@ RunWriter::RunWriter(KvStore& kv, const Place& place, const RunShape& shape, uin
       shape_(shape),
       staged_(place.staged),
       run_(std::make_shared<StoredRun>()),
-      filter_piece_(SIM_MAYBE("short-filter-pieces") ? kShortFilterPiece : kRunBatchBytes / sizeof(uint64_t)) {
+      filter_piece_(SIM_MAYBE("short-filter-pieces") ? kShortFilterPiece : kRunBatchBytes / sizeof(uint64_t)),
+      rows_max_(rows_max) {
   QR_CHECK(block_rows > 0 && block_rows <= kBlockRowsMax) << block_rows;
   run_->space = place.space;
   run_->id = place.id;
@@ -53,6 +56,8 @@ RunWriter::RunWriter(KvStore& kv, const Place& place, const RunShape& shape, uin
 }
 
 Status RunWriter::Begin() {
+  const bool large = rows_max_ * static_cast<uint64_t>(orders_) >= kRunTableRowsMin;
+  if (run_->packed && (large || SIM_MAYBE("small-run-table"))) table_ = kv_->NewRunTable(run_->space, run_->id);
   KvBatch batch;
   batch.Put(OldRunKey(group_, run_->space, run_->id), {});
   return kv_->Write(&batch, false);
@@ -90,12 +95,16 @@ Status RunWriter::FlushBlock() {
   auto& fences = run_->fences[static_cast<size_t>(order())];
   if (permutation_ == 0 && shape_.permutations > 1) run_->block_times.Note(fences.size(), block_);
   const CodedColumns coded = shape_.permutations == 1 ? CodedColumns() : CodedColumnsOf(order());
-  batch_.Put(BlockKey(run_->space, run_->id, permutation_, static_cast<uint32_t>(fences.size())),
-             run_->packed ? EncodePackedBlock(block_, coded) : EncodeBlock(block_));
+  PutValue(BlockKey(run_->space, run_->id, permutation_, static_cast<uint32_t>(fences.size())),
+           run_->packed ? EncodePackedBlock(block_, coded) : EncodeBlock(block_));
   fences.push_back(block_.front().ids);
   block_.clear();
   if (run_->packed && fences.size() % kFencesPerPiece == 0) PutFences();
   return holds_writes_ ? OkStatus() : WriteFullBatch();
+}
+
+void RunWriter::PutValue(const std::string& key, std::string_view value) {
+  table_ != nullptr ? table_->Put(key, value) : batch_.Put(key, value);
 }
 
 // Writes all fences of the order, or only their last piece if the run is packed.
@@ -107,6 +116,7 @@ void RunWriter::PutFences() {
 }
 
 Status RunWriter::WriteFullBatch() {
+  if (table_ != nullptr) QR_RETURN_IF_ERROR(table_->status());
   if (batch_.bytes() < kRunBatchBytes) return OkStatus();
   QR_RETURN_IF_ERROR(kv_->Write(&batch_, false));
   batch_.Clear();
@@ -129,7 +139,7 @@ Status RunWriter::EndPermutation() {
 void RunWriter::PutFilterPiece() {
   const std::span<const uint64_t> words = run_->filter.words();
   const auto piece = words.subspan(filter_written(), std::min(filter_piece_, words.size() - filter_written()));
-  batch_.Put(FilterPieceKey(run_->space, run_->id, run_->filter_pieces++), BytesOf(piece));
+  PutValue(FilterPieceKey(run_->space, run_->id, run_->filter_pieces++), BytesOf(piece));
 }
 
 StatusOr<bool> RunWriter::WriteFilterSlice() {
@@ -137,6 +147,16 @@ StatusOr<bool> RunWriter::WriteFilterSlice() {
   PutFilterPiece();
   QR_RETURN_IF_ERROR(WriteFullBatch());
   return filter_left();
+}
+
+bool RunWriter::sealed() const { return complete() && (table_ == nullptr || table_->sealed()); }
+
+Status RunWriter::SealSlice() {
+  if (table_ == nullptr) return OkStatus();
+  for (size_t i = 0; i < kFilterPiecesPerSlice && run_->rows > 0; ++i) {
+    if (filter_left()) PutFilterPiece();
+  }
+  return run_->rows > 0 && filter_left() ? table_->status() : table_->Seal();
 }
 
 std::shared_ptr<const StoredRun> RunWriter::Finish(KvBatch* batch) {
@@ -149,6 +169,8 @@ std::shared_ptr<const StoredRun> RunWriter::Finish(KvBatch* batch) {
   }
   run_->DeriveFences();
   *batch = std::move(batch_);
+  SIM_SOMETIMES(table_ != nullptr, "run-table-written");
+  if (table_ != nullptr) batch->AddRunTable(std::move(table_));
   if (staged_) {
     batch->Put(StagedRunKey(run_->space, run_->id), EncodeRunMeta(*run_));
     batch->Put(OldRunKey(group_, run_->space, run_->id), EncodeRunExtent(*run_));

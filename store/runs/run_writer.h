@@ -7,6 +7,8 @@
 //   for (each permutation) { for (row) QR_RETURN_IF_ERROR(writer.Add(row)); QR_RETURN_IF_ERROR(writer.EndPermutation()); }
 //   // Of a long run: WriteFilterSlice until it says false, so that Finish has little left.
 //   KvBatch batch; auto run = writer.Finish(&batch); QR_RETURN_IF_ERROR(kv.Write(&batch, false));
+//
+// The blocks and the filter of a large packed run go into a run table (store/kv/run_table.h).
 #ifndef QUADRAFT_STORE_RUNS_RUN_WRITER_H_
 #define QUADRAFT_STORE_RUNS_RUN_WRITER_H_
 
@@ -20,6 +22,8 @@
 namespace quadraft::store {
 
 inline constexpr size_t kRunBatchBytes = 256u << 10;  // Blocks are written in batches of about this, filters in pieces.
+// A run gets a table if all its orders together may have this many rows. Each table costs a sync.
+inline constexpr uint64_t kRunTableRowsMin = 96u << 10;
 
 class RunWriter {
  public:
@@ -43,6 +47,12 @@ class RunWriter {
   Status EndPermutation();
   int orders() const { return orders_; }
   bool complete() const { return permutation_ == orders(); }
+  bool has_table() const { return table_ != nullptr; }
+  // Returns true if the run is complete, and its table, if any, is durable.
+  bool sealed() const;
+  // Once complete(), this writes a slice of what the table lacks. A worker may call it. Finish and
+  // the write of its batch do whatever is left.
+  Status SealSlice();
   // The order whose rows come now.
   Permutation order() const {
     return run_->graph == 0 ? static_cast<Permutation>(permutation_) : kGraphFirstOrders[static_cast<size_t>(permutation_)];
@@ -64,6 +74,7 @@ class RunWriter {
 
  private:
   Status FlushBlock();
+  void PutValue(const std::string& key, std::string_view value);
   void PutFences();
   void PutFilterPiece();
   bool filter_in_pieces() const { return run_->packed || run_->filter.words().size() > filter_piece_; }
@@ -84,6 +95,8 @@ class RunWriter {
   std::vector<Row> block_;
   size_t filter_piece_;  // Words.
   KvBatch batch_;
+  uint64_t rows_max_;
+  std::shared_ptr<RunTableWriter> table_;
 };
 
 }  // namespace quadraft::store

@@ -257,6 +257,10 @@ bool Sweeper::SweepCounted(const Job& job, const RunExtent& extent, KvBatch* bat
   // A run that is not packed has only the first piece. Deleting the others does no harm.
   const uint64_t fence_pieces = extent.blocks / kFencesPerPiece + 1;
   const uint64_t fences_end = blocks + extent.permutations * fence_pieces, all = fences_end + std::max(extent.filter_pieces, 1u);
+  if (deleted_ == 0 && kv_.HasRunTable(job.space, job.run)) {
+    batch->Delete(RunTableKey(job.space, job.run));
+    deleted_ = blocks;
+  }
   for (; deleted_ < all; ++deleted_) {
     if (batch->count() >= keys_max_) return false;
     if (deleted_ < blocks) {

@@ -33,7 +33,7 @@ constexpr size_t kEarlyPart = 4;  // Others are served between its slices, so th
 constexpr size_t kFoldedRowsPerItem = kOrderCount;
 constexpr size_t kSlicesPerJob = 2;
 constexpr size_t kDeferredCorrectionsMax = 1u << 20;
-// Early work waits for merges that lag, which the loop would otherwise have to do. After a second it goes on in any case.
+// Early work waits for merges that lag and for an offloaded fold, which the loop would otherwise have to do. After a second it goes on in any case.
 constexpr Duration kMergePause = milliseconds(2);
 constexpr int kMergePausesMax = 500;
 constexpr size_t kMuchBytes = 64u << 10;  // Of the writes of a transaction, whose commit is a short entry.
@@ -107,6 +107,10 @@ struct GraphState::Ahead {
   Status Step(size_t items) {
     if (offloaded.busy()) return OkStatus();
     QR_RETURN_IF_ERROR(Join());
+    if (fresh != nullptr && fresh->fold_is_offloaded() && job_items > 0) {
+      offloaded.Pause(kMergePause);
+      return OkStatus();
+    }
     if (fresh != nullptr && fresh->folding()) return FoldSlice();
     if (applier.done() && index != LogIndex{}) {
       stamped = writer.Stamp(writing.at);
@@ -164,7 +168,7 @@ struct GraphState::Ahead {
 
 bool GraphState::awaits_workers() const {
   const std::shared_ptr<Ahead>& work = ahead_ != nullptr ? ahead_ : early_;
-  return work != nullptr && work->offloaded.busy() && !fold_;
+  return work != nullptr && work->offloaded.busy() && !HasFoldSlice();
 }
 
 // Work without a place may wait for long, so it begins anew.
@@ -294,7 +298,7 @@ StatusOr<bool> GraphState::WorkEarly(const raft::Entry& entry) {
   const Status status = early_->Step(SIM_MAYBE("small-apply-batch") ? 2 : items);
   if (!status.ok()) return failed_ = Annotate(status, StrCat("group ", group_));
   const bool may_pause = resume_work_ != nullptr && early_->done() && early_->merge_pauses < kMergePausesMax;
-  if (may_pause && (index_->stored().lags() || terms_->index().lags() || kv_.lags())) {
+  if (may_pause && (index_->fold_is_offloaded() || index_->stored().lags() || terms_->index().lags() || kv_.lags())) {
     ++early_->merge_pauses;
     early_->offloaded.Pause(kMergePause);
   }
@@ -341,8 +345,11 @@ StatusOr<bool> GraphState::WorkAhead(const raft::Entry& next) {
   QR_RETURN_IF_ERROR(failed_);
   // The last entry's fold keeps pace with this work, or Apply would have to finish it in one long turn.
   const size_t items = options_.applied_items_per_slice / (next.index == LogIndex{} ? kEarlyPart : 1);
-  const size_t slices = ahead_ == nullptr && early_ == nullptr ? 0 : std::max<size_t>(kFoldedRowsPerItem * items / options_.index.folded_rows_per_slice, 1);
-  for (size_t slice = 0; slice < slices && fold_; ++slice) QR_RETURN_IF_ERROR(failed_ = Annotate(FoldSlice(), StrCat("group ", group_)));
+  size_t slices = std::max<size_t>(kFoldedRowsPerItem * items / options_.index.folded_rows_per_slice, 1);
+  // Only the terms are left to the loop then, and early work waits for the fold.
+  if (index_->fold_is_offloaded() && next.index == LogIndex{}) slices = 1;
+  if (ahead_ == nullptr && early_ == nullptr) slices = 0;
+  for (size_t slice = 0; slice < slices && HasFoldSlice(); ++slice) QR_RETURN_IF_ERROR(failed_ = Annotate(FoldSlice(), StrCat("group ", group_)));
   if (next.index == LogIndex{}) return WorkEarly(next);
   if (ahead_ == nullptr) PlaceEarly(next);
   if (ahead_ == nullptr) {

@@ -290,6 +290,8 @@ bool GraphState::WantsFold(const QuadIndex& index) const {
 }
 
 Status GraphState::FoldWith(QuadIndex& index, KvBatch* more) {
+  // A worker may write the rows while the loop writes the terms.
+  if (index.recent_rows() > 0 && !index.folding()) QR_RETURN_IF_ERROR(index.BeginFold());
   if (!QR_MUTANT("fold-forgets-terms")) QR_RETURN_IF_ERROR(terms_->Flush());
   return index.Fold(more);
 }
@@ -322,7 +324,7 @@ void GraphState::ScheduleFold() {
     if (!fold_ || !failed_.ok()) return;
     // A fold stops pausing once the next one is due.
     const bool pauses = kv_.budget()->Pause({WorkKind::kFold, group_}) > Duration(0);
-    if (pauses && !WantsFold(*index_)) return ScheduleFold();
+    if ((pauses && !WantsFold(*index_)) || !HasFoldSlice()) return ScheduleFold();
     if (const Status status = FoldSlice(); !status.ok()) {
       failed_ = Annotate(status, StrCat("group ", group_));
       return;
@@ -330,6 +332,8 @@ void GraphState::ScheduleFold() {
     if (fold_) ScheduleFold();
   });
 }
+
+bool GraphState::HasFoldSlice() const { return fold_ && !(fold_->terms_stored && index_->fold_is_offloaded()); }
 
 // The terms first: what is in the store never uses one that is not.
 Status GraphState::FoldSlice() {

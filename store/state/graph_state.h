@@ -188,6 +188,8 @@ class GraphState : public replica::StateMachine, private CollectedState, private
   void AllowTimestampedSnapshots(bool allowed) { timestamped_snapshots_ = allowed; }
   // This concerns the whole store (DictionaryWriter::AllowDatatypeFilter).
   void AllowDatatypeFilter() { terms_->AllowDatatypeFilter(); }
+  // So does this (KvStore::AllowRunTables).
+  void AllowRunTables() { kv_.AllowRunTables(); }
   // Allows the formats of wire version 16, by which the history survives more: a space that a large deletion has replaced outlasts a
   // restart, and the snapshots of a state that is not stamped carry versions. It cannot be taken back.
   void AllowLastingHistory(bool allowed) {
@@ -356,6 +358,8 @@ class GraphState : public replica::StateMachine, private CollectedState, private
   void ScheduleFold();
   void StartFold();  // Does both, and an error fails the state.
   Status FoldSlice();
+  // Returns true if a fold is under way whose next slice would not wait for a worker.
+  bool HasFoldSlice() const;
   Status FoldNow();  // What was applied until now, at once.
   Status FoldWith(QuadIndex& index, KvBatch* more);
   Timestamp Droppable() const { return retention_.Droppable(newest()); }

@@ -56,6 +56,11 @@ StatusOr<TableEntries> ReadTableBlock(std::string_view table, std::string_view* 
   return entries;
 }
 
+// A run table has keys of this kind for its filter and for the list of its files, too.
+bool IsKeyOfRows(std::string_view key) {
+  return key.starts_with(kBlockKind) && !IsRunTableKey(key) && key[kRunPrefixBytes] != kFilterKind;
+}
+
 class FileSearch {
  public:
   explicit FileSearch(std::string_view text)
@@ -65,7 +70,9 @@ class FileSearch {
   StatusOr<std::set<std::string>> Search(std::string_view path, std::string_view bytes) {
     Look(bytes, "bytes");
     if (path.ends_with(".ldb")) {
-      QR_RETURN_IF_ERROR(SearchTable(bytes));
+      QR_RETURN_IF_ERROR(SearchTable(bytes, kKeySuffixBytes));
+    } else if (path.ends_with(".run")) {
+      QR_RETURN_IF_ERROR(SearchTable(bytes, 0));
     } else if (path.ends_with(".log")) {
       QR_RETURN_IF_ERROR(path.starts_with("log/") ? SearchSegment(bytes) : SearchBatches(bytes));
     }
@@ -116,7 +123,7 @@ class FileSearch {
     return OkStatus();
   }
 
-  Status SearchTable(std::string_view table) {
+  Status SearchTable(std::string_view table, size_t key_suffix_bytes) {
     if (table.size() < kTableFooterBytes) return DataLoss("short table");
     std::string_view footer = table.substr(table.size() - kTableFooterBytes);
     // The first block names the filter, and the second is the index.
@@ -126,7 +133,7 @@ class FileSearch {
       std::string_view handle = place;
       QR_ASSIGN_OR_RETURN(const TableEntries entries, ReadTableBlock(table, &handle));
       for (const auto& [key, value] : entries)
-        QR_RETURN_IF_ERROR(SearchPair(key.substr(0, key.size() - kKeySuffixBytes), value));
+        QR_RETURN_IF_ERROR(SearchPair(key.substr(0, key.size() - key_suffix_bytes), value));
     }
     return OkStatus();
   }
@@ -143,7 +150,7 @@ class FileSearch {
       // Only the head says which values are pages of keys, and it may be gone.
       const KeyPage page = KeyPage::Decode(value).value_or(KeyPage());
       for (size_t i = 0; i < page.size(); ++i) Look(page.key(i), "key");
-    } else if (key.starts_with(kBlockKind) && inline_id_) {
+    } else if (IsKeyOfRows(key) && inline_id_) {
       std::vector<Row> rows;
       QR_RETURN_IF_ERROR(DecodePackedBlock(value, &rows));
       const uint64_t id = inline_id_->value();

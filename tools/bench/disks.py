@@ -135,11 +135,15 @@ def measure_background(options: argparse.Namespace) -> None:
         say(f"{row} {statistics.median(times[percent, name]):8.1f}")
 
 
+def tables_of(cluster: Cluster) -> list[pathlib.Path]:
+    return [file for file in (cluster.data(1) / "state").iterdir() if file.suffix in (".ldb", ".run")]
+
+
 def restart(cluster: Cluster, program: str, cold: bool) -> None:
     """Empties the node's cache, and takes its tables out of the page cache or puts them in."""
     cluster.program = program
     cluster.restart(1)
-    for table in (cluster.data(1) / "state").glob("*.ldb"):
+    for table in tables_of(cluster):
         with contextlib.suppress(FileNotFoundError), open(table, "rb") as file:
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED) if cold else file.read()
 
@@ -153,12 +157,12 @@ def trace_reads(cluster: Cluster, query: str) -> Reads:
     command = ["strace", "-qq", "-f", "-y", "-s0", "-e", "pread64", "-o", str(trace)]
     with subprocess.Popen([*command, "-p", str(cluster.pids()[0])]) as tracer:
         time.sleep(0.5)
-        for table in (cluster.data(1) / "state").glob("*.ldb"):
+        for table in tables_of(cluster):
             with contextlib.suppress(FileNotFoundError):
                 os.link(table, links / table.name)
         cluster.select(1, query)
         tracer.terminate()
-    found = re.findall(r'/([^/]+\.ldb)>, "".*, (\d+), (\d+)\)', trace.read_text())
+    found = re.findall(r'/([^/]+\.(?:ldb|run))>, "".*, (\d+), (\d+)\)', trace.read_text())
     reads = [(str(links / name), int(offset), int(length)) for name, length, offset in found]
     return [read for read in reads if os.path.exists(read[0])]
 

@@ -163,6 +163,7 @@ class Restoration {
     }
     QR_CO_ASSIGN_OR_RETURN(store_, OpenSource(env_, request_));
     QR_CO_ASSIGN_OR_RETURN(restore_, node::Restore::Begin(folder_env_, request_.into));
+    co_await Preview();
     Task<Status> read = plan_.links.empty() ? AddStatesAndLog() : AddLinks();
     QR_CO_RETURN_IF_ERROR(co_await std::move(read));
     if (request_.shows_progress) std::fputs("\r\x1b[K", stderr);
@@ -176,6 +177,19 @@ class Restoration {
   node::Restore& restore() { return *restore_; }
 
  private:
+  // A snapshot ends with the cluster's records, and an increment begins with them. An error only
+  // makes the restore slower, and is reported when the piece is read in its turn.
+  Task<void> Preview() {
+    const Backup& first = plan_.chain.front();
+    const uint64_t piece = first.end->by_ranges ? first.end->first_piece : first.end->pieces - 1;
+    const auto preview = [this](store::BackupRecord record) -> Task<Status> {
+      co_return restore_->Preview(record);
+    };
+    const auto never = [] { return false; };
+    Task<Status> read = ReadPiece(*store_, PieceName(first.number, piece), piece, preview, never);
+    (co_await std::move(read)).IgnoreError();
+  }
+
   Task<Status> AddStatesAndLog() {
     for (const Backup& backup : plan_.chain)
       pieces_total_ += backup.end->pieces - backup.end->first_piece;

@@ -97,7 +97,7 @@ def open_file(name: str, stored: bytes, keys: dict[int, bytes], nonces: set[byte
         nonces.add(box[:12])
         content += open_box(key, box, place)
         at += 36 + length
-    if name.endswith(".ldb"):
+    if name.endswith((".ldb", ".run")):
         frames = -(-len(content) // 4096)
         require(at == 1024 + len(content) + 36 * frames, f"the table {name} has short frames")
     return bytes(content)
