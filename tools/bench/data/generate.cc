@@ -8,6 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <fstream>
 #include <map>
 #include <sstream>
@@ -32,34 +34,52 @@ int Complain(const std::string& what) {
   return 1;
 }
 
-using Counts = std::map<std::string, uint64_t, std::less<>>;
-
-// Counts the lines by their predicate, and those of rdf:type by their predicate and class.
-void CountLines(std::string_view lines, Counts* counts) {
-  const std::string type = StrCat("<", kRdf, "type>");
-  for (size_t line = 0; line < lines.size(); line = lines.find('\n', line) + 1) {
-    const size_t begin = lines.find(' ', line) + 1;
-    size_t end = lines.find(' ', begin);
-    if (lines.substr(begin, end - begin) == type) end = lines.find(' ', end + 1);
-    const std::string_view key = lines.substr(begin, end - begin);
-    const auto known = counts->find(key);
-    ++(known != counts->end() ? known->second : (*counts)[std::string(key)]);
+// Counts the triples by their predicate, and those of rdf:type by their predicate and class.
+class TripleCounter {
+ public:
+  void Add(std::string_view lines) {
+    for (size_t begin = 0, end = 0; begin < lines.size(); begin = end + 1) {
+      end = lines.find('\n', begin);
+      AddLine(lines.substr(begin, end - begin));
+    }
   }
-}
+  const auto& counts() const { return counts_; }
+
+ private:
+  // LUBM repeats a triple for a person with two degrees of one university, within so many lines.
+  static constexpr size_t kRecentLines = 32;
+
+  void AddLine(std::string_view line) {
+    const size_t hash = std::hash<std::string_view>()(line);
+    if (std::ranges::find(recent_, hash) != recent_.end()) return;
+    recent_[lines_++ % kRecentLines] = hash;
+    const size_t begin = line.find(' ') + 1;
+    size_t end = line.find(' ', begin);
+    if (line.substr(begin, end - begin) == type_) end = line.find(' ', end + 1);
+    const std::string_view key = line.substr(begin, end - begin);
+    const auto known = counts_.find(key);
+    ++(known != counts_.end() ? known->second : counts_[std::string(key)]);
+  }
+
+  const std::string type_ = StrCat("<", kRdf, "type>");
+  std::array<size_t, kRecentLines> recent_{};
+  uint64_t lines_ = 0;
+  std::map<std::string, uint64_t, std::less<>> counts_;
+};
 
 Status WriteData(const Benchmark& benchmark, const Options& options, const TripleWriter::Sink& sink) {
   std::ofstream file;
   if (!options.counts.empty()) file.open(options.counts);
   if (!file) return Unavailable(options.counts, ": ", strerror(errno));
-  Counts counts;
+  TripleCounter counter;
   TripleWriter out([&](std::string_view lines) {
-    if (file.is_open()) CountLines(lines, &counts);
+    if (file.is_open()) counter.Add(lines);
     sink(lines);
   });
   benchmark.generate(options.triples, options.seed, &out);
   out.Flush();
   fprintf(stderr, "generate: %llu triples of %s\n", static_cast<unsigned long long>(out.triples()), options.benchmark.c_str());
-  for (const auto& [key, count] : counts) file << count << ' ' << key << '\n';
+  for (const auto& [key, count] : counter.counts()) file << count << ' ' << key << '\n';
   return !file.is_open() || file.flush() ? OkStatus() : Unavailable(options.counts, ": ", strerror(errno));
 }
 
