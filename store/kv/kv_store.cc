@@ -93,6 +93,12 @@ struct Core {
     return true;
   }
 
+  // LevelDB may have deleted a key that a run table has, if the number of the run was used before.
+  StatusOr<bool> GetFromLevelDb(std::string_view key, std::string* value) const {
+    const RunTables none;
+    return Get(key, value, nullptr, &none);
+  }
+
   leveldb::Iterator* NewIterator(bool fill_cache, const leveldb::Snapshot* snapshot, const RunTable::Part* part = nullptr) const {
     const leveldb::ReadOptions options = ReadOptions(fill_cache, snapshot);
     return part != nullptr ? part->table->NewIterator(options) : db->NewIterator(options);
@@ -472,14 +478,14 @@ bool KvStore::ProvokeMerge(const std::string& key, uint64_t table_bytes) {
   std::string value;
   const uint64_t reads = std::max(table_bytes / kv_internal::kTableBytesPerRead, kv_internal::kReadsPerTableMin);
   for (uint64_t i = 0; i < reads && !begun(); ++i) {
-    if (!Get(key, &value).ok()) return false;  // Who needs what lies there will hear of it.
+    if (!core_->GetFromLevelDb(key, &value).ok()) return false;  // Who needs what lies there will hear of it.
   }
   return begun();
 }
 
 Status KvStore::Rewrite(const std::string& key) {
   std::string value;
-  QR_ASSIGN_OR_RETURN(const bool found, Get(key, &value));
+  QR_ASSIGN_OR_RETURN(const bool found, core_->GetFromLevelDb(key, &value));
   KvBatch batch;
   found ? batch.Put(key, value) : batch.Delete(key);
   return WriteUncounted(&batch, false);

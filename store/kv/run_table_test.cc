@@ -129,6 +129,16 @@ TEST_F(RunTableTest, SizesOfKeyRangesIncludeTheTables) {
   EXPECT_EQ(kv->ApproximateBytes(RunTableKey(kSpace, 3), "\xff"), 0u);
 }
 
+// The table merger rewrites the keys that it finds in LevelDB's tables, even deleted ones.
+TEST_F(RunTableTest, RewritingAKeyCopiesNoBlockIntoLevelDb) {
+  ASSERT_EQ(Add(1), OkStatus());
+  ASSERT_EQ(kv->Rewrite(KeyOf(1, 0)), OkStatus());
+  ASSERT_EQ(kv->Rewrite(RunTableKey(kSpace, 1)), OkStatus());
+  EXPECT_TRUE(*Has(1));
+  ASSERT_EQ(Remove(1), OkStatus());
+  EXPECT_FALSE(Has(1).value_or(true));
+}
+
 TEST_F(RunTableTest, PrefetchReadsNothing) {
   ASSERT_EQ(Add(1), OkStatus());
   const std::string keys[] = {KeyOf(1, 7), KeyOf(1, kBlocks), FilterPieceKey(kSpace, 1, 9)};
