@@ -93,6 +93,8 @@ void Upgrade::Follow() {
   // The record may be in the log alone, which the next start reads only after it has converted.
   if (layouts_ != nullptr && replicas_.formats() >= kFormatsWithDenseLayout)
     layouts_->NoteFinalized();
+  // A node that is configured with these formats from the start has neither a record nor a guard.
+  if (!Said() && replicas_.formats() >= kFormatsWithRunTables) shard_.state().AllowRunTables();
   if (!Said() || replicas_.formats() <= guarded_) return;
   // A node with a full disk must keep running, so it tries again at the next change of a record.
   const Status guarded = GuardFormats(env_.disk(), replicas_.formats());
