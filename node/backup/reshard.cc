@@ -165,8 +165,8 @@ Task<Status> Reshard(Env& env, ReshardOptions options, const store::GraphState& 
                                     .state = {.keyed_tables = from.tables().kinds()}});
   if (!opened.ok()) co_return opened.status();
   Storage& storage = **opened;
-  QR_CO_RETURN_IF_ERROR(UseFinalizedFormats(env.disk(), from.records(),
-                                            &storage.state(meta::MetaData::kFirstGroup)));
+  QR_CO_RETURN_IF_ERROR(
+      UseFinalizedFormats(env.disk(), from.records(), &storage.state(meta::MetaData::kFirstGroup)));
   const LogIndex start = RestoredLogStart(from);
   std::vector<uint32_t> begins;
   const std::shared_ptr<const store::ReadView> view = from.WholeView();

@@ -111,8 +111,8 @@ TEST_F(RunTableTest, VerifyReadsEveryValueOnceAndFindsDamage) {
   ASSERT_EQ(Add(1), OkStatus());
   ASSERT_EQ(Add(3), OkStatus());
   const uint64_t value_bytes = (2 * kBlocks + 3) * kBlockBytes;
-  const uint64_t key_bytes = 2 * kBlocks * KeyOf(1, 0).size();
-  EXPECT_NEAR(*VerifyInSlices(), value_bytes + key_bytes, kBlockBytes / 2);
+  const uint64_t key_bytes = KeyOf(1, 0).size() * kBlocks * 2;
+  EXPECT_NEAR(*VerifyInSlices(), value_bytes + key_bytes, 0.5 * kBlockBytes);
 
   (*env.memory_disk().MutableBytes("state/3-3-2.run"))[kBlockBytes] ^= 1;
   EXPECT_TRUE(absl::IsDataLoss(VerifyInSlices().status()));
@@ -125,7 +125,7 @@ TEST_F(RunTableTest, SizesOfKeyRangesIncludeTheTables) {
   constexpr uint64_t kBytes = kBlocks * kBlockBytes, kError = kBytes / 10;
   EXPECT_NEAR(kv->stats().size_bytes, 2 * kBytes, kError);
   EXPECT_NEAR(kv->ApproximateBytes(RunTableKey(kSpace, 2), RunTableKey(kSpace, 3)), kBytes, kError);
-  EXPECT_NEAR(kv->ApproximateBytes({}, KeyOf(1, kBlocks / 2)), kBytes / 2, kError);
+  EXPECT_NEAR(kv->ApproximateBytes({}, KeyOf(1, kBlocks / 2)), 0.5 * kBytes, kError);
   EXPECT_EQ(kv->ApproximateBytes(RunTableKey(kSpace, 3), "\xff"), 0u);
 }
 

@@ -24,6 +24,12 @@ std::vector<Quad> LinkedQuads(uint64_t first, uint64_t count) {
 
 struct SnapshotIntakeTest : testing::Test {
   void SetUp() override {
+    // With the machine's tiny cache, nearly every term would cost a block of the index.
+    receiver.Stop();
+    receiver.kv = *KvStore::Open(receiver.env, "state", KvOptions());
+    receiver.kv->AllowRunTables();
+    receiver.state = *GraphState::Open(*receiver.kv, kGroup, receiver.options);
+    receiver.state->AllowTimestampedSnapshots(true);
     writer = *receiver.state->BeginSnapshot(LogIndex{9}, RaftTerm{1}, {});
     ASSERT_TRUE(writer->AddChunk(EncodeSnapshotChunk({number++, SnapshotStart{NoBase()}})).ok());
   }
