@@ -68,7 +68,8 @@ def check_upgrade(program, release):
         restored = restore(cluster, "late")
         require(run_files(restored), "the restore of a finalized cluster has written no table")
         cluster.program = release
-        require(cluster.command("fsck", str(restored)).returncode != 0, "the release has read a folder with tables")
+        refusal = cluster.command("fsck", str(restored))
+        require(refusal.returncode != 0 and "formats 17" in refusal.stdout, f"the guard has not stopped the release: {refusal.stdout}")
         cluster.program = program
         start_on(cluster, restored)
         expect(count(cluster), 2 * TRIPLES)
