@@ -11,6 +11,7 @@ To cap the memory, run the script in a control group, for example with systemd-r
 
 import argparse
 import contextlib
+import functools
 import pathlib
 import re
 import statistics
@@ -27,9 +28,10 @@ PROLOGUE = f"PREFIX : <{SCHEMA}> PREFIX sh: <http://www.w3.org/ns/shacl#> "
 # This finds a 154th of the triples, and nearly every IRI of its answer lies in another block of terms.
 SCATTERED_ANSWER = PROLOGUE + "SELECT ?s ?w { ?s :year 1999 ; :cites ?w }"
 JOIN = "?s :year ?a ; :cites ?w . ?w :year ?b FILTER(?a < ?b)"
-# The console's pages that depend on the size of the data ask these.
-CONSOLE_COUNTS = [f"SELECT ?key (COUNT(*) AS ?n) {{ {pattern} }} GROUP BY ?key ORDER BY DESC(?n) ?key LIMIT 100"
-                  for pattern in ("GRAPH ?key { ?s ?p ?o }", "?s a ?key", "?s ?key ?o")]
+COUNT = "SELECT (COUNT(*) AS ?n) {{ {} }}"
+COUNT_BY_KEY = "SELECT ?key (COUNT(*) AS ?n) {{ {} }} GROUP BY ?key ORDER BY DESC(?n) ?key LIMIT 100"
+# The pages that manage the cluster and its datasets poll these routes.
+CONSOLE_ROUTES = ["/cluster", "/shards", "/tasks", "/forecast", "/doctor", "/indexes", "/repositories/ds/size"]
 RENAME = "DELETE { ?s :year ?o } INSERT { ?s :date ?o } WHERE { ?s :year ?o }"
 SHAPES_GRAPH = "GRAPH <http://rdf4j.org/schema/rdf4j#SHACLShapeGraph>"
 SHAPES = ":Work sh:targetSubjectsOf :cites ; sh:path :year ; sh:maxCount 1 ; sh:minCount 1"
@@ -51,6 +53,17 @@ def seconds_of(work: Callable[[], object]) -> float:
     return time.monotonic() - begun
 
 
+def console_queries(subject: str) -> dict[str, list[str]]:
+    """Returns what each page of tools/console/src/pages/explore asks of the union of all graphs."""
+    links = [f"{{ {pattern} }} UNION {{ GRAPH ?g {{ {pattern} }} }}" for pattern in (f"{subject} ?key ?o", f"?s ?key {subject}")]
+    return {
+        "overview": [COUNT.format("?s ?p ?o"), *map(COUNT_BY_KEY.format, ["GRAPH ?key { ?s ?p ?o }", "?s a ?key FILTER(isIRI(?key))", "?s ?key ?o"])],
+        "class": [COUNT.format("?s a :Type1"), "SELECT ?s { ?s a :Type1 } LIMIT 50",
+                  "SELECT ?p (COUNT(DISTINCT ?s) AS ?n) (MIN(?o) AS ?first) { { SELECT DISTINCT ?s { ?s a :Type1 } LIMIT 1000 } ?s ?p ?o } GROUP BY ?p"],
+        "predicate and resource": ["SELECT * { ?s :cites ?o } LIMIT 50", *map(COUNT_BY_KEY.format, links), *(f"SELECT * {{ {link} }} LIMIT 50" for link in links)],
+    }
+
+
 def p99(samples: list[float]) -> float:
     return sorted(samples)[len(samples) * 99 // 100]
 
@@ -61,6 +74,8 @@ class Trial:
     def __init__(self, cluster: Cluster, data: pathlib.Path, triples: int, options: argparse.Namespace) -> None:
         self.cluster, self.data, self.triples, self.options = cluster, data, triples, options
         self.figures: Figures = {}
+        with open(data, encoding="ascii") as file:
+            self.subject = file.readline().split()[0]
 
     def run(self, *words: str, output: int = subprocess.PIPE) -> str:
         try:
@@ -77,7 +92,7 @@ class Trial:
         return self.run(*words, "-e", self.cluster.endpoints(), "--timeout", str(int(self.options.seconds) + 1), output=output)
 
     def count(self, pattern: str, *flags: str) -> int:
-        return int(self.cli("query", "-o", "csv", *flags, f"{PROLOGUE} SELECT (COUNT(*) AS ?n) {{ {pattern} }}").split()[1])
+        return int(self.cli("query", "-o", "csv", *flags, PROLOGUE + COUNT.format(pattern)).split()[1])
 
     def measure(self, name: str, work: Callable[[], object]) -> bool:
         """Returns whether the operation has succeeded."""
@@ -127,11 +142,16 @@ class Trial:
                          "Peak memory of the load, MB": self.cluster.peak_memory_bytes(1) / MB}
         say(f"{self.triples} triples: {self.figures}, with a p99 of {p99(busy):.3f} s")
 
-    def summarize(self) -> None:
-        answer = self.cluster.attempt(1, "GET", f"/.well-known/void?timeout={int(self.options.seconds * 1000)}")
-        if answer.status != 200:
-            say(answer.text)
-            raise Unfinished("failed")
+    def fetch(self, *paths: str) -> None:
+        for path in paths:
+            answer = self.cluster.attempt(1, "GET", path)
+            if answer.status != 200:
+                say(answer.text)
+                raise Unfinished("failed")
+
+    def explore(self, queries: list[str]) -> None:
+        for query in queries:
+            self.cli("query", "--union-default-graph", PROLOGUE + query)
 
     def read(self) -> None:
         self.measure("COUNT(*)", lambda: expect(self.count("?s ?p ?o"), self.triples))
@@ -139,8 +159,10 @@ class Trial:
         self.figures["Written so far, MB"] = self.cluster.metric(1, "quadraft_disk_written_bytes_total") / MB
         self.figures |= scattered_answer(self.cluster.http_ports[1], SCATTERED_ANSWER, "application/sparql-query")
         self.measure("Join over all citations", lambda: self.count(JOIN))
-        self.measure("Counts of the console", lambda: [self.cli("query", text) for text in CONSOLE_COUNTS])
-        self.measure("VoID summary", self.summarize)
+        for page, queries in console_queries(self.subject).items():
+            self.measure(f"Console: {page}", functools.partial(self.explore, queries))
+        self.measure("Console: cluster and datasets", lambda: self.fetch(*CONSOLE_ROUTES))
+        self.measure("VoID summary", lambda: self.fetch(f"/.well-known/void?timeout={int(self.options.seconds * 1000)}"))
         self.measure("Export", lambda: self.cli("export", output=subprocess.DEVNULL))
 
     def copy(self) -> None:
@@ -160,10 +182,8 @@ class Trial:
         self.cluster.try_cli("index", "drop", "titles")
         self.measure("Storing shapes", lambda: update(f"INSERT DATA {{ {SHAPES_GRAPH} {{ {SHAPES} }} }}"))
         update(f"DROP SILENT {SHAPES_GRAPH}")
-        with open(self.data, encoding="ascii") as file:
-            subject = file.readline().split()[0]
-        if self.measure("Erasing a subject", lambda: self.cli("erase", "--subject", subject[1:-1], "--no-compact")):
-            expect(self.count(f"{{ {subject} ?p ?o }} UNION {{ ?s ?p {subject} }}"), 0)
+        if self.measure("Erasing a subject", lambda: self.cli("erase", "--subject", self.subject[1:-1], "--no-compact")):
+            expect(self.count(f"{{ {self.subject} ?p ?o }} UNION {{ ?s ?p {self.subject} }}"), 0)
         if self.measure("Renaming a predicate", lambda: update(RENAME, "--in-batches")):
             expect(self.count("?s :year ?o"), 0)
         if self.measure("CLEAR DEFAULT", lambda: update("CLEAR DEFAULT")):
