@@ -3,9 +3,12 @@
 #include "store/runs/run_cursor.h"
 #include "store/runs/shared_runs.h"
 #include "store/state/graph_state.h"
+#include "store/state/quad_sums.h"
 
 namespace quadraft::store {
 namespace {
+
+constexpr size_t kUnsummedIdsMax = 4096;
 
 // What one permutation of one run comes to, whatever its order.
 struct Contents {
@@ -18,6 +21,7 @@ StatusOr<Contents> ReadPermutation(RunCursor cursor, Permutation permutation, Ti
   Contents contents;
   QR_RETURN_IF_ERROR(cursor.SeekTo({}));
   std::optional<Row> last;
+  std::string bytes;
   while (cursor.row() != nullptr) {
     const Row row = *cursor.row();
     if (last && row < *last) return DataLoss("index: rows out of order");  // Two changes at one timestamp cancel out.
@@ -25,7 +29,7 @@ StatusOr<Contents> ReadPermutation(RunCursor cursor, Permutation permutation, Ti
       return DataLoss("index: a row at ", row.at, ", applied is ", applied);
     const auto is_internal = [permutation](const Row& some) { return IsInternalGraphId(QuadOf(some.ids, permutation)[3]); };
     if (last && is_internal(row) != is_internal(*last)) return DataLoss("index: a run has both internal rows and those of users");
-    std::string bytes;
+    bytes.clear();
     for (const TermId id : QuadOf(row.ids, permutation)) PutFixed<uint64_t>(&bytes, id.value());
     PutFixed<uint64_t>(&bytes, row.at);
     contents.sum.Add(Fingerprint(bytes));
@@ -53,11 +57,22 @@ Status CheckRun(CursorOf cursor_of, int orders, std::string_view what, Timestamp
   return OkStatus();
 }
 
+// Looks the terms of many quads up together, because single lookups of scattered objects are slow.
+Status MoveIntoSum(const Dictionary& dictionary, std::vector<TermId>* ids, RangeSum* sum) {
+  // Ids of this layout include a bucket, which only a single lookup checks.
+  if (dictionary.layout() == Layout::kBucketed) {
+    for (const TermId id : *ids) QR_RETURN_IF_ERROR(dictionary.Lookup(id).status());
+  }
+  QR_ASSIGN_OR_RETURN(const RangeSum more, SumOfQuads(dictionary, *ids));
+  sum->Add(more);
+  ids->clear();
+  return OkStatus();
+}
+
 Status CheckContent(const RunSet& runs, const KvSnapshot& snapshot, const Dictionary& dictionary,
                     const GraphMeta& meta, Timestamp newest, BlockCache* blocks) {
-  Hash128 digest;
-  ContentSum internal;
-  uint64_t quads = 0, literal_bytes = 0;
+  RangeSum sum;
+  std::vector<TermId> unsummed;
   RunMerge merge;
   for (const auto& run : runs.recent) merge.Add(RunCursor(*run, Permutation::kSpog, {}));
   for (const auto& run : runs.stored) merge.Add(RunCursor(*run, snapshot, Permutation::kSpog, {}));
@@ -66,23 +81,21 @@ Status CheckContent(const RunSet& runs, const KvSnapshot& snapshot, const Dictio
     QR_ASSIGN_OR_RETURN(const bool found, merge.Next());
     if (!found) break;
     const IdQuad ids = QuadOf(merge.ids(), Permutation::kSpog);
-    rdf::Quad quad;
-    rdf::Term* const terms[] = {&quad.subject, &quad.predicate, &quad.object, &quad.graph};
-    for (size_t i = 0; i < 4; ++i) {
-      QR_ASSIGN_OR_RETURN(*terms[i], dictionary.Lookup(ids[i]));
-    }
     QR_ASSIGN_OR_RETURN(const bool there,
                         IsThere(runs, snapshot, ids, newest, blocks));
     const size_t toggles = merge.toggles().size();
     if (there != (toggles % 2 == 1))
       return DataLoss("index: a filter hides a run that has rows of a quad");
-    if (!there) continue;
-    const Hash128 fingerprint = rdf::QuadFingerprint(quad);
-    digest.Add(fingerprint);
-    if (IsInternalGraphId(ids[3])) internal.Add({fingerprint, 1});
-    literal_bytes += LiteralBytesOf(ids[2], rdf::EncodeTerm(quad.object).size());
-    ++quads;
+    if (there) {
+      unsummed.insert(unsummed.end(), ids.begin(), ids.end());
+    } else {
+      // Readers of the past need the terms of a deleted quad.
+      for (const TermId id : ids) QR_RETURN_IF_ERROR(dictionary.Lookup(id).status());
+    }
+    if (unsummed.size() >= kUnsummedIdsMax) QR_RETURN_IF_ERROR(MoveIntoSum(dictionary, &unsummed, &sum));
   }
+  QR_RETURN_IF_ERROR(MoveIntoSum(dictionary, &unsummed, &sum));
+  const auto& [quads, digest, literal_bytes, internal] = sum;
   if (quads != meta.quad_count)
     return DataLoss("state: ", quads, " quads, expected ", meta.quad_count);
   if (dictionary.layout() == Layout::kDense && literal_bytes != meta.literal_bytes)
