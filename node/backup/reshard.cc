@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/numbers.h"
 #include "core/base/mutant.h"
 #include "core/replica/identity.h"
 #include "node/backup/portable_records.h"
@@ -144,10 +143,7 @@ Status WriteOwnIdentity(Env& env, NodeId node, std::string_view path) {
 }
 
 Status UseFinalizedFormats(Disk& disk, const txn::RecordTable& records, store::GraphState* state) {
-  const std::string* const text = records.Find(kFormatsRecord);
-  uint32_t formats = 0;
-  if (text == nullptr || !absl::SimpleAtoi(*text, &formats) || formats < kFormatsWithRunTables)
-    return OkStatus();
+  if (RecordedFormats(records).value_or(0) < kFormatsWithRunTables) return OkStatus();
   QR_RETURN_IF_ERROR(GuardFormats(disk, kFormatsWithRunTables));
   state->AllowDatatypeFilter();
   state->AllowRunTables();

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "core/replica/codec.h"
 #include "node/shard/shards.h"
 
@@ -15,6 +16,13 @@ constexpr Duration kLeaderTimeout = seconds(5);  // Of one request that is passe
 constexpr Duration kOldLeaderTimeout{0};
 
 }  // namespace
+
+std::optional<uint32_t> RecordedFormats(const txn::RecordTable& records) {
+  const std::string* const text = records.Find(kFormatsRecord);
+  uint32_t formats = 0;
+  if (text == nullptr || !absl::SimpleAtoi(*text, &formats)) return std::nullopt;
+  return formats;
+}
 
 std::string NewClusterId(Env& env) {
   Random& random = env.random("cluster/id");

@@ -6,6 +6,7 @@
 #define QUADRAFT_NODE_CLUSTER_CLUSTER_METADATA_H_
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -23,6 +24,8 @@ namespace quadraft::node {
 
 // This record holds the number that says which formats the cluster may write (upgrade.h).
 inline constexpr std::string_view kFormatsRecord = "formats";
+// Returns the number in that record, or nullopt if `records` have none.
+std::optional<uint32_t> RecordedFormats(const txn::RecordTable& records);
 
 // This record holds the cluster's id, which depends on neither its nodes nor its name. Two clusters
 // that were restored from one backup have different ids.

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/numbers.h"
 #include "core/base/build_info.h"
 #include "core/replica/codec.h"
 #include "node/base/json_text.h"
@@ -81,9 +80,7 @@ Upgrade::Upgrade(Env& env, NodeId self, Shards& shards, replica::ReplicaHost& re
       before_(before) {}
 
 uint32_t Upgrade::FormatsIn(const store::GraphState& system, uint32_t before) {
-  uint32_t formats = 0;
-  const std::string* const said = system.records().Find(kFormatsRecord);
-  return said != nullptr && absl::SimpleAtoi(*said, &formats) ? formats : before;
+  return RecordedFormats(system.records()).value_or(before);
 }
 
 void Upgrade::Follow() {

@@ -8,7 +8,6 @@
 #include <set>
 #include <utility>
 
-#include "absl/strings/numbers.h"
 #include "core/base/mutant.h"
 #include "core/replica/codec.h"
 #include "core/txn/clear.h"
@@ -43,9 +42,7 @@ void AddFinalization(const txn::RecordTable& records, const privacy::ErasureList
   for (const privacy::Erasure& erasure : list) {
     if (erasure.dataset) needed = replica::kWireVersionDatasetErasures;
   }
-  const std::string* const text = records.Find(kFormatsRecord);
-  uint32_t formats = 0;
-  if (text == nullptr || !absl::SimpleAtoi(*text, &formats) || formats < needed)
+  if (RecordedFormats(records).value_or(0) < needed)
     changes->push_back({std::string(kFormatsRecord), StrCat(needed)});
   if (records.Find(kClusterRecord) == nullptr)
     changes->push_back({std::string(kClusterRecord), "restored"});
