@@ -5,7 +5,6 @@
 #include <filesystem>
 #include <functional>
 #include <iostream>
-#include <limits>
 #include <optional>
 #include <utility>
 
@@ -16,6 +15,7 @@
 #include "tools/cli/backup/cluster_target.h"
 #include "tools/cli/backup/erasure_restore.h"
 #include "tools/cli/backup/place.h"
+#include "tools/cli/backup/restore_plan.h"
 #include "tools/cli/backup/restore_world.h"
 #include "tools/cli/backup/target_folder.h"
 #include "tools/cli/backup/timeline.h"
@@ -30,128 +30,9 @@ namespace {
 constexpr Duration kProgressInterval = milliseconds(500);
 constexpr size_t kNameDigits = 8;  // Of the cluster's number, in its name.
 
-StatusOr<std::unique_ptr<BackupStore>> OpenSource(Env& env, const RestoreRequest& request) {
-  return OpenPlace(env, request.place, request.keys, /*make=*/false);
-}
-
-// What is read, in this order.
-struct Plan {
-  uint64_t number = 0;
-  std::vector<Backup> chain;
-  std::map<uint64_t, uint64_t> log;
-  bool log_left_out = false;
-  // If any increment is read, these are `chain` and the increments after it, up to `moment`.
-  std::vector<Link> links;
-  store::RestoredMoment moment;
-  Status archive_damage;
-  PlannedErasures erasures;
-  const BackupEnd& end() const { return *chain.back().end; }
-  // Returns what is known of the result before anything is restored.
-  RestoreResult Outline() const {
-    const bool has_increments = links.size() > chain.size();
-    return {.number = number,
-            .log_left_out = log_left_out,
-            .increments_until_ms = has_increments ? moment.unix_ms : 0,
-            .archive_damage = archive_damage,
-            .increments_before_ms = has_increments ? moment.before_unix_ms : 0,
-            .backup = end()};
-  }
-};
-
-bool WantsIndex(const RestoreRequest& request) {
-  return request.into.until.value() != std::numeric_limits<uint64_t>::max();
-}
-bool WantsTime(const RestoreRequest& request) {
-  return request.into.until_unix_ms != std::numeric_limits<int64_t>::max();
-}
-bool IsNewerThanWanted(const BackupEnd& end, const RestoreRequest& request) {
-  return LogIndex(end.index) > request.into.until || end.unix_ms > request.into.until_unix_ms;
-}
-
-// The last whole backup that is not newer than what is wanted.
-StatusOr<uint64_t> Choose(const Catalog& catalog, const RestoreRequest& request) {
-  const Backup* const last = catalog.LastWhole();
-  const bool only_whole = std::ranges::none_of(
-      catalog.backups, [](const auto& row) { return row.second.end && row.second.end->by_ranges; });
-  if (last != nullptr && last->end->shards > 1 && only_whole &&
-      (WantsIndex(request) || WantsTime(request))) {
-    return Unimplemented(
-        "these backups of several shards were made without increments, so --to-time and --to-index "
-        "cannot be honoured: choose a backup with --number (`quadraft backup list` shows them)");
-  }
-  if (request.number != 0) return request.number;
-  for (auto it = catalog.backups.rbegin(); it != catalog.backups.rend(); ++it) {
-    if (it->second.end && !IsNewerThanWanted(*it->second.end, request)) return it->first;
-  }
-  if (catalog.LastWhole() == nullptr) return NotFound(request.place, " has no whole backup");
-  return NotFound("all backups in ", request.place,
-                  " are newer than that; `quadraft backup list` shows them");
-}
-
-// A place that spans `cluster grow` has the log up to that moment, and increments afterwards.
-Task<Status> PlanIncrements(BackupStore& store, const Catalog& catalog,
-                            const RestoreRequest& request, const LogEnd& log_end, Plan* plan) {
-  const store::BackupTime wanted{request.into.until_unix_ms, request.into.until};
-  const bool has_target = WantsIndex(request) || WantsTime(request);
-  std::vector<Link> links;
-  links.reserve(plan->chain.size());
-  for (const Backup& backup : plan->chain)
-    links.push_back(LinkOf(backup.number, backup.end.value_or(BackupEnd())));
-  std::vector<Link> later;
-  if (request.with_log) later = LinksAfter(catalog, links.back().end, wanted, has_target);
-  const bool log_reaches =
-      LogIndex(log_end.index) >= wanted.index || log_end.unix_ms >= wanted.unix_ms;
-  if (!plan->end().by_ranges && (later.empty() || log_reaches)) co_return OkStatus();
-  links.insert(links.end(), later.begin(), later.end());
-  QR_CO_ASSIGN_OR_RETURN(plan->moment, co_await FindMoment(store, links, wanted, log_end));
-  plan->links = std::move(links);
-  plan->log.clear();
-  co_return OkStatus();
-}
-
-// Returns DataLoss if the newest moment is wanted, and the increments do not lead there.
-Status CheckArchiveEndIsReached(const Catalog& catalog, const RestoreRequest& request,
-                                uint64_t number) {
-  if (!request.with_log || WantsIndex(request) || WantsTime(request)) return OkStatus();
-  const std::optional<Gap> gap = UnreachableIncrements(catalog);
-  if (!gap || number != catalog.LastWhole()->number) return OkStatus();
-  return DataLoss("the increment after index ", gap->from.index, " is missing in ", request.place,
-                  ", so the updates from there up to index ", gap->to.index,
-                  " cannot be restored; put its files back, or take a new backup");
-}
-
-Task<StatusOr<Plan>> MakePlan(Env& env, const RestoreRequest& request) {
-  QR_CO_ASSIGN_OR_RETURN(const auto store, OpenSource(env, request));
-  QR_CO_ASSIGN_OR_RETURN(const Catalog catalog, co_await ReadCatalog(*store));
-  Plan plan;
-  QR_CO_ASSIGN_OR_RETURN(plan.number, Choose(catalog, request));
-  QR_CO_ASSIGN_OR_RETURN(const std::vector<const Backup*> chain, catalog.ChainOf(plan.number));
-  for (const Backup* const backup : chain) plan.chain.push_back(*backup);
-  if (IsNewerThanWanted(plan.end(), request)) {
-    co_return FailedPrecondition("backup ", plan.number, " is of index ", plan.end().index, " at ",
-                                 TimeText(plan.end().unix_ms),
-                                 ", which is later than what was asked for: leave out --number");
-  }
-  StatusOr<LogEnd> log_end = LogEnd();
-  if (request.with_log) {
-    // The log ends before the later backups of a cluster that has grown. A damaged piece is
-    // reported when it is applied.
-    log_end = co_await ReadLogEnd(*store, catalog);
-    if (!log_end.ok() || log_end->index >= plan.end().index) plan.log = catalog.log;
-  }
-  plan.log_left_out = !request.with_log && !(catalog.log.empty() && catalog.increments.empty());
-  plan.archive_damage = CheckArchiveEndIsReached(catalog, request, plan.number);
-  if (!request.into.stop_at_gap) QR_CO_RETURN_IF_ERROR(plan.archive_damage);
-  const LogEnd known_end = log_end.value_or(LogEnd());
-  QR_CO_RETURN_IF_ERROR(co_await PlanIncrements(*store, catalog, request, known_end, &plan));
-  QR_CO_ASSIGN_OR_RETURN(plan.erasures, co_await PlanErasures(env, *store, request.keep_expired,
-                                                              request.target_erasures));
-  co_return plan;
-}
-
 class Restoration {
  public:
-  Restoration(RestoreWorld& world, const RestoreRequest& request, const Plan& plan)
+  Restoration(RestoreWorld& world, const RestoreRequest& request, const RestorePlan& plan)
       : env_(world.plain()), folder_env_(world.env()), request_(request), plan_(plan) {}
 
   Task<Status> Read() {
@@ -161,7 +42,7 @@ class Restoration {
       QR_CO_RETURN_IF_ERROR(
           HeedForecast("restore", ForecastDisk(quads, space->free_bytes, kStoredQuadBytes)));
     }
-    QR_CO_ASSIGN_OR_RETURN(store_, OpenSource(env_, request_));
+    QR_CO_ASSIGN_OR_RETURN(store_, OpenRestoreSource(env_, request_));
     QR_CO_ASSIGN_OR_RETURN(restore_, node::Restore::Begin(folder_env_, request_.into));
     co_await Preview();
     Task<Status> read = plan_.links.empty() ? AddStatesAndLog() : AddLinks();
@@ -300,7 +181,7 @@ class Restoration {
   Env& env_;
   Env& folder_env_;
   const RestoreRequest& request_;
-  const Plan& plan_;
+  const RestorePlan& plan_;
   std::unique_ptr<BackupStore> store_;
   std::unique_ptr<node::Restore> restore_;
   uint64_t pieces_done_ = 0, pieces_total_ = 0;
@@ -310,7 +191,7 @@ class Restoration {
 
 // With several shards or an erasure list, the undivided state is put together in `scratch` first.
 StatusOr<node::Restored> ReadAndDivide(RestoreWorld& target, const RestoreRequest& request,
-                                       const Plan& plan, uint32_t shards,
+                                       const RestorePlan& plan, uint32_t shards,
                                        const std::string& scratch) {
   QR_ASSIGN_OR_RETURN(const auto world, RestoreWorld::Open(scratch, request));
   QR_RETURN_IF_ERROR(world->Protect(RestoreWorld::Use::kScratch));
@@ -331,7 +212,7 @@ StatusOr<node::Restored> ReadAndDivide(RestoreWorld& target, const RestoreReques
 }
 
 StatusOr<node::Restored> ReadAndFinish(RestoreWorld& target, const RestoreRequest& request,
-                                       const Plan& plan) {
+                                       const RestorePlan& plan) {
   Restoration restoration(target, request, plan);
   const Status read = target.Run(restoration.Read());
   StatusOr<node::Restored> result = read.ok() ? target.Run(restoration.restore().Finish()) : read;
@@ -340,7 +221,7 @@ StatusOr<node::Restored> ReadAndFinish(RestoreWorld& target, const RestoreReques
 }
 
 StatusOr<RestoreResult> FillFolder(RestoreWorld& target, const RestoreRequest& request,
-                                   const Plan& plan, const std::string& scratch) {
+                                   const RestorePlan& plan, const std::string& scratch) {
   QR_RETURN_IF_ERROR(
       target.Protect(request.is_trial ? RestoreWorld::Use::kScratch : RestoreWorld::Use::kNode));
   RestoreResult result = plan.Outline();
@@ -359,11 +240,11 @@ StatusOr<RestoreResult> FillFolder(RestoreWorld& target, const RestoreRequest& r
 }
 
 // Returns true if the archived log adds something to the backup, or must prove a target.
-Task<StatusOr<bool>> NeedsLog(Env& env, const RestoreRequest& request, const Plan& plan) {
+Task<StatusOr<bool>> NeedsLog(Env& env, const RestoreRequest& request, const RestorePlan& plan) {
   if (!plan.links.empty()) co_return false;
   if (WantsIndex(request) || WantsTime(request)) co_return true;
   if (plan.log.empty()) co_return false;
-  QR_CO_ASSIGN_OR_RETURN(const auto store, OpenSource(env, request));
+  QR_CO_ASSIGN_OR_RETURN(const auto store, OpenRestoreSource(env, request));
   const Catalog only_log{.log = plan.log};
   QR_CO_ASSIGN_OR_RETURN(const LogEnd end, co_await ReadLogEnd(*store, only_log));
   co_return end.index > plan.end().index;
@@ -376,7 +257,7 @@ Task<Status> SendRecord(const node::ChunkSink& sink, store::BackupRecord record)
 }
 
 // Reads the full backup and then the changes of each later one, and holds one piece at a time.
-Task<Status> ReadChunks(BackupStore& store, const Plan& plan, node::ChunkSink sink) {
+Task<Status> ReadChunks(BackupStore& store, const RestorePlan& plan, node::ChunkSink sink) {
   if (!plan.links.empty()) {
     const ChainSink of_links{.add = sink.add, .flush = sink.flush};
     co_return co_await ReadChain(store, plan.links, plan.moment, of_links);
@@ -393,15 +274,15 @@ Task<Status> ReadChunks(BackupStore& store, const Plan& plan, node::ChunkSink si
   co_return OkStatus();
 }
 
-node::RestoredContent ContentOf(const Plan& plan) {
+node::RestoredContent ContentOf(const RestorePlan& plan) {
   if (plan.links.empty()) return {plan.end().index, plan.end().quads, plan.end().digest};
   return {plan.moment.at.value(), plan.moment.content.quads, plan.moment.content.digest.ToHex()};
 }
 
 // With an erasure list, the folder of `scratch` takes the quads that an erasure can concern.
 Task<StatusOr<node::Restored>> StreamChain(Env& env, Env& scratch, const RestoreRequest& request,
-                                           const Plan& plan, ClusterTarget& target) {
-  QR_CO_ASSIGN_OR_RETURN(const auto store, OpenSource(env, request));
+                                           const RestorePlan& plan, ClusterTarget& target) {
+  QR_CO_ASSIGN_OR_RETURN(const auto store, OpenRestoreSource(env, request));
   const node::ChunkSource backup = [&](node::ChunkSink sink) {
     return ReadChunks(*store, plan, std::move(sink));
   };
@@ -426,7 +307,7 @@ Task<StatusOr<node::Restored>> SendAssembled(Restoration& restoration, ClusterTa
 }
 
 // `folder` is empty if no scratch folder is needed.
-StatusOr<node::Restored> FillCluster(const RestoreRequest& request, const Plan& plan,
+StatusOr<node::Restored> FillCluster(const RestoreRequest& request, const RestorePlan& plan,
                                      const std::vector<std::string>& endpoints,
                                      const std::string& folder, bool needs_log) {
   QR_ASSIGN_OR_RETURN(const auto world, RestoreWorld::Open(folder, request));
@@ -448,7 +329,7 @@ StatusOr<node::Restored> FillCluster(const RestoreRequest& request, const Plan& 
 StatusOr<RestoreResult> AssembleAndUse(const RestoreRequest& request, const std::string& folder,
                                        const RestoredStateUse& use) {
   QR_ASSIGN_OR_RETURN(const auto world, RestoreWorld::Open(folder, request));
-  QR_ASSIGN_OR_RETURN(const Plan plan, world->Run(MakePlan(world->plain(), request)));
+  QR_ASSIGN_OR_RETURN(const RestorePlan plan, world->Run(PlanRestore(world->plain(), request)));
   QR_RETURN_IF_ERROR(world->Protect(RestoreWorld::Use::kScratch));
   Restoration restoration(*world, request, plan);
   const StatusOr<node::Restored> restored = world->Run(restoration.Assemble());
@@ -486,7 +367,7 @@ StatusOr<RestoreResult> RestoreIntoCluster(const RestoreRequest& request,
                                            const std::string& scratch) {
   QR_RETURN_IF_ERROR(LoginHeaders().status());
   QR_ASSIGN_OR_RETURN(const auto reading, RestoreWorld::Open("", request));
-  QR_ASSIGN_OR_RETURN(const Plan plan, reading->Run(MakePlan(reading->plain(), request)));
+  QR_ASSIGN_OR_RETURN(const RestorePlan plan, reading->Run(PlanRestore(reading->plain(), request)));
   QR_ASSIGN_OR_RETURN(const bool needs_log,
                       reading->Run(NeedsLog(reading->plain(), request, plan)));
   std::string folder;
@@ -506,7 +387,7 @@ StatusOr<RestoreResult> RestoreBackup(const RestoreRequest& request) {
   const TargetFolder folder(request.data);
   QR_RETURN_IF_ERROR(folder.Check());
   QR_ASSIGN_OR_RETURN(const auto reading, RestoreWorld::Open("", request));
-  QR_ASSIGN_OR_RETURN(const Plan plan, reading->Run(MakePlan(reading->plain(), request)));
+  QR_ASSIGN_OR_RETURN(const RestorePlan plan, reading->Run(PlanRestore(reading->plain(), request)));
   QR_ASSIGN_OR_RETURN(const auto target, RestoreWorld::Open(request.data, request));  // Locks it.
   QR_RETURN_IF_ERROR(folder.Begin());
   auto result = FillFolder(*target, request, plan, folder.scratch());
