@@ -22,7 +22,7 @@ Json BatchedJson(const batched::Head& head, bool shows_data) {
   json["staged"] = progress.staged_quads;
   json["deletions"] = progress.deletions;
   json["insertions"] = progress.insertions;
-  if (progress.stopped()) json["error"] = progress.error;
+  if (!progress.error.empty()) json["error"] = progress.error;
   return json;
 }
 

@@ -101,6 +101,24 @@ TEST(BatchedUpdatesTest, StagedInsertionsSurviveTheLossOfTheLeader) {
   EXPECT_EQ(test.bed.Quads().size(), 3);
 }
 
+TEST(BatchedUpdatesTest, AnUpdateSaysThatItAwaitsRoomAndGoesOnByItself) {
+  BatchedBed test(kOneShard);
+  test.StopHalfway();
+  sim::SimDisk& disk = test.cluster.process(test.bed.node).disk();
+  const uint64_t ample = disk.capacity_bytes();
+  disk.set_capacity_bytes(disk.used_bytes() + (64u << 10));
+  test.cluster.world().RunFor(seconds(10));
+  ASSERT_TRUE(Says(test.Ask("POST"), 200));
+  test.cluster.world().RunFor(seconds(10));
+  EXPECT_EQ(PrivacyBed::Field(test.Ask("GET"), "state"), "committing");
+  EXPECT_EQ(PrivacyBed::Field(test.Ask("GET"), "error"), batched::kAwaitsRoom);
+
+  disk.set_capacity_bytes(ample);
+  EXPECT_EQ(test.Await(), "done");
+  EXPECT_EQ(PrivacyBed::Field(test.Ask("GET"), "error"), "");
+  EXPECT_EQ(test.bed.Quads().size(), 3);
+}
+
 TEST(BatchedUpdatesTest, AnErasureReachesStagedBatchesAndTheirBackups) {
   BatchedBed test;
   test.StopHalfway();

@@ -168,6 +168,12 @@ Task<StatusOr<Duration>> Runner::Step(JobRun& run) {
     // Like a client's inserts, a batch goes on by itself once a full disk has room again.
     const bool awaits_room = head.progress.phase == Phase::kCommitting && !status.ok() &&
                              sparql::HttpStatusFor(status) == 507;
+    if (awaits_room && head.progress.error.empty()) {
+      Progress waiting = head.progress;
+      waiting.error = kAwaitsRoom;
+      // If the disk lacks room even for this, the next attempt repeats it.
+      (co_await heads_.Set(&head, waiting)).IgnoreError();
+    }
     if (!status.ok() && !IsChangedRead(status) && !awaits_room && !MayPass(status, rest.failures)) {
       Progress stopped = head.progress;
       stopped.error = ErrorTextOf(status);
@@ -374,6 +380,7 @@ Task<Status> Runner::Stage(Head* head, const Evaluation& evaluation) {
 
 Task<Status> Runner::CommitBatch(Head* head, RequestScope scope, audit::Record* record) {
   Progress next = head->progress;
+  next.error.clear();
   uint64_t number = next.next_batch++;
   if (QR_MUTANT("batches-insert-first"))
     number = next.delete_batches + next.insert_batches - next.next_batch;
@@ -413,6 +420,7 @@ Task<Status> Runner::CommitBatch(Head* head, RequestScope scope, audit::Record* 
 Task<Status> Runner::EndOperation(Head* head) {
   QR_CO_RETURN_IF_ERROR(co_await DiscardBatches(*head));
   Progress next = head->progress;
+  next.error.clear();
   next.staged_quads = 0;
   next.phase = ++next.operation == next.operations ? Phase::kDone : Phase::kEvaluating;
   co_return co_await heads_.Set(head, next);

@@ -72,6 +72,7 @@ std::string BatchedProgressLine(const nlohmann::json& update, uint64_t timed, Du
     return StrCat(line, "evaluating  ", Thousands(staged), " quads staged");
   StrAppend(&line, Thousands(CommittedQuadsOf(update)), " quads committed  ", Thousands(staged),
             " to go");
+  if (update.contains("error")) return line + "  waiting for free space";
   return line + TimeLeftNote(static_cast<double>(timed), static_cast<double>(staged), elapsed);
 }
 
@@ -81,10 +82,14 @@ Task<StatusOr<nlohmann::json>> AwaitBatched(CommandClient& client,
   const bool shows_progress = isatty(STDERR_FILENO) != 0;
   MonotonicTime timed_from = client.env().clock().Now();
   uint64_t untimed = CommittedQuadsOf(*update);
+  std::string error;
   while (update.ok() &&
          (TextAt(*update, "state") == "evaluating" || TextAt(*update, "state") == "committing")) {
     const MonotonicTime now = client.env().clock().Now();
-    if (TextAt(*update, "state") == "evaluating") {
+    if (std::exchange(error, TextAt(*update, "error")).empty() && !error.empty())
+      std::cerr << (shows_progress ? "\r\x1b[K" : "") << "quadraft: the update waits: " << error
+                << "\n";
+    if (TextAt(*update, "state") == "evaluating" || !error.empty()) {
       timed_from = now;
       untimed = CommittedQuadsOf(*update);
     }
