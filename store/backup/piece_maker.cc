@@ -1,5 +1,9 @@
 #include "store/backup/piece_maker.h"
 
+#include <algorithm>
+
+#include "store/read/term_id.h"
+
 namespace quadraft::store {
 
 Status PieceMaker::Feed(std::string_view bytes) {
@@ -20,6 +24,12 @@ Status PieceMaker::Feed(std::string_view bytes) {
   return OkStatus();
 }
 
+double PieceMaker::share_done() const {
+  constexpr Place kFirst = PlaceOf(MakeTermId(IdTag::kIri, 0).value());
+  return static_cast<double>(std::clamp(through_, kFirst, kFirst + kBucketCount) - kFirst) /
+         kBucketCount;
+}
+
 Status PieceMaker::Add(const BackupRecord& record) {
   if (end_) return DataLoss("backup: the stream continues after its end");
   if (!stream_ && record.kind != BackupRecordKind::kStream)
@@ -38,6 +48,7 @@ Status PieceMaker::Note(std::string_view chunk) {
   QR_ASSIGN_OR_RETURN(ChunkOutline outline, OutlineOf(chunk));
   if (outline.base) builds_upon_ = base_ = *std::move(outline.base);
   if (outline.through) {
+    if (base_.empty()) return DataLoss("backup: the stream has quads before its start");
     through_ = *outline.through;
     AdvanceBase(&base_, through_, stream_->index);
   }

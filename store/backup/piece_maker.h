@@ -40,7 +40,8 @@ class PieceMaker {
   const std::optional<SnapshotEnd>& end() const { return end_; }
   uint64_t next_piece() const { return next_piece_; }
   uint64_t bytes_fed() const { return bytes_fed_; }
-  double share_done() const { return static_cast<double>(through_) / kPlaceEnd; }
+  // This is the share of the subjects that are IRIs, which come before the blank nodes.
+  double share_done() const;
 
  private:
   Status Add(const BackupRecord& record);
