@@ -72,7 +72,8 @@ Task<StatusOr<bool>> BatchedUpdates::AwaitUnfinished(Wait wait) {
       co_return Aborted(
           "the batched update ", heads.front().name, dataset.empty() ? "" : " in the dataset ",
           dataset,
-          " is unfinished, and may have copies of the data; finish it (`quadraft batched resume`). "
+          " is unfinished, and may have copies of the data; finish it (`quadraft batched resume`), "
+          "or run `quadraft batched drop` if it has changed nothing. "
           "--force would discard its staged insertions, which LOSES the data that it is rewriting, "
           "and may leave its blank nodes behind");
     }
