@@ -40,7 +40,8 @@ def check_crash(cluster):
     expect(cluster.cli("batched", "resume", "rename", *BOOKS).splitlines()[-1], "committed 100,000 deletions and 100,000 insertions")
     expect((count(cluster, "?s <x:old> ?o"), count(cluster, "?s <x:new> ?o")), (0, TRIPLES))
     cluster.cli("batched", "drop", "rename", *BOOKS)
-    cluster.cli("update", "--in-batches", *BOOKS, "MOVE DEFAULT TO <x:g>")
+    moved = cluster.try_cli("update", "--in-batches", *BOOKS, "MOVE DEFAULT TO <x:g>")
+    require(moved.returncode == 0 and "waits" not in moved.stdout, moved.stdout)
     expect((count(cluster, "?s ?p ?o"), count(cluster, "GRAPH <x:g> { ?s <x:new> ?o }")), (0, TRIPLES))
     expect(cluster.get(1, "/books/update/batched"), {"updates": []})
 

@@ -82,14 +82,14 @@ Task<StatusOr<nlohmann::json>> AwaitBatched(CommandClient& client,
   const bool shows_progress = isatty(STDERR_FILENO) != 0;
   MonotonicTime timed_from = client.env().clock().Now();
   uint64_t untimed = CommittedQuadsOf(*update);
-  std::string error;
+  bool waits = false;
   while (update.ok() &&
          (TextAt(*update, "state") == "evaluating" || TextAt(*update, "state") == "committing")) {
     const MonotonicTime now = client.env().clock().Now();
-    if (std::exchange(error, TextAt(*update, "error")).empty() && !error.empty())
-      std::cerr << (shows_progress ? "\r\x1b[K" : "") << "quadraft: the update waits: " << error
-                << "\n";
-    if (TextAt(*update, "state") == "evaluating" || !error.empty()) {
+    if (!std::exchange(waits, update->contains("error")) && waits)
+      std::cerr << (shows_progress ? "\r\x1b[K" : "")
+                << "quadraft: the update waits: " << TextAt(*update, "error") << "\n";
+    if (TextAt(*update, "state") == "evaluating" || waits) {
       timed_from = now;
       untimed = CommittedQuadsOf(*update);
     }
