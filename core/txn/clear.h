@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/base/status.h"
+#include "core/rdf/dataset_graph.h"
 #include "core/rdf/internal_graph.h"
 #include "core/rdf/term.h"
 
@@ -23,9 +24,15 @@ struct GraphClear {
   rdf::Term graph;  // Of kGraph.
   // The targets kNamed and kAll leave these named graphs as they are.
   std::vector<rdf::Term> spared = {};
+  // If this is true, kNamed and kAll affect only the dataset whose default graph is `graph`. Programs before formats 17 cannot decode it.
+  bool in_one_dataset = false;
 
   bool Empties(const rdf::Term& name) const {
     if (rdf::IsInternalGraph(name) || std::ranges::count(spared, name) > 0) return false;
+    if (in_one_dataset) {
+      const bool inside = graph.is_default_graph() ? !rdf::HasDatasetPrefix(name) : rdf::DatasetOfGraph(name) == rdf::DatasetOfGraph(graph);
+      return inside && (target == Target::kAll || name != graph);
+    }
     return target == Target::kAll || (target == Target::kNamed ? !name.is_default_graph() : name == graph);
   }
 };

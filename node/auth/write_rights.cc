@@ -43,7 +43,7 @@ bool MayClear(const Access::RightsPtr& rights) {
 }
 
 bool StaysInDataset(const Access::RightsPtr& rights, const txn::GraphClear& clear) {
-  return rights == nullptr || !rights->graphs.dataset() ||
+  return rights == nullptr || !rights->graphs.dataset() || clear.in_one_dataset ||
          clear.target == txn::GraphClear::Target::kGraph || QR_MUTANT("drop-all-crosses-datasets");
 }
 

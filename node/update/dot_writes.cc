@@ -259,8 +259,10 @@ Evaluated DotWrites::Spare(Evaluated done) {
   std::string_view writes;
   if (!done.clear || graphs_->All().empty() || !txn::DecodeClear(done.encoded, &writes).ok())
     return done;
-  for (const auto& [iri, graph] : graphs_->All())
-    done.clear->spared.push_back(graph->definition.graph);
+  for (const auto& [iri, graph] : graphs_->All()) {
+    if (done.clear->Empties(graph->definition.graph))
+      done.clear->spared.push_back(graph->definition.graph);
+  }
   done.encoded = txn::EncodeClear(*done.clear, writes);
   return done;
 }

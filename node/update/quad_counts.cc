@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <numeric>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -36,18 +37,32 @@ StatusOr<uint64_t> CountRows(const store::ReadView& view, std::vector<TermId> gr
   }
 }
 
+// Looks up the name of every graph.
+StatusOr<uint64_t> CountClearedByName(const store::ReadView& view, const txn::GraphClear& clear,
+                                      const sparql::QueryLimits& limits) {
+  const auto scan = view.Scan({.permutation = store::Permutation::kGspo});
+  store::ColumnBatch batch;
+  TermId graph = store::kNoTerm;
+  bool emptied = false;
+  for (uint64_t quads = 0;;) {
+    QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
+    if (rows == 0) return quads;
+    for (const TermId next : std::span(batch.columns[0]).first(rows)) {
+      if (std::exchange(graph, next) != next) {
+        QR_ASSIGN_OR_RETURN(const rdf::Term name, view.Lookup(graph));
+        emptied = clear.Empties(name);
+      }
+      quads += emptied;
+    }
+    if (!emptied) QR_RETURN_IF_ERROR(scan->SeekTo({graph.Next()}));
+    QR_RETURN_IF_ERROR(sparql::CheckInterrupted(limits));
+  }
+}
+
 StatusOr<uint64_t> CountCleared(const store::ReadView& view, const txn::GraphClear& clear,
                                 const sparql::QueryLimits& limits) {
   using Target = txn::GraphClear::Target;
-  if (!clear.spared.empty()) {
-    QR_ASSIGN_OR_RETURN(uint64_t quads, CountCleared(view, {clear.target, {}}, limits));
-    for (const rdf::Term& graph : clear.spared) {
-      QR_ASSIGN_OR_RETURN(const uint64_t spared,
-                          CountCleared(view, {Target::kGraph, graph}, limits));
-      quads -= spared;
-    }
-    return quads;
-  }
+  if (clear.in_one_dataset || !clear.spared.empty()) return CountClearedByName(view, clear, limits);
   if (clear.target == Target::kGraph) {
     QR_ASSIGN_OR_RETURN(const auto graph, FindTermId(view, clear.graph));
     return graph ? CountRows(view, {*graph}, limits) : StatusOr<uint64_t>(uint64_t{0});
@@ -101,6 +116,13 @@ StatusOr<QuadCounts> Tally(const Evaluated& evaluated, uint64_t cleared,
 Task<StatusOr<uint64_t>> CountClearedOnShards(txn::GraphClear clear, bool any_size,
                                               sparql::GatherOptions options) {
   using Target = txn::GraphClear::Target;
+  // A dry run has the rights of its user, and the dataset's own names. A commit has neither.
+  if (clear.in_one_dataset && !options.grants) {
+    auth::GraphRights whole_dataset({{.actions = auth::kRead}});
+    whole_dataset.ConfineTo(std::string(rdf::DatasetOfGraph(clear.graph)));
+    options.grants = whole_dataset.ForShards();
+    for (rdf::Term& graph : clear.spared) graph = rdf::OwnGraphName(graph);
+  }
   sparql::QuadSelection emptied;
   if (clear.target == Target::kGraph) emptied.terms[sparql::kGraphAt] = clear.graph;
   if (clear.target == Target::kNamed) emptied.graphs = sparql::GraphScope::kNamed;

@@ -64,6 +64,7 @@ Evaluated PartInDataset(std::string_view dataset_id, const Evaluated& stored) {
   if (stored.clear && rdf::DatasetOfGraph(stored.clear->graph) == dataset_id) {
     clear = stored.clear;
     clear->graph = rdf::OwnGraphName(stored.clear->graph);
+    for (rdf::Term& graph : clear->spared) graph = rdf::OwnGraphName(graph);
   }
   return WithPayload(std::move(own), clear);
 }

@@ -258,9 +258,8 @@ Task<StatusOr<std::shared_ptr<Change>>> UpdateEvaluation::PrepareStep(
   co_return change;
 }
 
-Task<StatusOr<bool>> UpdateEvaluation::MayClearUnread(const proto::MutationRequest& request,
-                                                      const sparql::Update& update,
-                                                      MonotonicTime deadline) {
+Task<StatusOr<std::optional<txn::GraphClear>>> UpdateEvaluation::UnreadClear(
+    const proto::MutationRequest& request, const sparql::Update& update, MonotonicTime deadline) {
   auto rights = resources_.access->RightsFor(request);
   if (!rights.ok()) {
     // This node may not have applied the latest accounts yet.
@@ -270,9 +269,12 @@ Task<StatusOr<bool>> UpdateEvaluation::MayClearUnread(const proto::MutationReque
   QR_CO_RETURN_IF_ERROR(rights.status());
   // Every program that knows several shards can empty graphs in the state.
   const bool known = shards_.stamped() || shards_.system().AllSpeak(replica::kWireVersionPieces);
-  if (!known) co_return false;
-  const std::optional<txn::GraphClear> clear = LeadingClear(update);
-  co_return clear&& MayClear(*rights) && StaysInDataset(*rights, *clear);
+  std::optional<txn::GraphClear> clear = LeadingClear(update);
+  if (!known || !clear || !MayClear(*rights)) co_return std::nullopt;
+  if (StaysInDataset(*rights, *clear)) co_return clear;
+  if (shards_.system().formats() < kFormatsWithStagedClears) co_return std::nullopt;
+  clear->in_one_dataset = true;
+  co_return clear;
 }
 
 // The size of a remote shard is checked when the update is cut into parts.
@@ -308,10 +310,10 @@ Task<StatusOr<ChangePtr>> UpdateEvaluation::Prepare(
   if (request->update().empty()) co_return NewChange(std::move(request));
   QR_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Change> change,
                          co_await PrepareStep(request, deadline));
-  QR_CO_ASSIGN_OR_RETURN(const bool may_clear,
-                         co_await MayClearUnread(*request, change->update, deadline));
-  if (may_clear && !EmptiesMergeableGraph(change->update))
-    change->clear = TakeClear(&change->update);
+  QR_CO_ASSIGN_OR_RETURN(std::optional<txn::GraphClear> clear,
+                         co_await UnreadClear(*request, change->update, deadline));
+  if (clear && !EmptiesMergeableGraph(change->update) && TakeClear(&change->update))
+    change->clear = std::move(clear);
   if (change->clear) QR_CO_RETURN_IF_ERROR(AdmitClear(*change));
   co_return change;
 }
@@ -342,13 +344,14 @@ Task<StatusOr<ChangePtr>> UpdateEvaluation::PrepareOptimistic(
     prepared->tail.push_back(step);
   }
   if (first == nullptr) co_return change;
-  bool may_clear = change->exempt.rights;
-  if (!may_clear) {
-    QR_CO_ASSIGN_OR_RETURN(may_clear, co_await MayClearUnread(*request, first->update, deadline));
+  std::optional<txn::GraphClear> clear = LeadingClear(first->update);
+  if (!change->exempt.rights) {
+    QR_CO_ASSIGN_OR_RETURN(clear, co_await UnreadClear(*request, first->update, deadline));
   }
-  may_clear &= change->exempt.dots || !EmptiesMergeableGraph(first->update);
-  if (may_clear && only_data_follows && prepared->commit.writes.empty() && !prepared->requirement)
-    change->clear = TakeClear(&first->update);
+  const bool may_clear = clear && (change->exempt.dots || !EmptiesMergeableGraph(first->update));
+  if (may_clear && only_data_follows && prepared->commit.writes.empty() && !prepared->requirement &&
+      TakeClear(&first->update))
+    change->clear = std::move(clear);
   if (change->clear) QR_CO_RETURN_IF_ERROR(AdmitClear(*change));
   co_return change;
 }

@@ -139,10 +139,11 @@ class UpdateEvaluation {
  private:
   Task<StatusOr<ChangePtr>> PrepareOptimistic(std::shared_ptr<const proto::MutationRequest> request,
                                               MonotonicTime deadline);
-  // Returns true if the request's user may empty the graphs that `update` begins with, without
-  // reading them.
-  Task<StatusOr<bool>> MayClearUnread(const proto::MutationRequest& request,
-                                      const sparql::Update& update, MonotonicTime deadline);
+  // Returns the graphs that `update` empties at its beginning, if the request's user may empty them
+  // without reading them.
+  Task<StatusOr<std::optional<txn::GraphClear>>> UnreadClear(const proto::MutationRequest& request,
+                                                             const sparql::Update& update,
+                                                             MonotonicTime deadline);
   Status AdmitClear(Change& change) const;
   bool GuardsInternalGraphs(const proto::MutationRequest& request) const;
   // Returns a change that has only the request's write set so far.

@@ -153,7 +153,7 @@ Task<StatusOr<Evaluated>> RehearseStages(UpdateEvaluation& evaluation, ChangePtr
                                          const DatasetView& dataset, Evaluated done, bool commits,
                                          MonotonicTime deadline) {
   const std::string_view id = DatasetIdIn(dataset.rights.get());
-  const bool renames = !id.empty() && WritesMergeableGraph(done.effect.writes);
+  const bool renames = !id.empty() && (done.clear || WritesMergeableGraph(done.effect.writes));
   if (renames) done = InStoredNames(id, std::move(done));
   if (evaluation.dots().Concerns(*change, done)) {
     DotWrites::Source source{nullptr, dataset.at, dataset.rights};

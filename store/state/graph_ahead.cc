@@ -71,6 +71,22 @@ StatusOr<uint64_t> QuadsOfGraph(const ReadView& view, TermId graph, uint64_t all
   return std::min(std::max(estimate, inside), at_most);
 }
 
+// Estimates what `clear` empties of one dataset. If its graphs are too many to list, the result is at least a quarter of `all`, so that
+// a large dataset is never taken for a small one, whose changes would be collected in memory.
+StatusOr<uint64_t> QuadsOfDataset(const ReadView& view, const txn::GraphClear& clear, uint64_t all) {
+  DatasetGraphs graphs;
+  QR_ASSIGN_OR_RETURN(const bool listed, view.ListGraphs(rdf::DatasetOfGraph(clear.graph), &graphs));
+  uint64_t quads = 0;
+  for (const TermId graph : graphs.own) {
+    QR_ASSIGN_OR_RETURN(const rdf::Term name, view.Lookup(graph));
+    if (!clear.Empties(name)) continue;
+    QR_ASSIGN_OR_RETURN(const uint64_t more, quads <= kCountedQuadsMax ? QuadsOfGraph(view, graph, all)
+                                                                       : view.EstimateRows({.permutation = Permutation::kGspo, .prefix = {graph}}));
+    quads += more;
+  }
+  return std::clamp<uint64_t>(quads, listed ? 0 : all / 4, all);
+}
+
 std::shared_ptr<const ReadView> ViewToClear(const GraphState& state) {
   return QR_MUTANT("drop-all-drops-internal") ? state.WholeView() : state.LatestView();
 }
@@ -202,6 +218,7 @@ Status GraphState::Discard(Ahead* ahead) {
 
 StatusOr<uint64_t> GraphState::QuadsIn(const txn::GraphClear& clear) const {
   using Target = txn::GraphClear::Target;
+  if (clear.in_one_dataset) return QuadsOfDataset(*LatestView(), clear, quad_count());
   if (!clear.spared.empty()) {
     QR_ASSIGN_OR_RETURN(uint64_t quads, QuadsIn({.target = clear.target, .graph = {}}));
     for (const rdf::Term& graph : clear.spared) {

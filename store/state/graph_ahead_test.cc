@@ -111,7 +111,7 @@ TEST_F(GraphStateTest, AHalfOfAnEntryIsLostWithTheProcess) {
 }
 
 // DROP, CLEAR and PUT: what is in a graph is found where the entry is applied.
-void GraphsAreEmptied(GraphStateTest& test, const GraphState::Options& options) {
+void GraphsAreEmptied(GraphStateTest& test, const GraphState::Options& options, bool datasets = false) {
   const auto& state = test.state;
   MemoryEnv& env = test.env;
   test.Open(options);
@@ -119,13 +119,19 @@ void GraphsAreEmptied(GraphStateTest& test, const GraphState::Options& options) 
   QuadSet quads;
   uint64_t index = 0;
   for (int i = 0; i < 150; ++i) {
-    const txn::WriteSet writes = RandomWrites(random, 40);
+    txn::WriteSet writes = RandomWrites(random, 40);
+    const auto any_dataset = [&] { return datasets && random.OneIn(2) ? "00112233445566ff" : ""; };
+    for (auto* const side : {&writes.deletes, &writes.inserts}) {
+      for (Quad& quad : *side) quad.graph = rdf::StoredGraph(any_dataset(), quad.graph);
+    }
     std::string payload = txn::EncodeWriteSet(writes);
     QuadSet next = quads;
     if (random.OneIn(2)) {
       using Target = txn::GraphClear::Target;
       const Term graphs[] = {Term::DefaultGraph(), Term::Iri("http://example/g0"), Term::Iri("http://example/g1"), Term::Iri("x:none")};
-      const txn::GraphClear clear{.target = static_cast<Target>(random.Between(1, 3)), .graph = graphs[random.Below(4)]};
+      txn::GraphClear clear{.target = static_cast<Target>(random.Between(1, 3)), .graph = graphs[random.Below(4)]};
+      clear.in_one_dataset = datasets && clear.target != Target::kGraph;
+      clear.graph = rdf::StoredGraph(any_dataset(), clear.in_one_dataset ? Term::DefaultGraph() : clear.graph);
       payload = txn::EncodeClear(clear, payload);
       std::erase_if(next, [&](const Quad& quad) { return clear.Empties(quad.graph); });
     }
@@ -162,6 +168,33 @@ TEST_F(GraphStateTest, WhatIsNotEmptiedMayMove) {
   const auto it = kv->NewIterator();
   it->Seek("x");
   EXPECT_FALSE(it->Valid() && it->key()[0] == kOldSpaceKind) << "the old spaces are swept";
+}
+
+TEST_F(GraphStateTest, OneDatasetIsEmptiedAsSetArithmeticSays) { GraphsAreEmptied(*this, kSlices, /*datasets=*/true); }
+
+TEST_F(GraphStateTest, OneDatasetIsEmptiedByMovesAndStagedRuns) {
+  GraphState::Options options = kSlices;
+  options.moved_from = 1;
+  GraphsAreEmptied(*this, options, /*datasets=*/true);
+}
+
+TEST_F(GraphStateTest, TheQuadsOfADatasetAreCountedApartFromTheOthers) {
+  Open({});
+  const auto stored = [](const Term& graph) { return rdf::StoredGraph("00112233445566ff", graph); };
+  const Term graphs[] = {Term::DefaultGraph(), Term::Iri("x:g"), stored(Term::DefaultGraph()), stored(Term::Iri("x:g"))};
+  txn::WriteSet writes;
+  for (int graph = 0; graph < 4; ++graph) {
+    for (int i = 0; i < 1 << graph; ++i) writes.inserts.push_back({Term::Iri(StrCat("x:s", i)), Term::Iri("x:p"), Term::Iri("x:o"), graphs[graph]});
+  }
+  Model model;
+  model.Add(writes);
+  Apply(model.entries.back());
+  using enum txn::GraphClear::Target;
+  EXPECT_EQ(*state->QuadsIn({.target = kAll, .graph = graphs[0], .in_one_dataset = true}), 3u);
+  EXPECT_EQ(*state->QuadsIn({.target = kNamed, .graph = graphs[0], .in_one_dataset = true}), 2u);
+  EXPECT_EQ(*state->QuadsIn({.target = kAll, .graph = graphs[2], .in_one_dataset = true}), 12u);
+  EXPECT_EQ(*state->QuadsIn({.target = kNamed, .graph = graphs[2], .in_one_dataset = true}), 8u);
+  EXPECT_EQ(*state->QuadsIn({.target = kAll, .graph = graphs[2], .spared = {graphs[3]}, .in_one_dataset = true}), 4u);
 }
 
 TEST_F(GraphStateTest, DeadRowsOfOneGraphDoNotShrinkTheCountOfAnother) {

@@ -321,22 +321,10 @@ StatusOr<bool> WriteSetApplier::NextRow() {
     QR_ASSIGN_OR_RETURN(const bool some, OpenScan());
     if (!some) return false;
   }
-  while (true) {
-    if (row_ == rows_) {
-      row_ = 0;
-      QR_ASSIGN_OR_RETURN(rows_, scan_->Next(&batch_));
-      if (rows_ == 0) return false;
-    }
-    if (only_ != kNoTerm) return true;
-    const TermId graph = batch_.columns[0][row_];
-    if (Empties(graph)) return true;
-    if (batch_.columns[0][rows_ - 1] == graph) {  // The whole graph is passed over.
-      row_ = rows_ = 0;
-      QR_RETURN_IF_ERROR(scan_->SeekTo({graph.Next()}));
-    } else {
-      ++row_;
-    }
-  }
+  if (row_ < rows_) return true;
+  row_ = 0;
+  QR_ASSIGN_OR_RETURN(rows_, scan_->Next(&batch_));
+  return rows_ > 0;
 }
 
 // The row at hand as ids_ and quad_.
@@ -358,11 +346,17 @@ Status WriteSetApplier::LookUpQuad(const IdQuad& ids) {
   return OkStatus();
 }
 
-bool WriteSetApplier::Empties(TermId graph) const {
+StatusOr<bool> WriteSetApplier::Empties(TermId graph, const Numbers* written) {
   using Target = txn::GraphClear::Target;
   if (IsInternalGraphId(graph) && !QR_MUTANT("drop-all-drops-internal")) return false;
   if (std::ranges::binary_search(spared_, graph)) return false;
-  return clear_->target == Target::kAll || (clear_->target == Target::kNamed ? graph != kDefaultGraphId : graph == graph_);
+  if (!clear_->in_one_dataset) return clear_->target == Target::kAll || (clear_->target == Target::kNamed ? graph != kDefaultGraphId : graph == graph_);
+  if (graph != judged_) {
+    QR_ASSIGN_OR_RETURN(const rdf::Term name, written == nullptr ? view_->Lookup(graph) : rdf::DecodeTerm(writes_.terms[(*written)[3]]));
+    judged_ = graph;
+    empties_judged_ = clear_->Empties(name);
+  }
+  return empties_judged_;
 }
 
 Status WriteSetApplier::ClearNext(QuadWriter* writer, Timestamp at) {
@@ -372,6 +366,15 @@ Status WriteSetApplier::ClearNext(QuadWriter* writer, Timestamp at) {
     scan_ = nullptr;
     view_ = nullptr;
     return OkStatus();
+  }
+  if (only_ == kNoTerm) {
+    const TermId graph = batch_.columns[0][row_];
+    QR_ASSIGN_OR_RETURN(const bool emptied, Empties(graph));
+    // Passing over a graph is a step of its own, because other datasets may have millions.
+    if (!emptied) {
+      while (row_ < rows_ && batch_.columns[0][row_] == graph) ++row_;
+      return row_ < rows_ ? OkStatus() : scan_->SeekTo({graph.Next()});
+    }
   }
   QR_RETURN_IF_ERROR(ReadQuad());
   if (stays_.contains(ids_)) return OkStatus();
@@ -404,8 +407,8 @@ Status WriteSetApplier::BeginMove() {
   }
   const auto add = [&](const auto& run, const auto&... snapshot) {
     // The graphs of users may be many, so they are not passed over one by one.
-    const bool all_named_go = clear_->target != txn::GraphClear::Target::kGraph && spared_.empty() && !IsInternal(run);
-    if (all_named_go && Empties(kDefaultGraphId)) return;
+    const bool all_named_go = clear_->target != txn::GraphClear::Target::kGraph && spared_.empty() && !clear_->in_one_dataset && !IsInternal(run);
+    if (all_named_go && clear_->target == txn::GraphClear::Target::kAll) return;
     old.merge.Add(RunCursor(run, snapshot..., Permutation::kGspo, all_named_go ? KeyPrefix{kDefaultGraphId.value()} : KeyPrefix{}));
   };
   for (const auto& run : old.runs->recent) add(*run);
@@ -425,13 +428,16 @@ Status WriteSetApplier::MoveNext(QuadWriter* writer, Timestamp at) {
     return OkStatus();
   }
   const IdQuad ids = QuadOf(merge.ids(), Permutation::kGspo);
-  if (Empties(ids[3])) {
+  std::vector<uint64_t>& toggles = *merge.mutable_toggles();
+  DropToggles(&toggles, at.value());
+  // The dictionary may have given up the name of a dead row's graph.
+  if (toggles.empty() && clear_->in_one_dataset && ids[3] != judged_) return OkStatus();
+  QR_ASSIGN_OR_RETURN(const bool emptied, Empties(ids[3]));
+  if (emptied) {
     const uint64_t next_graph[] = {ids[3].value() + 1};
     return merge.SeekTo(next_graph);
   }
   if (old_rows_->deleted.contains(ids)) return OkStatus();
-  std::vector<uint64_t>& toggles = *merge.mutable_toggles();
-  DropToggles(&toggles, at.value());
   for (uint64_t& toggle : toggles) toggle = std::max(toggle, at.value());
   const size_t there = toggles.size() % 2;
   for (size_t i = there; i < toggles.size(); ++i) writer->AddRow(ids, Timestamp(toggles[i]));
@@ -448,7 +454,10 @@ Status WriteSetApplier::Delete(QuadWriter* writer, Timestamp at, const Numbers& 
   for (const TermId id : ids) {
     if (id == kNoTerm) return OkStatus();
   }
-  if (clear_ && Empties(ids[3])) return OkStatus();  // It has gone with its graph.
+  if (clear_) {
+    QR_ASSIGN_OR_RETURN(const bool emptied, Empties(ids[3], &quad));
+    if (emptied) return OkStatus();  // It has gone with its graph.
+  }
   const bool stays = stays_.contains(ids);
   SIM_SOMETIMES(stays, "quad-deleted-and-inserted");
   if (stays) return OkStatus();
@@ -462,11 +471,14 @@ Status WriteSetApplier::Insert(QuadWriter* writer, Timestamp at, const Numbers& 
   const IdQuad ids = IdsOf(quad);
   QR_ASSIGN_OR_RETURN(bool fresh, writer->Insert(ids, at, [&] { return FingerprintOf(quad); }));
   if (fresh) writer->CountObject(true, ids[2], writes_.terms[quad[2]].size());
-  if (fresh && moves_ && Empties(ids[3])) {  // It may have been there all the time.
-    ColumnBatch none;
-    QR_ASSIGN_OR_RETURN(const size_t was, view_->Scan({.permutation = Permutation::kSpog, .prefix = {ids.begin(), ids.end()}})->Next(&none));
-    deleted_ -= was;
-    fresh = was == 0;
+  if (fresh && moves_) {
+    QR_ASSIGN_OR_RETURN(const bool emptied, Empties(ids[3], &quad));
+    if (emptied) {  // It may have been there all the time.
+      ColumnBatch none;
+      QR_ASSIGN_OR_RETURN(const size_t was, view_->Scan({.permutation = Permutation::kSpog, .prefix = {ids.begin(), ids.end()}})->Next(&none));
+      deleted_ -= was;
+      fresh = was == 0;
+    }
   }
   (IsInternalGraphId(ids[3]) ? internal_inserted_ : inserted_) += fresh;
   return OkStatus();

@@ -116,7 +116,8 @@ class WriteSetApplier {
   Status ClearNext(QuadWriter* writer, Timestamp at);
   Status BeginMove();
   Status MoveNext(QuadWriter* writer, Timestamp at);
-  bool Empties(TermId graph) const;
+  // `written` is the quad of the write set whose graph this is. Without it the view must know the graph's name.
+  StatusOr<bool> Empties(TermId graph, const Numbers* written = nullptr);
   StatusOr<bool> OpenScan();
   StatusOr<bool> NextRow();
   Status ReadQuad();
@@ -145,6 +146,9 @@ class WriteSetApplier {
   bool cleared_ = false;
   TermId graph_ = kNoTerm;  // Of GraphClear::Target::kGraph, when any quad is in it.
   std::vector<TermId> spared_;
+  // The last graph that was judged by its name, and the verdict.
+  TermId judged_ = kNoTerm;
+  bool empties_judged_ = false;
   TermId only_ = kNoTerm;   // All rows are of this graph, and do not name it.
   ColumnBatch batch_;
   size_t row_ = 0, rows_ = 0;

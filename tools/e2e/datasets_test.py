@@ -407,6 +407,27 @@ def check_merging(cluster):
         cluster.cli("dataset", "drop", name, "--yes")
 
 
+def check_large_drop(cluster):
+    """DROP ALL and DROP NAMED read no quad, so they need no memory."""
+    quads, mergeable = 60_000, "urn:quadraft:merge:kept"
+    data = cluster.folder / "large.nq"
+    data.write_text("".join(f"<x:{n}> <x:p> <x:o> {('', '<x:g>', '<x:h>')[n % 3]} .\n" for n in range(quads)))
+    cluster.cli("dataset", "create", "large")
+    cluster.cli("merge", "create", mergeable, "--dataset", "large")
+    must(cluster, "large", f"INSERT DATA {{ GRAPH <{mergeable}> {{ :a :title 1 }} }}")
+    cluster.cli("load", str(data), "--dataset", "large")
+    others = [rows(cluster, name) for name in ("ds", "books")]
+    cluster.cli("config", "set", "query-memory-mb", "1")
+    for text, deleted in (("DROP NAMED", quads * 2 // 3), ("DROP ALL", quads // 3)):
+        tried = cluster.call(1, "POST", "/large/update?dry-run=true", text, UPDATE_HEADERS).must()
+        expect(json.loads(tried.text)["deleted"], deleted)
+        expect(json.loads(must(cluster, "large", text).text)["deleted"], deleted)
+    cluster.cli("config", "unset", "query-memory-mb")
+    expect(rows(cluster, "large", "SELECT ?g ?s { { ?s ?p ?o } UNION { GRAPH ?g { ?s ?p ?o } } }"), [f"{mergeable},urn:e:a"])
+    expect([rows(cluster, name) for name in ("ds", "books")], others)
+    cluster.cli("dataset", "drop", "large", "--yes")
+
+
 def check_graphdb_client(cluster):
     modules = pathlib.Path(os.environ.get("QUADRAFT_SERVERS", "")) / "../share/npm-clients/node_modules"
     if not (modules / "graphdb").is_dir():
@@ -457,7 +478,7 @@ def main():
                 check(cluster)
             check_joint_dry_run(cluster)
             check_erasure_and_backups(cluster.stack, cluster)
-            for check in (check_drop, check_merging, check_graphdb_client, check_restore_of_first_dataset, check_descriptions, check_reserved_names, check_rights):
+            for check in (check_drop, check_merging, check_large_drop, check_graphdb_client, check_restore_of_first_dataset, check_descriptions, check_reserved_names, check_rights):
                 check(cluster)
             say(f"datasets on {size} node(s): ok")
 
