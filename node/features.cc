@@ -64,6 +64,7 @@ void Node::InstallFeatures() {
   services_.Lend(*context_);
   services_.Add<PlacementTerms>(*context_, *placement_);
   services_.Add<WriteHints>(env_, tasks_, *rpc_, *shards_);
+  services_.Lend(*placement_);
   services_.Lend(*logins_);
   services_.Lend(*account_records_);
   services_.Lend(*signer_);

@@ -61,6 +61,16 @@ Task<StatusOr<bool>> BatchedUpdates::AwaitUnfinished(Wait wait) {
   for (bool waited = false;; waited = true) {
     QR_CO_ASSIGN_OR_RETURN(const std::vector<Head> heads, co_await FindInTheWay(wait));
     if (heads.empty()) co_return waited;
+    // Nothing is lost with a stopped update that has changed nothing, and its text must go.
+    const auto idle = std::ranges::find_if(heads, [](const Head& head) {
+      return head.progress.stopped() && !head.progress.has_committed();
+    });
+    if (wait.terms == nullptr && idle != heads.end() && context_.Now() < wait.until) {
+      const Status removed = co_await Abandon(*idle, /*insists=*/false);
+      if (!absl::IsUnavailable(removed)) QR_CO_RETURN_IF_ERROR(removed);
+      co_await Sleep(context_.env.executor(), kBatchedPollInterval);
+      continue;
+    }
     const bool hopeless =
         std::ranges::all_of(heads, [](const Head& head) { return head.progress.stopped(); });
     if (context_.Now() < wait.until && !hopeless) {

@@ -138,7 +138,7 @@ Task<StatusOr<batched::Head>> BatchedUpdates::Continue(Head head) {
                         " is being removed; its name will be free soon");
 }
 
-Task<Status> BatchedUpdates::Abandon(Head head) {
+Task<Status> BatchedUpdates::Abandon(Head head, bool insists) {
   const uint64_t fingerprint = head.progress.fingerprint;
   for (int attempt = 1; head.quad && head.progress.fingerprint == fingerprint &&
                         head.progress.phase != batched::Phase::kRemoving;
@@ -149,7 +149,7 @@ Task<Status> BatchedUpdates::Abandon(Head head) {
     if (head.progress.staged_quads == 0) next.reset();
     const Status set = co_await heads_.Set(&head, next);
     if (set.ok()) break;
-    if (!IsChangedRead(set) || attempt == kBatchedAttemptsMax)
+    if (!IsChangedRead(set) || !insists || attempt == kBatchedAttemptsMax)
       co_return WithoutBatchedConflict(set);
     QR_CO_ASSIGN_OR_RETURN(head, co_await heads_.Load(head.dataset, head.name));
   }

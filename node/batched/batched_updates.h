@@ -48,7 +48,8 @@ class BatchedUpdates : public TermHolder {
   Task<Status> SetOwner(PrincipalPtr by, batched::Progress* progress);
   Task<Status> Wake(const Head& head);
   Task<StatusOr<Head>> Continue(Head head);
-  Task<Status> Abandon(Head head);
+  // Without `insists`, it returns Unavailable if the update has changed since `head` was read.
+  Task<Status> Abandon(Head head, bool insists = true);
 
   struct Wait {
     std::vector<std::string> datasets;

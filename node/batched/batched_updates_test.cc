@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "core/env/disk_room.h"
 #include "node/batched/state.h"
 #include "node/testing/batched_bed.h"
 #include "node/testing/erased_restores.h"
@@ -111,12 +112,49 @@ TEST(BatchedUpdatesTest, AnUpdateSaysThatItAwaitsRoomAndGoesOnByItself) {
   ASSERT_TRUE(Says(test.Ask("POST"), 200));
   test.cluster.world().RunFor(seconds(10));
   EXPECT_EQ(PrivacyBed::Field(test.Ask("GET"), "state"), "committing");
-  EXPECT_EQ(PrivacyBed::Field(test.Ask("GET"), "error"), batched::kAwaitsRoom);
+  EXPECT_TRUE(Says(test.Ask("GET"), 200, StrCat(batched::kWaits, "the disk of node 1")));
 
   disk.set_capacity_bytes(ample);
   EXPECT_EQ(test.Await(), "done");
   EXPECT_EQ(PrivacyBed::Field(test.Ask("GET"), "error"), "");
   EXPECT_EQ(test.bed.Quads().size(), 3);
+}
+
+TEST(BatchedUpdatesTest, AnUpdateThatCannotFitStopsBeforeItChangesAnything) {
+  for (const uint32_t replicas : {0u, 1u}) {
+    BatchedBed test({.nodes = 1, .shards = 1, .replicas = replicas});
+    std::string numbers = "0";
+    for (int i = 1; i < 200; ++i) StrAppend(&numbers, ", ", i);
+    ASSERT_EQ(test.bed.Insert(StrCat(":a :old ", numbers)), 200);
+    // The 40,000 insertions need 800 KB.
+    sim::SimDisk& disk = test.cluster.process(test.bed.node).disk();
+    const uint64_t ample = disk.capacity_bytes(), reserve = ReserveFor(disk.Space()->total_bytes);
+    disk.set_capacity_bytes(disk.used_bytes() + 2 * reserve + (400u << 10));
+    test.cluster.world().RunFor(seconds(20));
+    ASSERT_TRUE(
+        Says(test.Start("DELETE { :a :old ?x } INSERT { :a ?p ?y } "
+                        "WHERE { :a :old ?x, ?y BIND(IRI(CONCAT('urn:p', STR(?x))) AS ?p) }"),
+             202));
+    EXPECT_EQ(test.Await(), "stopped");
+    EXPECT_TRUE(Says(test.Ask("GET"), 200, "provide more space"));
+    EXPECT_EQ(test.bed.Quads().size(), 200);
+
+    disk.set_capacity_bytes(ample);
+    test.cluster.world().RunFor(seconds(20));
+    ASSERT_TRUE(Says(test.Ask("POST"), 200));
+    EXPECT_EQ(test.Await(), "done");
+    EXPECT_EQ(PrivacyBed::Field(test.Ask("GET"), "insertions"), "40000");
+  }
+}
+
+TEST(BatchedUpdatesTest, AnErasureRemovesAStoppedUpdateThatHasChangedNothing) {
+  BatchedBed test(kOneShard);
+  ASSERT_EQ(test.bed.Insert(":a :old 1"), 200);
+  ASSERT_TRUE(Says(test.Start("COPY :a TO :g"), 202));
+  ASSERT_EQ(test.Await(), "stopped");
+  EXPECT_TRUE(Says(test.bed.Erase("subject=urn:a"), 200));
+  EXPECT_EQ(test.bed.Compact(), "done");
+  EXPECT_TRUE(Says(test.Ask("GET"), 404));
 }
 
 TEST(BatchedUpdatesTest, AnErasureReachesStagedBatchesAndTheirBackups) {

@@ -14,6 +14,7 @@
 #include "node/batched/changes.h"
 #include "node/feature/catalog.h"
 #include "node/feature/owners.h"
+#include "node/placement/controller.h"
 #include "node/query/queries.h"
 #include "node/update/dry_run.h"
 #include "node/update/mutations.h"
@@ -33,7 +34,11 @@ constexpr Duration kBusyPause = milliseconds(200);
 // An update stops after so many failures in a row, which take some minutes. Each attempt at an
 // evaluation may be long, so a lack of memory or disk space stops it sooner.
 constexpr uint32_t kFailuresMax = 150, kShortagesMax = 3;
+// From so many failures in a row on, the progress says why the update waits.
+constexpr uint32_t kFailuresShownFrom = 2;
 constexpr size_t kErrorBytesMax = 4096;
+// A change needs about so much of a disk, for a packed row in four orders.
+constexpr uint64_t kDiskBytesPerChange = 20;
 
 // An update that has ended or stopped is not read again until its record changes.
 struct Rest {
@@ -62,6 +67,15 @@ std::string ErrorTextOf(const Status& status) {
   size_t end = kErrorBytesMax;
   while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xc0) == 0x80) --end;
   return text.substr(0, end) + "...";
+}
+
+// `room` is absent if it is unknown.
+Status CheckRoomForChanges(uint64_t changes, std::optional<uint64_t> room) {
+  if (!room || changes <= *room / kDiskBytesPerChange) return OkStatus();
+  return FailedPrecondition("its first ", changes, " changes would need about ",
+                            changes * kDiskBytesPerChange >> 10,
+                            " KB for each replica, and the disks have room for ", *room >> 10,
+                            " KB; provide more space, or change fewer quads at a time");
 }
 
 }  // namespace
@@ -166,18 +180,17 @@ Task<StatusOr<Duration>> Runner::Step(JobRun& run) {
     --working_;
     rest.failures = status.ok() ? 0 : rest.failures + 1;
     // Like a client's inserts, a batch goes on by itself once a full disk has room again.
-    const bool awaits_room = head.progress.phase == Phase::kCommitting && !status.ok() &&
-                             sparql::HttpStatusFor(status) == 507;
-    if (awaits_room && head.progress.error.empty()) {
-      Progress waiting = head.progress;
-      waiting.error = kAwaitsRoom;
-      // If the disk lacks room even for this, the next attempt repeats it.
-      (co_await heads_.Set(&head, waiting)).IgnoreError();
-    }
-    if (!status.ok() && !IsChangedRead(status) && !awaits_room && !MayPass(status, rest.failures)) {
-      Progress stopped = head.progress;
-      stopped.error = ErrorTextOf(status);
-      status = co_await heads_.Set(&head, stopped);
+    const bool failed = !status.ok() && !IsChangedRead(status);
+    const bool commits = head.progress.phase == Phase::kCommitting;
+    const bool awaits_room = failed && commits && sparql::HttpStatusFor(status) == 507;
+    Progress next = head.progress;
+    if (failed && !awaits_room && !MayPass(status, rest.failures)) {
+      next.error = ErrorTextOf(status);
+      status = co_await heads_.Set(&head, next);
+    } else if (failed && commits && next.error.empty() && rest.failures >= kFailuresShownFrom) {
+      next.error = StrCat(kWaits, ErrorTextOf(status));
+      // If the same cause prevents this, the next attempt repeats it.
+      (co_await heads_.Set(&head, next)).IgnoreError();
     }
   }
   if (IsChangedRead(status)) co_return kBusyPause;
@@ -370,6 +383,8 @@ Task<Status> Runner::Stage(Head* head, const Evaluation& evaluation) {
   Progress next = head->progress;
   const uint64_t number = (evaluation.inserts ? next.insert_batches : next.delete_batches)++;
   next.staged_quads += evaluation.quads;
+  QR_CO_RETURN_IF_ERROR(CheckRoomForChanges(
+      next.staged_quads, context_.services.Get<PlacementController>().RoomForNewData()));
   OptimisticCommit commit;
   commit.internal_writes.inserts.push_back(
       QuadAt(head->BatchPattern(evaluation.inserts, number), evaluation.packed));

@@ -115,14 +115,13 @@ StatusOr<txn::WriteSet> UnpackBatch(const rdf::Quad& quad) {
 
 StatusOr<std::string> ProgressWithoutTerms(const rdf::Quad& quad) {
   QR_ASSIGN_OR_RETURN(Head head, HeadIn(quad, Timestamp()));
-  if (head.progress.stopped()) head.progress.error = "an erasure has removed the reason";
+  head.progress.error = head.progress.stopped() ? "an erasure has removed the reason" : "";
   return EncodeProgress(head.progress);
 }
 
 bool SaysHalfDone(std::string_view literal) {
   const StatusOr<Head> head = HeadIn(QuadAt(Head().ProgressPattern(), literal), Timestamp());
-  return head.ok() && head->progress.phase < Phase::kDone &&
-         head->progress.deletions + head->progress.insertions > 0;
+  return head.ok() && head->progress.phase < Phase::kDone && head->progress.has_committed();
 }
 
 Task<StatusOr<Head>> Heads::Load(std::string dataset, std::string name) const {

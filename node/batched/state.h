@@ -29,13 +29,12 @@ inline constexpr size_t kUpdatesMax = 1024;
 
 enum class Phase : uint8_t { kEvaluating, kCommitting, kDone, kRemoving };
 
-// This is the only error that does not stop an update.
-inline constexpr std::string_view kAwaitsRoom =
-    "there is no room for its next batch; it goes on by itself once space is freed";
+// An error that begins with this does not stop an update.
+inline constexpr std::string_view kWaits = "the update waits, and will go on by itself: ";
 
 struct Progress {
   Phase phase = Phase::kEvaluating;
-  // Unless this is empty or kAwaitsRoom, the update has stopped in its phase.
+  // Unless this is empty or begins with kWaits, the update has stopped in its phase.
   std::string error = {};
   auth::Principal owner = {};
   uint64_t owner_generation = 0;
@@ -50,7 +49,8 @@ struct Progress {
   uint64_t version = 0;
   WallTime changed = {};
 
-  bool stopped() const { return !error.empty() && error != kAwaitsRoom; }
+  bool stopped() const { return !error.empty() && !error.starts_with(kWaits); }
+  bool has_committed() const { return deletions + insertions > 0; }
 };
 
 // An update as it was at a timestamp.

@@ -134,6 +134,23 @@ void PlacementController::OnRecordsChanged() {
   all.context.tasks.Spawn(all.journal.Run());
 }
 
+std::optional<uint64_t> PlacementController::RoomForNewData() const {
+  const Components& all = *components_;
+  uint64_t nodes = 0, bytes = 0;
+  for (const auto& [node, row] : all.context.shards.directory().nodes) {
+    const proto::PlacementReport* const report = all.reports.Of(node);
+    if (report == nullptr) continue;
+    if (report->disk_total_bytes() == 0) return std::nullopt;
+    ++nodes;
+    bytes += report->disk_free_bytes();
+  }
+  // Without any reports, this node's disk stands for all.
+  const DiskGuard& own = all.context.disk_guard;
+  if (nodes == 0 && own.space().total_bytes != 0) return own.usable_bytes();
+  if (nodes == 0 || !all.reports.Complete()) return std::nullopt;
+  return bytes / std::clamp<uint64_t>(all.reports.policy().replicas, 1, nodes);
+}
+
 std::optional<Timestamp> PlacementController::HeldFrom() const {
   const auto& change = components_->context.shards.directory().repartition;
   return change ? std::optional(change->base.value_or(Timestamp())) : std::nullopt;

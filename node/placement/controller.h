@@ -102,6 +102,10 @@ class PlacementController {
   // Returns true if any change has begun since the last call.
   Task<StatusOr<bool>> EndRepartition(std::string why, MonotonicTime deadline);
 
+  // Returns how many bytes of new data the disks can take, counting one replica, or nullopt if that
+  // is unknown. Call it on the leader of the system group.
+  std::optional<uint64_t> RoomForNewData() const;
+
   // Drops the terms that the transaction journal holds, for an erasure.
   void ForgetJournaledWrites();
 

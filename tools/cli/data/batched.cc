@@ -27,6 +27,8 @@ namespace {
 constexpr Duration kBatchedPollPause = milliseconds(250);
 // The command outlasts elections and restarts that take less than this.
 constexpr Duration kBatchedOutageMax = seconds(120);
+// An update that has committed nothing for so long shows no remaining time.
+constexpr Duration kBatchedStalledAfter = seconds(10);
 constexpr size_t kBatchedNameDigits = 16;
 
 struct BatchedOptions {
@@ -62,7 +64,8 @@ bool HasCommittedNothing(const nlohmann::json& update) {
 }
 
 // `timed` of the committed quads have taken `elapsed`.
-std::string BatchedProgressLine(const nlohmann::json& update, uint64_t timed, Duration elapsed) {
+std::string BatchedProgressLine(const nlohmann::json& update, uint64_t timed, Duration elapsed,
+                                bool is_stalled) {
   const uint64_t staged = NumberAt(update, "staged"), operations = NumberAt(update, "operations");
   std::string line = "update: ";
   if (operations > 1)
@@ -72,7 +75,7 @@ std::string BatchedProgressLine(const nlohmann::json& update, uint64_t timed, Du
     return StrCat(line, "evaluating  ", Thousands(staged), " quads staged");
   StrAppend(&line, Thousands(CommittedQuadsOf(update)), " quads committed  ", Thousands(staged),
             " to go");
-  if (update.contains("error")) return line + "  waiting for free space";
+  if (is_stalled) return line + "  waiting";
   return line + TimeLeftNote(static_cast<double>(timed), static_cast<double>(staged), elapsed);
 }
 
@@ -81,23 +84,26 @@ Task<StatusOr<nlohmann::json>> AwaitBatched(CommandClient& client,
                                             StatusOr<nlohmann::json> update) {
   const bool shows_progress = isatty(STDERR_FILENO) != 0;
   MonotonicTime timed_from = client.env().clock().Now();
-  uint64_t untimed = CommittedQuadsOf(*update);
+  MonotonicTime advanced = timed_from;
+  uint64_t untimed = CommittedQuadsOf(*update), committed = untimed;
   bool waits = false;
   while (update.ok() &&
          (TextAt(*update, "state") == "evaluating" || TextAt(*update, "state") == "committing")) {
     const MonotonicTime now = client.env().clock().Now();
-    if (!std::exchange(waits, update->contains("error")) && waits)
-      std::cerr << (shows_progress ? "\r\x1b[K" : "")
-                << "quadraft: the update waits: " << TextAt(*update, "error") << "\n";
-    if (TextAt(*update, "state") == "evaluating" || waits) {
-      timed_from = now;
-      untimed = CommittedQuadsOf(*update);
+    if (!std::exchange(waits, update->contains("error")) && waits) {
+      if (shows_progress) std::fputs("\r\x1b[K", stderr);
+      std::cerr << "quadraft: " << TextAt(*update, "error") << "\n";
     }
-    if (shows_progress)
-      std::fputs(("\r\x1b[K" + BatchedProgressLine(*update, CommittedQuadsOf(*update) - untimed,
-                                                   now - timed_from))
-                     .c_str(),
-                 stderr);
+    const bool evaluates = TextAt(*update, "state") == "evaluating";
+    const uint64_t before = std::exchange(committed, CommittedQuadsOf(*update));
+    if (evaluates || committed != before) advanced = now;
+    if (evaluates || waits) {
+      timed_from = now;
+      untimed = committed;
+    }
+    const std::string line = BatchedProgressLine(*update, committed - untimed, now - timed_from,
+                                                 waits || now - advanced > kBatchedStalledAfter);
+    if (shows_progress) std::fputs(("\r\x1b[K" + line).c_str(), stderr);
     co_await Sleep(client.env().executor(), kBatchedPollPause);
     update = co_await FetchBatched(client, BatchedRequest("GET", TextAt(*update, "name")));
   }
@@ -137,6 +143,8 @@ Task<StatusOr<int>> FollowBatched(CommandClient& client, http::Request request, 
       std::cerr << StrCat("quadraft: run `quadraft batched drop ", name, flag,
                           "` before you use the same text again", "\n");
   }
+  if (tidies && had_ended)
+    std::cerr << "quadraft: that is the earlier result; the same command would now run it anew\n";
   if (state == "done") co_return 0;
   co_return Aborted("the update has changed nothing: ", TextAt(last, "error"));
 }
