@@ -84,6 +84,10 @@ inline DiskRoom RoomOn(Disk& disk) {
 
 inline constexpr uint64_t kLastPart = 8;  // Of the reserve: less than that is for votes alone.
 
+inline bool HasRoomForEntries(const DiskSpace& space) {
+  return space.free_bytes + space.reserve_bytes >= ReserveFor(space.total_bytes) / kLastPart;
+}
+
 // Whether a follower takes entries from its leader; as of a moment ago, since they may come by the
 // thousands a second.
 class RoomForEntries {
@@ -92,9 +96,7 @@ class RoomForEntries {
     if (now < looked_ + kAge) return room_;
     looked_ = now;
     const StatusOr<DiskSpace> space = SpaceOn(disk);
-    if (!space.ok()) return room_ = true;
-    const uint64_t last = ReserveFor(space->total_bytes) / kLastPart;
-    return room_ = space->free_bytes + space->reserve_bytes >= last;
+    return room_ = !space.ok() || HasRoomForEntries(*space);
   }
 
  private:

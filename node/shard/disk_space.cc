@@ -20,7 +20,6 @@ constexpr Duration kHandOverAfter = seconds(10);
 constexpr Duration kOthersKnownAfter = 2 * kPollInterval;
 // A node that hands over promptly looks for new leaderships this often.
 constexpr Duration kPromptInterval = milliseconds(200);
-constexpr uint64_t kExhaustedBelowBytes = 64u << 10;
 // It writes what is in memory to the store, deletions too: only there can they give space back.
 constexpr Duration kFreeLogInterval = seconds(10);
 // A node sends this once when its space is back, because it may be given replicas at once. An older
@@ -66,10 +65,7 @@ void FitToDisk(Disk& disk, store::WriteAheadLog::Options* log, store::KvOptions*
   Limit(&replica->log_bytes_max, 32 * part, kWriteBufferBytesMin);
 }
 
-bool IsExhausted(const DiskSpace& space) {
-  return RoomOf(space) == DiskRoom::kNone &&
-         space.free_bytes + space.reserve_bytes < kExhaustedBelowBytes;
-}
+bool IsExhausted(const DiskSpace& space) { return !HasRoomForEntries(space); }
 
 DiskGuard::DiskGuard(Env& env, NodeId self, GroupId group, replica::ReplicaHost& replicas,
                      RpcEndpoint& rpc)

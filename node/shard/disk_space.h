@@ -34,8 +34,7 @@ namespace quadraft::node {
 void FitToDisk(Disk& disk, store::WriteAheadLog::Options* log, store::KvOptions* kv,
                replica::Options* replica);
 
-// Returns true if not even the log can be written. Such a node's reads wait for entries that it
-// cannot store.
+// Returns true if the node takes no entries from a leader, so that its reads would wait in vain.
 bool IsExhausted(const DiskSpace& space);
 
 class DiskGuard {
