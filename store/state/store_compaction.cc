@@ -105,7 +105,9 @@ StatusOr<CompactionProgress> StoreCompaction::MergeAll(RunStore& runs, std::stri
               .rows_merged = runs.rows_merged(),
               .rows = RowsToMerge(runs.runs(), runs.space() != kDenseDictionarySpace)};
     if (!runs.HasRoomToMergeAll())
-      return ResourceExhausted("its disk has no room for a second copy of the rows that it merges");
+      return ResourceExhausted(
+          "its disk has no room for a second copy of the rows that it merges; enlarge the disk, or "
+          "drop graphs that hold most of the data, which needs no such copy");
     runs.MergeAll();
   }
   QR_RETURN_IF_ERROR(runs.failed());

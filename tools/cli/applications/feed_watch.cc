@@ -18,6 +18,7 @@
 #include "tools/cli/applications/feed_commands.h"
 #include "tools/cli/common/json_request.h"
 #include "tools/cli/common/login.h"
+#include "tools/cli/common/terminal.h"
 #include "tools/cli/common/world.h"
 
 namespace quadraft::cli {
@@ -92,7 +93,7 @@ Status ChangeWatcher::PrintPatch(const http::ServerEvent& event) {
     QR_ASSIGN_OR_RETURN(const node::Cursor id, node::Cursor::Parse(header->front().value.value));
     open_change_ = id.Text();
   }
-  if (!(std::cout << event.data << std::flush)) return Internal("the output cannot be written");
+  if (!(std::cout << event.data << std::flush)) return OutputFailure();
   if (event.type == "part") return OkStatus();
   cursor_ = std::exchange(open_change_, {});
   ++printed_;

@@ -19,6 +19,7 @@
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/download.h"
 #include "tools/cli/common/quote.h"
+#include "tools/cli/common/terminal.h"
 #include "tools/cli/common/world.h"
 
 namespace quadraft::cli {
@@ -67,12 +68,12 @@ Task<int> PrintDiff(Env& env, std::vector<std::string> endpoints, const DiffOpti
   DownloadReader reader;
   reader.take = [](std::string_view piece) {
     // Nobody reads the rest, and the node ends the diff when the connection is gone.
-    if (!(std::cout << piece)) std::_Exit(ComplainOfRead(Internal("the output cannot be written")));
+    if (!(std::cout << piece)) std::_Exit(ComplainOfRead(OutputFailure()));
   };
   const Duration timeout = seconds(options.common.timeout_s) + kPatchAnswerGrace;
   Status status =
       co_await Download(env, std::move(endpoints), DiffRequestOf(options), timeout, &reader);
-  if (status.ok() && !std::cout.flush()) status = Internal("the output cannot be written");
+  if (status.ok() && !std::cout.flush()) status = OutputFailure();
   if (status.ok()) co_return 0;
   co_return ComplainOfRead(reader.begun ? Annotate(status, "the patch is INCOMPLETE") : status);
 }

@@ -165,13 +165,15 @@ void ClusterTarget::ShowProgress() {
   if (!shows_progress_ || now - shown_ < kTargetProgressInterval) return;
   shown_ = now;
   const auto elapsed_ms = static_cast<uint64_t>((now - begun_) / milliseconds(1));
-  // The changes of an incremental backup come on top of the final number.
-  const uint64_t written = written_, total = std::max({content_.quads, written, uint64_t{1}});
+  const uint64_t written = written_, total = std::max<uint64_t>(content_.quads, 1);
+  const std::string rate = StrCat(1000 * written / std::max<uint64_t>(elapsed_ms, 1), " quads/s");
+  // The changes of an incremental backup come on top of the final number, and are not counted.
   const std::string line =
-      StrCat(kClearLine, "restore: ", written, " of ", total, " quads, ", 100 * written / total,
-             " %  ", 1000 * written / std::max<uint64_t>(elapsed_ms, 1), " quads/s",
-             TimeLeftNote(static_cast<double>(written), static_cast<double>(total - written),
-                          now - begun_));
+      written > total ? StrCat(kClearLine, "restore: ", written, " quads and changes  ", rate)
+                      : StrCat(kClearLine, "restore: ", written, " of ", total, " quads, ",
+                               100 * written / total, " %  ", rate,
+                               TimeLeftNote(static_cast<double>(written),
+                                            static_cast<double>(total - written), now - begun_));
   std::fputs(line.c_str(), stderr);
 }
 

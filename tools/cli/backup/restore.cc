@@ -111,7 +111,13 @@ class Restoration {
   }
 
   Task<Status> AddRecord(std::string piece, store::BackupRecord record) {
-    QR_CO_RETURN_IF_ERROR(Annotate(restore_->Add(record), piece));
+    const Status added = restore_->Add(record);
+    if (!added.ok() && RoomOn(folder_env_.disk()) == DiskRoom::kNone) {
+      co_return ResourceExhausted(
+          "the disk of the folder that receives the data is full; make room on it, or choose "
+          "another folder, and run the command again");
+    }
+    QR_CO_RETURN_IF_ERROR(Annotate(added, piece));
     // The store has work of its own to do in between.
     co_await Sleep(env_.executor(), Duration(0));
     co_return OkStatus();

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <iostream>
 
 #include "core/rdf/chars.h"
@@ -63,6 +64,13 @@ std::string Printable(std::string_view text, TextLayout layout) {
 bool ReaderHasGone() {
   pollfd out{.fd = STDOUT_FILENO, .events = POLLOUT, .revents = 0};
   return poll(&out, 1, 0) == 1 && (out.revents & (POLLERR | POLLHUP)) != 0;
+}
+
+// Other values of errno may come from a socket.
+Status OutputFailure() {
+  const bool lacks_room = errno == ENOSPC || errno == EDQUOT || errno == EFBIG;
+  return Internal("the output cannot be written",
+                  lacks_room ? ": there is no room for it; make some, or write it elsewhere" : "");
 }
 
 PrintableFilter::PrintableFilter(std::ostream& stream) : stream_(stream), target_(stream.rdbuf()) {

@@ -16,6 +16,8 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/status.h"
+
 namespace quadraft::cli {
 
 enum class TextLayout : uint8_t {
@@ -30,6 +32,8 @@ std::string Printable(std::string_view text, TextLayout layout = TextLayout::kOn
 
 // Returns true if the reader of standard output has gone, as `head` does. That is no failure.
 bool ReaderHasGone();
+// Returns the error for a write to standard output that has just failed.
+Status OutputFailure();
 
 // While it lives, everything that is written to `stream` passes Printable() with kLines. A
 // character may be split across writes. The stream must outlive the filter.

@@ -89,7 +89,7 @@ class DumpPrinter {
   static Status Print(std::string_view text) {
     if (std::cout << text) return OkStatus();
     if (ReaderHasGone()) std::_Exit(0);
-    return Internal("the output cannot be written");
+    return OutputFailure();
   }
   double Elapsed() const {
     return std::max(std::chrono::duration<double>(clock_.Now() - start_).count(), 1e-3);

@@ -218,7 +218,7 @@ Task<int> Ask(Env& env, std::vector<std::string> endpoints, http::Request reques
     if (response.ok()) response->body = output.error();
     Status last = Explained(response, statement);
     if (last.ok() && !written.ok()) last = Annotate(written, "the node's answer cannot be read");
-    if (last.ok() && !std::cout && !ReaderHasGone()) last = Internal("the output cannot be written");
+    if (last.ok() && !std::cout && !ReaderHasGone()) last = OutputFailure();
     if (last.ok() && output.was_empty_table()) co_await HintAtNamedGraphs(env, endpoint, options, statement);
     if (last.ok()) co_return 0;
     if (output.began()) co_return complain(Annotate(last, "the answer broke off, so the output is INCOMPLETE"));

@@ -13,6 +13,7 @@
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/json_request.h"
 #include "tools/cli/common/table.h"
+#include "tools/cli/common/terminal.h"
 #include "tools/cli/common/world.h"
 
 namespace quadraft::cli {
@@ -123,7 +124,7 @@ Task<int> Validate(Env& env, std::vector<std::string> endpoints, http::Request r
   } else {
     std::cout << response->body;
   }
-  if (!std::cout.flush()) co_return Complain(Internal("the output cannot be written"));
+  if (!std::cout.flush()) co_return Complain(OutputFailure());
   const auto conforms = std::ranges::find(*triples, shacl::Sh("conforms"), &rdf::Quad::predicate);
   co_return conforms != triples->end() && conforms->object == shacl::Boolean(true) ? 0 : 1;
 }

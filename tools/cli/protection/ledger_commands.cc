@@ -11,6 +11,7 @@
 #include "tools/cli/common/dry_run.h"
 #include "tools/cli/common/json_output.h"
 #include "tools/cli/common/json_request.h"
+#include "tools/cli/common/terminal.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/protection/commands.h"
 
@@ -197,7 +198,7 @@ Task<int> LedgerFlow(Env& env, const LedgerOptions& options, const LedgerVerb& v
   if (!endpoints.ok()) co_return Complain(endpoints.status()), 2;
   LedgerClient client(env, *std::move(endpoints), options.common);
   Status status = co_await AskCluster(env, client, options);
-  if (status.ok() && !std::cout.flush()) status = Internal("the output cannot be written");
+  if (status.ok() && !std::cout.flush()) status = OutputFailure();
   if (status.ok()) co_return 0;
   co_return verb.only_reads ? ComplainOfRead(status) : Complain(status);
 }

@@ -17,6 +17,7 @@
 #include "tools/cli/common/download.h"
 #include "tools/cli/common/json_request.h"
 #include "tools/cli/common/quantity.h"
+#include "tools/cli/common/terminal.h"
 #include "tools/cli/common/usage.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/data/dump.h"
@@ -35,9 +36,7 @@ struct ExportOptions {
   DumpOptions dump;
 };
 
-Status FlushExport() {
-  return std::cout.flush() ? OkStatus() : Internal("the output cannot be written");
-}
+Status FlushExport() { return std::cout.flush() ? OkStatus() : OutputFailure(); }
 
 Task<Status> ExportSubject(Env& env, std::vector<std::string> endpoints,
                            const ExportOptions& options, std::string iri) {
