@@ -22,6 +22,7 @@ Json BatchedJson(const batched::Head& head, bool shows_data) {
   json["staged"] = progress.staged_quads;
   json["deletions"] = progress.deletions;
   json["insertions"] = progress.insertions;
+  if (progress.lost_batches > 0) json["lost_batches"] = progress.lost_batches;
   if (!progress.error.empty()) json["error"] = progress.error;
   return json;
 }
@@ -82,11 +83,12 @@ constexpr openapi::Schema kBatchedSchemas[] = {
     {"BatchedUpdate",
      "The progress of a batched update. `staged` counts the quads that await their commit, and "
      "`deletions` and `insertions` those that "
-     "were committed, whether or not they changed anything. Only its owner and operators who may "
+     "were committed, whether or not they changed anything. `lost_batches` counts the batches "
+     "that the recovery of a shard has lost. Only its owner and operators who may "
      "read every graph see these and `error`.",
      "name:string state:'evaluating'|'committing'|'stopped'|'done'|'removing' operations:integer "
      "operations_done:integer user?:string "
-     "staged?:integer deletions?:integer insertions?:integer error?:string"},
+     "staged?:integer deletions?:integer insertions?:integer lost_batches?:integer error?:string"},
 };
 
 constexpr openapi::Placeholder kBatchedPlaceholders[] = {

@@ -11,6 +11,7 @@
 #include "node/feature/owners.h"
 #include "node/update/mutations.h"
 #include "node/update/update_text.h"
+#include "sparql/protocol/errors.h"
 
 namespace quadraft::node {
 namespace {
@@ -38,6 +39,14 @@ Status WithoutBatchedConflict(const Status& status) {
              ? Unavailable(
                    "nothing was done: the batched update has just changed; send the request again")
              : status;
+}
+
+// The refusal of a full disk says that deletions go on.
+Status WithNeedForRoom(const Status& status) {
+  if (sparql::HttpStatusFor(status) != 507) return status;
+  return sparql::WithAdvice(
+      status,
+      "A batched update needs room even if it only deletes. Use an ordinary DELETE or DROP.");
 }
 
 StatusOr<size_t> CountBatchedOperations(const proto::MutationRequest& request) {
@@ -115,7 +124,7 @@ Task<StatusOr<batched::Head>> BatchedUpdates::Submit(PrincipalPtr by, std::strin
   QR_CO_ASSIGN_OR_RETURN(Head head, co_await heads_.Load(dataset, name));
   if (!head.quad) {
     const Status created = co_await Create(&head, by, std::move(update), fingerprint);
-    QR_CO_RETURN_IF_ERROR(WithoutBatchedConflict(created));
+    QR_CO_RETURN_IF_ERROR(WithoutBatchedConflict(WithNeedForRoom(created)));
   } else if (head.progress.phase != batched::Phase::kRemoving &&
              (head.progress.fingerprint != fingerprint || !IsOwner(by, head.progress.owner))) {
     co_return AlreadyExists("nothing was done: the name ", name,

@@ -120,12 +120,16 @@ TEST(BatchedUpdatesTest, AnUpdateSaysThatItAwaitsRoomAndGoesOnByItself) {
   EXPECT_EQ(test.bed.Quads().size(), 3);
 }
 
+std::string OldNumbers(int count) {
+  std::string triples = ":a :old 0";
+  for (int i = 1; i < count; ++i) StrAppend(&triples, ", ", i);
+  return triples;
+}
+
 TEST(BatchedUpdatesTest, AnUpdateThatCannotFitStopsBeforeItChangesAnything) {
   for (const uint32_t replicas : {0u, 1u}) {
     BatchedBed test({.nodes = 1, .shards = 1, .replicas = replicas});
-    std::string numbers = "0";
-    for (int i = 1; i < 200; ++i) StrAppend(&numbers, ", ", i);
-    ASSERT_EQ(test.bed.Insert(StrCat(":a :old ", numbers)), 200);
+    ASSERT_EQ(test.bed.Insert(OldNumbers(200)), 200);
     // The 40,000 insertions need 800 KB.
     sim::SimDisk& disk = test.cluster.process(test.bed.node).disk();
     const uint64_t ample = disk.capacity_bytes(), reserve = ReserveFor(disk.Space()->total_bytes);
@@ -145,6 +149,65 @@ TEST(BatchedUpdatesTest, AnUpdateThatCannotFitStopsBeforeItChangesAnything) {
     EXPECT_EQ(test.Await(), "done");
     EXPECT_EQ(PrivacyBed::Field(test.Ask("GET"), "insertions"), "40000");
   }
+}
+
+TEST(BatchedUpdatesTest, TheRoomCheckCountsTheBytesOfNewTerms) {
+  BatchedBed test(kOneShard);
+  ASSERT_EQ(test.bed.Insert(OldNumbers(100)), 200);
+  sim::SimDisk& disk = test.cluster.process(test.bed.node).disk();
+  const uint64_t reserve = ReserveFor(disk.Space()->total_bytes);
+  // The rows of the 10,000 insertions would fit, but not their terms.
+  disk.set_capacity_bytes(disk.used_bytes() + 2 * reserve + (600u << 10));
+  test.cluster.world().RunFor(seconds(20));
+  ASSERT_TRUE(Says(test.Start("INSERT { :a :hash ?h } WHERE { :a :old ?x, ?y "
+                              "BIND(SHA256(CONCAT(STR(?x), ' ', STR(?y))) AS ?h) }"),
+                   202));
+  EXPECT_EQ(test.Await(), "stopped");
+  EXPECT_TRUE(Says(test.Ask("GET"), 200, "provide more space"));
+  EXPECT_EQ(PrivacyBed::Field(test.Ask("GET"), "staged"), "0");
+  EXPECT_EQ(test.bed.Insert(":b :old 1"), 200);
+}
+
+TEST(BatchedUpdatesTest, AFullDiskRefusesABatchedDeletionAndSaysWhy) {
+  BatchedBed test(kOneShard);
+  ASSERT_EQ(test.bed.Insert(":a :old 1"), 200);
+  sim::SimDisk& disk = test.cluster.process(test.bed.node).disk();
+  disk.set_capacity_bytes(disk.used_bytes() + (64u << 10));
+  test.cluster.world().RunFor(seconds(10));
+  EXPECT_TRUE(Says(test.Start("CLEAR DEFAULT"), 507, "Use an ordinary DELETE or DROP"));
+}
+
+TEST(BatchedUpdatesTest, LostBatchesStopAnUpdateOnceAndAreCounted) {
+  constexpr size_t kShards = 2, kBatches = 5;
+  BatchedBed test({.nodes = 4, .shards = kShards, .replicas = 1});
+  ASSERT_TRUE(
+      Says(test.bed.Update(InsertionOf(StrCat(OldNumbers(400), ". ", kOneValueShape))), 200));
+  ASSERT_TRUE(Says(test.Start("INSERT { ?s :v ?y } WHERE { :a :old ?x, ?y "
+                              "BIND(IRI(CONCAT('urn:s', STR(?x))) AS ?s) }"),
+                   202));
+  ASSERT_EQ(test.Await(), "stopped");
+  ASSERT_TRUE(Says(test.bed.Update(StrCat(kPairPrologue, "DROP GRAPH shapes:")), 200));
+  const auto position_of = [&test](const std::string& iri) {
+    return test.cluster.node(test.bed.node)->shards().map().Of(rdf::Term::Iri(iri));
+  };
+  const size_t position = (position_of("urn:u") + 1) % kShards;
+  size_t lost_batches = 0;
+  for (size_t i = 0; i < kBatches; ++i)
+    if (position_of(StrCat("urn:u/insert/", i)) == position) ++lost_batches;
+  ASSERT_GE(lost_batches, 2);
+  const placement::ShardRow lost = test.cluster.directory().shards[position];
+  test.bed.node = NodeId(lost.voters.front().value() % 4 + 1);
+  test.cluster.process(lost.voters.front()).Crash();
+  test.cluster.world().RunFor(seconds(10));
+  ASSERT_TRUE(Says(test.bed.Ask("POST", StrCat("/shards/", lost.id, "/recover?empty=true")), 200));
+  test.cluster.world().RunFor(seconds(15));
+
+  ASSERT_TRUE(Says(test.Ask("POST"), 200));
+  EXPECT_EQ(test.Await(), "stopped");
+  EXPECT_TRUE(Says(test.Ask("GET"), 200, "has lost a batch of insertions"));
+  ASSERT_TRUE(Says(test.Ask("POST"), 200));
+  EXPECT_EQ(test.Await(), "done");
+  EXPECT_EQ(PrivacyBed::Field(test.Ask("GET"), "lost_batches"), StrCat(lost_batches));
 }
 
 TEST(BatchedUpdatesTest, AnErasureRemovesAStoppedUpdateThatHasChangedNothing) {

@@ -39,6 +39,8 @@ constexpr uint32_t kFailuresShownFrom = 2;
 constexpr size_t kErrorBytesMax = 4096;
 // A change needs about so much of a disk, for a packed row in four orders.
 constexpr uint64_t kDiskBytesPerChange = 20;
+// A staged batch lies in the Raft log, the store's log and a table, and its new terms come on top.
+constexpr uint64_t kDiskBytesPerStagedByte = 4;
 
 // An update that has ended or stopped is not read again until its record changes.
 struct Rest {
@@ -70,12 +72,15 @@ std::string ErrorTextOf(const Status& status) {
 }
 
 // `room` is absent if it is unknown.
-Status CheckRoomForChanges(uint64_t changes, std::optional<uint64_t> room) {
-  if (!room || changes <= *room / kDiskBytesPerChange) return OkStatus();
-  return FailedPrecondition("its first ", changes, " changes would need about ",
-                            changes * kDiskBytesPerChange >> 10,
-                            " KB for each replica, and the disks have room for ", *room >> 10,
-                            " KB; provide more space, or change fewer quads at a time");
+Status CheckRoomForChanges(uint64_t changes, uint64_t staged_bytes, std::optional<uint64_t> room) {
+  const uint64_t needed =
+      std::max(changes * kDiskBytesPerChange, staged_bytes * kDiskBytesPerStagedByte);
+  if (!room || needed <= *room) return OkStatus();
+  return FailedPrecondition(
+      "its first ", changes, " changes would need about ", needed >> 10,
+      " KB for each replica, and the disks had room for ", *room >> 10,
+      " KB; provide more space, or change fewer quads at a time. Once the update is dropped, "
+      "`quadraft compact --erase` frees the space of what it has staged");
 }
 
 }  // namespace
@@ -123,6 +128,9 @@ struct Runner::Evaluation {
   std::shared_ptr<sparql::RunningQuery> run;
   // This is the same as `run` if the query reads remote shards.
   std::shared_ptr<sparql::GatheredQuery> gathered;
+  // This is the first known room of the disks, because their reports lag behind the staging.
+  std::optional<uint64_t> room;
+  uint64_t staged_bytes = 0;
 
   // These are the results of the last call of Advance.
   Status status;
@@ -369,7 +377,7 @@ void Runner::Stop() {
   for (const auto& ended : evaluations_) *ended = true;
 }
 
-Task<Status> Runner::Stage(Head* head, const Evaluation& evaluation) {
+Task<Status> Runner::Stage(Head* head, Evaluation& evaluation) {
   // Such a graph may be missing or share its batch with others, which resuming would not mend.
   if (evaluation.names_mergeable_graph) {
     proto::MutationRequest batch;
@@ -383,8 +391,11 @@ Task<Status> Runner::Stage(Head* head, const Evaluation& evaluation) {
   Progress next = head->progress;
   const uint64_t number = (evaluation.inserts ? next.insert_batches : next.delete_batches)++;
   next.staged_quads += evaluation.quads;
-  QR_CO_RETURN_IF_ERROR(CheckRoomForChanges(
-      next.staged_quads, context_.services.Get<PlacementController>().RoomForNewData()));
+  evaluation.staged_bytes += evaluation.packed.size();
+  if (!evaluation.room)
+    evaluation.room = context_.services.Get<PlacementController>().RoomForNewData();
+  QR_CO_RETURN_IF_ERROR(
+      CheckRoomForChanges(next.staged_quads, evaluation.staged_bytes, evaluation.room));
   OptimisticCommit commit;
   commit.internal_writes.inserts.push_back(
       QuadAt(head->BatchPattern(evaluation.inserts, number), evaluation.packed));
@@ -406,9 +417,11 @@ Task<Status> Runner::CommitBatch(Head* head, RequestScope scope, audit::Record* 
   QR_CO_ASSIGN_OR_RETURN(commit->internal_writes.deletes,
                          co_await heads_.quads().Read(place, head->at, 1));
   if (commit->internal_writes.deletes.empty()) {
-    next.error =
-        StrCat("the recovery of a shard has lost a batch of ", inserts ? "insertions" : "deletions",
-               "; if resumed, the update goes on without it");
+    if (++next.lost_batches == 1) {
+      next.error = StrCat(
+          "the recovery of a shard has lost a batch of ", inserts ? "insertions" : "deletions",
+          "; if resumed, the update goes on without all lost batches, and counts them");
+    }
     co_return co_await heads_.Set(head, next);
   }
   const auto writes = std::make_shared<StatusOr<txn::WriteSet>>();

@@ -36,7 +36,7 @@ class Runner {
   Task<Status> Evaluate(JobRun& run, Head* head, RequestScope scope, audit::Record* record);
   // Cancels the evaluation once the update is removed or this node stops running it.
   Task<void> Watch(std::string key, Head head, std::shared_ptr<std::atomic<bool>> ended);
-  Task<Status> Stage(Head* head, const Evaluation& evaluation);
+  Task<Status> Stage(Head* head, Evaluation& evaluation);
   Task<Status> CommitBatch(Head* head, RequestScope scope, audit::Record* record);
   Task<Status> EndOperation(Head* head);
 

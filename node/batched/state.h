@@ -45,6 +45,8 @@ struct Progress {
   uint64_t delete_batches = 0, insert_batches = 0, next_batch = 0, staged_quads = 0;
   // These count the quads of all committed batches.
   uint64_t deletions = 0, insertions = 0;
+  // The recovery of a shard has lost so many batches, of which only the first stops the update.
+  uint64_t lost_batches = 0;
   // Each commit sets these two, so no two states are equal.
   uint64_t version = 0;
   WallTime changed = {};

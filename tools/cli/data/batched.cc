@@ -137,6 +137,8 @@ Task<StatusOr<int>> FollowBatched(CommandClient& client, http::Request request, 
   if (state == "done" && !PrintsJson(output, last))
     std::cout << (last.contains("deletions") ? "committed " + counts : "done") << "\n";
   std::cout.flush();
+  if (const uint64_t lost = NumberAt(last, "lost_batches"); lost > 0)
+    std::cerr << "quadraft: the result is INCOMPLETE; batches lost with a shard: " << lost << "\n";
   if (tidies) {
     const Status removed = (co_await FetchBatched(client, BatchedRequest("DELETE", name))).status();
     if (!removed.ok() && !absl::IsNotFound(removed))
@@ -174,6 +176,7 @@ Task<StatusOr<int>> ManageBatched(CommandClient& client, const BatchedOptions& o
                                          {"DELETIONS", "deletions"},
                                          {"INSERTIONS", "insertions"},
                                          {"STAGED", "staged"},
+                                         {"LOST BATCHES", "lost_batches"},
                                          {"ERROR", "error"}}));
   }
   co_return 0;
