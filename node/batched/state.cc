@@ -17,7 +17,7 @@ constexpr char kCompressed = 'c', kPlain = 'p';
 // This is above the size of any entry of the log.
 constexpr size_t kUnpackedBytesMax = size_t{1} << 31;
 
-constexpr uint64_t Progress::*kCounters[] = {
+constexpr uint64_t Progress::* kCounters[] = {
     &Progress::fingerprint,    &Progress::operation,        &Progress::operations,
     &Progress::delete_batches, &Progress::insert_batches,   &Progress::next_batch,
     &Progress::staged_quads,   &Progress::deletions,        &Progress::insertions,
