@@ -117,15 +117,13 @@ Closure CutPowerAtName(FaultContext& context, CrashStyle style, size_t names_min
   Process& process = context.world->process(node);
   if (!process.running()) return nullptr;
   auto cut = std::make_shared<bool>(false);
-  process.disk().DieAtNth(kDiskName, 1 + context.random->Below(kNamesMax),
-                          [&context, &process, cut, style, names_min] {
-                            if (process.disk().unsynced_names() >= names_min) {
-                              context.took_effect();
-                              process.disk().set_next_crash(style);
-                            }
-                            *cut = true;
-                            process.Crash(CrashKind::kPower);
-                          });
+  const auto crash = [&context, &process, cut, style] {
+    context.took_effect();
+    process.disk().set_next_crash(style);
+    *cut = true;
+    process.Crash(CrashKind::kPower);
+  };
+  process.disk().DieAtNth(kDiskName, 1 + context.random->Below(kNamesMax), crash, names_min);
   return [&context, &process, node, cut] {
     process.disk().DieAtNth(0, 0, nullptr);
     if (*cut) context.restart(node, milliseconds(context.random->Between(1, kBackMaxMs)));

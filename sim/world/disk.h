@@ -99,7 +99,8 @@ class SimDisk : public SizedDisk {
   bool nth_pending() const { return nth_ops_ != 0; }
   // Power goes at the n-th operation of a kind in `ops`, in the middle of the event: that one and
   // all after it fail, and `cut` is called, which must crash the process. `ops` 0 ends it.
-  void DieAtNth(uint32_t ops, uint64_t n, Closure cut);
+  // While fewer than `names_min` changes of names are unsynced, the power lasts until a later one.
+  void DieAtNth(uint32_t ops, uint64_t n, Closure cut, size_t names_min = 0);
   // Fails each operation of a kind in `ops` with a chance of `ppm` in a million. Zero ends it.
   void FailWithChance(uint32_t ops, uint32_t ppm);
   // Appends that would pass this fail with ResourceExhausted after writing what fits. The reserve lies within: what another
@@ -264,7 +265,8 @@ class SimDisk : public SizedDisk {
   uint64_t injected_errors_ = 0;
   uint64_t refused_for_space_ = 0;
   uint32_t die_ops_ = 0;
-  uint64_t die_in_ = 0;
+  int64_t die_in_ = 0;
+  size_t die_names_min_ = 0;
   Closure on_death_;
   bool dead_ = false;  // Until the crash.
   uint64_t stalls_ = 0;

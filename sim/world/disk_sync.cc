@@ -12,7 +12,7 @@ constexpr uint32_t kMillion = 1'000'000;
 
 Status SimDisk::Inject(DiskOp op, std::string_view path) {
   bool fail = dead_;
-  if ((die_ops_ & op) != 0 && --die_in_ == 0) {
+  if ((die_ops_ & op) != 0 && --die_in_ <= 0 && unsynced_names() >= die_names_min_) {
     die_ops_ = 0;
     dead_ = fail = true;
     on_death_();
@@ -32,9 +32,10 @@ void SimDisk::FailNth(uint32_t ops, uint64_t n) {
   nth_left_ = n;
 }
 
-void SimDisk::DieAtNth(uint32_t ops, uint64_t n, Closure cut) {
+void SimDisk::DieAtNth(uint32_t ops, uint64_t n, Closure cut, size_t names_min) {
   die_ops_ = n == 0 ? 0 : ops;
-  die_in_ = n;
+  die_in_ = static_cast<int64_t>(n);
+  die_names_min_ = names_min;
   on_death_ = std::move(cut);
 }
 

@@ -485,6 +485,20 @@ TEST(SimDiskTest, PowerGoesAtTheNthOperation) {
   EXPECT_TRUE(disk.SyncDirectory("").ok());
 }
 
+TEST(SimDiskTest, PowerCutWaitsForUnsyncedNames) {
+  ManualExecutor executor;
+  SimDisk disk(3, &executor);
+  int cut = 0;
+  disk.DieAtNth(kDiskName, 1, [&cut] { ++cut; }, /*names_min=*/2);
+  ASSERT_TRUE(disk.Open("a", OpenMode::kCreate).ok());
+  ASSERT_TRUE(disk.SyncDirectory("").ok());
+  ASSERT_TRUE(disk.Open("b", OpenMode::kCreate).ok());
+  ASSERT_TRUE(disk.Remove("a").ok());
+  EXPECT_EQ(cut, 0);
+  EXPECT_FALSE(disk.SyncDirectory("").ok());
+  EXPECT_EQ(cut, 1);
+}
+
 TEST(SimDiskTest, AnImageHoldsWhatWasDurable) {
   ManualExecutor executor;
   SimDisk disk(3, &executor);
