@@ -138,7 +138,8 @@ constexpr Planted kPlanted[] = {
      "damage in what was synced is taken for a torn end and cut back (NuRaft#185; Protocol-"
      "Aware Recovery, FAST 2018)",
      "log"},
-    {"deferred-correction-lost", "a large update ignores the small ones that passed it while a worker decided its quads", "passing"},
+    {"deferred-correction-lost", "a large update ignores the small ones that passed it while a worker decided its quads", "passing", "",
+     "//store/state:ahead_mutant_test"},
     {"delete-misses-digest", "a deletion does not leave the content digest", "register"},
     {"distinct-by-hash-alone",
      "DISTINCT and GROUP BY take two rows for one when their hashes fall together", "sparql"},
