@@ -2,7 +2,7 @@
 // These are rows of the table in mutant_table.cc, which describes the columns.
 {"applied-commit-overlooked",
  "an update is validated after a commit has freed its locks, but before its writes are recent",
- "everything"},
+ "everything", "", "//tools/sim:node_mutant_test"},
 {"group-hides-change",
  "an update undoes another in the same commit, although a trigger, a ledger or a named feed exists",
  "everything"},

@@ -10,10 +10,12 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "core/txn/write_set.h"
 #include "node/base/rpc.h"
 #include "node/testing/elastic_cluster.h"
 #include "node/testing/operations_cluster.h"
 #include "node/testing/sim_cluster.h"
+#include "node/txn/shard_leader.h"
 
 namespace quadraft::node {
 namespace {
@@ -195,6 +197,56 @@ TEST(NodeMutantTest, UpdateDoesNotCommitAfterItsRightWasRevoked) {
   EXPECT_GT(
       WithPlantedBug("rights-changed-while-evaluated", RaceUpdatesWithRevocations).after_revocation,
       0);
+}
+
+// A commit is applied before its proposal's callback records its writes. The callbacks of earlier
+// entries run in between, so a stream of empty writes lets the test validate a read at that moment.
+class AppliedCommitRace {
+ public:
+  // Returns how often a read of the first shard was found valid although a commit had changed it.
+  static int StaleValidations() { return AppliedCommitRace().Run(); }
+
+ private:
+  static constexpr int kCommits = 20, kWriters = 16;
+
+  int Run() {
+    EXPECT_TRUE(cluster_.WaitUntilSettled());
+    Node& node = *cluster_.node(cluster_.shard_leader(0));
+    ShardLeader& leader = *node.transactions()->LeaderOf(cluster_.directory().shards.front().group);
+    for (int i = 0; i < kWriters; ++i) tasks_.Spawn(WriteAndValidate(leader, node.shards()[0]));
+    for (int i = 0; i < kCommits; ++i) {
+      const std::string update = StrCat("INSERT DATA { ", cluster_.SubjectIn(0), " <urn:p> ", i,
+                                        " . ", cluster_.SubjectIn(1), " <urn:p> ", i, " }");
+      EXPECT_EQ(cluster_.Update(NodeId{1}, update)->status, 200);
+    }
+    stopped_ = true;
+    cluster_.world().RunFor(seconds(1));
+    return stale_;
+  }
+
+  Task<void> WriteAndValidate(ShardLeader& leader, Shard& shard) {
+    const txn::Footprint reads_all{.reads = {{}}};
+    while (!stopped_) {
+      const auto since = co_await leader.Begin(MonotonicTime::max());
+      const uint64_t quads = shard.state().quad_count();
+      const auto written = co_await leader.Write(std::make_shared<txn::Footprint>(),
+                                                 txn::EncodeWriteSet({}), MonotonicTime::max(), {});
+      EXPECT_TRUE(since.ok() && written.ok());
+      if (!since.ok() || !written.ok()) break;
+      stale_ += shard.state().quad_count() != quads &&
+                leader.Holds(*since, reads_all, /*gives_way=*/false);
+    }
+  }
+
+  ElasticCluster cluster_{/*seed=*/1, {.nodes = 3, .shards = 2}};
+  TaskScope tasks_;
+  bool stopped_ = false;
+  int stale_ = 0;
+};
+
+TEST(NodeMutantTest, ReadIsInvalidAsSoonAsACommitIsApplied) {
+  EXPECT_EQ(AppliedCommitRace::StaleValidations(), 0);
+  EXPECT_GT(WithPlantedBug("applied-commit-overlooked", AppliedCommitRace::StaleValidations), 0);
 }
 
 // Counts the two-step paths in a chain with a distributed join, whose first attempt includes a dead
