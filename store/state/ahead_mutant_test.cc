@@ -32,9 +32,11 @@ uint64_t CountAfterPassing(int job) {
 
 int JobsThatMiscount() {
   int wrong = 0;
-  for (int job = 1; const uint64_t count = CountAfterPassing(job); ++job)
+  for (int job = 1;; ++job) {
+    const uint64_t count = CountAfterPassing(job);
+    if (count == 0) return wrong;
     wrong += count != kLargeUpdateQuads;
-  return wrong;
+  }
 }
 
 TEST(AheadMutantTest, QuadCountsTwiceIfDeferredCorrectionIsLost) {

@@ -226,11 +226,12 @@ class AppliedCommitRace {
 
   Task<void> WriteAndValidate(ShardLeader& leader, Shard& shard) {
     const txn::Footprint reads_all{.reads = {{}}};
+    const auto no_locks = std::make_shared<const txn::Footprint>();
+    const std::string no_writes = txn::EncodeWriteSet({});
     while (!stopped_) {
       const auto since = co_await leader.Begin(MonotonicTime::max());
       const uint64_t quads = shard.state().quad_count();
-      const auto written = co_await leader.Write(std::make_shared<txn::Footprint>(),
-                                                 txn::EncodeWriteSet({}), MonotonicTime::max(), {});
+      const auto written = co_await leader.Write(no_locks, no_writes, MonotonicTime::max());
       EXPECT_TRUE(since.ok() && written.ok());
       if (!since.ok() || !written.ok()) break;
       stale_ += shard.state().quad_count() != quads &&
