@@ -38,14 +38,7 @@ State Model::Initial() const {
   return state;
 }
 
-Hash128 Model::Print(const State& state) {
-  return Fingerprint({reinterpret_cast<const char*>(&state), sizeof state});
-}
-
-void Model::Successors(const State& state, bool with_text, std::function<void(Event&&)> take) {
-  now_ = &state;
-  with_text_ = with_text;
-  take_ = std::move(take);
+void Model::OfferEvents() {
   for (int operation = 0; operation < operations(); ++operation) ClientEvents(operation);
   if (faults_.feed) FeedEvents();
   DriverEvents();
@@ -57,11 +50,9 @@ void Model::Successors(const State& state, bool with_text, std::function<void(Ev
   }
 }
 
-void Model::FinishEvent() {
-  if (event_.violation.empty()) event_.violation = CheckRows(event_.next);
-  if (event_.violation.empty()) event_.violation = CheckClients(event_.next);
-  event_.print = Print(event_.next);
-  take_(std::move(event_));
+std::string Model::Check(const State& next) {
+  std::string violation = CheckRows(next);
+  return violation.empty() ? CheckClients(next) : violation;
 }
 
 std::string Model::CheckRows(const State& state) const {

@@ -1,5 +1,5 @@
-// A model of the protocol that changes a cluster's partitioner under load. The nodes do not have
-// this protocol yet: docs/adr/0050-repartitioning.md is its design, with the rules P1 to P14.
+// A model of the protocol that changes a cluster's partitioner under load, with the rules P1 to P14
+// of docs/adr/0050-repartitioning.md.
 //
 //   ExploreResult result = ExploreRepartition({.operations = "X:P:w=ab", .timeouts = 1}).value();
 //

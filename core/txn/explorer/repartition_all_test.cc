@@ -3,6 +3,7 @@
 
 #include <iostream>
 
+#include "core/txn/explorer/planted_bugs.h"
 #include "core/txn/explorer/repartition.h"
 
 namespace quadraft::txn {
@@ -13,11 +14,8 @@ constexpr std::string_view kOperationKinds[] = {"P:w=a",     "P:w=bc",    "P:r=a
                                                 "P:r=b:w=a", "P:w=a:s=b", "S:r=ab"};
 
 uint64_t StatesWithoutViolation(const RepartitionScope& scope) {
-  const ExploreResult result = ExploreRepartition(scope).value();
-  std::string trace = result.violation;
-  for (const std::string& event : result.trace) StrAppend(&trace, "\n  ", event);
-  EXPECT_TRUE(result.whole) << scope.operations << ": " << trace;
-  return result.states;
+  SCOPED_TRACE(scope.operations);
+  return ExpectWholeSearch(ExploreRepartition(scope).value());
 }
 
 TEST(RepartitionAllTest, EveryPairOfOperations) {

@@ -3,24 +3,16 @@
 
 #include <gtest/gtest.h>
 
-#include <iostream>
-#include <set>
+#include "core/txn/explorer/planted_bugs.h"
 
 namespace quadraft::txn {
 namespace {
 
 using enum RepartitionBug;
 
-struct PlantedBug {
-  std::string_view name;
-  RepartitionScope scope;
-  // This is a part of the violation that the search must report.
-  std::string_view violation;
-};
-
 constexpr std::string_view kWrongRows = "has other rows than were committed";
 
-std::vector<PlantedBug> PlantedBugs() {
+std::vector<PlantedBugIn<RepartitionScope>> PlantedBugs() {
   const std::string write = "X:P:w=a", both = "X:P:w=ab", write_and_read = "X:P:w=a S:S:r=a";
   const std::string session = "X:P:w=a:s=a Y:P:w=a:s=a";
   return {
@@ -94,30 +86,12 @@ std::vector<PlantedBug> PlantedBugs() {
   };
 }
 
-std::string TraceOf(const ExploreResult& result) {
-  std::string trace = result.violation;
-  for (const std::string& event : result.trace) StrAppend(&trace, "\n  ", event);
-  return trace;
-}
+ExploreResult Explore(const RepartitionScope& scope) { return ExploreRepartition(scope).value(); }
 
-void ExpectNoViolation(const RepartitionScope& scope) {
-  const ExploreResult result = ExploreRepartition(scope).value();
-  EXPECT_TRUE(result.whole) << scope.operations << ": " << TraceOf(result);
-}
+void ExpectNoViolation(const RepartitionScope& scope) { ExpectWholeSearch(Explore(scope)); }
 
 TEST(RepartitionTest, EachPlantedBugIsKilledInAScopeThatPassesWithoutIt) {
-  std::set<RepartitionBug> killed;
-  for (PlantedBug planted : PlantedBugs()) {
-    SCOPED_TRACE(planted.name);
-    const ExploreResult result = ExploreRepartition(planted.scope).value();
-    std::cout << planted.name << ", after " << result.trace.size() << " events: " << TraceOf(result)
-              << "\n";
-    EXPECT_NE(result.violation.find(planted.violation), std::string::npos);
-    if (!result.violation.empty()) killed.insert(planted.scope.bug);
-    planted.scope.bug = kNone;
-    ExpectNoViolation(planted.scope);
-  }
-  EXPECT_EQ(killed.size() + 1, static_cast<size_t>(kCount));
+  ExpectAllKilled(PlantedBugs(), Explore);
 }
 
 TEST(RepartitionTest, TransactionOverBothShardsSurvivesEachFault) {

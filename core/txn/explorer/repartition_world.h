@@ -9,13 +9,11 @@
 
 #include <array>
 #include <cstdint>
-#include <functional>
 #include <string>
-#include <type_traits>
 #include <vector>
 
-#include "core/base/hash.h"
 #include "core/txn/explorer/history.h"
+#include "core/txn/explorer/plain_model.h"
 #include "core/txn/explorer/repartition.h"
 
 namespace quadraft::txn::repartition {
@@ -107,30 +105,19 @@ struct State {
   Rows written{};
   std::array<Stamp, kQuads> read_at{};
 };
-static_assert(std::has_unique_object_representations_v<State>, "a state is hashed as its bytes");
 
 struct Setting {
   RepartitionScope faults;
   Scope scope;
 };
 
-// search.h says what a model must have.
-class Model {
+class Model : public PlainModel<State> {
  public:
-  struct Event {
-    State next;
-    Hash128 print;
-    std::string text, violation;
-  };
-
   explicit Model(const Setting& setting)
       : faults_(setting.faults), scope_(setting.scope), order_(setting.scope) {}
 
   State Initial() const;
-  void Successors(const State& state, bool with_text, std::function<void(Event&&)> take);
-  static Hash128 Print(const State& state);
   std::string Stuck(const State& state) const;
-  void ForgetShared() {}
 
  private:
   using enum RepartitionBug;
@@ -138,17 +125,8 @@ class Model {
   bool Has(RepartitionBug bug) const { return faults_.bug == bug; }
   int operations() const { return static_cast<int>(scope_.operations.size()); }
 
-  // Offers the event in which `change` turns a copy of the present state into the next one.
-  template <typename Change, typename... Words>
-  void Offer(Change change, const Words&... words) {
-    event_ = {.next = *now_};
-    change(event_.next);
-    if (with_text_) StrAppend(&event_.text, words...);
-    FinishEvent();
-  }
-  void FinishEvent();
-  // A change calls this if its event is itself a violation.
-  void Violate(std::string what) { event_.violation = std::move(what); }
+  void OfferEvents() override;
+  std::string Check(const State& next) override;
   std::string CheckRows(const State& state) const;
   std::string CheckClients(const State& state);
 
@@ -180,11 +158,6 @@ class Model {
   const RepartitionScope& faults_;
   const Scope& scope_;
   SerialOrder order_;
-  // These are set during a call of Successors.
-  const State* now_ = nullptr;
-  bool with_text_ = false;
-  std::function<void(Event&&)> take_;
-  Event event_;
 };
 
 inline int ServingGeneration(const State& state) {
