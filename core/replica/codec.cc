@@ -180,8 +180,10 @@ Heartbeat DecodeHeartbeat(const proto::RaftHeartbeat& from, uint32_t version) {
   return heartbeat;
 }
 
-// Returns nothing if compressed data is malformed or too large.
+// Returns nothing if compressed data is malformed or too large, or if `version` has no orders and the chunk belongs to one.
 std::optional<SnapshotChunk> DecodeChunk(proto::RaftSnapshotChunk* from, uint32_t version, size_t* room) {
+  // The chunk may have left before this node was held back. Without its order, the node would take a follower for its leader.
+  if (version < kWireVersionSnapshotOrder && (from->leader() != 0 || from->send_to() != 0)) return std::nullopt;
   if (version >= kWireVersionElastic && from->compressed()) {
     auto plain = Decompress(from->data(), *room);
     if (!plain.ok()) return std::nullopt;
@@ -196,8 +198,8 @@ std::optional<SnapshotChunk> DecodeChunk(proto::RaftSnapshotChunk* from, uint32_
           .done = from->done(),
           .asks_base = version >= kWireVersionSnapshotBase && from->asks_base(),
           .mark = version >= kWireVersionWitness && from->mark(),
-          .send_to = NodeId(version >= kWireVersionSnapshotOrder ? from->send_to() : 0),
-          .leader = NodeId(version >= kWireVersionSnapshotOrder ? from->leader() : 0),
+          .send_to = NodeId(from->send_to()),
+          .leader = NodeId(from->leader()),
           .crc32c = from->crc32c(),
           .data = std::make_shared<const std::string>(std::move(*from->mutable_data())),
           .configuration_index = LogIndex(from->configuration_index()),

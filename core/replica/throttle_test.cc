@@ -123,5 +123,24 @@ TEST(ChunkCompressionTest, NeedsThePeersVersionAndTheAllowedFormats) {
   }
 }
 
+TEST(OrderedChunkTest, ANodeThatIsHeldBackDropsItInsteadOfFollowingItsSender) {
+  for (const raft::SnapshotChunk& chunk :
+       {raft::SnapshotChunk{.leader = NodeId(3)}, raft::SnapshotChunk{.send_to = NodeId(3)}}) {
+    LastBatch network;
+    Outbox outbox;
+    outbox.Add(kGroup, {.to = NodeId(2), .body = chunk});
+    outbox.Flush(network);
+    for (const uint32_t own : {kWireVersionSnapshotBase, kWireVersionSnapshotOrder}) {
+      proto::RaftBatch scratch;
+      uint32_t version = 0;
+      bool received = false;
+      const auto receive = [&](GroupId, const raft::Message&) { received = true; };
+      DecodeBatch(NodeId(1), NodeId(2), network.bytes, own, &scratch, &version, receive)
+          .IgnoreError();
+      EXPECT_EQ(received, own == kWireVersionSnapshotOrder);
+    }
+  }
+}
+
 }  // namespace
 }  // namespace quadraft::replica
