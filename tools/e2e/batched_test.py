@@ -4,9 +4,13 @@
     batched_test.py QUADRAFT
 """
 
+import http.server
+import json
 import os
 import pathlib
+import subprocess
 import sys
+import threading
 
 sys.path.append(str(pathlib.Path(__file__).parents[1] / "bench"))
 from harness import PASSWORD, UPDATE_HEADERS, basic_login, expect, require, run_checks, running, say  # noqa: E402
@@ -85,7 +89,31 @@ def check_rights(cluster):
     expect(cluster.cli("batched", "resume", "mine").splitlines()[-1], "committed 2 deletions and 2 insertions")
 
 
+class NodeWithLostBatches(http.server.BaseHTTPRequestHandler):
+    """Answers as a node does after a recovery, which node/batched/batched_updates_test.cc tests."""
+
+    def do_POST(self):
+        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        body = json.dumps({"name": "u", "state": "done", "deletions": 4, "insertions": 2, "lost_batches": 2}).encode()
+        self.send_response(200)
+        self.send_header("Content-Type", "application/json")
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+
+def check_lost_batches():
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), NodeWithLostBatches) as node:
+        threading.Thread(target=node.serve_forever, daemon=True).start()
+        words = [sys.argv[1], "batched", "resume", "u", "-e", f"127.0.0.1:{node.server_port}"]
+        resumed = subprocess.run(words, capture_output=True, text=True, check=False)
+        node.shutdown()
+    expect((resumed.returncode, resumed.stdout), (1, "committed 4 deletions and 2 insertions\n"))
+    require("INCOMPLETE" in resumed.stderr, resumed.stderr)
+
+
 def main():
+    check_lost_batches()
     with running(sys.argv[1], 1, "--query-memory-mb", "16") as cluster:
         cluster.await_formats()
         cluster.cli("dataset", "create", "books")

@@ -137,8 +137,6 @@ Task<StatusOr<int>> FollowBatched(CommandClient& client, http::Request request, 
   if (state == "done" && !PrintsJson(output, last))
     std::cout << (last.contains("deletions") ? "committed " + counts : "done") << "\n";
   std::cout.flush();
-  if (const uint64_t lost = NumberAt(last, "lost_batches"); lost > 0)
-    std::cerr << "quadraft: the result is INCOMPLETE; batches lost with a shard: " << lost << "\n";
   if (tidies) {
     const Status removed = (co_await FetchBatched(client, BatchedRequest("DELETE", name))).status();
     if (!removed.ok() && !absl::IsNotFound(removed))
@@ -147,6 +145,10 @@ Task<StatusOr<int>> FollowBatched(CommandClient& client, http::Request request, 
   }
   if (tidies && had_ended)
     std::cerr << "quadraft: that is the earlier result; the same command would now run it anew\n";
+  if (const uint64_t lost = NumberAt(last, "lost_batches"); lost > 0) {
+    co_return Aborted("the result is INCOMPLETE, because the recovery of a shard has lost ", lost,
+                      " of the update's batches; check the data, or restore a backup");
+  }
   if (state == "done") co_return 0;
   co_return Aborted("the update has changed nothing: ", TextAt(last, "error"));
 }
