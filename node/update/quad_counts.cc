@@ -118,7 +118,7 @@ Task<StatusOr<uint64_t>> CountClearedOnShards(txn::GraphClear clear, bool any_si
   using Target = txn::GraphClear::Target;
   // A dry run has the rights of its user, and the dataset's own names. A commit has neither.
   if (clear.in_one_dataset && !options.grants) {
-    auth::GraphRights whole_dataset({{.actions = auth::kRead}});
+    auth::GraphRights whole_dataset({auth::Grant{.actions = auth::kRead}});
     whole_dataset.ConfineTo(std::string(rdf::DatasetOfGraph(clear.graph)));
     options.grants = whole_dataset.ForShards();
     for (rdf::Term& graph : clear.spared) graph = rdf::OwnGraphName(graph);
