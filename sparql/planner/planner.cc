@@ -20,6 +20,17 @@ constexpr double kPrunedCostMin = 4000;
 // With less memory than this, a query leaves it to one thread.
 constexpr size_t kParallelMemoryBytesMin = 32u << 20;
 
+// A dataset has about this many datatypes, and as many languages, whatever its size.
+constexpr double kAnnotationsExpected = 16;
+
+// Returns how many different values an expression is expected to have in `rows` rows. A grouping by them is split among the threads only
+// if they are far fewer than the rows.
+double DistinctValuesOf(const Expression& expression, double rows) {
+  const bool is_annotation = expression.kind == ExpressionKind::kFunction &&
+                             (expression.function == "DATATYPE" || expression.function == "LANG" || expression.function == "LANGDIR");
+  return is_annotation ? std::min(rows, kAnnotationsExpected) : rows;
+}
+
 StatusOr<GraphSet> ResolveGraphs(const std::vector<rdf::Term>& graphs, ExecContext* context) {
   auto ids = std::make_shared<std::vector<TermId>>();
   if (std::any_of(graphs.begin(), graphs.end(), IsMergedNamedGraphs)) {
@@ -481,7 +492,7 @@ StatusOr<PlanPtr> Planner::PlanExtend(const Pattern& pattern, const PlanScope& s
   plan->alternatives.clear();
   plan->extensions.emplace_back(pattern.variable, pattern.condition.get());
   plan->vars.push_back(pattern.variable);
-  plan->distinct.push_back(child->rows);
+  plan->distinct.push_back(DistinctValuesOf(*pattern.condition, child->rows));
   plan->cost += child->rows;
   return Restricted(std::move(plan), scope);
 }

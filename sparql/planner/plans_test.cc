@@ -59,5 +59,15 @@ TEST(PlansTest, EveryCase) {
   EXPECT_GT(CheckGoldenCases("sparql/planner/testdata/plans.txt", [&](const std::string& query) { return PlanOf(query, view); }), 10u);
 }
 
+TEST(PlansTest, ExpectsFewGroupsOfDatatypesAndLanguages) {
+  const auto view = People();
+  for (const std::string_view function : {"DATATYPE", "LANG", "STR"}) {
+    const Query query = ParseQuery(StrCat("SELECT ?k (COUNT(*) AS ?n) { ?s <e:name> ?o BIND(", function, "(?o) AS ?k) } GROUP BY ?k"), {}).value();
+    const auto solutions = Solutions::Open(*query.pattern, query.variables, query.dataset, view, {}, query.projection).value();
+    const std::string plan = solutions->Report(ExplainForm::kText);
+    EXPECT_EQ(plan.substr(0, plan.find('\n')).find("(expected 16)") != std::string::npos, function != "STR") << plan;
+  }
+}
+
 }  // namespace
 }  // namespace quadraft::sparql
