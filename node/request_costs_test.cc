@@ -36,6 +36,8 @@ struct Costs {
 
 class RequestCostsTest : public ::testing::Test {
  protected:
+  explicit RequestCostsTest(uint32_t shards = kClusterShards) : shards_(shards) {}
+
   // Sends a request to a node. Each call gets a new number, from 1 on.
   using Request = std::function<void(NodeId, int number)>;
 
@@ -99,8 +101,9 @@ class RequestCostsTest : public ::testing::Test {
   }
 
   static inline const std::string kPrefix = "PREFIX : <http://example.org/> ";
+  const uint32_t shards_;
   ElasticCluster cluster_{/*seed=*/1,
-                          {.nodes = kClusterNodes, .shards = kClusterShards},
+                          {.nodes = kClusterNodes, .shards = shards_},
                           [](NodeId, NodeOptions* options) {
                             options->kv = {};
                             options->eager_fast_paths = false;
@@ -144,13 +147,26 @@ TEST_F(RequestCostsTest, PointRead) {
                Query("SELECT ?t { :n9 :text ?t }", {"entry 9"}));
 }
 
+// These do not depend on the number of shards.
+constexpr Costs kLookupByObject{.messages = 33, .round_trips = 5.8, .jobs = 5.5};
+
 TEST_F(RequestCostsTest, LookupByObject) {
-  ExpectAtMost({.messages = 48, .round_trips = 6.1, .jobs = 16},
+  ExpectAtMost(kLookupByObject,
+               Query("SELECT ?s { ?s :key 'key of 9' }", {"http://example.org/n9"}));
+}
+
+class ManyShardsCostsTest : public RequestCostsTest {
+ protected:
+  ManyShardsCostsTest() : RequestCostsTest(4 * kClusterShards) {}
+};
+
+TEST_F(ManyShardsCostsTest, LookupByObject) {
+  ExpectAtMost(kLookupByObject,
                Query("SELECT ?s { ?s :key 'key of 9' }", {"http://example.org/n9"}));
 }
 
 TEST_F(RequestCostsTest, TwoHops) {
-  ExpectAtMost({.messages = 42, .round_trips = 7.1, .jobs = 11},
+  ExpectAtMost({.messages = 36, .round_trips = 7.1, .jobs = 10},
                Query("SELECT ?t { :n9 :e ?x . ?x :text ?t }",
                      {"entry 273", "entry 276", "entry 2281", "entry 288", "entry 297"}));
 }

@@ -23,6 +23,8 @@ struct RemoteShards::RemoteRead {
   std::map<ShardId, std::vector<std::string>> subjects;
   // The node that has answered last for each shard.
   std::map<ShardId, NodeId> served_by;
+  // The few nodes that were chosen to serve all shards (cover_with_nodes.h). It may be empty.
+  std::map<ShardId, NodeId> cover;
   // The shards as they were at Begin. These are empty for a reading without a number.
   std::optional<ShardMap> map;
   // The first shard of each part, and its position in `map`.
@@ -38,6 +40,13 @@ struct RemoteShards::RemoteRead {
   std::set<NodeId> failed_sites;
   uint64_t joins = 0;
 
+  // Returns the node to ask first about a shard, if the reading has one already.
+  std::optional<NodeId> NodeFor(ShardId shard) const {
+    for (const auto* const nodes : {&served_by, &cover}) {
+      if (const auto found = nodes->find(shard); found != nodes->end()) return found->second;
+    }
+    return std::nullopt;
+  }
   void NoteWritten(const proto::ShardReadAnswer& answer) const {
     if (options.moment != nullptr)
       options.moment->highest = std::max(options.moment->highest, Timestamp(answer.written()));

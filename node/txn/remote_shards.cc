@@ -245,16 +245,15 @@ Task<void> RemoteShards::Deliver(RemoteReadPtr reading, Addressee to, proto::Sha
   done(std::move(answer));
 }
 
-// The node that has the view open comes first, then this one, and then the leader, which need not
-// ask another node before it opens a view.
+// The node that has the view open or is in the reading's cover comes first, then this one, and then
+// the leader, which need not ask another node before it opens a view.
 std::vector<NodeId> RemoteShards::ReplicasToAsk(const RemoteRead& reading,
                                                 const Addressee& to) const {
   std::vector<NodeId> nodes;
   const auto add = [&nodes](NodeId node) {
     if (std::find(nodes.begin(), nodes.end(), node) == nodes.end()) nodes.push_back(node);
   };
-  if (const auto open = reading.served_by.find(to.ref.id); open != reading.served_by.end())
-    add(open->second);
+  if (const std::optional<NodeId> chosen = reading.NodeFor(to.ref.id)) add(*chosen);
   // There are several only after a split, and then a node needs all of them.
   const std::span<const Shards::Part> parts = shards_.Overlapping(to.buckets);
   const auto all = [&parts](const auto& holds) {
@@ -302,14 +301,20 @@ const placement::Locality& RemoteShards::LocalityOf(NodeId node) const {
   return row == shards_.directory().nodes.end() ? unknown : row->second.locality;
 }
 
+int RemoteShards::DistanceTo(NodeId node) const {
+  const placement::Locality &own = LocalityOf(self_), &its = LocalityOf(node);
+  if (its.region != own.region) return 2;
+  return its.zone != own.zone ? 1 : 0;
+}
+
+size_t RemoteShards::BacklogOf(NodeId node) const {
+  const auto open = open_questions_.find(node);
+  return open == open_questions_.end() ? 0 : open->second / kBusierByQuestions;
+}
+
 void RemoteShards::PreferNearAndIdle(std::span<NodeId> nodes) const {
-  const placement::Locality& own = LocalityOf(self_);
-  std::ranges::stable_sort(nodes, {}, [&](NodeId node) {
-    const placement::Locality& its = LocalityOf(node);
-    const auto open = open_questions_.find(node);
-    return std::tuple(its.region != own.region, its.region != own.region || its.zone != own.zone,
-                      open == open_questions_.end() ? 0 : open->second / kBusierByQuestions);
-  });
+  std::ranges::stable_sort(
+      nodes, {}, [this](NodeId node) { return std::pair(DistanceTo(node), BacklogOf(node)); });
 }
 
 Task<RemoteShards::Answer> RemoteShards::Ask(RemoteReadPtr reading, Addressee to,

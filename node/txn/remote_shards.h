@@ -137,6 +137,10 @@ class RemoteShards {
   void ProbeIfAvoided(NodeId node);
   Task<void> Probe(NodeId node);
   const placement::Locality& LocalityOf(NodeId node) const;
+  // Returns 0 for a node of this zone, 1 for another of this region, and otherwise 2.
+  int DistanceTo(NodeId node) const;
+  // Grows with the questions that the node has not answered yet, and ignores small differences.
+  size_t BacklogOf(NodeId node) const;
   void PreferNearAndIdle(std::span<NodeId> nodes) const;
   Task<Status> AddSessions(Addressee of, Timestamp at, txn::SessionTable* all);
   Task<Status> AddKeyedRows(Addressee of, Timestamp at, store::SideTables* all);

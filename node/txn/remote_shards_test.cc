@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "node/testing/elastic_cluster.h"
+#include "node/txn/cover_with_nodes.h"
 #include "node/txn/spread_over_nodes.h"
 
 namespace quadraft::node {
@@ -50,6 +51,35 @@ TEST(SpreadOverNodesTest, MovesEarlierShardsToMakeRoom) {
   EXPECT_EQ(shards, (std::map<NodeId, int>{{a, 2}, {b, 2}, {c, 2}}));
 }
 
+// Returns the chosen node of each shard, or zero. Node `busy` has a backlog of 2.
+std::vector<uint64_t> CoverOf(const std::vector<std::vector<uint32_t>>& holders, uint32_t asker,
+                              uint32_t busy = 0) {
+  std::vector<std::vector<NodeId>> candidates;
+  candidates.reserve(holders.size());
+  for (const auto& nodes : holders) candidates.emplace_back(nodes.begin(), nodes.end());
+  const auto backlog = [busy](NodeId node) -> size_t { return node == NodeId(busy) ? 2 : 0; };
+  CoverWithNodes(NodeId(asker), backlog, &candidates);
+  std::vector<uint64_t> chosen;
+  chosen.reserve(holders.size());
+  for (const auto& nodes : candidates) chosen.push_back(nodes.empty() ? 0 : nodes.front().value());
+  return chosen;
+}
+
+TEST(CoverWithNodesTest, TakesTheNodeWithTheMostShardsUnlessItIsBusy) {
+  const std::vector<std::vector<uint32_t>> holders = {{1, 3}, {2, 3}, {}, {1, 3}, {4, 5}};
+  EXPECT_EQ(CoverOf(holders, 7), (std::vector<uint64_t>{3, 3, 0, 3, 4}));
+  EXPECT_EQ(CoverOf(holders, 7, /*busy=*/3), (std::vector<uint64_t>{1, 2, 0, 1, 4}));
+}
+
+TEST(CoverWithNodesTest, AskersShareEqualNodesUnlessOneLeadsAllShards) {
+  std::set<std::vector<uint64_t>> covers;
+  for (const uint32_t asker : {1, 2, 3}) {
+    covers.insert(CoverOf({{4, 5, 6}, {5, 4, 6}}, asker));
+    EXPECT_EQ(CoverOf({{5, 4, 6}, {5, 4, 6}}, asker), (std::vector<uint64_t>{5, 5}));
+  }
+  EXPECT_EQ(covers, (std::set<std::vector<uint64_t>>{{4, 4}, {5, 5}, {6, 6}}));
+}
+
 TEST(RemoteShardsTest, DistributedJoinReplacesADeadNode) {
   const NodeId reader{4};
   ElasticCluster cluster(/*seed=*/1, {.empty_node = reader});
@@ -69,7 +99,8 @@ TEST(RemoteShardsTest, DistributedJoinReplacesADeadNode) {
               std::string::npos);
   };
   expect_counts(1, 0);
-  cluster.process(NodeId{2}).Crash();
+  // The reader asks only node 2 before the join, so it is the join that finds node 3 dead.
+  cluster.process(NodeId{3}).Crash();
   cluster.world().RunFor(seconds(1));
   expect_counts(2, 1);
   expect_counts(3, 1);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/txn/cover_with_nodes.h"
 #include "node/txn/range_view.h"
 #include "node/txn/remote_read_state.h"
 #include "node/txn/spread_over_nodes.h"
@@ -64,13 +65,18 @@ class RemoteShards::Source : public sparql::ShardSource {
       return nodes;
     std::vector<std::vector<NodeId>> candidates;
     candidates.reserve(shards.size());
-    for (const size_t shard : shards) {
-      const bool here = !evenly && local_[shard].view != nullptr;
-      candidates.push_back(here ? std::vector{remote_.self_} : HealthyReplicasOf(shard));
+    for (const size_t shard : shards)
+      candidates.push_back(evenly ? HealthyReplicasOf(shard) : NearestReplicasOf(shard));
+    const auto backlog = [this](NodeId node) { return remote_.BacklogOf(node); };
+    if (evenly) {
+      SpreadOverNodes(&candidates);
+    } else {
+      CoverWithNodes(remote_.self_, backlog, &candidates);
     }
-    if (evenly) SpreadOverNodes(&candidates);
     for (size_t i = 0; i < nodes.size(); ++i) {
-      if (!candidates[i].empty()) nodes[i] = candidates[i].front().value();
+      if (candidates[i].empty()) continue;
+      nodes[i] = candidates[i].front().value();
+      if (!evenly) reading_->cover[reading_->refs[shards[i]].id] = candidates[i].front();
     }
     return nodes;
   }
@@ -117,6 +123,18 @@ class RemoteShards::Source : public sparql::ShardSource {
     return nodes;
   }
 
+  // A reading stays with the node that it has chosen or asked, which has the shard's view open.
+  std::vector<NodeId> NearestReplicasOf(size_t shard) const {
+    if (local_[shard].view != nullptr) return {remote_.self_};
+    std::vector<NodeId> nodes = HealthyReplicasOf(shard);
+    if (nodes.empty()) return nodes;
+    const NodeId first = nodes.front();
+    if (first == reading_->NodeFor(reading_->refs[shard].id)) return {first};
+    const int nearest = remote_.DistanceTo(first);
+    std::erase_if(nodes, [&](NodeId node) { return remote_.DistanceTo(node) > nearest; });
+    return nodes;
+  }
+
   RemoteShards& remote_;
   const RemoteReadPtr reading_;
   const ShardMap& map_;
@@ -152,6 +170,7 @@ Task<void> RemoteShards::DeliverToSite(RemoteReadPtr reading, NodeId node, proto
   if (answer.ok()) reading->NoteWritten(*answer);
   if (answer.ok()) co_return done(std::move(*answer->mutable_body()));
   reading->failed_sites.insert(node);
+  std::erase_if(reading->cover, [node](const auto& chosen) { return chosen.second == node; });
   done(answer.status());
 }
 

@@ -317,7 +317,6 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
   // while those are small, then gathers a few quads, and then takes fragments of any size.
   Task<Status> TryMethods() {
     const MonotonicTime start = Now();
-    const std::vector<size_t> any_shard(1, 0);
     const GatherOptions given = gatherer_->options();
     // The queries of a procedure would lack the entailed quads, and an estimate runs none.
     if (query_.entailment == Entailment::kSimple && !given.limits.estimate_only) {
@@ -325,7 +324,7 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
       QR_CO_RETURN_IF_ERROR(co_await RunRemoteProcedures(query, gatherer_));
     }
     may_try_ = given.pushes && given.joins != JoinStrategy::kCentral && MayStopEarly() &&
-               given.shards->ChooseNodes(any_shard, /*evenly=*/false).front() != 0;
+               gatherer_->link().ChooseNodes().front() != 0;
     QR_CO_RETURN_IF_ERROR(co_await RewriteForShards());
     Status status = co_await PlanAndFill();
     if (!absl::IsResourceExhausted(status)) co_return status;
@@ -360,6 +359,8 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
   }
 
   Task<Status> PlanAndFill() {
+    // Only the event loop can choose the nodes, which a streamed fragment needs on the worker.
+    gatherer_->link().ChooseNodes();
     quadraft::Closure plan = [self = shared_from_this()] { self->MakePlan(); };
     co_await RunOffloaded(*gatherer_->options().executor, std::move(plan));
     QR_CO_RETURN_IF_ERROR(planned_.status());

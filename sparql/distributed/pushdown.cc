@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <numeric>
 #include <set>
 #include <utility>
 
@@ -101,8 +100,9 @@ std::shared_ptr<const store::ReadView> Pushdown::ViewWithoutQuads() const {
 void Pushdown::DescribeSamples(ReportedOperator* parent) const {
   parent->children.insert(parent->children.end(), samples_.begin(), samples_.end());
   for (const ReportedOperator& line : samples_) parent->expected_cost += line.expected_cost;
+  const std::vector<uint64_t>& nodes = gatherer_->link().nodes();
   if (options_.limits.estimate_only)
-    parent->expected_time = work_.TimeOn(std::set(nodes_.begin(), nodes_.end()).size());
+    parent->expected_time = work_.TimeOn(std::set(nodes.begin(), nodes.end()).size());
 }
 
 Task<Status> Pushdown::Offload(Status (Pushdown::*method)()) {
@@ -120,11 +120,9 @@ Task<Status> Pushdown::Run() {
 }
 
 Task<Status> Pushdown::RunStages() {
-  std::vector<size_t> shards(options_.shards->shard_count());
-  std::iota(shards.begin(), shards.end(), 0);
-  nodes_ = options_.shards->ChooseNodes(shards, /*evenly=*/false);
+  const std::vector<uint64_t>& nodes = gatherer_->link().ChooseNodes();
   const bool must_join = options_.joins == JoinStrategy::kNeverCentral;
-  if (std::ranges::count(nodes_, 0) == std::ssize(nodes_)) options_.joins = JoinStrategy::kCentral;
+  if (std::ranges::count(nodes, 0) == std::ssize(nodes)) options_.joins = JoinStrategy::kCentral;
   while (true) {
     if (must_join && options_.joins == JoinStrategy::kCentral)
       co_return ResourceExhausted("the join cannot be distributed either");
@@ -264,10 +262,6 @@ void Pushdown::Learn() {
 }
 
 Status Pushdown::TakeUnits() {
-  for (const ShardMessage& message : messages_) {
-    if (message.site != nullptr && message.bytes.empty())
-      std::ranges::replace(nodes_, message.site->node, 0);
-  }
   GatherCounts of_estimates;
   QR_RETURN_IF_ERROR(exchange_->TakeReplies(std::exchange(messages_, {}),
                                             current_ == nullptr ? &of_estimates : &counts_));
@@ -328,7 +322,7 @@ Status Pushdown::Begin(StageRun* run) {
   // early asks one shard first.
   const bool by_node =
       !HasLinks(stages_) && !stage.enough_rows && KnownRowsOf(*run) <= kSiteUnitRowsMax;
-  const std::span<const uint64_t> nodes(nodes_.data(), by_node ? nodes_.size() : 0);
+  const auto nodes = by_node ? gatherer_->link().nodes() : std::span<const uint64_t>();
   const JoinKeys keys(*options_.shards, *terms_, budget_, nodes);
   if (options_.limits.estimate_only) {
     NewTable(run);

@@ -113,8 +113,6 @@ class Pushdown : public std::enable_shared_from_this<Pushdown> {
   std::vector<ReportedOperator> samples_;
   bool has_split_ = false, breaks_ties_ = false;
   std::optional<double> stage_rows_max_;
-  // These are the nodes of all shards, as in ShardSource::ChooseNodes.
-  std::vector<uint64_t> nodes_;
   // A distributed join is considered when the current stage is expected to reach so many rows.
   double join_from_rows_ = 0;
   std::unique_ptr<JoinTask> join_task_;

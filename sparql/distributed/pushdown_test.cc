@@ -102,6 +102,18 @@ TEST_F(PushdownTest, StarGoesOnlyToTheShardsOfItsFamily) {
   EXPECT_EQ(Ask("SELECT (COUNT(DISTINCT ?i) AS ?n) { ?i ?p ?o }"), "100\n");
 }
 
+TEST_F(PushdownTest, StreamedFragmentAsksNodesUnlessItIsLong) {
+  constexpr std::string_view kStar = "SELECT * { ?i :kind :kind0 ; :label ?l }";
+  Load(500, {.shards = 12, .local = 0, .nodes = 2});
+  EXPECT_EQ(CountRows(kStar), 100);
+  EXPECT_EQ(shards_->questions(), 2u);
+
+  Load(5000, {.shards = 12, .local = 0, .rows_per_answer = 256, .nodes = 2});
+  EXPECT_EQ(CountRows(kStar), 1000);
+  EXPECT_GE(shards_->questions(), 2u + 12);
+  EXPECT_LE(moved_.rows, 1000u + 2 * 256);
+}
+
 TEST_F(PushdownTest, ShardsSendOnlyWhatTheAnswerNeeds) {
   Load(2000);
   EXPECT_EQ(

@@ -15,9 +15,9 @@ constexpr double kFewKeys = 64, kFewRoutedKeys = 1024;
 // node and from all.
 constexpr double kRowsPerSubject = 4, kRowsPerPathStart = 100, kRowsOfOpenPath = 1e12;
 constexpr double kUnestimatedRows = std::numeric_limits<double>::infinity();
-// The costs are in bytes. A listed key also costs its shard a lookup, and a filter costs the text
-// of a term for each row.
-constexpr double kCellCost = 12, kListedKeyCost = 24, kFilteredKeyCost = 1, kFilteredRowCost = 4;
+// The costs are in bytes. A listed key also costs its shard a look-up in the dictionary and a seek,
+// and so takes as many instructions as five cells. A filter costs the text of a term for each row.
+constexpr double kCellCost = 12, kListedKeyCost = 60, kFilteredKeyCost = 1, kFilteredRowCost = 4;
 // The keys of a subquery tend to be few, so it goes before stages that are this much smaller.
 constexpr double kSubqueryPrecedence = 4;
 constexpr double kFilteredKeysMax = 8e6;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -32,11 +33,13 @@ class StreamedFragment : public GatheredQuery,
         to_take_(query_.pattern->limit.value_or(kAllRows)),
         to_fetch_(stage.enough_rows.value_or(kAllRows)),
         exchange_(options(), &gatherer_->data().budget, TakeFragment(query_, options(), &stage),
-                  TargetsOf(*options().shards, stage), stage.enough_rows.has_value()),
+                  TargetsOf(*options().shards, stage), stage.enough_rows.has_value(),
+                  NodesFor(stage)),
         writer_(query_, options().limits),
         inline_terms_(columns_.size()) {}
 
   Status Open() {
+    exchange_.SeparateLongSites();
     questions_ = WantsMore() ? exchange_.Questions() : std::vector<ShardMessage>();
     return writer_.Open(format_);
   }
@@ -94,6 +97,12 @@ class StreamedFragment : public GatheredQuery,
 
   const GatherOptions& options() const {
     return explained_ ? explained_->options : gatherer_->options();
+  }
+  // The pages of a query with OFFSET or LIMIT fit together only if all ask shard by shard. The two
+  // parts of a local join must agree on which subjects lie together.
+  std::span<const uint64_t> NodesFor(const Stage& stage) const {
+    if (query_.pattern->kind == PatternKind::kSlice || !stage.links.empty()) return {};
+    return gatherer_->link().nodes();
   }
   bool WantsMore() const { return to_fetch_ > 0 && to_take_ > 0 && !exchange_.ended(); }
   bool HasRows() const { return to_take_ > 0 && (next_row_ < page_.rows() || !units_.empty()); }

@@ -127,6 +127,10 @@ Status Exchange::TakeReply(const ShardMessage& message, Pending* pending, Gather
     Separate(pending->shard);
     return OkStatus();
   }
+  if (pending->site != nullptr && reply.kind == Kind::kMoreRows && separates_long_sites_) {
+    Separate(pending->shard);
+    return OkStatus();
+  }
   if (reply.kind == Kind::kFailed) return reply.error;
   if (reply.kind == Kind::kLost) {
     ++counts->restarts;

@@ -61,6 +61,10 @@ class Exchange {
   Exchange(const GatherOptions& options, ExecContext* budget, const Fragment& fragment,
            const FragmentTargets& targets, bool stops_early, std::span<const uint64_t> nodes = {});
 
+  // Makes the shards of a node begin anew on their own if their rows exceed one page. The longest
+  // unit is then that of one shard, and a short answer still takes one question for each node.
+  void SeparateLongSites() { separates_long_sites_ = true; }
+
   bool ended() const { return pending_.empty(); }
   // There is at least one question, unless the exchange has ended or a unit can be taken.
   std::vector<ShardMessage> Questions();
@@ -107,6 +111,7 @@ class Exchange {
   const std::string fragment_;
   std::deque<Pending> pending_;
   size_t window_;
+  bool separates_long_sites_ = false;
 };
 
 }  // namespace quadraft::sparql

@@ -66,6 +66,7 @@ std::string ValueOf(const StatusOr<JsonResults>& results) {
 }
 
 constexpr std::string_view kAllNames = "SELECT DISTINCT * { ?s <urn:name> ?n }";
+constexpr std::string_view kFriendsOfSeven = "SELECT DISTINCT * { ?s <urn:knows> <urn:person7> }";
 
 TEST(GatherTest, TwoHopsMoveAsManyQuadsAtFourTimesTheData) {
   for (const size_t local : {0, 1}) {
@@ -80,6 +81,24 @@ TEST(GatherTest, TwoHopsMoveAsManyQuadsAtFourTimesTheData) {
       EXPECT_EQ(large->counts().quads, small->counts().quads) << text;
     }
   }
+}
+
+TEST(GatherTest, RoundAsksEachNodeOnceHoweverManyShardsItHas) {
+  for (const size_t count : {6, 48}) {
+    const auto shards = ShardsOf(500, {.shards = count, .local = 0, .nodes = 2});
+    EXPECT_EQ(RowsOf(Select(*shards, kFriendsOfSeven)), "15");
+    EXPECT_EQ(shards->questions(), 2u) << count << " shards";
+  }
+}
+
+TEST(GatherTest, ShardsFinishWhatTheirNodeHasNot) {
+  const auto paged = ShardsOf(500, {.shards = 6, .rows_per_answer = 64, .nodes = 2});
+  EXPECT_EQ(RowsOf(Select(*paged, kAllNames)), "500");
+
+  const auto failing = ShardsOf(500, {.shards = 6, .local = 0, .nodes = 2});
+  failing->FailSiteAt(1);
+  EXPECT_EQ(RowsOf(Select(*failing, kFriendsOfSeven)), "15");
+  EXPECT_EQ(failing->questions(), 2u + 3);
 }
 
 TEST(GatherTest, QuestionsThatStopEarlyMoveFewQuads) {

@@ -1,7 +1,6 @@
 #include "sparql/gather/gathered_searches.h"
 
 #include <algorithm>
-#include <numeric>
 #include <optional>
 #include <utility>
 
@@ -180,11 +179,7 @@ Status GatheredSearches::Add(const Hash128& key, Rows rows) {
 
 Task<Status> FetchSearches(Gatherer& gatherer) {
   if (!gatherer.data().searches.missed()) co_return OkStatus();
-  ShardSource& source = *gatherer.options().shards;
-  std::vector<size_t> shards(source.shard_count());
-  std::iota(shards.begin(), shards.end(), 0);
-  const auto fetch =
-      std::make_shared<SearchFetch>(gatherer, source.ChooseNodes(shards, /*evenly=*/false));
+  const auto fetch = std::make_shared<SearchFetch>(gatherer, gatherer.link().ChooseNodes());
   while (true) {
     Closure advance = [fetch] { fetch->Advance(); };
     co_await RunOffloaded(*gatherer.options().executor, std::move(advance));

@@ -13,6 +13,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "sparql/gather/shard_source.h"
 
@@ -43,6 +44,15 @@ class LayeredShards final : public ShardSource {
     base_->Ask(shard, std::move(question), std::move(done));
   }
   Route LastRoute(size_t shard) override { return base_->LastRoute(shard); }
+  std::vector<uint64_t> ChooseNodes(const std::vector<size_t>& shards, bool evenly) override {
+    return base_->ChooseNodes(shards, evenly);
+  }
+  void AskSite(const Site& site, const std::string& question, Done done) override {
+    base_->AskSite(site, question, std::move(done));
+  }
+  ViewPtr UnionOfLocalViews(const std::vector<size_t>& shards) override {
+    return base_->UnionOfLocalViews(shards);
+  }
 
  private:
   const std::shared_ptr<ShardSource> base_;

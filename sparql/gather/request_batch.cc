@@ -15,6 +15,7 @@ constexpr size_t kWindowMin = 16;
 Task<Status> RequestBatch::Run(std::shared_ptr<RequestBatch> batch, ShardLink& link) {
   batch->grants_ = link.options().grants;
   batch->source_ = link.options().shards;
+  batch->nodes_ = link.nodes();
   while (true) {
     Closure advance = [batch] { batch->status_ = batch->Advance(); };
     co_await RunOffloaded(*link.options().executor, std::move(advance));
@@ -25,10 +26,72 @@ Task<Status> RequestBatch::Run(std::shared_ptr<RequestBatch> batch, ShardLink& l
   }
 }
 
+// A site has all remote shards of its node, so that each batch of a read finds the same site open.
+void RequestBatch::FindSites() {
+  for (size_t shard = 0; shard < nodes_.size(); ++shard) {
+    if (nodes_[shard] != 0 && source_->LocalView(shard) == nullptr)
+      sites_[nodes_[shard]].push_back(shard);
+  }
+  std::erase_if(sites_, [](const auto& site) { return site.second.size() == 1; });
+}
+
+void RequestBatch::AddByNode(std::span<const size_t> shards, uint32_t number) {
+  for (const size_t shard : shards) {
+    const uint64_t node = nodes_.empty() ? 0 : nodes_[shard];
+    if (!sites_.contains(node) || !node_questions_[node].Join(shard, number)) Add(shard, number);
+  }
+}
+
+bool RequestBatch::NodeQuestion::Join(size_t shard, uint32_t number) {
+  if (queue.numbers.empty() || queue.numbers.back() != number) {
+    if (queue.numbers.size() == kRequestsMax) return false;
+    queue.numbers.push_back(number);
+    shards.emplace_back();
+  }
+  shards.back().push_back(shard);
+  return true;
+}
+
+Status RequestBatch::AskNodes() {
+  for (auto& [node, question] : node_questions_) {
+    if (messages_.size() == kShardsAtOnce) break;
+    const auto site = std::make_shared<ShardSource::Site>(ShardSource::Site{node, sites_.at(node)});
+    const size_t first = site->shards.front();
+    QR_ASSIGN_OR_RETURN(std::string bytes, NextQuestion(first, &question.queue));
+    messages_.push_back({.shard = first, .bytes = std::move(bytes), .site = site});
+  }
+  return OkStatus();
+}
+
+Status RequestBatch::TakePageOfNode(const ShardMessage& message) {
+  const NodeQuestion question = std::move(node_questions_.extract(message.site->node).mapped());
+  ShardPage page;
+  if (!message.bytes.empty()) {
+    QR_ASSIGN_OR_RETURN(page, DecodeAndTakeQuads(message, question.queue));
+  }
+  for (size_t i = 0; i < question.shards.size(); ++i) {
+    const uint32_t number = question.queue.numbers[i];
+    const bool has_ended = i < page.results.size() && !page.results[i].rest;
+    for (const size_t shard : question.shards[i]) {
+      if (has_ended) {
+        QR_RETURN_IF_ERROR(Finish(shard, number, std::exchange(page.results[i].rows, 0), {}));
+      } else {
+        Add(shard, number);
+      }
+    }
+  }
+  return OkStatus();
+}
+
 Status RequestBatch::Advance() {
-  if (!std::exchange(planned_, true)) QR_RETURN_IF_ERROR(Plan());
-  for (const ShardMessage& page : messages_) QR_RETURN_IF_ERROR(TakePage(page));
+  if (!std::exchange(planned_, true)) {
+    FindSites();
+    QR_RETURN_IF_ERROR(Plan());
+  }
+  for (const ShardMessage& page : messages_)
+    QR_RETURN_IF_ERROR(page.site != nullptr ? TakePageOfNode(page) : TakePage(page));
   messages_.clear();
+  QR_RETURN_IF_ERROR(AskNodes());
   for (auto& [shard, queue] : queues_) {
     if (messages_.size() == kShardsAtOnce) break;
     QR_ASSIGN_OR_RETURN(std::string question, NextQuestion(shard, &queue));
@@ -57,10 +120,10 @@ StatusOr<std::string> RequestBatch::NextQuestion(size_t shard, Queue* queue) {
   return EncodeQuestion(question);
 }
 
-Status RequestBatch::TakePage(const ShardMessage& message) {
-  QR_ASSIGN_OR_RETURN(const ShardPage page, DecodePage(message.bytes));
+StatusOr<ShardPage> RequestBatch::DecodeAndTakeQuads(const ShardMessage& message,
+                                                     const Queue& queue) {
+  QR_ASSIGN_OR_RETURN(ShardPage page, DecodePage(message.bytes));
   const size_t shard = message.shard;
-  Queue& queue = queues_[shard];
   if (page.results.size() > queue.asked.size()) {
     return DataLoss("shard ", source_->IdOf(shard),
                     " has answered more requests than it was asked");
@@ -70,6 +133,13 @@ Status RequestBatch::TakePage(const ShardMessage& message) {
   const size_t largest_at = queue.next + static_cast<size_t>(largest - page.results.begin());
   QR_RETURN_IF_ERROR(TakeQuads(shard, page, queue.numbers[largest_at]));
   quads_ += page.quads.size();
+  return page;
+}
+
+Status RequestBatch::TakePage(const ShardMessage& message) {
+  const size_t shard = message.shard;
+  Queue& queue = queues_[shard];
+  QR_ASSIGN_OR_RETURN(const ShardPage page, DecodeAndTakeQuads(message, queue));
   if (page.results.front().restarted && ++queue.restarts > kRestartsMax) {
     return ShardFailure(source_->IdOf(shard),
                         "its replicas keep failing in the middle of the read");

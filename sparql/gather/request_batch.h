@@ -3,6 +3,9 @@
 // A subclass numbers its requests and takes their results. The batch packs them into bounded
 // questions, asks the shards in parallel, and counts each row once across failovers. All virtual
 // methods run on a worker, one at a time.
+//
+// Requests can first go to whole nodes, with one question each. What that question does not finish
+// begins anew shard by shard, so cursors and failovers always belong to single shards.
 #ifndef QUADRAFT_SPARQL_GATHER_REQUEST_BATCH_H_
 #define QUADRAFT_SPARQL_GATHER_REQUEST_BATCH_H_
 
@@ -10,6 +13,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "core/base/task.h"
@@ -28,11 +32,16 @@ class RequestBatch {
   virtual ~RequestBatch() = default;
 
   // Returns once every request has finished. Call it on the event loop.
+  // AddByNode asks nodes only if the link has chosen them.
   static Task<Status> Run(std::shared_ptr<RequestBatch> batch, ShardLink& link);
 
  protected:
   // Queues the request with this number for a shard.
   void Add(size_t shard, uint32_t number) { queues_[shard].numbers.push_back(number); }
+  // Like Add for each of `shards`, but asks their nodes first. The request must be for quads, have
+  // no cursor, and match nothing in other remote shards. Finish may report the rows of a whole node
+  // for one of its shards.
+  void AddByNode(std::span<const size_t> shards, uint32_t number);
 
   // Calls Add for all requests.
   virtual Status Plan() = 0;
@@ -64,13 +73,32 @@ class RequestBatch {
     int restarts = 0;
   };
 
+  // The one question to a node.
+  struct NodeQuestion {
+    // Returns false if the question is full.
+    bool Join(size_t shard, uint32_t number);
+
+    Queue queue;
+    // The shards that each request of the queue stands for.
+    std::vector<std::vector<size_t>> shards;
+  };
+
   Status Advance();
+  void FindSites();
+  Status AskNodes();
+  Status TakePageOfNode(const ShardMessage& message);
+  StatusOr<ShardPage> DecodeAndTakeQuads(const ShardMessage& message, const Queue& queue);
   Status TakePage(const ShardMessage& message);
   StatusOr<std::string> NextQuestion(size_t shard, Queue* queue);
 
   std::optional<std::vector<auth::Grant>> grants_;
   std::shared_ptr<const ShardSource> source_;
   std::map<size_t, Queue> queues_;
+  // This is ShardLink::nodes.
+  std::vector<uint64_t> nodes_;
+  // These are the remote shards of each node that has several.
+  std::map<uint64_t, std::vector<size_t>> sites_;
+  std::map<uint64_t, NodeQuestion> node_questions_;
   bool planned_ = false;
   // Advance replaces the pages in here by the next questions.
   std::vector<ShardMessage> messages_;

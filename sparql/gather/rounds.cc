@@ -57,7 +57,11 @@ class MissBatch : public RequestBatch {
       QR_ASSIGN_OR_RETURN(const std::vector<size_t> shards, ShardsOf(miss));
       QR_RETURN_IF_ERROR(
           data_->NamePattern(charge_.Add(shards.size() * sizeof(number)), miss.pattern));
-      for (const size_t shard : shards) Add(shard, number);
+      if (miss.operation == ShardOperation::kQuads && RestsOf(miss) == nullptr) {
+        AddByNode(shards, number);
+      } else {
+        for (const size_t shard : shards) Add(shard, number);
+      }
     }
     return OkStatus();
   }
@@ -128,6 +132,7 @@ class MissBatch : public RequestBatch {
 
 Task<Status> FetchInRounds(Gatherer& gatherer, std::shared_ptr<Frontier> frontier) {
   const std::shared_ptr<GatheredData> data = SharedDataOf(gatherer);
+  gatherer.link().ChooseNodes();
   do {
     if (data->coverage.rounds() >= Gatherer::kRoundsMax) {
       co_return OverOwnLimit(

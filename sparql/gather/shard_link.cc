@@ -1,5 +1,7 @@
 #include "sparql/gather/shard_link.h"
 
+#include <algorithm>
+#include <numeric>
 #include <set>
 #include <utility>
 
@@ -65,6 +67,14 @@ struct ShardLink::Wave {
 
 ShardLink::~ShardLink() {
   for (const auto& [shard, reader] : readers_) reader->Cancel();
+}
+
+const std::vector<uint64_t>& ShardLink::ChooseNodes() {
+  if (!nodes_.empty()) return nodes_;
+  std::vector<size_t> shards(options_.shards->shard_count());
+  std::iota(shards.begin(), shards.end(), 0);
+  nodes_ = options_.shards->ChooseNodes(shards, /*evenly=*/false);
+  return nodes_;
 }
 
 std::shared_ptr<ShardReader> ShardLink::LocalReaderOf(const ShardMessage& question) {
@@ -138,6 +148,8 @@ Task<StatusOr<std::vector<ShardMessage>>> ShardLink::Ask(std::vector<ShardMessag
   for (ShardMessage& page : wave->pages) {
     page.route = page.site != nullptr ? ShardSource::Route{.node = page.site->node}
                                       : options_.shards->LastRoute(page.shard);
+    if (page.site != nullptr && page.site->join == 0 && page.bytes.empty())
+      std::ranges::replace(nodes_, page.site->node, 0);
   }
   co_return std::move(wave->pages);
 }

@@ -120,6 +120,12 @@ class ShardLink {
   // Makes Ask fail with ResourceExhausted once so many further quads have been reported.
   void LimitQuads(uint64_t quads) { quads_max_ = reported_quads_ + quads; }
 
+  // Has the source choose a node for each shard (ShardSource::ChooseNodes), unless it has already.
+  const std::vector<uint64_t>& ChooseNodes();
+  // Returns that choice, in which Ask replaces each node that fails by zero. It is empty before the
+  // first call of ChooseNodes. A worker may read it between calls of Ask.
+  const std::vector<uint64_t>& nodes() const { return nodes_; }
+
   // Asks different shards in parallel, and returns their pages in the order of the questions. After
   // an error, questions may still be open, so the source must not be asked again.
   Task<StatusOr<std::vector<ShardMessage>>> Ask(std::vector<ShardMessage> questions);
@@ -133,6 +139,7 @@ class ShardLink {
   GatherOptions options_;
   mutable uint64_t reported_quads_ = 0;
   uint64_t quads_max_ = UINT64_MAX;
+  std::vector<uint64_t> nodes_;
   // The readers of local shards and sites, by their shards.
   std::map<std::vector<size_t>, std::shared_ptr<ShardReader>> readers_;
 };

@@ -77,8 +77,8 @@ class ShardSource {
   };
 
   // Returns a node for each of `shards`, or zero for a shard that must be asked on its own. The
-  // nodes are those that Ask would try first, or with `evenly` as many different ones as possible.
-  // A node that has failed AskSite is not chosen again.
+  // nodes are few and near, and Ask then tries them first. With `evenly` they are instead as many
+  // different ones as possible. A node that has failed AskSite is not chosen again.
   virtual std::vector<uint64_t> ChooseNodes(const std::vector<size_t>& shards, bool evenly) {
     return std::vector<uint64_t>(shards.size());
   }

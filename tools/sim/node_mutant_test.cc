@@ -261,7 +261,8 @@ std::string CountPathsOfChain(int edges, const std::string& strategy) {
   EXPECT_EQ(cluster.Update(kReader, chain + "}")->status, 200);
   const http::Request force{.method = "PUT", .path = "/settings/query-joins", .body = strategy};
   EXPECT_EQ(cluster.Call(kReader, force)->status, 200);
-  cluster.process(NodeId{2}).Crash();
+  // The reader asks only node 2 before the join, so it is the join that finds node 3 dead.
+  cluster.process(NodeId{3}).Crash();
   cluster.world().RunFor(seconds(1));
   http::Request count = SimCluster::QueryRequest(
       "SELECT (COUNT(*) AS ?n) { SELECT * { ?a <urn:p>/<urn:p> ?c } LIMIT 9000 }", "", "text/csv");
