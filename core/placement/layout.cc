@@ -126,6 +126,18 @@ bool Layout::AddsPartners(size_t node, size_t shard, size_t without) const {
   });
 }
 
+int64_t Layout::Affinity(size_t node, size_t shard, size_t without) const {
+  const std::map<size_t, size_t>& partners = nodes_[node].partners;
+  const int64_t itself = Holds(node, shard) ? 1 : 0;
+  int64_t shared = 0;
+  for (const size_t other : shards_[shard].voters) {
+    const auto partner = partners.find(other);
+    if (other != without && partner != partners.end())
+      shared += static_cast<int64_t>(partner->second) - itself;
+  }
+  return shared;
+}
+
 bool Layout::IsHopeless(const Move& move) const {
   if (move.cancelled || move.to == NodeId()) return false;
   const size_t to = PositionOf(move.to);

@@ -95,6 +95,9 @@ class Layout {
   bool IsBusy(size_t node) const { return nodes_[node].streams >= policy_.streams_max; }
   // Returns true if the copy would give a node more partners than it should have.
   bool AddsPartners(size_t node, size_t shard, size_t without) const;
+  // Returns how many further shards `node` shares with the holders of the shard's other copies,
+  // except the one on `without`. A copy keeps its copyset best where this sum is high.
+  int64_t Affinity(size_t node, size_t shard, size_t without) const;
   // Returns true if the move is running, and its target will never finish the copy.
   bool IsHopeless(const Move& move) const;
   // Returns the best node for a copy that replaces the one on `from`, or kNone if no node can take

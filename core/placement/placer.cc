@@ -224,9 +224,12 @@ class Planner {
   }
 
   // Returns true if `to` can take the copy on `from` without bringing copies closer together.
-  bool Fits(size_t shard, size_t from, size_t to) const {
-    return IsHealthy(shard) && !layout_.Holds(to, shard) && layout_.HasRoom(to, shard) &&
+  bool Suits(size_t shard, size_t from, size_t to) const {
+    return !layout_.Holds(to, shard) && layout_.HasRoom(to, shard) &&
            layout_.ExposureAt(to, shard, from) <= layout_.ExposureAt(from, shard, kNone);
+  }
+  bool Fits(size_t shard, size_t from, size_t to) const {
+    return IsHealthy(shard) && Suits(shard, from, to);
   }
 
   void RelieveDisk(size_t node) {
@@ -307,36 +310,41 @@ class Planner {
            (target.load + state.load) / target.weight < source.load / source.weight;
   }
 
-  // Returns the shard whose move would best narrow the gap between two nodes, or kNone.
-  size_t ShardForGap(size_t from, size_t to) const {
-    size_t best = kNone;
-    std::tuple<bool, bool, bool, double> best_rank;
-    for (const size_t shard : nodes_[from].shards) {
-      if (!MayMoveForSize(shard, from, to, kDensityKeptForLoad) || !Fits(shard, from, to)) continue;
-      const std::tuple rank(!HoldsPartner(from, shard), !layout_.IsBusy(shards_[shard].sender),
-                            !layout_.AddsPartners(to, shard, from), shards_[shard].size);
-      if (best != kNone && rank <= best_rank) continue;
-      best = shard;
-      best_rank = rank;
+  // A move that would narrow the gap between two nodes.
+  struct SizeMove {
+    size_t shard = kNone, to = kNone;
+    // A higher rank is better. It prefers a copy without a partner, then the move that keeps the
+    // copysets best, then one that can begin now, then an empty target and a large shard.
+    std::tuple<bool, int64_t, bool, double, double> rank;
+  };
+
+  // The result may be a shard that is moving. Its next copy should follow the first one, so the
+  // node waits for it instead of breaking up the copyset of another shard.
+  SizeMove BestSizeMove(size_t from, const std::vector<size_t>& order, double mean_fill) const {
+    SizeMove best;
+    for (const size_t to : order) {
+      // A node that is full enough must not take what an emptier one will take soon.
+      if (nodes_[to].fill() >= (best.shard == kNone ? nodes_[from].fill() : mean_fill)) break;
+      for (const size_t shard : nodes_[from].shards) {
+        const Layout::Shard& it = shards_[shard];
+        if (!MayMoveForSize(shard, from, to, kDensityKeptForLoad)) continue;
+        if (!(it.moving ? it.all_live : IsHealthy(shard)) || !Suits(shard, from, to)) continue;
+        const bool begins = !it.moving && !layout_.IsBusy(to) && !layout_.IsBusy(it.sender);
+        const int64_t gain =
+            layout_.Affinity(to, shard, from) - layout_.Affinity(from, shard, kNone);
+        const SizeMove move{
+            shard, to, {!HoldsPartner(from, shard), gain, begins, -nodes_[to].fill(), it.size}};
+        if (best.shard == kNone || move.rank > best.rank) best = move;
+      }
     }
     return best;
   }
 
-  // Moves one shard from `from` to the emptiest of `order` that can take one. Returns whether it
-  // did.
+  // Moves one shard from `from` to one of the emptier nodes of `order`. Returns whether it did.
   bool Shed(size_t from, const std::vector<size_t>& order, double mean_fill) {
-    std::pair<size_t, size_t> blocked(kNone, kNone);
-    for (const size_t to : order) {
-      // A node that is full enough must not take what an emptier one will take soon.
-      if (blocked.first != kNone && nodes_[to].fill() >= mean_fill) break;
-      if (nodes_[to].fill() >= nodes_[from].fill()) continue;
-      if (blocked.first != kNone && layout_.IsBusy(to)) continue;
-      const size_t shard = ShardForGap(from, to);
-      if (shard == kNone) continue;
-      if (!layout_.IsBusy(to)) return Try(shard, from, to, Reason::kSize);
-      blocked = {shard, to};
-    }
-    return blocked.first != kNone && Try(blocked.first, from, blocked.second, Reason::kSize);
+    const SizeMove move = BestSizeMove(from, order, mean_fill);
+    if (move.shard == kNone || shards_[move.shard].moving) return false;
+    return Try(move.shard, from, move.to, Reason::kSize);
   }
 
   void BalanceSizes() {

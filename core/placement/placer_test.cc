@@ -157,6 +157,78 @@ TEST(PlacerTest, NodesThatJoinAnEmptyClusterGetTheirShareWithFewMoves) {
   EXPECT_LE(model.moves, 18);
 }
 
+// Returns how many nodes a greedy reader needs for all shards.
+size_t CoverOf(const Model& model) {
+  std::vector<ShardRow> left = model.directory.shards;
+  size_t cover = 0;
+  for (; !left.empty(); ++cover) {
+    std::map<NodeId, size_t> held;
+    for (const ShardRow& row : left) {
+      for (const NodeId node : row.voters) ++held[node];
+    }
+    const NodeId best =
+        std::ranges::max_element(held, {}, [](const auto& one) { return one.second; })->first;
+    std::erase_if(left, [best](const ShardRow& row) { return row.HasVoter(best); });
+  }
+  return cover;
+}
+
+size_t CopysetsOf(const Model& model) {
+  std::set<std::set<NodeId>> copysets;
+  for (const ShardRow& row : model.directory.shards)
+    copysets.emplace(row.voters.begin(), row.voters.end());
+  return copysets.size();
+}
+
+// The halves stay on the nodes of their source.
+void SplitAll(Model& model) {
+  for (ShardRow row : std::vector(model.directory.shards)) {
+    row.id = ShardId(model.directory.shards.size() + 1);
+    model.seen.shards[row.id].leader = row.voters.front();
+    model.directory.shards.push_back(row);
+  }
+}
+
+// The best cover has a third of the nodes, and the best placement has as many copysets.
+TEST(PlacerTest, ClusterThatDoublesKeepsFewCopysets) {
+  for (uint64_t seed = 1; seed <= 10; ++seed) {
+    Model model(3, 12, /*zone_count=*/seed % 2 == 0 ? 3 : 1, seed);
+    for (size_t nodes = 6; nodes <= 48; nodes *= 2) {
+      SplitAll(model);
+      while (model.directory.nodes.size() < nodes) model.Join();
+      model.Settle();
+      EXPECT_LE(CoverOf(model), nodes * 2 / 5) << "seed " << seed << ", " << nodes << " nodes";
+      EXPECT_LE(CopysetsOf(model), nodes) << "seed " << seed << ", " << nodes << " nodes";
+    }
+    for (const ShardRow& row : model.directory.shards)
+      EXPECT_EQ(model.ZonesOf(row.voters), model.zones);
+  }
+}
+
+TEST(PlacerTest, ClusterThatGrowsNodeByNodeKeepsFewCopysets) {
+  for (const uint64_t zones : {1, 3}) {
+    Model model(3, 12, zones);
+    for (size_t nodes = 4; nodes <= 24; ++nodes) {
+      if (nodes == 5 || nodes == 9 || nodes == 17) SplitAll(model);
+      model.Join();
+      model.Settle();
+    }
+    EXPECT_LE(CoverOf(model), zones == 3 ? 8 : 10);
+    EXPECT_LE(CopysetsOf(model), zones == 3 ? 8 : 36);
+  }
+}
+
+TEST(PlacerTest, NewNodeTakesThePlaceOfALostOneInItsCopyset) {
+  Model model(12, 96, 3);
+  ASSERT_EQ(CopysetsOf(model), 4);
+  model.State(3).liveness = Liveness::kDead;
+  model.Settle();
+  model.directory.nodes[model.Join()].locality = model.directory.nodes[NodeId(3)].locality;
+  model.Settle();
+  EXPECT_EQ(CoverOf(model), 4);
+  EXPECT_LE(CopysetsOf(model), 6);
+}
+
 std::set<std::string> RegionsOf(const Model& model, const ShardRow& row) {
   std::set<std::string> regions;
   for (const NodeId node : row.voters)
