@@ -9,7 +9,8 @@
 namespace quadraft::sparql {
 namespace {
 
-// So few keys are always sent. The second bound is for those that go only to their owners.
+// So few keys are always sent. Keys that go only to their owners are not worth a round of estimates
+// up to the second bound, but estimates that are known already decide about them.
 constexpr double kFewKeys = 64, kFewRoutedKeys = 1024;
 // These stand in for estimates: the rows of a star for one subject, and those of a path from one
 // node and from all.
@@ -215,8 +216,9 @@ KeyChoice ChooseKeys(const StageRun& run, size_t shards, bool eager) {
     choice.filtered.push_back(column);
     const double sent = keys_of(column).count * (stage.center == variable ? 1 : copies);
     const double cost = sent * kListedKeyCost + rows * share(column) * row_cost;
-    const bool pays = stage.kind == Stage::Kind::kPath ||
-                      AreFew(stage, variable, keys_of(column)) ||
+    const bool few =
+        run.estimate ? keys_of(column).count <= kFewKeys : AreFew(stage, variable, keys_of(column));
+    const bool pays = stage.kind == Stage::Kind::kPath || few ||
                       cost < std::min(rows * row_cost, filter_cost(column, rows));
     if (!pays || cost >= best || sent > kListedKeysMax * copies) continue;
     best = cost;
