@@ -13,6 +13,7 @@ constexpr std::string_view kMaybeNames[] = {
     "backup-without-hold",     // A backup places no hold, so that it may find versions gone.
     "compress-small-entries",  // From 16 bytes on.
     "decision-awaits-others",  // A commit waits, so that others share its entry.
+    "declares-without-pause",  // A leader declares its shard quiet just after a write.
     "eager-idle-cut",          // The log is cut however short it is, and although the node is busy.
     "eager-idle-merge",        // An idle space merges its runs however few their rows are.
     "eager-kv-work",           // LevelDB's background work is done at once.
@@ -26,6 +27,7 @@ constexpr std::string_view kMaybeNames[] = {
     "early-spill",             // A query's sorts, joins and groups go by way of the disk from the first row on.
     "evaluation-gives-way",    // An update's evaluation counts as long from the start.
     "far-objects",             // A sender treats objects as scattered over a dictionary beyond the cache.
+    "few-quads-not-copied",    // A selective query reads remote shards as a large one does.
     "few-terms-together",      // A few terms get their ids as many would.
     "few-writes-abridged",     // A small write set stays encoded and is latched like a bulk entry.
     "filter-of-subjects",      // A small packed run filters only subjects, as a large one does.
@@ -33,7 +35,9 @@ constexpr std::string_view kMaybeNames[] = {
     "fragment-lost-midway",    // A fragment begins anew after some of its rows have arrived.
     "fresh-kv-log",            // An opened store writes its log to a table and begins a new one.
     "heads-abridged",          // Prepares of an elastic cluster list three participants.
+    "leader-confirms-itself",  // A node collects no confirmations for its timestamp.
     "lookup-off-loop",         // A query that would be answered at once goes to a worker.
+    "paced-snapshot",          // A receiver works in slices, as if its node were committing.
     "prepare-in-chunks",       // A small transaction is uploaded and kept alive like a large one.
     "proposal-refused",        // As if too many proposals were pending.
     "quad-sought-by-predicate", // A writer looks a quad up as in a large batch with one predicate.
@@ -44,6 +48,7 @@ constexpr std::string_view kMaybeNames[] = {
     "run-ends-at-a-miss",      // A read fails as soon as its run lacks any remote quads.
     "shard-read-refused",      // A replica turns a question away, so that another one goes on.
     "short-append-batch",      // An Append of one entry.
+    "short-copy",              // A replica finds three quads too many to copy.
     "short-filter-pieces",     // A run's filter is written in pieces of some words.
     "short-fold-slice",        // Recent quads are written a few rows at a time.
     "short-merge-slice",       // Runs are merged a few rows at a time.
@@ -56,6 +61,7 @@ constexpr std::string_view kMaybeNames[] = {
     "short-term-sweep",        // Unused terms are forgotten one block at a time.
     "single-pattern-as-fragment", // A pattern that could stream as quads runs as a fragment.
     "slow-apply-turn",         // One entry is applied per turn of the loop, or a part of it.
+    "slow-declaration",        // A leader waits before it tells the oracle that it is quiet.
     "slow-fragment",           // A replica may take over a second for an answer to another node.
     "small-apply-batch",       // Each applied entry is a write of its own; parts are small.
     "small-inflight-window",   // One Append at a time to a follower.
@@ -120,6 +126,11 @@ constexpr std::string_view kSometimesNames[] = {
     "read-confirmed-by-asking",
     "read-failed-by-step-down",
     "read-without-timestamp",
+    "pattern-planned",
+    "confirmation-missed",
+    "read-by-quiet-mark",
+    "read-of-copied-quads",
+    "shard-declared-quiet",
     "removed-leader-stepped-down",
     "removed-node-was-told",
     "run-swept",

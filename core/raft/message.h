@@ -49,6 +49,8 @@ struct Append {
   RaftTerm prev_term;
   LogIndex commit;
   std::vector<Entry> entries;
+  // It only brings the commit index to a follower that has acknowledged everything.
+  bool needs_no_reply = false;
 };
 // Accepted: the replier's log durably equals the leader's up to `index`. Rejected: it has no entry
 // (index, prev_term); the hint is the last entry of the replier that may equal one of the leader's

@@ -63,7 +63,7 @@ void Raft::OnAppend(NodeId from, Append append) {
     log_.Append(std::move(entry));
   }
   SetCommit(QR_MUTANT("commit-beyond-append") ? append.commit : std::min(append.commit, last_new));
-  AcknowledgeAppend(from, last_new);
+  if (!append.needs_no_reply) AcknowledgeAppend(from, last_new);
 }
 
 // Leaves only when everything up to `index` is durable here.

@@ -372,6 +372,7 @@ bool Raft::SendAppend(Leader& leader, Progress& peer) {
     return false;
   }
   Append append{.prev_index = prev, .prev_term = *prev_term, .commit = commit_};
+  append.needs_no_reply = !has_entries && !peer.append_wanted && peer.match == prev;
   size_t bytes = 0;
   if (has_entries) {
     const size_t entries_max = SIM_MAYBE("short-append-batch") ? 1 : options_.append_entries_max;

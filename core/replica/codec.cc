@@ -142,6 +142,7 @@ std::optional<Append> DecodeAppend(proto::RaftAppend* from, uint32_t version, si
   Append append{.prev_index = LogIndex(from->prev_index()),
                 .prev_term = RaftTerm(from->prev_term()),
                 .commit = LogIndex(from->commit())};
+  append.needs_no_reply = from->needs_no_reply() && from->entries().empty();
   append.entries.reserve(from->entries_size());
   LogIndex index = append.prev_index;
   for (auto& entry : *from->mutable_entries()) {
@@ -290,6 +291,7 @@ void Outbox::EncodeAppend(const Append& append, bool compress, proto::RaftMessag
   to->set_prev_index(append.prev_index.value());
   to->set_prev_term(append.prev_term.value());
   to->set_commit(append.commit.value());
+  to->set_needs_no_reply(append.needs_no_reply);
   for (const raft::Entry& entry : append.entries) {
     auto* e = to->add_entries();
     e->set_term(entry.term.value());

@@ -51,7 +51,7 @@ inline constexpr int kBatchMessagesMax = 1 << 20;
 //   14 records that are no quads in the log (core/txn/records.h),
 //   15 elastic clusters: groups that come and go, more than 31 learners, compressed snapshot chunks,
 //   16 fragments that know numbers and years of any length, and redacted partition plans,
-//   17 erasures that are limited to one dataset.
+//   17 erasures that are limited to one dataset, and the messages of ADRs 0061 and 0062.
 // An entry whose payload is compressed has a kind that an older node does not know, and drops with
 // the message: a node that was set back to an older program is not harmed before it has said so.
 // A node may be held back to an older one until all are upgraded (Options::wire_version): it then
@@ -74,6 +74,7 @@ inline constexpr uint32_t kWireVersionElastic = 15;
 inline constexpr uint32_t kWireVersionWideNumbers = 16;
 inline constexpr uint32_t kWireVersionRedactedPlans = 16;
 inline constexpr uint32_t kWireVersionDatasetErasures = 17;
+inline constexpr uint32_t kWireVersionQuietMarks = 17;
 inline constexpr uint32_t kWireVersion = 17;
 // The version of the first release, whose formats a cluster writes until it is finalized.
 inline constexpr uint32_t kWireVersionReleased = 12;
@@ -111,6 +112,11 @@ class Outbox {
   void set_formats(uint32_t version) { formats_ = version; }  // As ReplicaHost::AllowFormats.
   // A batch goes to `to` with the next Flush, if only an empty one.
   void Beat(NodeId to) { Open(to, Channel::kRaft).beat = true; }
+  // Returns true if the next Flush sends `to` a batch with messages on Channel::kRaft.
+  bool HasMessagesFor(NodeId to) const {
+    const auto found = batches_.find({to, Channel::kRaft});
+    return found != batches_.end() && found->second.bytes > 0;
+  }
   void Flush(Network& network);
   uint64_t batches_sent() const { return batches_sent_; }
   uint64_t bytes_sent() const { return bytes_sent_; }

@@ -285,7 +285,7 @@ MonotonicTime Replica::next_deadline() const {
   if (lost_since_ != MonotonicTime::max()) deadline = std::min(deadline, lost_since_ + shared_.options.lost_proposal_patience);
   deadline = std::min(deadline, NextReadDeadline());
   if (receiver_)
-    deadline = std::min(deadline, receiver_->last_heard() + shared_.options.snapshot_idle_timeout);
+    deadline = std::min({deadline, receiver_->resumes_at(), receiver_->last_heard() + shared_.options.snapshot_idle_timeout});
   return deadline;
 }
 
@@ -299,6 +299,7 @@ uint64_t Replica::Advance(MonotonicTime now) {
   if (receiver_ && now >= receiver_->last_heard() + shared_.options.snapshot_idle_timeout) {
     receiver_.reset();  // What it staged is of no use any more.
   }
+  ResumeSnapshot(now);
   ProposeWaiting();
   AskReads(now);
   PumpSenders(now);

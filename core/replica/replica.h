@@ -226,6 +226,7 @@ class Replica {
 
   // The host's marks.
   bool withholding = false;  // It gets a turn when the log's sync ends.
+  MonotonicTime has_readers_until;  // See ReplicaHost::ExpectReaders.
   bool touched = false;
   bool passed_over = false;  // There was something to apply, and no room in the turn.
   MonotonicTime scheduled_at = MonotonicTime::max();  // Its nearest place among the deadlines.
@@ -335,6 +336,9 @@ class Replica {
   void OnSnapshotReply(const raft::ReceivedSnapshotReply& received, MonotonicTime now);
   void TellBase(const raft::ReceivedChunk& received);
   void OnSnapshotChunk(const raft::ReceivedChunk& received, MonotonicTime now);
+  void ResumeSnapshot(MonotonicTime now);
+  // `complete` is what the receiver has returned, which had staged up to `offset` before.
+  void ReportStaged(const raft::ReceivedChunk& received, const StatusOr<bool>& complete, uint64_t offset);
   void RefuseSnapshot(const raft::ReceivedChunk& received, const Status& status);
   void InstallSnapshot(const raft::ReceivedChunk& received);
   void EndSender(NodeId peer, bool installed);

@@ -310,30 +310,62 @@ void ReplicaHost::Turn() {
   std::stable_partition(work.begin(), work.end(), [](const Replica* replica) { return replica->passed_over; });
   shared_.apply_bytes_left = options_.turn_apply_bytes_max;
   // Several groups share the proposals that one group would send together. So a busy node sends their entries once for each sync of its
-  // own log, and their commits with the next entries. A node that waits for no sync sends both at once.
+  // own log, and their commits with the next entries. A node that waits for no sync sends entries at once, and commits if they have readers.
   using Withhold = raft::Raft::Withhold;
-  Withhold withhold = sync_under_way_ ? Withhold::kCommitAndEntries : Withhold::kCommit;
-  if (replicas_.size() == 1 || (!sync_under_way_ && unsynced_.empty())) withhold = Withhold::kNothing;
+  const bool busy = sync_under_way_ || !unsynced_.empty();
   for (Replica* replica : work) {
     if (replica->removed) continue;  // By the state machine of a group before it.
     replica->touched = false;
-    replica->SetWithhold(withhold);
-    const uint64_t sync_id = replica->Advance(now);
-    if (replica->raft().withheld() && !std::exchange(replica->withholding, true)) withholding_.push_back(replica->group());
-    if (sync_id != 0) unsynced_.emplace_back(replica, sync_id);
+    Withhold withhold = sync_under_way_ ? Withhold::kCommitAndEntries : Withhold::kCommit;
+    if (replicas_.size() == 1 || (!busy && now < replica->has_readers_until)) withhold = Withhold::kNothing;
+    Advance(*replica, withhold, now);
     if (!shared_.fault.ok()) return ReportFault();
-    if (replica->more_to_do()) Touch(*replica);
-    NoteSleep(*replica, now);
-    NoteLeading(*replica, now);
-    CountRetainedBytes(*replica);
-    Schedule(*replica);
   }
+  ReleaseCommits(busy, now);
+  if (!shared_.fault.ok()) return ReportFault();
   work.clear();
   if (touched_.empty()) touched_.swap(work);  // Keeps its memory.
   StartSync();
   shared_.outbox.Flush(shared_.env.network());
   ArmTimer();
   RunCompletions();
+}
+
+void ReplicaHost::Advance(Replica& replica, raft::Raft::Withhold withhold, MonotonicTime now) {
+  replica.SetWithhold(withhold);
+  const uint64_t sync_id = replica.Advance(now);
+  if (replica.raft().withheld() && !std::exchange(replica.withholding, true)) {
+    withholding_.push_back(replica.group());
+    withheld_until_ = std::min(withheld_until_, now + kCommitDelayMax);
+  }
+  if (sync_id != 0) unsynced_.emplace_back(&replica, sync_id);
+  if (!shared_.fault.ok()) return;
+  if (replica.more_to_do()) Touch(replica);
+  NoteSleep(replica, now);
+  NoteLeading(replica, now);
+  CountRetainedBytes(replica);
+  Schedule(replica);
+}
+
+// Sends the commits whose time is over, and those that need no message of their own.
+void ReplicaHost::ReleaseCommits(bool busy, MonotonicTime now) {
+  const bool due = now >= withheld_until_;
+  if (busy && !due) return;
+  const auto gets_batch = [this](const raft::Progress& peer) { return shared_.outbox.HasMessagesFor(peer.node); };
+  for (const GroupId group : std::exchange(withholding_, {})) {
+    Replica* const replica = Find(group);
+    if (replica == nullptr || !shared_.fault.ok()) continue;
+    const raft::Leader* const leader = replica->raft().leader_state();
+    replica->withholding = leader != nullptr && replica->raft().withheld();
+    if (!replica->withholding) continue;
+    if (due || std::all_of(leader->peers.begin(), leader->peers.end(), gets_batch)) {
+      replica->withholding = false;
+      Advance(*replica, raft::Raft::Withhold::kNothing, now);
+    } else {
+      withholding_.push_back(group);
+    }
+  }
+  if (withholding_.empty()) withheld_until_ = MonotonicTime::max();
 }
 
 // A callback may call anything, Stop and the destructor of the host's owner included.
@@ -433,6 +465,7 @@ bool ReplicaHost::Receive(GroupId group, raft::Message message, MonotonicTime no
   if (append != nullptr && !append->entries.empty() && !room_.On(shared_.env.disk(), now)) append->entries.clear();
   const auto is_piece = [](const raft::Entry& entry) { return entry.kind == raft::EntryKind::kPiece; };
   if (append != nullptr && std::any_of(append->entries.begin(), append->entries.end(), is_piece)) ExpectLongTurns();
+  if (std::holds_alternative<raft::ReadIndexRequest>(message.body)) replica->has_readers_until = now + kReadersExpectedFor;
   replica->Step(now, std::move(message));
   Mark(*replica);
   return false;
@@ -474,7 +507,7 @@ void ReplicaHost::Schedule(Replica& replica) {
 
 // The timer is left to run early, and looks again.
 void ReplicaHost::ArmTimer() {
-  MonotonicTime deadline = shared_.monitor.next_deadline();
+  MonotonicTime deadline = std::min(shared_.monitor.next_deadline(), withheld_until_);
   if (!deadlines_.empty()) deadline = std::min(deadline, deadlines_.front().first);
   if (deadline >= timer_at_) return;
   if (timer_ != TimerId{}) shared_.env.executor().Cancel(timer_);

@@ -22,6 +22,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -174,7 +175,16 @@ class ReplicaHost {
   RaftTerm FollowedTerm(GroupId group, NodeId leader) const;
   // Returns the commit index if this node leads in `term` and is a quorum together with `follower`. No later leader had then been elected
   // when FollowedTerm returned `term` on the follower.
-  std::optional<LogIndex> CommitConfirmedBy(GroupId group, NodeId follower, RaftTerm term) const;
+  std::optional<LogIndex> CommitConfirmedBy(GroupId group, NodeId follower, RaftTerm term) const {
+    return CommitConfirmedBy(group, {&follower, 1}, term);
+  }
+  // The same for any number of followers.
+  std::optional<LogIndex> CommitConfirmedBy(GroupId group, std::span<const NodeId> followers, RaftTerm term) const;
+  // Says that a follower waits for the commits of a group that this node leads. For kReadersExpectedFor they are then sent at once.
+  void ExpectReaders(GroupId group);
+  static constexpr Duration kReadersExpectedFor = seconds(1);
+  // Otherwise a commit waits up to this long for another message to the same nodes, if the host has several groups.
+  static constexpr Duration kCommitDelayMax = milliseconds(5);
 
   // Returns true if ReadStale with that bound would neither wait nor ask the leader again.
   bool IsFresh(GroupId group, Duration bound) const;
@@ -220,6 +230,8 @@ class ReplicaHost {
   void Mark(Replica& replica);   // The same, for the turn that this call leads to.
   void PostTurn();
   void Turn();  // One pass over all groups with work.
+  void Advance(Replica& replica, raft::Raft::Withhold withhold, MonotonicTime now);
+  void ReleaseCommits(bool busy, MonotonicTime now);
   void RunCompletions();
   StatusOr<Replica*> Running(GroupId group) const;
   Status CheckVersions(const Replica& replica, const raft::ConfigurationChange& change,
@@ -296,7 +308,8 @@ class ReplicaHost {
   std::vector<std::pair<Replica*, uint64_t>> unsynced_;  // What the next sync will cover.
   std::vector<std::pair<Replica*, uint64_t>> syncing_;   // What the one under way covers.
   bool sync_under_way_ = false;
-  std::vector<GroupId> withholding_;  // The leaders that have kept an Append back until that sync, or the one under way, ends.
+  std::vector<GroupId> withholding_;  // The leaders that have kept an Append back.
+  MonotonicTime withheld_until_ = MonotonicTime::max();  // They send it then at the latest.
   bool marks_unsynced_ = false;  // Of groups that let go of the log.
   bool log_watched_ = false;     // A look at its length is due.
   bool idle_watched_ = false;    // A call of CutIfIdle is due.

@@ -160,7 +160,7 @@ void Replica::OnSnapshotChunk(const raft::ReceivedChunk& received, MonotonicTime
   caught_up_ = false;  // Its leader's log does not reach back to what is here.
   if (chunk.mark != state_machine_->witness() && !chunk.asks_base) return RefuseSnapshot(received, NotForThis(chunk.mark));
   if (chunk.asks_base) return TellBase(received);
-  raft::SnapshotReply reply{.index = chunk.index, .stream = chunk.stream};
+  const raft::SnapshotReply reply{.index = chunk.index, .stream = chunk.stream};
   const bool same =
       receiver_ != nullptr && (receiver_->IsOf(received) || QR_MUTANT("snapshot-of-two-streams"));
   if (!same) {
@@ -175,11 +175,29 @@ void Replica::OnSnapshotChunk(const raft::ReceivedChunk& received, MonotonicTime
       return shared_.Fail(Annotate(writer.status(), StrCat("snapshot of group ", group_)));
     receiver_ = std::make_unique<SnapshotReceiver>(received, *std::move(writer), now);
   }
-  const auto complete = receiver_->Add(chunk, now);
+  const uint64_t offset = receiver_->next_offset();
+  ReportStaged(received, receiver_->Add(chunk, now), offset);
+}
+
+void Replica::ResumeSnapshot(MonotonicTime now) {
+  if (receiver_ == nullptr || now < receiver_->resumes_at()) return;
+  const raft::ReceivedChunk first = receiver_->first();
+  // Raft has judged each chunk when it came. Since then the log may have caught up, or the leader may have changed.
+  if (raft_.term() != first.term || raft_.role() != raft::Role::kFollower || first.chunk.index <= raft_.commit() ||
+      raft_.log().Has(first.chunk.index, first.chunk.index_term)) {
+    return receiver_.reset();
+  }
+  const uint64_t offset = receiver_->next_offset();
+  ReportStaged(first, receiver_->Resume(now), offset);
+}
+
+void Replica::ReportStaged(const raft::ReceivedChunk& received, const StatusOr<bool>& complete, uint64_t offset) {
   if (!complete.ok()) return RefuseSnapshot(received, complete.status());
   if (*complete) return InstallSnapshot(received);
-  reply.next_offset = receiver_->next_offset();
-  raft_.ReplySnapshot(received.from, reply);
+  // The sender takes a reply without progress for the sign of a lost chunk.
+  if (receiver_->next_offset() == offset && receiver_->resumes_at() != MonotonicTime::max()) return;
+  raft_.ReplySnapshot(received.from,
+                      {.index = received.chunk.index, .stream = received.chunk.stream, .next_offset = receiver_->next_offset()});
 }
 
 // What a peer sent may be wrong; what our disk says may not.

@@ -1,4 +1,5 @@
 // Compaction, and snapshots to followers that the log no longer reaches.
+#include "core/base/crc32c.h"
 #include "core/replica/codec.h"
 #include "core/replica/testing/test_cluster.h"
 #include "gtest/gtest.h"
@@ -320,6 +321,42 @@ TEST(ReplicaSnapshot, SenderWaitsForItsReaderAndWidensTheWindowForShortChunks) {
   EXPECT_EQ(send_for_40_ms(), options.snapshot_window_chunks);
   reader.shortens = true;
   EXPECT_EQ(send_for_40_ms(), kEarlyChunksMax - options.snapshot_window_chunks);
+}
+
+// Asks for a pause of 3 ms after each chunk.
+struct PacedWriter : SnapshotWriter {
+  Status AddChunk(std::string_view chunk) override {
+    staged += chunk;
+    pause = milliseconds(3);
+    return OkStatus();
+  }
+  Duration Pause() override { return std::exchange(pause, Duration(0)); }
+  Status Commit() override { return OkStatus(); }
+
+  std::string staged;
+  Duration pause{0};
+};
+
+TEST(ReplicaSnapshot, ReceiverAcknowledgesOnlyWhatItsWriterHasTaken) {
+  const auto chunk = [](uint64_t offset, const std::string& data) {
+    return raft::SnapshotChunk{.offset = offset,
+                               .done = data == "end",
+                               .crc32c = Crc32c(data),
+                               .data = std::make_shared<std::string>(data)};
+  };
+  const MonotonicTime now(seconds(1));
+  auto owned = std::make_unique<PacedWriter>();
+  const PacedWriter& writer = *owned;
+  SnapshotReceiver receiver({.chunk = chunk(0, "one ")}, std::move(owned), now);
+  for (const auto& next : {chunk(0, "one "), chunk(4, "two "), chunk(8, "end"), chunk(4, "two ")})
+    EXPECT_FALSE(*receiver.Add(next, now));
+  EXPECT_EQ(receiver.next_offset(), 4u);
+  ASSERT_EQ(receiver.resumes_at(), now + milliseconds(3));
+
+  EXPECT_FALSE(*receiver.Resume(receiver.resumes_at()));
+  EXPECT_EQ(writer.staged, "one two ");
+  EXPECT_TRUE(*receiver.Resume(receiver.resumes_at()));
+  EXPECT_EQ(writer.staged, "one two end");
 }
 
 }  // namespace

@@ -197,21 +197,17 @@ MonotonicTime SnapshotSender::next_deadline() const {
 
 SnapshotReceiver::SnapshotReceiver(const raft::ReceivedChunk& first,
                                    std::unique_ptr<SnapshotWriter> writer, MonotonicTime now)
-    : from_(first.from),
-      term_(first.term),
-      index_(first.chunk.index),
-      stream_(first.chunk.stream),
-      begun_(now),
-      writer_(std::move(writer)),
-      last_heard_(now) {}
+    : first_(first), begun_(now), writer_(std::move(writer)), last_heard_(now) {
+  first_.chunk.data = nullptr;
+}
 
 bool SnapshotReceiver::IsOf(const raft::ReceivedChunk& received) const {
-  return from_ == received.from && term_ == received.term && index_ == received.chunk.index &&
-         stream_ == received.chunk.stream;
+  return first_.from == received.from && first_.term == received.term && index() == received.chunk.index &&
+         first_.chunk.stream == received.chunk.stream;
 }
 
 bool SnapshotReceiver::IsAfter(const raft::ReceivedChunk& received) const {
-  return from_ == received.from && term_ == received.term && received.chunk.stream < stream_;
+  return first_.from == received.from && first_.term == received.term && received.chunk.stream < first_.chunk.stream;
 }
 
 StatusOr<bool> SnapshotReceiver::Add(const raft::SnapshotChunk& chunk, MonotonicTime now) {
@@ -219,25 +215,27 @@ StatusOr<bool> SnapshotReceiver::Add(const raft::SnapshotChunk& chunk, Monotonic
   if (Crc32c(*chunk.data) != chunk.crc32c)
     return DataLoss("a snapshot chunk at ", chunk.offset, " is damaged");
   SIM_SOMETIMES(chunk.offset > next_offset_, "snapshot-chunk-early");
-  if (chunk.offset > next_offset_ && early_.size() < kEarlyChunksMax)
-    early_.try_emplace(chunk.offset, chunk);
-  const bool gap_taken = chunk.offset > next_offset_ && QR_MUTANT("snapshot-chunk-gap");
-  if (chunk.offset != next_offset_ && !gap_taken) return false;  // Early, or a duplicate.
-  QR_RETURN_IF_ERROR(Stage(chunk));
-  bool done = chunk.done;
-  for (auto next = early_.begin(); !done && next != early_.end() && next->first <= next_offset_;
-       next = early_.erase(next)) {
-    if (next->first != next_offset_) continue;
-    QR_RETURN_IF_ERROR(Stage(next->second));
-    done = next->second.done;
-  }
-  return done;
+  const uint64_t offset = chunk.offset > next_offset_ && QR_MUTANT("snapshot-chunk-gap") ? next_offset_ : chunk.offset;
+  const bool keeps_alive = chunk.data->empty() && !chunk.done;
+  if (!keeps_alive && (offset == next_offset_ || (offset > next_offset_ && early_.size() < kEarlyChunksMax)))
+    early_.try_emplace(offset, chunk);
+  return resumes_at_ == MonotonicTime::max() ? Resume(now) : false;
 }
 
-Status SnapshotReceiver::Stage(const raft::SnapshotChunk& chunk) {
-  if (!chunk.data->empty()) QR_RETURN_IF_ERROR(writer_->AddChunk(*chunk.data));
-  next_offset_ += chunk.data->size();
-  return OkStatus();
+StatusOr<bool> SnapshotReceiver::Resume(MonotonicTime now) {
+  resumes_at_ = MonotonicTime::max();
+  for (auto next = early_.begin(); next != early_.end() && next->first <= next_offset_; next = early_.erase(next)) {
+    if (next->first != next_offset_) continue;
+    if (const Duration pause = writer_->Pause(); pause > Duration(0)) {
+      resumes_at_ = now + pause;
+      return false;
+    }
+    const raft::SnapshotChunk& chunk = next->second;
+    if (!chunk.data->empty()) QR_RETURN_IF_ERROR(writer_->AddChunk(*chunk.data));
+    next_offset_ += chunk.data->size();
+    if (chunk.done) return true;
+  }
+  return false;
 }
 
 }  // namespace quadraft::replica

@@ -112,25 +112,27 @@ class SnapshotReceiver {
   // Stages the chunk once it is the next one. True: all is staged; Commit may follow. DataLoss: its
   // bytes are not what was sent.
   StatusOr<bool> Add(const raft::SnapshotChunk& chunk, MonotonicTime now);
+  // While the writer pauses, chunks wait here without an acknowledgement. Call Resume at this time, which is otherwise max().
+  MonotonicTime resumes_at() const { return resumes_at_; }
+  // Stages the chunks that wait, until the writer pauses again. The result is as of Add.
+  StatusOr<bool> Resume(MonotonicTime now);
+  // The first chunk of the stream, without its data.
+  const raft::ReceivedChunk& first() const { return first_; }
   uint64_t next_offset() const { return next_offset_; }
-  NodeId from() const { return from_; }
-  LogIndex index() const { return index_; }
+  NodeId from() const { return first_.from; }
+  LogIndex index() const { return first_.chunk.index; }
   MonotonicTime begun() const { return begun_; }
   MonotonicTime last_heard() const { return last_heard_; }
   SnapshotWriter& writer() { return *writer_; }
 
  private:
-  Status Stage(const raft::SnapshotChunk& chunk);
-
-  const NodeId from_;
-  const RaftTerm term_;
-  const LogIndex index_;
-  const uint64_t stream_;
+  raft::ReceivedChunk first_;
   const MonotonicTime begun_;
   std::unique_ptr<SnapshotWriter> writer_;
   uint64_t next_offset_ = 0;
   std::map<uint64_t, raft::SnapshotChunk> early_;  // By offset.
   MonotonicTime last_heard_;
+  MonotonicTime resumes_at_ = MonotonicTime::max();
 };
 
 }  // namespace quadraft::replica

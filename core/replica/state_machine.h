@@ -47,6 +47,9 @@ class SnapshotWriter {
  public:
   virtual ~SnapshotWriter() = default;  // Without Commit: what is staged is discarded, or of use to the next one.
   virtual Status AddChunk(std::string_view chunk) = 0;
+  // If this is above zero, the caller should wait so long and ask again before it adds the next chunk. The writer may use the call for a
+  // slice of the work that earlier chunks have left.
+  virtual Duration Pause() { return Duration(0); }
   // Replaces the live state by what was staged, atomically across a crash, and makes it durable.
   // Afterwards applied_index() is the snapshot's index.
   virtual Status Commit() = 0;

@@ -58,6 +58,7 @@ class RaftTraceChecker {
   // A snapshot that comes.
   struct Stream {
     RaftConfs confs;
+    uint64_t log_term = 0;
     std::map<uint64_t, uint64_t> parts;  // By offset: bytes.
     std::optional<uint64_t> end;         // Where the last part begins.
     bool Complete() const;

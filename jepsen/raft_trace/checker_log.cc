@@ -338,20 +338,17 @@ bool RaftTraceChecker::Stream::Complete() const {
 
 Status RaftTraceChecker::ApplySnapshot(const RaftTraceEvent& event, Node& node) {
   const auto& [index, term] = event.snapshot;
-  const auto& received = node.turn.received;
-  const auto part = std::find_if(received.begin(), received.end(), [&](const auto& message) {
-    if (message.type != RaftMessageType::kSnap || message.index != event.snapshot.first ||
-        message.log_term != event.snapshot.second) {
-      return false;
-    }
-    const auto stream = node.streams.find(StreamOf(message));
-    return stream != node.streams.end() && stream->second.Complete();
+  // A receiver may stage the last part in a later turn, but not in a later term.
+  const auto whole = std::find_if(node.streams.begin(), node.streams.end(), [&](const auto& one) {
+    const auto& [sender, sent_in, sent_index, number] = one.first;
+    return sent_in >= node.term && sent_index == event.snapshot.first &&
+           one.second.log_term == event.snapshot.second && one.second.Complete();
   });
-  if (part == received.end()) {
+  if (whole == node.streams.end()) {
     return FailedPrecondition("it installs a snapshot at ", index, "/", term,
                               " and has not received all parts of one");
   }
-  const RaftConfs members = node.streams[StreamOf(*part)].confs;
+  const RaftConfs members = whole->second.confs;
   if (committed_.TermAt(index) != term) {
     return FailedPrecondition("it installs a snapshot at ", index, "/", term,
                               ", which is not committed");

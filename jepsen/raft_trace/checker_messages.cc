@@ -203,6 +203,7 @@ Status RaftTraceChecker::Receive(const RaftTraceEvent& event, Node& node) {
   }
   if (message.type == Type::kSnap) {
     Stream& stream = node.streams[StreamOf(message)];
+    stream.log_term = message.log_term;
     if (!message.confs.empty()) stream.confs = message.confs;
     // A sender also asks for the receiver's offset with an empty part, which may arrive late.
     stream.parts[message.offset] = std::max(stream.parts[message.offset], message.bytes);

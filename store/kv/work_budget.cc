@@ -67,6 +67,11 @@ Duration WorkBudget::Pause(WorkAccount account) {
   return std::min(Times(balance.owed, 1 / share), kCheckInterval);
 }
 
+bool WorkBudget::IsLimited(WorkAccount account) const {
+  const std::lock_guard lock(mutex_);
+  return ShareOf(account, clock_.Now()) != 0;
+}
+
 uint64_t WorkBudget::Portion(WorkAccount account, uint64_t wanted) {
   const std::lock_guard lock(mutex_);
   const auto found = balances_.find(account);

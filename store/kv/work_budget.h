@@ -83,6 +83,8 @@ class WorkBudget {
   // The node's log has synced something.
   void NoteCommit();
 
+  // Returns true while a limit holds for the account, so that commits are waiting for its slices.
+  bool IsLimited(WorkAccount account) const;
   // Returns zero if the account may begin a slice, and otherwise when to ask again.
   Duration Pause(WorkAccount account);
   // Returns how much of the `wanted` rows or bytes the account's next slice should take. The result

@@ -19,7 +19,17 @@
 #include "store/state/term_collector.h"
 
 namespace quadraft::store {
+namespace {
 
+// A writer that waits for a worker is asked again this often.
+constexpr Duration kWorkerPollInterval = microseconds(200);
+// A pause of this length only ends the turn.
+constexpr Duration kNextTurn = microseconds(1);
+
+}  // namespace
+
+// While the node commits, the writer is paced: it takes a chunk only when the budget allows it and the one before is written, and it
+// folds in slices between two chunks.
 class GraphSnapshotWriter : public replica::SnapshotWriter {
  public:
   GraphSnapshotWriter(GraphState& state, LogIndex index, RaftTerm term,
@@ -27,7 +37,8 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
       : state_(state), index_(index), term_(term), configuration_(std::move(configuration)) {}
   ~GraphSnapshotWriter() override {
     if (committed_ || staging_ == nullptr || state_.staging_ != staging_) return;
-    if (failed_.ok() && !staging_->base.empty() && DrainQuads().ok()) return;  // The next stream goes on.
+    paced_ = false;
+    if (failed_.ok() && !staging_->base.empty() && state_.FinishStagedFold().ok() && DrainQuads().ok()) return;  // The next stream goes on.
     intake_.reset();
     SIM_SOMETIMES(true, "snapshot-staging-given-up");
     state_.failed_.Update(state_.DropStaging());
@@ -35,10 +46,26 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
 
   Status AddChunk(std::string_view bytes) override {
     QR_RETURN_IF_ERROR(failed_);
-    const WorkBudget::Slice slice(*state_.work_budget(), {WorkKind::kSnapshot, state_.group_});
-    failed_ = Add(bytes);
+    const WorkBudget::Slice slice(*state_.work_budget(), account());
+    paced_ = state_.work_budget()->IsLimited(account()) || SIM_MAYBE("paced-snapshot");
+    failed_ = state_.FinishStagedFold();
+    if (failed_.ok()) failed_ = Add(bytes);
     if (failed_.ok()) state_.stats_->snapshot_bytes_staged += bytes.size();
     return failed_;
+  }
+
+  // The next call of AddChunk or Commit returns any error.
+  Duration Pause() override {
+    if (!paced_ || !failed_.ok() || !StillOfUse().ok()) return Duration(0);
+    if (const Duration pause = state_.work_budget()->Pause(account()); pause > Duration(0)) return pause;
+    QuadIndex& index = *staging_->index;
+    if (intake_ && intake_->busy()) return kWorkerPollInterval;
+    // Commit should find nothing left to fold.
+    if (!index.folding() && !(end_ ? index.recent_rows() > 0 : state_.WantsStagedFold())) return Duration(0);
+    if (!terms_end_ && index.fold_is_offloaded()) return kWorkerPollInterval;
+    const WorkBudget::Slice slice(*state_.work_budget(), account());
+    failed_ = FoldSlice(index);
+    return kNextTurn;
   }
 
   Status Commit() override {
@@ -64,6 +91,23 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
   }
 
  private:
+  WorkAccount account() const { return {WorkKind::kSnapshot, state_.group_}; }
+
+  // No row is added meanwhile, so the record that FinishStagedFold writes is still that of the beginning.
+  Status FoldSlice(QuadIndex& index) {
+    if (!index.folding()) {
+      terms_end_ = state_.terms_->next_sequence();
+      return index.BeginFold();
+    }
+    if (terms_end_) {
+      QR_ASSIGN_OR_RETURN(const bool stored, state_.terms_->FlushSlice(*terms_end_));
+      if (stored) terms_end_.reset();
+      return OkStatus();
+    }
+    QR_ASSIGN_OR_RETURN(const bool written, index.FoldSlice());
+    return written ? state_.FinishStagedFold() : OkStatus();
+  }
+
   Status Add(std::string_view bytes) {
     if (state_.StagesClear()) return Aborted("snapshot: this replica is still emptying a large graph");
     QR_ASSIGN_OR_RETURN(const std::optional<QuadChunk> quads, ParseQuadChunk(bytes));
@@ -123,15 +167,15 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
       intake_.emplace(SnapshotIntake::Parts{.kv = state_.kv_,
                                             .terms = *state_.terms_,
                                             .staging = staging_,
-                                            .account = {WorkKind::kSnapshot, state_.group_},
+                                            .account = account(),
                                             .index = index_,
                                             .times = sender_ ? sender_->times : BaseTimes(),
                                             .at = at(),
                                             .stamped = state_.options_.stamped,
                                             .check = [this] { return StillOfUse(); },
-                                            .fold = [this] { return state_.MaybeFoldStaged(); }});
+                                            .fold = [this] { return paced_ ? OkStatus() : state_.MaybeFoldStaged(); }});
     }
-    return intake_->Add(chunk);
+    return intake_->Add(chunk, /*alone=*/paced_);
   }
 
   Status DrainQuads() { return intake_ ? intake_->Drain() : OkStatus(); }
@@ -185,6 +229,8 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
   std::optional<SnapshotEnd> end_;
   Status failed_;
   bool committed_ = false;
+  bool paced_ = false;
+  std::optional<uint64_t> terms_end_;  // The fold under way has yet to store the terms before this sequence.
   std::optional<SnapshotIntake> intake_;
 };
 
@@ -279,15 +325,22 @@ Status GraphState::ResumeStaging(SnapshotStaging staging) {
   return OkStatus();
 }
 
-// The record of how far it is goes with the rows.
-Status GraphState::MaybeFoldStaged() {
+bool GraphState::WantsStagedFold() {
   budget_.NoteDroppedRows();
   const bool some = staging_->index->recent_rows() > 0;
   // A large snapshot is stored in runs of the size of a bulk load's, which need fewer merges.
   const bool fills_bulk_run = layout() == Layout::kDense && staging_->index->stored_rows() >= kBulkRunRows &&
                               staging_->index->recent_rows() < kBulkRunRows && terms_->recent_bytes() < options_.recent_term_bytes_max;
   const bool wanted = WantsFold(*staging_->index) && !fills_bulk_run;
-  if (!wanted && !(some && SIM_MAYBE("early-fold"))) return OkStatus();
+  return wanted || (some && SIM_MAYBE("early-fold"));
+}
+
+Status GraphState::MaybeFoldStaged() { return WantsStagedFold() ? FoldStaged() : OkStatus(); }
+
+Status GraphState::FinishStagedFold() { return staging_ != nullptr && staging_->index->folding() ? FoldStaged() : OkStatus(); }
+
+// The record of how far it is goes with the rows.
+Status GraphState::FoldStaged() {
   KvBatch record;
   if (!staging_->base.empty()) record.Put(StagingKey(group_), EncodeStaging(*staging_));
   return FoldWith(*staging_->index, &record);
@@ -295,6 +348,7 @@ Status GraphState::MaybeFoldStaged() {
 
 Status GraphState::DropStaging() {
   if (staging_ == nullptr) return OkStatus();
+  QR_RETURN_IF_ERROR(FinishStagedFold());
   const std::shared_ptr<SnapshotStaging> staging = std::move(staging_);
   staging_ = nullptr;
   KvBatch batch;

@@ -377,6 +377,9 @@ class GraphState : public replica::StateMachine, private CollectedState, private
   StatusOr<std::shared_ptr<SnapshotStaging>> StageUpon(const SnapshotStart& start, LogIndex index);
   StatusOr<std::unique_ptr<QuadIndex>> OpenStagedIndex();
   Status ResumeStaging(SnapshotStaging staging);
+  bool WantsStagedFold();
+  Status FoldStaged();
+  Status FinishStagedFold();  // Does nothing unless a fold has begun.
   Status MaybeFoldStaged();
   Status DropStaging();
   void Sweep(std::unique_ptr<QuadIndex> index);  // A space that never became the state.

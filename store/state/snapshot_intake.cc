@@ -19,6 +19,8 @@ namespace {
 // A batch of long literals ends at this size, which is that of a load's batch.
 constexpr size_t kBatchBytesTarget = 4u << 20;
 constexpr size_t kTermsPerSearchJob = 4096;
+// The loop writes a batch of this many quads in about a millisecond.
+constexpr size_t kShortBatchQuads = 512;
 
 }  // namespace
 
@@ -54,7 +56,7 @@ SnapshotIntake::SnapshotIntake(Parts parts)
 
 SnapshotIntake::~SnapshotIntake() { advancing_ = true; }
 
-Status SnapshotIntake::Add(const QuadChunk& chunk) {
+Status SnapshotIntake::Add(const QuadChunk& chunk, bool alone) {
   QR_RETURN_IF_ERROR(failed_);
   if (gathering_ == nullptr) gathering_ = std::make_unique<Batch>();
   const WriteSetApplier& applier = gathering_->chunks.emplace_back(chunk).applier;
@@ -68,10 +70,11 @@ Status SnapshotIntake::Add(const QuadChunk& chunk) {
   quads_ += quads;
   gathering_->quads += quads;
   gathering_->bytes += chunk.writes.size() + chunk.toggles.size();
-  if (!gathers_) return Drain();
+  if (alone ? gathering_->quads <= kShortBatchQuads && !busy() && !small_batch : !gathers_)
+    return Drain();
   // A sender that finds no quads may take long to fill the batch.
   const bool full = gathering_->quads >= kBulkRunRows || gathering_->bytes >= kBatchBytesTarget ||
-                    quads == 0 || small_batch;
+                    quads == 0 || small_batch || alone;
   if (!full) return OkStatus();
   return Advance(searching_ == nullptr ? Mode::kIfReady : Mode::kWaiting, std::move(gathering_));
 }

@@ -55,7 +55,10 @@ class SnapshotIntake {
   // Drops the chunks that have not been written.
   ~SnapshotIntake();
 
-  Status Add(const QuadChunk& chunk);
+  // With `alone`, the chunk ends its batch, which keeps the steps on the loop short.
+  Status Add(const QuadChunk& chunk, bool alone = false);
+  // Returns true while workers have a batch.
+  bool busy() const { return searching_ != nullptr || deciding_ != nullptr; }
   Status Drain();
 
  private:

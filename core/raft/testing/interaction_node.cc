@@ -204,6 +204,8 @@ std::string Interaction::Receive(Node& node, std::string_view type) {
   for (Message& message : TakeMessages(node.raft->self(), type)) {
     StrAppend(&out, EtcdMessage(message, names_), "\n");
     if (Unanswered(node, message)) continue;
+    // The followers of etcd also answer an Append that only brings the commit index.
+    if (auto* append = std::get_if<Append>(&message.body)) append->needs_no_reply = false;
     node.raft->Step(node.now, std::move(message));
     Pump(node);
   }
