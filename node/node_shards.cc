@@ -1,4 +1,6 @@
 // The part of Node that wires its shards, its transactions and its placement.
+#include <set>
+
 #include "core/placement/regions.h"
 #include "core/settings/shard_numbers.h"
 #include "node/cluster/cluster_identity.h"
@@ -118,6 +120,9 @@ void Node::FollowDirectory() {
   // Log indexes were the timestamps of a cluster with one shard, and the numbers of all sessions.
   const LogIndex grown_at = system.growth().value_or(store::GraphState::Growth()).index;
   oracle_->MoveTo(kSystemGroup, system.records(), Timestamp(grown_at.value()));
+  std::set<GroupId> serving;
+  for (const Shards::Part& part : shards_->all()) serving.insert(part.shard->group());
+  oracle_->FollowGroups(std::move(serving));
   transactions_->FollowShards();
   cross_shard_snapshots_->FollowShards();
   if (same_members_ != nullptr) same_members_->Stop();

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/strings/str_split.h"
+#include "core/base/sim_points.h"
 #include "core/proto/raft.pb.h"
 #include "node/testing/elastic_cluster.h"
 #include "node/testing/transaction_client.h"
@@ -22,16 +23,17 @@ namespace {
 constexpr int kClusterNodes = 6, kClusterShards = 12, kSubjects = 3000;
 // One client sends this many requests of a kind, to each node in turn.
 constexpr int kRequests = 10 * kClusterNodes;
-// Messages and syncs take almost no time, so that few periodic heartbeats fall into a request.
+// Messages, syncs and jobs take almost no time, so few periodic heartbeats fall into a request.
 constexpr Duration kInstant = microseconds(5);
-// To count round trips, each message takes this long, which dwarfs the time of a worker's job.
-constexpr Duration kLinkDelay = milliseconds(10);
+// To count round trips, each message takes this much longer, as it would in a LAN.
+constexpr Duration kLinkDelay = microseconds(250);
 
 // These are means over the requests. Messages and round trips are those between the nodes.
 struct Costs {
   double messages = 0;
   double round_trips = 0;
   double jobs = 0;
+  double plans = 0;
 };
 
 class RequestCostsTest : public ::testing::Test {
@@ -58,24 +60,30 @@ class RequestCostsTest : public ::testing::Test {
 
   // `requests` is the number of HTTP requests that one call of `request` makes.
   void ExpectAtMost(const Costs& bound, const Request& request, int requests = 1) {
-    // The first requests teach the nodes who leads each shard.
-    MeanTimeOf(request);
+    WarmUp(request);
     messages_ = jobs_ = 0;
-    MeanTimeOf(request);
-    Costs costs{.messages = messages_ / kRequests, .jobs = jobs_ / kRequests};
+    ResetSimPoints(nullptr);
+    const Duration without_delay = MeanTimeOf(request);
+    Costs costs{.messages = messages_ / kRequests,
+                .jobs = jobs_ / kRequests,
+                .plans = static_cast<double>(SimMarks()["pattern-planned"]) / kRequests};
 
+    const Request ping = [this](NodeId node, int) {
+      EXPECT_EQ(cluster_.Ask(node, "GET", "/livez").status, 200);
+    };
+    const Duration client_without_delay = MeanTimeOf(ping);
     cluster_.world().network().AddConditions({.delay = kLinkDelay});
-    cluster_.world().RunFor(seconds(5));
-    const Duration client_time = MeanTimeOf(
-        [this](NodeId node, int) { EXPECT_EQ(cluster_.Ask(node, "GET", "/livez").status, 200); });
-    MeanTimeOf(request);
-    costs.round_trips = (MeanTimeOf(request) - requests * client_time) / (2.0 * kLinkDelay);
+    const Duration client_delay = MeanTimeOf(ping) - client_without_delay;
+    WarmUp(request);
+    costs.round_trips =
+        (MeanTimeOf(request) - without_delay - requests * client_delay) / (2.0 * kLinkDelay);
 
     std::cout << costs.messages << " messages, " << costs.round_trips << " round trips, "
-              << costs.jobs << " jobs\n";
+              << costs.jobs << " jobs, " << costs.plans << " plans\n";
     EXPECT_LE(costs.messages, bound.messages);
     EXPECT_LE(costs.round_trips, bound.round_trips);
     EXPECT_LE(costs.jobs, bound.jobs);
+    EXPECT_LE(costs.plans, bound.plans);
   }
 
   // The rows may come in any order.
@@ -110,7 +118,8 @@ class RequestCostsTest : public ::testing::Test {
                             options->settings["fragment-cache-mb"] = {{"0"}, "--fragment-cache-mb"};
                           },
                           {.network = {.base = {.delay = kInstant}},
-                           .disk = {.sync_latency = kInstant, .sync_jitter = kInstant}}};
+                           .disk = {.sync_latency = kInstant, .sync_jitter = kInstant},
+                           .offload_max = kInstant}};
 
  private:
   // A beat only says that its sender is alive, so no request causes one.
@@ -132,6 +141,11 @@ class RequestCostsTest : public ::testing::Test {
     Update(NodeId{1}, StrCat("INSERT DATA { ", triples, "}"));
   }
 
+  // The nodes learn who leads, which shards are quiet, and that their writes change data.
+  void WarmUp(const Request& request) {
+    for (int pass = 0; pass < 3; ++pass) MeanTimeOf(request);
+  }
+
   Duration MeanTimeOf(const Request& request) {
     const Duration begun = cluster_.world().now();
     for (int i = 0; i < kRequests; ++i) request(NodeId(i % kClusterNodes + 1), ++sent_);
@@ -143,12 +157,12 @@ class RequestCostsTest : public ::testing::Test {
 };
 
 TEST_F(RequestCostsTest, PointRead) {
-  ExpectAtMost({.messages = 16, .round_trips = 3.7, .jobs = 1.7},
+  ExpectAtMost({.messages = 6, .round_trips = 2, .jobs = 0, .plans = 0},
                Query("SELECT ?t { :n9 :text ?t }", {"entry 9"}));
 }
 
 // These do not depend on the number of shards.
-constexpr Costs kLookupByObject{.messages = 33, .round_trips = 5.8, .jobs = 5.5};
+constexpr Costs kLookupByObject{.messages = 7, .round_trips = 2.1, .jobs = 0, .plans = 1};
 
 TEST_F(RequestCostsTest, LookupByObject) {
   ExpectAtMost(kLookupByObject,
@@ -166,13 +180,13 @@ TEST_F(ManyShardsCostsTest, LookupByObject) {
 }
 
 TEST_F(RequestCostsTest, TwoHops) {
-  ExpectAtMost({.messages = 36, .round_trips = 7.1, .jobs = 10},
+  ExpectAtMost({.messages = 9, .round_trips = 3, .jobs = 10, .plans = 3},
                Query("SELECT ?t { :n9 :e ?x . ?x :text ?t }",
                      {"entry 273", "entry 276", "entry 2281", "entry 288", "entry 297"}));
 }
 
 TEST_F(RequestCostsTest, WriteOfOneSubject) {
-  ExpectAtMost({.messages = 22, .round_trips = 4.8, .jobs = 0},
+  ExpectAtMost({.messages = 11, .round_trips = 3, .jobs = 0},
                [this](NodeId node, int number) { Update(node, InsertionOf(number)); });
 }
 
@@ -180,17 +194,18 @@ TEST_F(RequestCostsTest, WriteInSession) {
   const std::string session =
       StringMemberOf(cluster_.Ask(NodeId{1}, "POST", "/sessions").body, "session");
   int sequence = 0;
-  ExpectAtMost({.messages = 60, .round_trips = 7.5, .jobs = 1.5}, [&](NodeId node, int number) {
+  ExpectAtMost({.messages = 38, .round_trips = 3.4, .jobs = 0}, [&](NodeId node, int number) {
     Update(node, InsertionOf(number),
            {{"quadraft-session", session}, {"quadraft-sequence", StrCat(++sequence)}});
   });
 }
 
 TEST_F(RequestCostsTest, DeleteAndInsertBySubject) {
-  ExpectAtMost({.messages = 23, .round_trips = 5.1, .jobs = 1.1}, [this](NodeId node, int number) {
-    Update(node, StrCat("DELETE { :n", number, " :v ?old } INSERT { :n", number,
-                        " :v ?new } WHERE { :n", number, " :v ?old BIND(?old + 1 AS ?new) }"));
-  });
+  ExpectAtMost(
+      {.messages = 11, .round_trips = 3, .jobs = 1, .plans = 1}, [this](NodeId node, int number) {
+        Update(node, StrCat("DELETE { :n", number, " :v ?old } INSERT { :n", number,
+                            " :v ?new } WHERE { :n", number, " :v ?old BIND(?old + 1 AS ?new) }"));
+      });
 }
 
 TEST_F(RequestCostsTest, TransactionOverTwoSubjects) {
@@ -200,7 +215,7 @@ TEST_F(RequestCostsTest, TransactionOverTwoSubjects) {
       EXPECT_EQ(transaction.Update(kPrefix + InsertionOf(subject)).status, 204);
     EXPECT_EQ(transaction.Commit().status, 200);
   };
-  ExpectAtMost({.messages = 61, .round_trips = 6.8, .jobs = 2.8}, transact, /*requests=*/4);
+  ExpectAtMost({.messages = 40, .round_trips = 5.4, .jobs = 0}, transact, /*requests=*/4);
 }
 
 }  // namespace

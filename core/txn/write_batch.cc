@@ -70,4 +70,20 @@ StatusOr<std::vector<WriteBatch::Counts>> WriteBatch::Divide(
                   " quads, which contradicts its list of unchanged quads");
 }
 
+std::vector<std::vector<uint32_t>> WriteBatch::DivideUnchanged(
+    std::span<const uint32_t> unchanged) const {
+  std::vector<std::vector<uint32_t>> lists(sizes_.size());
+  uint64_t begin = 0;
+  for (uint64_t Counts::* const kind : {&Counts::deleted, &Counts::inserted}) {
+    for (size_t member = 0; member < sizes_.size(); ++member) {
+      const uint64_t end = begin + sizes_[member].*kind;
+      const uint64_t own_begin = kind == &Counts::inserted ? sizes_[member].deleted : 0;
+      for (; !unchanged.empty() && unchanged.front() < end; unchanged = unchanged.subspan(1))
+        lists[member].push_back(static_cast<uint32_t>(unchanged.front() - begin + own_begin));
+      begin = end;
+    }
+  }
+  return lists;
+}
+
 }  // namespace quadraft::txn

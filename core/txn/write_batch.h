@@ -42,6 +42,9 @@ class WriteBatch {
   // Returns the counts of each member, in the order of Add. `total` and `unchanged` are what the
   // commit of Encode() has reported. The error is Internal if the two contradict each other.
   StatusOr<std::vector<Counts>> Divide(Counts total, std::span<const uint32_t> unchanged) const;
+  // Returns the list of unchanged quads that each member would have got alone. A member that is a
+  // batch itself needs it. Divide must have accepted `unchanged`.
+  std::vector<std::vector<uint32_t>> DivideUnchanged(std::span<const uint32_t> unchanged) const;
 
  private:
   bool Claim(const WriteSetParts& member);

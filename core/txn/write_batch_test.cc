@@ -71,5 +71,16 @@ TEST(WriteBatchTest, DividesTheCountsByTheUnchangedQuads) {
   EXPECT_TRUE(absl::IsInternal(batch.Divide({4, 3}, beyond).status()));
 }
 
+TEST(WriteBatchTest, NumbersTheUnchangedQuadsWithinEachMember) {
+  WriteBatch batch;
+  ASSERT_TRUE(AddTo(batch, {1}, {2, 3}));
+  ASSERT_TRUE(AddTo(batch, {}, {4}));
+  ASSERT_TRUE(AddTo(batch, {5, 6}, {7}));
+  // These are the quads 6, 3 and 7. Within a member, the deletes come first.
+  const std::vector<uint32_t> unchanged = {2, 4, 6};
+  EXPECT_THAT(batch.DivideUnchanged(unchanged),
+              ElementsAre(ElementsAre(2), ElementsAre(), ElementsAre(1, 2)));
+}
+
 }  // namespace
 }  // namespace quadraft::txn

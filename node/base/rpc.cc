@@ -40,6 +40,16 @@ void RpcEndpoint::Handle(RpcMethod method, Handler handler) {
   handlers_[method] = std::move(handler);
 }
 
+void RpcEndpoint::HandleRepeatable(RpcMethod method, Handler handler) {
+  repeatable_.insert(method);
+  Handle(method, std::move(handler));
+}
+
+MonotonicTime RpcEndpoint::answered_at(NodeId node) const {
+  const auto found = answered_at_.find(node);
+  return found == answered_at_.end() ? MonotonicTime() : found->second;
+}
+
 void RpcEndpoint::Call(NodeId to, RpcMethod method, std::string request, Duration timeout,
                        absl::AnyInvocable<void(StatusOr<std::string>)> done) {
   if (pending_.size() >= kCallsPendingMax) {
@@ -60,7 +70,7 @@ void RpcEndpoint::Call(NodeId to, RpcMethod method, std::string request, Duratio
              DeadlineExceeded("node ", to, " did not answer in time; the outcome is unknown"));
   });
   SendRequest(call, pending);
-  if (method != RpcMethod::kAskAfter) AskLater(call, pending);
+  if (timeout > kAskAfter) AskLater(call, pending);
 }
 
 void RpcEndpoint::AskLater(uint64_t call, PendingCall& pending) {
@@ -151,7 +161,7 @@ void RpcEndpoint::Receive(NodeId from, std::string_view bytes) {
     case proto::RpcFrame::REQUEST:
       return ReceiveRequest(from, frame);
     case proto::RpcFrame::RESPONSE:
-      return ReceiveResponse(frame);
+      return ReceiveResponse(from, frame);
     case proto::RpcFrame::REJECTED:
       return ReceiveRejection(from, frame);
     case proto::RpcFrame::HELLO:
@@ -227,7 +237,7 @@ RpcEndpoint::SeenCalls& RpcEndpoint::SeenOf(NodeId from, uint64_t incarnation) {
   return lives.back();
 }
 
-void RpcEndpoint::SendAnswer(NodeId to, proto::RpcFrame answer, StatusOr<std::string> result) {
+void RpcEndpoint::SendAnswer(NodeId to, proto::RpcFrame answer, StatusOr<std::string> result, bool keeps) {
   answer.set_status_code(static_cast<int32_t>(result.status().code()));
   if (result.ok()) {
     answer.set_body(*std::move(result));
@@ -245,8 +255,10 @@ void RpcEndpoint::SendAnswer(NodeId to, proto::RpcFrame answer, StatusOr<std::st
   }
   answer.set_from_incarnation(incarnation_);
   std::string bytes = answer.SerializeAsString();
-  for (SeenCalls& life : seen_[to]) {
-    if (life.incarnation == answer.to_incarnation()) life.Keep(answer.call(), bytes, ShareOfPeer(kAnswersKeptBytesMax));
+  if (keeps) {
+    for (SeenCalls& life : seen_[to]) {
+      if (life.incarnation == answer.to_incarnation()) life.Keep(answer.call(), bytes, ShareOfPeer(kAnswersKeptBytesMax));
+    }
   }
   env_.network().Send(to, Channel::kRpc, std::move(bytes));
 }
@@ -261,33 +273,38 @@ void RpcEndpoint::ReceiveRequest(NodeId from, const proto::RpcFrame& frame) {
     answer.set_rejected_incarnation(frame.to_incarnation());
     return SendFrame(from, std::move(answer));
   }
-  SeenCalls& seen = SeenOf(from, frame.from_incarnation());
-  const bool first_time = seen.FirstTime(frame.call(), ShareOfPeer(kCallsSeenMax));
-  SIM_SOMETIMES(!first_time, "rpc-doubled-request-dropped");
-  if (!first_time && !QR_MUTANT("rpc-done-twice")) return;
-
   answer.set_kind(proto::RpcFrame::RESPONSE);
-  if (static_cast<RpcMethod>(frame.method()) == RpcMethod::kAskAfter) {
-    std::string fate;
-    PutFixed<uint64_t>(&fate, incarnation_);
-    answer.set_body(StrCat(fate, FateOf(from, seen, frame.body())));
-    return SendFrame(from, std::move(answer));
+  const auto method = static_cast<RpcMethod>(frame.method());
+  // A caller that asks after a repeatable call hears that it never came, and sends it again.
+  const bool keeps = !repeatable_.contains(method);
+  if (keeps) {
+    SeenCalls& seen = SeenOf(from, frame.from_incarnation());
+    const bool first_time = seen.FirstTime(frame.call(), ShareOfPeer(kCallsSeenMax));
+    SIM_SOMETIMES(!first_time, "rpc-doubled-request-dropped");
+    if (!first_time && !QR_MUTANT("rpc-done-twice")) return;
+    if (method == RpcMethod::kAskAfter) {
+      std::string fate;
+      PutFixed<uint64_t>(&fate, incarnation_);
+      answer.set_body(StrCat(fate, FateOf(from, seen, frame.body())));
+      return SendFrame(from, std::move(answer));
+    }
+    seen.open.insert(frame.call());
   }
-  seen.open.insert(frame.call());
-  Reply reply = [this, from, answer, open = answering_,
+  Reply reply = [this, from, answer, keeps, open = answering_,
                  alive = std::weak_ptr<bool>(alive_)](StatusOr<std::string> result) mutable {
     open = nullptr;
-    if (!alive.expired()) SendAnswer(from, std::move(answer), std::move(result));
+    if (!alive.expired()) SendAnswer(from, std::move(answer), std::move(result), keeps);
   };
-  const auto handler = handlers_.find(static_cast<RpcMethod>(frame.method()));
+  const auto handler = handlers_.find(method);
   if (handler == handlers_.end()) {
     return reply(Unimplemented("this node knows no method ", frame.method(), "; upgrade it"));
   }
   handler->second(from, frame.body(), std::move(reply));
 }
 
-void RpcEndpoint::ReceiveResponse(const proto::RpcFrame& frame) {
+void RpcEndpoint::ReceiveResponse(NodeId from, const proto::RpcFrame& frame) {
   if (frame.to_incarnation() != incarnation_) return;  // Meant for an earlier life of this node.
+  answered_at_[from] = env_.clock().Now();
   if (frame.status_code() == 0) return Complete(frame.call(), frame.body());
   Status status(static_cast<absl::StatusCode>(frame.status_code()), Absl(frame.status_message()));
   for (const proto::StatusPayload& payload : frame.status_payloads()) status.SetPayload(payload.type_url(), absl::Cord(payload.payload()));

@@ -43,8 +43,11 @@ namespace quadraft::node {
 // kMutateOptimistic, kMutateShardOptimistic: optimistic_commit.h. kReadChanges: range_service.h.
 // kHistory, kInteractive, kFeed, kSaga, kKeys, kPrivacy, kCompliance, kOperations and kIndexes belong to the rooms of those names, whose
 // messages say what they ask for.
-// kPromise and kReadIndexes: read_indexes.h. kGrantToFollower: oracle.h. kRelayGrant: oracle_relay.h.
+// kPromise, kReadIndexes and kReadIndexesAndTerms: read_indexes.h. kRelayGrant: oracle_relay.h.
+// kGrantToFollower, kGrantWithMarks and kDeclareQuiet: oracle.h. kFollowedTerm: confirmations.h.
+// kCopyQuads: shard_read_service.h.
 enum class RpcMethod : uint32_t { kMutate = 1, kMutateInSession = 2, kDescribe = 3, kMutateIf = 4, kAskAfter = 5, kSettings = 6, kGrant = 7, kTransaction = 8, kPromise = 9, kMutateShard = 10, kRecords = 11, kMutateBy = 12, kJudge = 13, kReport = 14, kAlertPoll = 15, kAlertList = 16, kPrepareChunk = 30, kUploadedPrepare = 31, kKeepAlive = 32, kMutateInDialect = 40, kMutateShardInDialect = 41, kMayJoin = 60, kShardCount = 70, kSameMembers = 71, kFindLeader = 80, kReadShard = 81, kSealTimestamps = 82, kPlacementReport = 83, kPlacementCommand = 84, kReplicaStep = 85, kLossInquiry = 89, kImportSessions = 90, kReadRange = 91, kDiskLow = 100, kLayout = 110, kCompaction = 120, kReadIndexes = 130, kGrantToFollower = 131, kRelayGrant = 132, kHealth = 170, kQueryShapes = 190,
+    kGrantWithMarks = 133, kFollowedTerm = 134, kDeclareQuiet = 135, kReadIndexesAndTerms = 136, kCopyQuads = 137,
     kMutateOptimistic = 200, kMutateShardOptimistic = 201, kReadChanges = 202, kHistory = 210, kInteractive = 220, kFeed = 230, kSaga = 240,
     kKeys = 250, kPrivacy = 260, kCompliance = 270, kOperations = 280, kIndexes = 290 };
 
@@ -68,11 +71,15 @@ class RpcEndpoint {
   using Reply = absl::AnyInvocable<void(StatusOr<std::string>)>;  // Call once, at once or later.
   using Handler = absl::AnyInvocable<void(NodeId from, std::string_view request, Reply reply)>;
   void Handle(RpcMethod method, Handler handler);
+  // The same for requests that may be done twice. The endpoint remembers neither them nor their answers.
+  void HandleRepeatable(RpcMethod method, Handler handler);
 
   // `done` gets the answer; the error that the handler gave; DeadlineExceeded (the outcome is unknown) after `timeout`, or once the
   // receiver is known to have been restarted; or ResourceExhausted (nothing was sent). Never runs inside Call.
   void Call(NodeId to, RpcMethod method, std::string request, Duration timeout,
             absl::AnyInvocable<void(StatusOr<std::string>)> done);
+  // Returns when `node` last answered a call, or the zero time.
+  MonotonicTime answered_at(NodeId node) const;
   size_t pending() const { return pending_.size(); }
   // Requests of other nodes whose handlers have not answered yet.
   size_t answering() const { return static_cast<size_t>(answering_.use_count()) - 1; }
@@ -104,8 +111,8 @@ class RpcEndpoint {
 
   void Receive(NodeId from, std::string_view bytes);
   void ReceiveRequest(NodeId from, const proto::RpcFrame& frame);
-  void SendAnswer(NodeId to, proto::RpcFrame answer, StatusOr<std::string> result);
-  void ReceiveResponse(const proto::RpcFrame& frame);
+  void SendAnswer(NodeId to, proto::RpcFrame answer, StatusOr<std::string> result, bool keeps);
+  void ReceiveResponse(NodeId from, const proto::RpcFrame& frame);
   void ReceiveRejection(NodeId from, const proto::RpcFrame& frame);
   void SendRequest(uint64_t call, PendingCall& pending);
   void AskLater(uint64_t call, PendingCall& pending);
@@ -121,7 +128,9 @@ class RpcEndpoint {
   uint64_t next_call_ = 1;
   std::map<uint64_t, PendingCall> pending_;
   std::map<RpcMethod, Handler> handlers_;
+  std::set<RpcMethod> repeatable_;
   std::map<NodeId, uint64_t> peer_incarnations_;
+  std::map<NodeId, MonotonicTime> answered_at_;
   std::map<NodeId, std::vector<SeenCalls>> seen_;  // Oldest life first.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   const std::shared_ptr<bool> answering_ = std::make_shared<bool>(true);  // Each open Reply holds it.

@@ -160,7 +160,7 @@ class Queries {
   // result is only good for that query.
   Task<StatusOr<DatasetView>> ReadFor(PrincipalPtr by, Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup,
                                       std::vector<txn::ReadPattern> read_set, bool opens_all, bool only_view,
-                                      const sparql::Query* query = nullptr);
+                                      const sparql::Query* query = nullptr, std::vector<txn::ReadPattern> selective = {});
   // These consume `query`, except AnswerServices, which replaces its SERVICE patterns by their results.
   Task<Status> Answer(sparql::Query& query, bool lookup, Answering& answering);
   // Takes a snapshot and makes the first piece, whose error is in the step.

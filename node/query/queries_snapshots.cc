@@ -80,7 +80,8 @@ Task<StatusOr<DatasetView>> Queries::ReadFor(PrincipalPtr by, Freshness freshnes
                                              const sparql::QueryLimits& limits,
                                              std::shared_ptr<Wakeup> wakeup,
                                              std::vector<txn::ReadPattern> read_set, bool opens_all,
-                                             bool only_view, const sparql::Query* query) {
+                                             bool only_view, const sparql::Query* query,
+                                             std::vector<txn::ReadPattern> selective) {
   const auto request = [&](std::vector<txn::ReadPattern> patterns) {
     return ReadRequest{.read_set = std::move(patterns),
                        .freshness = freshness,
@@ -92,7 +93,9 @@ Task<StatusOr<DatasetView>> Queries::ReadFor(PrincipalPtr by, Freshness freshnes
                        .only_view = only_view};
   };
   const bool local = freshness.consistency == sparql::Consistency::kLocal;
-  auto snapshot = co_await snapshots_.Take(request(std::move(read_set)));
+  ReadRequest read = request(std::move(read_set));
+  read.selective = std::move(selective);
+  auto snapshot = co_await snapshots_.Take(std::move(read));
   if (absl::IsCancelled(snapshot.status())) QR_CO_RETURN_IF_ERROR(sparql::CheckInterrupted(limits));
   Access& access = *resources_.access;
   if (!snapshot.ok() && by != nullptr)
@@ -133,12 +136,16 @@ Task<StatusOr<DatasetView>> Queries::SnapshotFor(const sparql::Query& query, boo
   if (a.transaction != nullptr)
     return a.transaction->Read(PatternsReadBy(query), a.request.freshness, a.limits.deadline,
                                opens_all);
-  std::vector<txn::ReadPattern> read_set;
-  if (snapshots_.uses_read_set()) read_set = ReadSetOf(query, snapshots_.shard_count());
-  if (!lookup) snapshots_.CountJoin(snapshots_.has_families() ? PatternsReadBy(query) : read_set);
+  std::vector<txn::ReadPattern> patterns;
+  if (snapshots_.uses_read_set()) patterns = PatternsReadBy(query);
+  std::vector<txn::ReadPattern> read_set = SubjectsOf(patterns, snapshots_.shard_count());
+  if (!lookup) snapshots_.CountJoin(snapshots_.has_families() ? patterns : read_set);
   const bool infers = sparql::IsOnDemand(query.entailment);  // It needs the digest, too.
+  // EXPLAIN shows what the query does if it finds many quads.
+  if (opens_all || a.request.explain) patterns.clear();
   return ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(read_set),
-                 opens_all, !opens_all && !infers, &query);
+                 opens_all, !opens_all && !infers, &query,
+                 SelectivePatternsOf(query, std::move(patterns)));
 }
 
 void Queries::NoteSnapshot(const sparql::Query& query, const DatasetView& content, bool plans,

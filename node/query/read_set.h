@@ -22,6 +22,11 @@ std::vector<txn::ReadPattern> PatternsReadBy(const sparql::Query& query);
 // Returns only the subjects of `patterns`, or the whole dataset if those are unknown or too many.
 std::vector<txn::ReadPattern> SubjectsOf(std::vector<txn::ReadPattern> patterns, size_t shards);
 
+// Returns ReadRequest::selective for a query that reads `patterns`. That is empty unless the query
+// names all of its subjects, or looks one object up.
+std::vector<txn::ReadPattern> SelectivePatternsOf(const sparql::Query& query,
+                                                  std::vector<txn::ReadPattern> patterns);
+
 std::vector<txn::ReadPattern> ReadSetOf(const sparql::Query& query, size_t shards = 1);
 
 }  // namespace quadraft::node

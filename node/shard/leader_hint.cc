@@ -43,6 +43,7 @@ void LeaderHint::SetHolders(std::vector<NodeId> holders) {
   holders_ = std::move(holders);
   if (std::find(holders_.begin(), holders_.end(), leader_) != holders_.end()) return;
   leader_ = NodeId{};
+  trusted_ = false;
   confirmed_until_ = {};
 }
 
@@ -52,6 +53,7 @@ std::optional<NodeId> LeaderHint::leader() const {
 }
 
 void LeaderHint::Doubt() {
+  trusted_ = false;
   const MonotonicTime now = env_.clock().Now();
   if (now < next_lookup_) return;
   next_lookup_ = now + (now < new_until_ ? kNewLookupInterval : kLookupInterval);
@@ -59,7 +61,7 @@ void LeaderHint::Doubt() {
 }
 
 // The last leader mostly still leads, so it is asked alone. In a large cluster nearly every update
-// needs this, because a node rarely uses the same shard twice within kConfirmedFor.
+// needs this, because a node rarely calls the same node twice within kConfirmedFor.
 void LeaderHint::Renew() {
   if (leader_ == NodeId{}) return Doubt();
   const MonotonicTime now = env_.clock().Now();
@@ -84,15 +86,20 @@ void LeaderHint::OnAnswer(NodeId from, std::string_view answer) {
   if (leader == self_) return;  // The local replica knows that better.
   term_ = RaftTerm(term);
   if (std::exchange(leader_, leader) != leader) {
+    trusted_ = false;
     confirmed_until_ = {};
     if (on_new_leader_) on_new_leader_();
   }
-  if (from == leader) confirmed_until_ = env_.clock().Now() + kConfirmedFor;
+  if (from == leader) {
+    trusted_ = true;
+    confirmed_until_ = env_.clock().Now() + kConfirmedFor;
+  }
   answered_.Notify();
 }
 
 Task<bool> LeaderHint::Confirm(std::function<bool()> needless) {
   const Clock& clock = env_.clock();
+  if (trusted_) confirmed_until_ = rpc_.answered_at(leader_) + kConfirmedFor;
   // A shard that is in use is confirmed again before anything has to wait for that.
   if (clock.Now() + kConfirmedFor / 2 >= confirmed_until_) Renew();
   const MonotonicTime until = clock.Now() + kLookupTimeout;

@@ -36,7 +36,7 @@ class LeaderHint {
   static constexpr Duration kLookupInterval = milliseconds(15), kLookupTimeout = milliseconds(400);
   // A new shard has its first leader within milliseconds, so a new hint looks more often.
   static constexpr Duration kNewLookupInterval = milliseconds(4), kNewFor = milliseconds(500);
-  // For this long, a node that has said that it leads counts as alive.
+  // For this long, a node that has answered a call counts as alive.
   static constexpr Duration kConfirmedFor = milliseconds(500);
 
   LeaderHint(Env& env, NodeId self, GroupId group, RpcEndpoint& rpc)
@@ -57,15 +57,27 @@ class LeaderHint {
   // Returns another node, or nullopt if no other node holds the shard.
   std::optional<NodeId> leader() const;
 
+  // Returns true if leader() has said that it leads, and has answered a call within that time.
+  bool HasAnsweredWithin(Duration time) const {
+    return trusted_ && env_.clock().Now() < rpc_.answered_at(leader_) + time;
+  }
+  // Says that `node` has just served a request that only a leader serves.
+  void Trust(NodeId node) {
+    if (node != leader()) return;
+    leader_ = node;
+    trusted_ = true;
+  }
+
   // Takes `leader` as the result of an old lookup. The simulator starts large clusters with it.
   void Assume(NodeId leader) { leader_ = leader == self_ ? NodeId{} : leader; }
 
   // Asks the holders in the background.
   void Doubt();
 
-  // Returns true once leader() is a node that has lately said that it leads. Call it before a
-  // request that cannot be repeated, whose outcome a dead receiver would leave unknown. The wait
-  // ends early once `needless` returns true, which is asked again after each call of Wake.
+  // Returns true once leader() is a node that has said that it leads, and has lately answered some
+  // call. Call it before a request that cannot be repeated, whose outcome a dead receiver would
+  // leave unknown. The wait ends early once `needless` returns true, which is asked again after
+  // each call of Wake.
   Task<bool> Confirm(std::function<bool()> needless = nullptr);
   void Wake() { answered_.Notify(); }
 
@@ -82,6 +94,8 @@ class LeaderHint {
   // The leader of the highest term that any holder has named, or zero.
   NodeId leader_;
   RaftTerm term_;
+  // That node has said itself that it leads, and nothing has failed since.
+  bool trusted_ = false;
   const MonotonicTime new_until_;
   MonotonicTime confirmed_until_, next_lookup_, next_renewal_;
   std::function<void()> on_new_leader_;

@@ -90,7 +90,7 @@ void Shard::Detach() {
   state_->OnChange(nullptr);
   state_->OnCommit(nullptr);
   state_ = nullptr;
-  closed_ = Timestamp();
+  closed_ = quads_closed_ = Timestamp();
   sessions_ = nullptr;
   changed_.Notify();
 }

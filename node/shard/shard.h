@@ -16,6 +16,7 @@
 #ifndef QUADRAFT_NODE_SHARD_SHARD_H_
 #define QUADRAFT_NODE_SHARD_SHARD_H_
 
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -121,8 +122,18 @@ class Shard {
   void DoubtLeader() const {
     if (leader_is_hint()) hint_.Doubt();
   }
+  // Returns true if the local replica follows a leader, or if the hinted one has just answered.
+  bool HasLiveLeader(Duration within) const {
+    return leader_is_hint() ? !retired() && hint_.HasAnsweredWithin(within) : leader().has_value();
+  }
+  // Returns true if the local replica knows that its log is committed up to `index`.
+  bool HasCommitted(LogIndex index) const {
+    return is_local() && replicas_.raft(group_).commit() >= index;
+  }
   // As LeaderHint::Assume.
   void AssumeLeader(NodeId leader) { hint_.Assume(leader); }
+  // As LeaderHint::Trust.
+  void TrustLeader(NodeId node) const { hint_.Trust(node); }
   bool leader_is_hint() const { return !(settled_ && is_local()) && !leads(); }
   // As LeaderHint::Confirm. It also returns true once leader() is no longer a hint.
   Task<bool> ConfirmLeader();
@@ -133,6 +144,12 @@ class Shard {
   // transaction that may still commit at or below it. It serves such reads without its leader.
   Timestamp closed() const { return closed_; }
   void NoteClosed(Timestamp at) { closed_ = at > closed_ ? at : closed_; }
+  // The same holds for the quads up to this timestamp, which a quiet mark may have shown. Sessions
+  // and keyed tables may lag, because their entries need no grant.
+  Timestamp quads_closed() const { return std::max(closed_, quads_closed_); }
+  void NoteQuadsClosed(Timestamp at) { quads_closed_ = std::max(at, quads_closed_); }
+  // As ReplicaHost::ExpectReaders.
+  void ExpectReaders() { replicas_.ExpectReaders(group_); }
 
   // These count the views that this node has taken of the shard, and the entries it has proposed.
   void CountRead() { ++reads_; }
@@ -259,7 +276,7 @@ class Shard {
   mutable LeaderHint hint_;
   std::vector<std::function<void()>> observers_;
   CommitObserver on_commit_;
-  Timestamp closed_;
+  Timestamp closed_, quads_closed_;
   uint64_t reads_ = 0, writes_ = 0;
   Latches latches_;
   EvaluationLine evaluating_;

@@ -10,6 +10,7 @@
 #include "node/txn/awaited_shard.h"
 #include "node/txn/changes.h"
 #include "node/txn/marks.h"
+#include "sparql/update/view_of_quads.h"
 #include "store/index/union_view.h"
 
 namespace quadraft::node {
@@ -124,12 +125,15 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeWanted(Wanted wanted,
     }
     const Timestamp start = past ? HistoryStartIn(shards_.system().state().records()) : at;
     if (at < start) co_return HistoryGone(at, start);
+    if (const auto selective = std::exchange(wanted.selective, {}); !selective.empty()) {
+      std::optional<ReadSnapshot> copy = co_await TakeCopy(selective, at, deadline);
+      if (copy) co_return *std::move(copy);
+    }
     const MonotonicTime until = std::min(deadline, env_.clock().Now() + kAttemptTimeout);
     const uint64_t generation = shards_.generation(), reroutes = shards_.reroutes();
     Asked asked = ShardsOf(reads, begun >= distrusts_from);
     if (asks_all) asked.TreatAllAsRemote(shards_);
-    StatusOr<ShardViews> views =
-        co_await TakeShardViews(env_, shards_, transactions_, asked.local, at, locks, until);
+    StatusOr<ShardViews> views = co_await LocalViews(asked.local, at, locks, until);
     // The views are put together by the present map, so they must be of its shards.
     if (shards_.generation() != generation) views = Unavailable("shards were split or merged");
     if (views.ok()) CountAccesses(asked);
@@ -161,6 +165,33 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeWanted(Wanted wanted,
     if (late) co_return Unavailable(cause.message());
     co_await shards_.AwaitReroute(reroutes, kRetryDelay);
   }
+}
+
+Task<StatusOr<ShardViews>> CrossShardSnapshots::LocalViews(
+    std::vector<ShardRef> shards, Timestamp at, std::shared_ptr<const txn::Footprint> locks,
+    MonotonicTime deadline) {
+  return TakeShardViews(env_, shards_, transactions_, std::move(shards), at, std::move(locks),
+                        deadline,
+                        [this, at](GroupId group) { return transactions_.QuietIndex(group, at); });
+}
+
+Task<std::optional<ReadSnapshot>> CrossShardSnapshots::TakeCopy(
+    const std::vector<txn::ReadPattern>& selective, Timestamp at, MonotonicTime deadline) {
+  if (!oracle_.has_marks() || SIM_MAYBE("few-quads-not-copied")) co_return std::nullopt;
+  Asked asked = ShardsOf(selective);
+  if (asked.remote.empty()) co_return std::nullopt;
+  asked.TreatAllAsRemote(shards_);
+  // The other half of the time is left for the ordinary way, which tries every replica.
+  const Duration timeout = std::min(kAttemptTimeout, (deadline - env_.clock().Now()) / 2);
+  const auto quads = co_await remote_.CopyQuads(asked.remote, selective, at, timeout);
+  if (!quads) co_return std::nullopt;
+  auto view = sparql::ViewOfQuads(*quads, at);
+  if (!view.ok()) co_return std::nullopt;
+  SIM_SOMETIMES(true, "read-of-copied-quads");
+  ReadSnapshot snapshot{.at = at,
+                        .dataset = Described({.quads = quads->size(), .exact = false}, at)};
+  snapshot.dataset.view = *std::move(view);
+  co_return snapshot;
 }
 
 // In an elastic cluster each read needs a timestamp, since only the oracle's refusal keeps the lost

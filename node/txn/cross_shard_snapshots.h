@@ -7,8 +7,9 @@
 //
 // A snapshot is a timestamp from the oracle. The leaders of the shards close that timestamp, so
 // that they write nothing more at or below it, and this node's replicas apply the earlier writes.
-// The snapshot then waits for the prepared transactions that affect its reads. A shard that this
-// node does not hold is read in the same way by one of its replicas (remote_shards.h).
+// The leader of a quiet shard has done so in advance (quiet_marks.h). The snapshot then waits for
+// the prepared transactions that affect its reads. A shard that this node does not hold is read in
+// the same way by one of its replicas (remote_shards.h).
 #ifndef QUADRAFT_NODE_TXN_CROSS_SHARD_SNAPSHOTS_H_
 #define QUADRAFT_NODE_TXN_CROSS_SHARD_SNAPSHOTS_H_
 
@@ -66,10 +67,12 @@ class CrossShardSnapshots {
 
   // Every quad that the caller reads must match one of `reads`, and {{}} matches all. The quads of
   // other subjects may be of any age. Returns Unavailable if some shard could not be read in time.
-  // `opens_all` is that of ReadRequest.
+  // `opens_all` and `selective` are those of ReadRequest.
   Task<StatusOr<ReadSnapshot>> Take(std::vector<txn::ReadPattern> reads, MonotonicTime deadline,
-                                    bool opens_all = false) {
-    return TakeWanted(Wanted(), std::move(reads), deadline, opens_all);
+                                    bool opens_all = false,
+                                    std::vector<txn::ReadPattern> selective = {}) {
+    return TakeWanted({.stale = false, .selective = std::move(selective)}, std::move(reads),
+                      deadline, opens_all);
   }
   // Like Take, at the timestamp `past` if that is set. Returns InvalidArgument if the cluster has
   // not reached it, and HistoryGone (changes.h) if its versions are gone.
@@ -130,6 +133,7 @@ class CrossShardSnapshots {
     std::optional<Timestamp> past;
     // The reader has taken `past` from `recent_`, and takes a new timestamp if it fails.
     bool stale;
+    std::vector<txn::ReadPattern> selective;
   };
 
   // The shards that a reader looks at.
@@ -144,6 +148,14 @@ class CrossShardSnapshots {
   static bool ReadsWholeDataset(const std::vector<txn::ReadPattern>& reads);
   Task<StatusOr<ReadSnapshot>> TakeWanted(Wanted wanted, std::vector<txn::ReadPattern> reads,
                                           MonotonicTime deadline, bool opens_all);
+  // Takes the views of local shards for a reader of quads.
+  Task<StatusOr<ShardViews>> LocalViews(std::vector<ShardRef> shards, Timestamp at,
+                                        std::shared_ptr<const txn::Footprint> locks,
+                                        MonotonicTime deadline);
+  // Returns a snapshot that has only the quads of `selective`, or nullopt if there are too many, if
+  // all their shards are local, or if anything fails.
+  Task<std::optional<ReadSnapshot>> TakeCopy(const std::vector<txn::ReadPattern>& selective,
+                                             Timestamp at, MonotonicTime deadline);
   // These four are in stale_snapshots.cc.
   std::optional<ReadSnapshot> ReuseWhole(const std::vector<txn::ReadPattern>& reads, Duration bound,
                                          Timestamp after);

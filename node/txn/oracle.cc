@@ -12,8 +12,6 @@ namespace quadraft::node {
 namespace {
 
 constexpr GroupId kMetaGroup = meta::MetaData::kMetaGroup;
-// All nodes can read TimestampGrant::commit once the cluster writes these formats.
-constexpr uint32_t kFormatsWithCommitInGrants = 16;
 
 Timestamp TimestampInRecord(const txn::RecordTable& records, std::string_view name) {
   const std::string* const text = records.Find(name);
@@ -35,43 +33,57 @@ Oracle::Oracle(Env& env, NodeId self, replica::ReplicaHost& replicas, const meta
       meta_(meta),
       rpc_(rpc),
       tasks_(tasks),
-      relay_(env, self, rpc, tasks,
-             {.ask = [this](Duration timeout) { return AskLeader(timeout); },
-              .epoch = [this] { return StrCat(group_, " ", LastRecovery()); },
-              .commit_at = [this](Timestamp granted) { return CommitAt(granted); },
-              .note = [this](const TimestampGrant& grant) { NoteGrant(grant); }}) {
-  rpc_.Handle(RpcMethod::kGrant, [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
-    tasks_.Spawn(ReplyWith(GrantTo(std::string(bytes)), std::move(reply)));
-  });
-  rpc_.Handle(RpcMethod::kGrantToFollower,
-              [this](NodeId from, std::string_view bytes, RpcEndpoint::Reply reply) {
-                OnRequestOfFollower(from, bytes, std::move(reply));
-              });
-  rpc_.Handle(RpcMethod::kSealTimestamps,
-              [this](NodeId, std::string_view, RpcEndpoint::Reply reply) {
-                tasks_.Spawn(ReplyWith(SealHere(), std::move(reply)));
-              });
+      relay_(
+          env, self, rpc, tasks,
+          {.ask = [this](Duration timeout) { return AskLeader(timeout); },
+           .epoch =
+               [this] { return StrCat(group_, " ", LastRecovery(), has_marks() ? " marks" : ""); },
+           .commit_at = [this](Timestamp granted) { return CommitAt(granted); },
+           .note = [this](const TimestampGrant& grant) { NoteGrant(grant); },
+           .marks = [this] { return has_marks() ? &marks_ : nullptr; }}),
+      confirmations_(env, self, replicas, rpc) {
+  HandleRequests();
 }
 
-// The request is that of kGrant, behind the group and the term in which the sender follows.
-void Oracle::OnRequestOfFollower(NodeId from, std::string_view bytes, RpcEndpoint::Reply reply) {
-  uint64_t group = 0, term = 0;
-  if (!GetVarint(&bytes, &group) || !GetVarint(&bytes, &term))
-    return reply(DataLoss("the request for a timestamp could not be decoded"));
-  const std::optional<LogIndex> commit = replicas_.CommitConfirmedBy(group_, from, RaftTerm(term));
-  const bool confirmed =
-      GroupId(group) == group_ && commit && replicas_.applied_index(group_) >= *commit;
-  tasks_.Spawn(ReplyWith(GrantTo(std::string(bytes), confirmed), std::move(reply)));
+// Each method has the members of the one before it, and the value of the record comes last.
+std::string Oracle::Request::Encode(RpcMethod method) const {
+  std::string bytes;
+  if (method != RpcMethod::kGrant) {
+    PutVarint(&bytes, group.value());
+    PutVarint(&bytes, followed.value());
+  }
+  if (method == RpcMethod::kGrantWithMarks) {
+    PutVarint(&bytes, marks_as_of.value_or(Timestamp()).value());
+    PutVarint(&bytes, named.value());
+    PutVarint(&bytes, voters.size());
+    for (const NodeId voter : voters) PutVarint(&bytes, voter.value());
+  }
+  return bytes += last_recovery;
 }
 
-Task<void> Oracle::ReplyWith(Task<StatusOr<Timestamp>> work, RpcEndpoint::Reply reply) {
-  const StatusOr<Timestamp> timestamp = co_await std::move(work);
-  if (!timestamp.ok()) co_return reply(timestamp.status());
-  reply(EncodeTimestampGrant({*timestamp, CommitAt(*timestamp)}));
+bool Oracle::Request::Decode(RpcMethod method, std::string_view bytes) {
+  bool good = true;
+  const auto next = [&] {
+    uint64_t number = 0;
+    good = good && GetVarint(&bytes, &number);
+    return number;
+  };
+  if (method != RpcMethod::kGrant) {
+    group = GroupId(next());
+    followed = RaftTerm(next());
+  }
+  if (method == RpcMethod::kGrantWithMarks) {
+    marks_as_of = Timestamp(next());
+    named = GroupId(next());
+    for (uint64_t left = next(); left > 0 && good; --left) voters.emplace_back(next());
+  }
+  last_recovery = bytes;
+  return good;
 }
 
 void Oracle::NoteGrant(const TimestampGrant& grant) {
-  if (grant.commit != LogIndex() && grant.at > newest_.at) newest_ = grant;
+  if (grant.commit != LogIndex() && grant.at > newest_.at) newest_ = {grant.at, grant.commit};
+  marks_.Apply(grant.marks);
 }
 
 // The index of a later timestamp is at least as high.
@@ -99,12 +111,48 @@ Status Oracle::CheckDeadline(MonotonicTime deadline, const Status& last_error) c
 }
 
 Task<StatusOr<Timestamp>> Oracle::AllocateUnique(MonotonicTime deadline) {
+  return AskUntil(deadline, GroupId());
+}
+
+Task<StatusOr<Timestamp>> Oracle::AskUntil(MonotonicTime deadline, GroupId named) {
   while (true) {
-    const StatusOr<Timestamp> granted = co_await AskLeader(kQuestionTimeout);
+    const StatusOr<Timestamp> granted = co_await AskLeader(kQuestionTimeout, named);
+    NoteAttempt(granted.ok());
     if (granted.ok()) co_return granted;
     QR_CO_RETURN_IF_ERROR(CheckDeadline(deadline, granted.status()));
     co_await Sleep(env_.executor(), kRetryDelay);
   }
+}
+
+Duration Oracle::quiet_after() const {
+  return std::max(kQuietAfterMin, kQuietAfterPerShard * static_cast<int64_t>(register_.groups()));
+}
+
+// Rule Q8: a node that still has no marks afterwards has used a released method, and an oracle with
+// marks refuses those.
+Task<StatusOr<Oracle::LeaderGrant>> Oracle::AllocateForLeader(GroupId group,
+                                                              MonotonicTime deadline) {
+  if (!has_marks()) {
+    QR_CO_ASSIGN_OR_RETURN(const Timestamp unnamed, co_await AllocateTimestamp(deadline));
+    if (!has_marks()) co_return LeaderGrant{unnamed};
+  }
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp named, co_await AskUntil(deadline, group));
+  co_return LeaderGrant{.at = named, .names_group = true};
+}
+
+Task<bool> Oracle::DeclareQuiet(QuietDeclaration declaration) {
+  const std::optional<NodeId> leader = replicas_.leader(group_);
+  if (!leader || leader == self_) co_return AcceptHere(declaration);
+  std::string request;
+  PutVarint(&request, declaration.group.value());
+  PutVarint(&request, declaration.index.value());
+  PutVarint(&request, declaration.named.value());
+  auto call = [&](auto done) {
+    rpc_.Call(*leader, RpcMethod::kDeclareQuiet, std::move(request), kQuestionTimeout,
+              std::move(done));
+  };
+  const auto answer = co_await Callback<StatusOr<std::string>>(std::move(call));
+  co_return answer.ok();
 }
 
 Task<StatusOr<Timestamp>> Oracle::Seal(MonotonicTime deadline) {
@@ -114,21 +162,13 @@ Task<StatusOr<Timestamp>> Oracle::Seal(MonotonicTime deadline) {
     if (leader == self_) {
       sealed = co_await SealHere();
     } else if (leader) {
-      sealed = co_await AskNode(*leader, RpcMethod::kSealTimestamps, kQuestionTimeout);
+      const StatusOr<TimestampGrant> answer =
+          co_await AskNode(*leader, RpcMethod::kSealTimestamps, LastRecovery(), kQuestionTimeout);
+      sealed = answer.ok() ? StatusOr<Timestamp>(answer->at) : answer.status();
     }
     if (sealed.ok() || env_.clock().Now() >= deadline) co_return sealed;
     co_await Sleep(env_.executor(), kRetryDelay);
   }
-}
-
-Task<StatusOr<Timestamp>> Oracle::SealHere() {
-  auto propose = [&](auto done) {
-    replicas_.Propose(kMetaGroup, meta::EncodeSeal(), std::move(done));
-  };
-  const auto result = co_await Callback<StatusOr<replica::ProposalResult>>(std::move(propose));
-  if (!result.ok())
-    co_return Unavailable("the meta group is not sealed: ", result.status().message());
-  co_return meta::DecodeReserved(result->result);
 }
 
 Task<StatusOr<Timestamp>> Oracle::AllocateTimestamp(MonotonicTime deadline) {
@@ -238,87 +278,69 @@ Task<void> Oracle::HandOverShards() {
   handing_over_ = false;
 }
 
-Task<void> Oracle::AnswerHere(Done done) { done(co_await GrantHere()); }
-
-Task<StatusOr<Timestamp>> Oracle::AskLeader(Duration timeout) {
+Task<StatusOr<Timestamp>> Oracle::AskLeader(Duration timeout, GroupId named) {
   const std::optional<NodeId> leader = replicas_.leader(group_);
   if (!leader) co_return Unavailable("the group that gives timestamps has no leader");
-  if (leader == self_) {
-    co_return co_await Callback<StatusOr<Timestamp>>([&](Done done) {
-      const auto once = std::make_shared<Done>(std::move(done));
-      const TimerId timer = env_.executor().RunAfter(timeout, [once] {
-        if (*once) std::exchange(*once, nullptr)(Unavailable("the other nodes did not answer"));
-      });
-      tasks_.Spawn(AnswerHere([this, once, timer](StatusOr<Timestamp> granted) {
-        if (!*once) return;
-        env_.executor().Cancel(timer);
-        std::exchange(*once, nullptr)(std::move(granted));
-      }));
+  const MonotonicTime until = env_.clock().Now() + timeout;
+  Request request{.last_recovery = LastRecovery(),
+                  .group = group_,
+                  .followed = replicas_.FollowedTerm(group_, *leader),
+                  .named = named};
+  Confirmations::RoundPtr round;
+  if (sends_new_messages()) {
+    round = confirmations_.Ask(group_, *leader);
+    request.marks_as_of = marks_.as_of();
+    request.voters = round->voters;
+  }
+  QR_CO_ASSIGN_OR_RETURN(TimestampGrant grant, co_await Send(*leader, request, timeout));
+  if (grant.unconfirmed != RaftTerm() && round != nullptr) {
+    const bool confirmed = co_await confirmations_.Await(round, grant.unconfirmed);
+    if (!confirmed) {
+      SIM_SOMETIMES(true, "confirmation-missed");
+      request.voters.clear();
+      const Duration left = std::max<Duration>(until - env_.clock().Now(), kRetryDelay);
+      QR_CO_ASSIGN_OR_RETURN(grant, co_await Send(*leader, request, left));
+    }
+  }
+  NoteGrant(grant);
+  co_return grant.at;
+}
+
+Task<StatusOr<TimestampGrant>> Oracle::Send(NodeId leader, Request request, Duration timeout) {
+  if (leader != self_) {
+    RpcMethod method = RpcMethod::kGrant;
+    if (replicas_.BothSpeak(leader, replica::kWireVersionElastic))
+      method = RpcMethod::kGrantToFollower;
+    if (request.marks_as_of) method = RpcMethod::kGrantWithMarks;
+    co_return co_await AskNode(leader, method, request.Encode(method), timeout);
+  }
+  co_return co_await Callback<StatusOr<TimestampGrant>>([&](GrantDone done) {
+    const auto once = std::make_shared<GrantDone>(std::move(done));
+    const TimerId timer = env_.executor().RunAfter(timeout, [once] {
+      if (*once) std::exchange(*once, nullptr)(Unavailable("the other nodes did not answer"));
     });
-  }
-  if (!replicas_.BothSpeak(*leader, replica::kWireVersionElastic))
-    co_return co_await AskNode(*leader, RpcMethod::kGrant, timeout);
-  std::string head;
-  PutVarint(&head, group_.value());
-  PutVarint(&head, replicas_.FollowedTerm(group_, *leader).value());
-  co_return co_await AskNode(*leader, RpcMethod::kGrantToFollower, timeout, std::move(head));
+    tasks_.Spawn(
+        Answer(self_, std::move(request), [this, once, timer](StatusOr<TimestampGrant> grant) {
+          if (!*once) return;
+          env_.executor().Cancel(timer);
+          std::exchange(*once, nullptr)(std::move(grant));
+        }));
+  });
 }
 
-Task<StatusOr<Timestamp>> Oracle::AskNode(NodeId node, RpcMethod method, Duration timeout,
-                                          std::string head) {
+Task<StatusOr<TimestampGrant>> Oracle::AskNode(NodeId node, RpcMethod method, std::string request,
+                                               Duration timeout) {
   const auto answer = co_await Callback<StatusOr<std::string>>(
-      [&](auto done) { rpc_.Call(node, method, head + LastRecovery(), timeout, std::move(done)); });
+      [&](auto done) { rpc_.Call(node, method, std::move(request), timeout, std::move(done)); });
   if (!answer.ok()) co_return Unavailable("node ", node, ": ", answer.status().message());
-  const std::optional<TimestampGrant> grant = DecodeTimestampGrant(*answer);
+  std::optional<TimestampGrant> grant = DecodeTimestampGrant(*answer);
   if (!grant) co_return Unavailable("node ", node, " sent a timestamp that could not be decoded");
-  NoteGrant(*grant);
-  co_return grant->at;
-}
-
-bool Oracle::LeadsIn(GroupId group, RaftTerm term) const {
-  return group == group_ && replicas_.is_leader(group) && replicas_.raft(group).term() == term &&
-         (records_ != nullptr || !meta_->data().sealed());
-}
-
-bool Oracle::HasWindowIn(RaftTerm term) const {
-  return window_.group == group_ && window_.term == term && window_.next <= window_.last &&
-         (records_ == nullptr || ReservedInRecord().value() == window_.last);
-}
-
-Task<StatusOr<Timestamp>> Oracle::GrantHere(bool confirmed) {
-  const GroupId group = group_;
-  const auto lost = [this] {
-    return Unavailable("node ", self_, " does not lead the group that gives timestamps");
-  };
-  if (!replicas_.is_leader(group)) co_return lost();
-  const RaftTerm term = replicas_.raft(group).term();
-  if (!confirmed && !QR_MUTANT("grant-without-confirmation")) {
-    const Status barrier = co_await Callback<Status>(
-        [&](auto done) { replicas_.ReadBarrier(group, std::move(done)); });
-    if (!barrier.ok()) co_return Unavailable(barrier.message());
-  }
-  while (LeadsIn(group, term) && !HasWindowIn(term)) {
-    Task<Status> reserve = records_ == nullptr ? Reserve(term) : ReserveInRecord(term);
-    QR_CO_RETURN_IF_ERROR(co_await std::move(reserve));
-  }
-  if (!LeadsIn(group, term)) co_return lost();
-  const Timestamp granted(window_.next++);
-  if (records_ != nullptr && replicas_.formats() >= kFormatsWithCommitInGrants)
-    NoteGrant({granted, replicas_.raft(group).commit()});
-  co_return granted;
+  co_return *std::move(grant);
 }
 
 std::string Oracle::LastRecovery() const {
   const std::string* const id = records_ == nullptr ? nullptr : records_->Find(kRecoveryRecord);
   return id == nullptr ? std::string() : *id;
-}
-
-// The grant has passed a read barrier, so this node's record is up to date.
-Task<StatusOr<Timestamp>> Oracle::GrantTo(std::string last_recovery, bool confirmed) {
-  StatusOr<Timestamp> granted = co_await GrantHere(confirmed);
-  if (granted.ok() && last_recovery != LastRecovery() && !QR_MUTANT("lost-group-gets-timestamps"))
-    co_return Unavailable("a shard was recovered, and the asking node has not applied that yet");
-  co_return granted;
 }
 
 Timestamp ReservedTimestampIn(const txn::RecordTable& records) {
@@ -327,47 +349,6 @@ Timestamp ReservedTimestampIn(const txn::RecordTable& records) {
 
 Timestamp LastRecoveryIn(const txn::RecordTable& records) {
   return TimestampInRecord(records, kRecoveryRecord);
-}
-
-Timestamp Oracle::ReservedInRecord() const {
-  return std::max(floor_, ReservedTimestampIn(*records_));
-}
-
-// When reservations run concurrently, only one succeeds, and the others use its window.
-Task<Status> Oracle::ReserveInRecord(RaftTerm term) {
-  const uint64_t count =
-      replicas_.raft(group_).configuration().has_many_learners() ? kLargeWindow : kWindow;
-  const uint64_t last = ReservedInRecord().value() + count;
-  std::string payload = txn::EncodeRecordChanges(
-      {{std::string(kTimestampsRecord), StrCat(last), records_->FingerprintOf(kTimestampsRecord)}});
-  auto propose = [&](auto done) { replicas_.Propose(group_, std::move(payload), std::move(done)); };
-  const auto result = co_await Callback<StatusOr<replica::ProposalResult>>(std::move(propose));
-  if (result.ok()) window_ = {group_, term, last - count + 1, last};
-  if (result.ok() || absl::IsAborted(result.status())) co_return OkStatus();
-  co_return Unavailable("no timestamps could be reserved: ", result.status().message());
-}
-
-// Others may do so at the same time: the largest window counts, and what lies between is never
-// given out.
-Task<Status> Oracle::Reserve(RaftTerm term) {
-  if (QR_MUTANT("window-used-before-reserved")) {
-    window_ = {kMetaGroup, term, meta_->data().reserved().value() + 1,
-               meta_->data().reserved().value() + kWindow};
-    co_return OkStatus();
-  }
-  const uint64_t reserved = meta_->data().reserved().value();
-  const uint64_t written = written_ ? written_().value() : 0;
-  const uint64_t count = kWindow + (written > reserved + 1 ? written - reserved : 0);
-  const auto result = co_await Callback<StatusOr<replica::ProposalResult>>([&](auto done) {
-    replicas_.Propose(kMetaGroup, meta::EncodeReserve(count), std::move(done));
-  });
-  if (!result.ok())
-    co_return Unavailable("no timestamps could be reserved: ", result.status().message());
-  QR_CO_ASSIGN_OR_RETURN(const Timestamp last, meta::DecodeReserved(result->result));
-  if (window_.term == term && window_.last >= last.value()) co_return OkStatus();
-  SIM_SOMETIMES(window_.last != 0, "another-window-reserved");
-  window_ = {kMetaGroup, term, last.value() - kWindow + 1, last.value()};
-  co_return OkStatus();
 }
 
 }  // namespace quadraft::node

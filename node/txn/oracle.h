@@ -7,12 +7,14 @@
 //
 // The leader of the meta group (core/meta) allocates timestamps from a window whose end is in the
 // log before any of it is used. It does so only while it leads in the term in which it reserved the
-// window, so two leaders never allocate the same timestamp. It answers a request only after a round
-// that began later has confirmed its leadership. Otherwise a deposed leader could allocate
-// timestamps below those of its successor. Among three voters a follower's request is that round.
+// window, so two leaders never allocate the same timestamp. A timestamp counts only if a quorum has
+// confirmed that leadership after it was requested. Otherwise a deposed leader could allocate
+// timestamps below those of its successor. The asking node collects these confirmations
+// (confirmations.h). If it cannot, the leader starts a round of heartbeats.
 //
 // In an elastic cluster the leader of the system group does the same, and a record holds the end of
-// its window. The meta group is sealed before that begins, so the two never overlap.
+// its window. The meta group is sealed before that begins, so the two never overlap. Its
+// timestamps also say which shards are quiet (quiet_marks.h).
 //
 // A node sends one request for all of its waiting callers. Callers share an answer only if all of
 // them began before the request was sent. In a large cluster that request goes through a relay
@@ -25,6 +27,8 @@
 
 #include <functional>
 #include <optional>
+#include <set>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -37,7 +41,9 @@
 #include "core/replica/replica_host.h"
 #include "core/txn/records.h"
 #include "node/base/rpc.h"
+#include "node/txn/confirmations.h"
 #include "node/txn/oracle_relay.h"
+#include "node/txn/quiet_marks.h"
 
 namespace quadraft::node {
 
@@ -74,6 +80,11 @@ class Oracle {
   // detour round a broken link (node/base/detours.h) is found sooner.
   static constexpr Duration kHandOverAfter = milliseconds(1500);
 
+  // A shard is quiet once it has had no write for the first time, and for the second one for each
+  // shard of the cluster. The latter bounds the rate at which the marks change.
+  static constexpr Duration kQuietAfterMin = milliseconds(100),
+                            kQuietAfterPerShard = milliseconds(4);
+
   // `meta` is the state of this node's replica of the meta group. The references must outlive this
   // object, and `tasks` must be destroyed before it.
   Oracle(Env& env, NodeId self, replica::ReplicaHost& replicas, const meta::MetaState& meta,
@@ -108,6 +119,24 @@ class Oracle {
   // Like AllocateTimestamp, but no other caller gets the same timestamp.
   Task<StatusOr<Timestamp>> AllocateUnique(MonotonicTime deadline);
 
+  // ---- Quiet shards (docs/adr/0062-quiet-marks.md)
+  //
+  // Returns true once the cluster is elastic, and its upgrade is finalized.
+  bool has_marks() const { return records_ != nullptr && sends_new_messages(); }
+  const QuietTable& marks() const { return marks_; }
+  Duration quiet_after() const;
+  // Call this with the groups of the shards whenever the directory has changed.
+  void FollowGroups(std::set<GroupId> serving) { register_.Follow(std::move(serving)); }
+  struct LeaderGrant {
+    Timestamp at;
+    // The grant has cleared the mark of the group, and a declaration may cite it.
+    bool names_group = false;
+  };
+  // Like AllocateTimestamp, for a grant that the leader of `group` needs before it writes.
+  Task<StatusOr<LeaderGrant>> AllocateForLeader(GroupId group, MonotonicTime deadline);
+  // Returns true if the oracle has set the mark. It may also have done so if this returns false.
+  Task<bool> DeclareQuiet(QuietDeclaration declaration);
+
   // Stops the meta group's allocation for good, and returns the highest timestamp that it has
   // reserved. It may be repeated. Returns Unavailable if no leader answered by `deadline`.
   Task<StatusOr<Timestamp>> Seal(MonotonicTime deadline);
@@ -130,34 +159,59 @@ class Oracle {
     uint64_t next = 1, last = 0;
   };
 
+  // A request for a timestamp. The released methods have only the first three members.
+  struct Request {
+    // The asker's value of kRecoveryRecord.
+    std::string last_recovery;
+    // The group whose leader the asker means, and the term in which it follows that leader.
+    GroupId group;
+    RaftTerm followed;
+    // This is set in the method kGrantWithMarks.
+    std::optional<Timestamp> marks_as_of;
+    // The group of AllocateForLeader, or zero.
+    GroupId named;
+    // The voters that the asker asks for their confirmations.
+    std::vector<NodeId> voters;
+
+    std::string Encode(RpcMethod method) const;
+    bool Decode(RpcMethod method, std::string_view bytes);
+  };
+  using GrantDone = absl::AnyInvocable<void(StatusOr<TimestampGrant>)>;
+
+  bool sends_new_messages() const { return replicas_.formats() >= replica::kWireVersionQuietMarks; }
   // Returns the error for a caller that has got no timestamp, or OK if it is to go on waiting.
   Status CheckDeadline(MonotonicTime deadline, const Status& last_error) const;
   void AskForWaiting();
   Task<void> AskSoon();
   Task<void> Ask(std::vector<Waiting> callers);
   std::optional<NodeId> ChooseRelay();
-  Task<StatusOr<Timestamp>> AskLeader(Duration timeout);
+  Task<StatusOr<Timestamp>> AskUntil(MonotonicTime deadline, GroupId named);
+  // Returns a confirmed timestamp, and notes what has come with it.
+  Task<StatusOr<Timestamp>> AskLeader(Duration timeout, GroupId named = {});
+  Task<StatusOr<TimestampGrant>> Send(NodeId leader, Request request, Duration timeout);
+  Task<StatusOr<TimestampGrant>> AskNode(NodeId node, RpcMethod method, std::string request,
+                                         Duration timeout);
   void NoteAttempt(bool granted);
   Task<void> HandOverShards();
-  Task<void> AnswerHere(Done done);
-  // `confirmed` says that the request itself has confirmed the leadership.
-  Task<StatusOr<Timestamp>> GrantHere(bool confirmed = false);
-  // `last_recovery` is the asking node's value of kRecoveryRecord.
-  Task<StatusOr<Timestamp>> GrantTo(std::string last_recovery, bool confirmed = false);
-  void OnRequestOfFollower(NodeId from, std::string_view bytes, RpcEndpoint::Reply reply);
   std::string LastRecovery() const;
   // Returns TimestampGrant::commit for a timestamp that this node has got.
   LogIndex CommitAt(Timestamp granted) const;
   void NoteGrant(const TimestampGrant& grant);
+
+  // The rest runs on the leader, and is in oracle_leader.cc.
+  void HandleRequests();
+  Task<void> Answer(NodeId from, Request request, GrantDone done);
+  Task<StatusOr<TimestampGrant>> GrantTo(NodeId from, const Request& request);
+  // Returns TimestampGrant::unconfirmed.
+  Task<StatusOr<RaftTerm>> ConfirmFor(NodeId from, const Request& request);
+  bool AcceptHere(const QuietDeclaration& declaration);
   Task<Status> Reserve(RaftTerm term);
   Task<Status> ReserveInRecord(RaftTerm term);
   Timestamp ReservedInRecord() const;
   bool HasWindowIn(RaftTerm term) const;
   bool LeadsIn(GroupId group, RaftTerm term) const;
-  Task<StatusOr<Timestamp>> AskNode(NodeId node, RpcMethod method, Duration timeout,
-                                    std::string head = {});
   Task<StatusOr<Timestamp>> SealHere();
-  Task<void> ReplyWith(Task<StatusOr<Timestamp>> work, RpcEndpoint::Reply reply);
+  Task<void> AnswerSeal(RpcEndpoint::Reply reply);
 
   Env& env_;
   const NodeId self_;
@@ -171,6 +225,7 @@ class Oracle {
   RpcEndpoint& rpc_;
   TaskScope& tasks_;
   OracleRelay relay_;
+  Confirmations confirmations_;
   size_t relays_from_nodes_ = OracleRelay::kNodesMin;
   // The callers that wait for the next request.
   std::vector<Waiting> waiting_;
@@ -178,6 +233,11 @@ class Oracle {
   // AskSoon will take the waiting callers.
   bool collecting_ = false;
   Window window_;
+  // The leadership that `register_` belongs to.
+  std::pair<GroupId, RaftTerm> registered_;
+  QuietRegister register_;
+  // The marks that have come with this node's timestamps.
+  QuietTable marks_;
   // The highest timestamp whose grant has named an index, and that index.
   TimestampGrant newest_;
   // These may be null.

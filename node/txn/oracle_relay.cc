@@ -13,24 +13,31 @@ namespace quadraft::node {
 std::string EncodeTimestampGrant(const TimestampGrant& grant) {
   std::string bytes;
   PutVarint(&bytes, grant.at.value());
-  if (grant.commit != LogIndex()) PutVarint(&bytes, grant.commit.value());
+  const bool has_marks = grant.marks.as_of != Timestamp();
+  if (grant.commit != LogIndex() || has_marks) PutVarint(&bytes, grant.commit.value());
+  if (has_marks) {
+    PutVarint(&bytes, grant.unconfirmed.value());
+    PutQuietChanges(&bytes, grant.marks);
+  }
   return bytes;
 }
 
 std::optional<TimestampGrant> DecodeTimestampGrant(std::string_view bytes) {
-  uint64_t at = 0, commit = 0;
-  if (!GetVarint(&bytes, &at) || (!bytes.empty() && !GetVarint(&bytes, &commit)) || !bytes.empty())
+  uint64_t at = 0, commit = 0, term = 0;
+  QuietChanges marks;
+  if (!GetVarint(&bytes, &at) || (!bytes.empty() && !GetVarint(&bytes, &commit)) ||
+      (!bytes.empty() && !(GetVarint(&bytes, &term) && GetQuietChanges(bytes, &marks))))
     return std::nullopt;
-  return TimestampGrant{Timestamp(at), LogIndex(commit)};
+  return TimestampGrant{Timestamp(at), LogIndex(commit), RaftTerm(term), std::move(marks)};
 }
 
 OracleRelay::OracleRelay(Env& env, NodeId self, RpcEndpoint& rpc, TaskScope& tasks,
                          Upstream upstream)
     : env_(env), self_(self), rpc_(rpc), tasks_(tasks), upstream_(std::move(upstream)) {
-  rpc_.Handle(RpcMethod::kRelayGrant,
-              [this](NodeId, std::string_view epoch, RpcEndpoint::Reply reply) {
-                Enqueue(epoch, std::move(reply));
-              });
+  rpc_.HandleRepeatable(RpcMethod::kRelayGrant,
+                        [this](NodeId, std::string_view request, RpcEndpoint::Reply reply) {
+                          Enqueue(request, std::move(reply));
+                        });
 }
 
 std::optional<NodeId> OracleRelay::Choose(const raft::Configuration& members) {
@@ -62,9 +69,12 @@ Task<void> OracleRelay::Probe(NodeId relay) {
 }
 
 Task<StatusOr<Timestamp>> OracleRelay::Ask(NodeId relay, Duration timeout) {
+  // The epoch is a text. A zero byte and a timestamp follow it if the node wants marks.
+  std::string request = upstream_.epoch();
+  if (marks() != nullptr) PutVarint(&(request += '\0'), marks()->as_of().value());
   auto send = [&](auto done) {
-    if (relay == self_) return Enqueue(upstream_.epoch(), std::move(done));
-    rpc_.Call(relay, RpcMethod::kRelayGrant, upstream_.epoch(), timeout, std::move(done));
+    if (relay == self_) return Enqueue(request, std::move(done));
+    rpc_.Call(relay, RpcMethod::kRelayGrant, std::move(request), timeout, std::move(done));
   };
   const auto answer = co_await Callback<StatusOr<std::string>>(std::move(send));
   if (!answer.ok()) {
@@ -77,10 +87,14 @@ Task<StatusOr<Timestamp>> OracleRelay::Ask(NodeId relay, Duration timeout) {
   co_return grant->at;
 }
 
-void OracleRelay::Enqueue(std::string_view epoch, RpcEndpoint::Reply reply) {
+void OracleRelay::Enqueue(std::string_view request, RpcEndpoint::Reply reply) {
   if (waiting_.size() >= kWaitingMax)
     return reply(ResourceExhausted(kWaitingMax, " requests wait for a timestamp"));
-  waiting_.push_back({std::string(epoch), std::move(reply)});
+  const std::string_view epoch = request.substr(0, request.find('\0'));
+  request.remove_prefix(std::min(epoch.size() + 1, request.size()));
+  uint64_t as_of = 0;
+  if (!GetVarint(&request, &as_of)) as_of = 0;
+  waiting_.push_back({std::string(epoch), Timestamp(as_of), std::move(reply)});
   if (!std::exchange(serving_, true)) tasks_.Spawn(ServeWaiting());
 }
 
@@ -100,7 +114,6 @@ Task<void> OracleRelay::ServeWaiting() {
     }
     TimestampGrant grant{.at = granted.value_or(Timestamp())};
     if (upstream_.commit_at != nullptr) grant.commit = upstream_.commit_at(grant.at);
-    const std::string bytes = EncodeTimestampGrant(grant);
     // The leader has checked only this node's epoch.
     const bool unchanged = epoch == upstream_.epoch();
     for (Request& request : batch) {
@@ -109,7 +122,8 @@ Task<void> OracleRelay::ServeWaiting() {
       } else if (!unchanged || request.epoch != epoch) {
         request.reply(Unavailable("the relay or the asking node is behind with the directory"));
       } else {
-        request.reply(bytes);
+        if (marks() != nullptr) grant.marks = marks()->ChangesSince(request.marks_as_of);
+        request.reply(EncodeTimestampGrant(grant));
       }
     }
     co_await Sleep(env_.executor(), std::max(next - env_.clock().Now(), Duration(0)));

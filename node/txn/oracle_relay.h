@@ -25,6 +25,7 @@
 #include "core/env/env.h"
 #include "core/raft/configuration.h"
 #include "node/base/rpc.h"
+#include "node/txn/quiet_marks.h"
 
 namespace quadraft::node {
 
@@ -34,6 +35,10 @@ struct TimestampGrant {
   // The system group had committed no further when `at` was allocated. Zero says nothing. Older
   // programs refuse an answer that has this index.
   LogIndex commit;
+  // Unless this is zero, the grant holds only if the voters that the asker has named have followed
+  // the leader in this term. Only an answer with marks can have one.
+  RaftTerm unconfirmed;
+  QuietChanges marks;
 };
 std::string EncodeTimestampGrant(const TimestampGrant& grant);
 std::optional<TimestampGrant> DecodeTimestampGrant(std::string_view bytes);
@@ -63,6 +68,9 @@ class OracleRelay {
     // returned, and the other gets each answer of a relay.
     std::function<LogIndex(Timestamp)> commit_at;
     std::function<void(const TimestampGrant&)> note;
+    // This may be null, and returns null while timestamps come without marks. The epoch must say
+    // which of the two holds.
+    std::function<const QuietTable*()> marks;
   };
 
   // The references must outlive this object, and `tasks` must be destroyed before it.
@@ -80,10 +88,13 @@ class OracleRelay {
  private:
   struct Request {
     std::string epoch;
+    // The timestamp that the asker's marks are as of.
+    Timestamp marks_as_of;
     RpcEndpoint::Reply reply;
   };
 
-  void Enqueue(std::string_view epoch, RpcEndpoint::Reply reply);
+  const QuietTable* marks() const { return upstream_.marks ? upstream_.marks() : nullptr; }
+  void Enqueue(std::string_view request, RpcEndpoint::Reply reply);
   Task<void> ServeWaiting();
   Task<void> Probe(NodeId relay);
 

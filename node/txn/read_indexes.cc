@@ -69,10 +69,11 @@ struct ReadIndexes::Reader {
 
 ReadIndexes::ReadIndexes(Parts parts, std::function<ShardLeader*(GroupId)> leader_of)
     : parts_(parts), leader_of_(std::move(leader_of)) {
-  for (const RpcMethod method : {RpcMethod::kPromise, RpcMethod::kReadIndexes}) {
-    parts_.rpc.Handle(
+  for (const RpcMethod method :
+       {RpcMethod::kPromise, RpcMethod::kReadIndexes, RpcMethod::kReadIndexesAndTerms}) {
+    parts_.rpc.HandleRepeatable(
         method, [this, method](NodeId from, std::string_view bytes, RpcEndpoint::Reply reply) {
-          OnRequest(from, bytes, method == RpcMethod::kReadIndexes, std::move(reply));
+          OnRequest(from, method, bytes, std::move(reply));
         });
   }
 }
@@ -97,8 +98,10 @@ Task<StatusOr<std::vector<LogIndex>>> ReadIndexes::Ask(std::vector<ShardRef> sha
     });
   }
   reader->questions.Add(shards.size());
+  Requests& requests = waiting_[snapshot != Timestamp{}];
+  ++requests.readers;
   for (size_t i = 0; i < shards.size(); ++i) {
-    Request& request = waiting_[{reader->answers[i].leader, snapshot != Timestamp{}}];
+    Request& request = requests.by_leader[reader->answers[i].leader];
     request.snapshot = std::max(request.snapshot, snapshot);
     request.deadline = std::max(request.deadline, deadline);
     if (std::exchange(request.last_reader, reader.get()) != reader.get()) ++request.readers;
@@ -119,19 +122,73 @@ Task<StatusOr<std::vector<LogIndex>>> ReadIndexes::Ask(std::vector<ShardRef> sha
 }
 
 void ReadIndexes::SendWaiting() {
-  for (auto& [to, request] : std::exchange(waiting_, {})) Send(to.first, std::move(request));
+  const bool asks_for_terms = parts_.replicas.formats() >= replica::kWireVersionQuietMarks;
+  for (auto& [stamped, requests] : std::exchange(waiting_, {})) {
+    Request own = std::move(requests.by_leader[parts_.self]);
+    requests.by_leader.erase(parts_.self);
+    for (auto& [leader, request] : requests.by_leader) {
+      // No reader may have to wait for a node that it does not need anyway.
+      const bool confirms = asks_for_terms && request.readers == requests.readers;
+      Send(leader, std::move(request), confirms ? TakeConfirmedBy(leader, &own) : Request());
+    }
+    if (!own.shards.empty()) Send(parts_.self, std::move(own), Request());
+  }
+}
+
+ReadIndexes::Request ReadIndexes::TakeConfirmedBy(NodeId follower, Request* own) const {
+  const replica::ReplicaHost& replicas = parts_.replicas;
+  Request taken{own->snapshot, own->deadline};
+  for (auto it = own->shards.begin(); it != own->shards.end();) {
+    const auto shard = it++;
+    const GroupId group = shard->second.first;
+    if (replicas.is_leader(group) &&
+        replicas.CommitConfirmedBy(group, follower, replicas.raft(group).term()))
+      taken.shards.insert(own->shards.extract(shard));
+  }
+  return taken;
 }
 
 void ReadIndexes::SendApart(NodeId leader, const Request& shared) {
-  for (const auto& shard : shared.shards) Send(leader, {shared.snapshot, shared.deadline, {shard}});
+  for (const auto& shard : shared.shards)
+    Send(leader, {shared.snapshot, shared.deadline, {shard}}, Request());
 }
 
-void ReadIndexes::Send(NodeId leader, Request request) {
+void ReadIndexes::Deliver(const Request& request, std::vector<LogIndex> indexes) {
+  indexes.resize(request.shards.size());
+  auto index = indexes.begin();
+  for (const auto& [number, shard] : request.shards) {
+    for (const Wanted& wanted : shard.second) wanted.reader->Set(wanted.position, *index);
+    ++index;
+  }
+}
+
+void ReadIndexes::CloseOwn(NodeId follower, const std::shared_ptr<const Request>& own,
+                           std::string_view* answer) {
+  std::vector<AskedShard> asked;
+  for (const auto& [number, shard] : own->shards) {
+    uint64_t term = 0;
+    asked.push_back({shard.first, RaftTerm(GetVarint(answer, &term) ? term : 0)});
+  }
+  AnswerHere(follower, asked, own->snapshot, own->deadline,
+             [own](std::vector<LogIndex> indexes) { Deliver(*own, std::move(indexes)); });
+}
+
+void ReadIndexes::Send(NodeId leader, Request request, Request own) {
   Executor& executor = parts_.env.executor();
-  const bool has_terms = parts_.replicas.BothSpeak(leader, replica::kWireVersionElastic);
+  RpcMethod method = RpcMethod::kPromise;
+  if (parts_.replicas.BothSpeak(leader, replica::kWireVersionElastic))
+    method = RpcMethod::kReadIndexes;
+  std::string bytes;
+  std::shared_ptr<const Request> riding;
+  if (!own.shards.empty()) {
+    method = RpcMethod::kReadIndexesAndTerms;
+    PutVarint(&bytes, own.shards.size());
+    for (const auto& [number, shard] : own.shards) PutVarint(&bytes, shard.first.value());
+    riding = std::make_shared<const Request>(std::move(own));
+  }
+  const bool has_terms = method != RpcMethod::kPromise;
   const auto sent = std::make_shared<const Request>(std::move(request));
   std::vector<AskedShard> asked;
-  std::string bytes;
   PutVarint(&bytes, sent->snapshot.value());
   TimerId apart;
   for (const auto& [number, shard] : sent->shards) {
@@ -145,43 +202,51 @@ void ReadIndexes::Send(NodeId leader, Request request) {
   }
   auto deliver = [&executor, sent, apart](std::vector<LogIndex> indexes) {
     if (apart != TimerId{}) executor.Cancel(apart);
-    indexes.resize(sent->shards.size());
-    auto index = indexes.begin();
-    for (const auto& [number, shard] : sent->shards) {
-      for (const Wanted& wanted : shard.second) wanted.reader->Set(wanted.position, *index);
-      ++index;
-    }
+    Deliver(*sent, std::move(indexes));
   };
   if (leader == parts_.self)
     return AnswerHere(leader, asked, sent->snapshot, sent->deadline, deliver);
   if (!has_terms && sent->snapshot == Timestamp{}) return deliver({});
   const Duration timeout =
       std::min(kRequestTimeout, Duration(sent->deadline - parts_.env.clock().Now()));
-  parts_.rpc.Call(leader, has_terms ? RpcMethod::kReadIndexes : RpcMethod::kPromise,
-                  std::move(bytes), timeout, [deliver](const StatusOr<std::string>& answer) {
-                    deliver(answer.ok() ? DecodePromisedIndexes(*answer) : std::vector<LogIndex>());
-                  });
+  auto receive = [this, alive = std::weak_ptr(alive_), leader, riding,
+                  deliver](const StatusOr<std::string>& answer) {
+    if (alive.expired()) return;
+    std::string_view rest = answer.ok() ? *answer : std::string_view();
+    if (riding != nullptr) CloseOwn(leader, riding, &rest);
+    deliver(DecodePromisedIndexes(rest));
+  };
+  parts_.rpc.Call(leader, method, std::move(bytes), timeout, std::move(receive));
 }
 
-void ReadIndexes::OnRequest(NodeId from, std::string_view bytes, bool has_terms,
+void ReadIndexes::OnRequest(NodeId from, RpcMethod method, std::string_view bytes,
                             RpcEndpoint::Reply reply) {
   const Shards& shards = parts_.shards;
   if (!shards.stamped())
     return reply(Unavailable("this node has not heard yet that the cluster is elastic"));
-  uint64_t snapshot = 0, number = 0, term = 0;
+  const bool has_terms = method != RpcMethod::kPromise;
+  uint64_t groups = 0, snapshot = 0, number = 0, term = 0;
+  bool good = method != RpcMethod::kReadIndexesAndTerms || GetVarint(&bytes, &groups);
+  std::string answer;
+  for (; good && groups > 0; --groups) {
+    good = GetVarint(&bytes, &number);
+    PutVarint(&answer, parts_.replicas.FollowedTerm(GroupId(number), from).value());
+  }
+  good = good && GetVarint(&bytes, &snapshot);
   std::vector<AskedShard> asked;
-  bool good = GetVarint(&bytes, &snapshot);
   while (good && !bytes.empty()) {
     good = GetVarint(&bytes, &number) && (!has_terms || GetVarint(&bytes, &term));
     const std::optional<ShardRef> ref = shards.FromWireNumber(number);
     if (good && !ref && !has_terms) return reply(shards.WireNumberError(number));
-    asked.push_back({ref ? (*shards.Find(*ref))->group() : GroupId{}, RaftTerm(term)});
+    Shard* const shard = ref ? *shards.Find(*ref) : nullptr;
+    if (shard != nullptr) shard->ExpectReaders();
+    asked.push_back({shard != nullptr ? shard->group() : GroupId{}, RaftTerm(term)});
   }
   if (!good || asked.empty())
     return reply(DataLoss("the request for a promise could not be decoded"));
   AnswerHere(from, asked, Timestamp(snapshot), parts_.env.clock().Now() + kRequestTimeout,
-             [reply = std::move(reply)](const std::vector<LogIndex>& indexes) mutable {
-               std::string answer;
+             [reply = std::move(reply),
+              answer = std::move(answer)](const std::vector<LogIndex>& indexes) mutable {
                for (const LogIndex index : indexes) PutVarint(&answer, index.value());
                reply(std::move(answer));
              });

@@ -8,7 +8,11 @@
 //   answer   an index for each shard, or zero if the node could not answer for it
 //
 // In the method kReadIndexes, each shard's number is followed by ReplicaHost::FollowedTerm, and the
-// timestamp may be zero. Released programs know only kPromise. Use this on the event loop only.
+// timestamp may be zero. The first programs with shards know only kPromise.
+//
+// A request of the method kReadIndexesAndTerms begins with a count and so many groups that its
+// sender leads. The answer begins with the receiver's FollowedTerm for each of them, which spares
+// those groups a round of heartbeats (ADR 0061). Use this on the event loop only.
 #ifndef QUADRAFT_NODE_TXN_READ_INDEXES_H_
 #define QUADRAFT_NODE_TXN_READ_INDEXES_H_
 
@@ -71,20 +75,31 @@ class ReadIndexes {
     size_t readers = 0;
     const Reader* last_reader = nullptr;
   };
+  // The requests for the readers of one poll, by leader.
+  struct Requests {
+    std::map<NodeId, Request> by_leader;
+    size_t readers = 0;
+  };
   using Done = absl::AnyInvocable<void(std::vector<LogIndex>)>;
 
   void SendWaiting();
   void SendApart(NodeId leader, const Request& shared);
-  void Send(NodeId leader, Request request);
-  void OnRequest(NodeId from, std::string_view bytes, bool has_terms, RpcEndpoint::Reply reply);
+  // Moves the shards out of `own` that are confirmed if `follower` follows this node.
+  Request TakeConfirmedBy(NodeId follower, Request* own) const;
+  // `own` has shards of this node, which are closed when the answer has brought the leader's terms.
+  void Send(NodeId leader, Request request, Request own);
+  static void Deliver(const Request& request, std::vector<LogIndex> indexes);
+  // Takes the terms for `own` off the front of an answer of `follower`, which may be empty.
+  void CloseOwn(NodeId follower, const std::shared_ptr<const Request>& own,
+                std::string_view* answer);
+  void OnRequest(NodeId from, RpcMethod method, std::string_view bytes, RpcEndpoint::Reply reply);
   void AnswerHere(NodeId from, const std::vector<AskedShard>& shards, Timestamp snapshot,
                   MonotonicTime deadline, Done done);
 
   const Parts parts_;
   const std::function<ShardLeader*(GroupId)> leader_of_;
-  // The requests that leave at the end of this poll, by leader and by whether they have a
-  // timestamp.
-  std::map<std::pair<NodeId, bool>, Request> waiting_;
+  // The requests that leave at the end of this poll, by whether they have a timestamp.
+  std::map<bool, Requests> waiting_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

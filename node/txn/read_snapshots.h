@@ -63,6 +63,9 @@ struct ReadRequest {
   bool restores = false;
   // The reader uses only the view, and neither the timestamp nor the digest or the counts.
   bool only_view = false;
+  // Unless this is empty, the reader looks at no quad outside these patterns, and expects few. If
+  // some lie on other nodes, the snapshot may then be a copy of just those quads.
+  std::vector<txn::ReadPattern> selective;
 };
 
 class ReadSnapshots {

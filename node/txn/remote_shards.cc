@@ -80,6 +80,7 @@ RemoteShards::RemoteShards(Env& env, NodeId self, Shards& shards, Transactions& 
     : env_(env),
       self_(self),
       shards_(shards),
+      transactions_(transactions),
       rpc_(rpc),
       tasks_(tasks),
       random_(env.random("read/reading")),
@@ -92,11 +93,16 @@ RemoteShards::RemoteShards(Env& env, NodeId self, Shards& shards, Transactions& 
       });
 }
 
-void RemoteShards::Addressee::Set(proto::ShardRead* read) const {
-  read->set_shard(ref.id.value());
-  read->set_epoch(ref.epoch);
-  read->set_first_bucket(buckets.begin);
-  read->set_end_bucket(buckets.end);
+void RemoteShards::Address(const Addressee& to, Timestamp at, proto::ShardRead* read) const {
+  read->set_shard(to.ref.id.value());
+  read->set_epoch(to.ref.epoch);
+  read->set_first_bucket(to.buckets.begin);
+  read->set_end_bucket(to.buckets.end);
+  const GroupId group = shards_.OfBucket(to.buckets.begin).shard->group();
+  if (const LogIndex mark = transactions_.QuietIndex(group, at); mark != LogIndex()) {
+    read->set_quiet_group(group.value());
+    read->set_quiet_index(mark.value());
+  }
 }
 
 RemoteShards::RemoteReadPtr RemoteShards::Begin(Timestamp at,
@@ -132,7 +138,7 @@ Task<bool> RemoteShards::CloseOnReplicas(ShardRef shard, Timestamp at) {
   const Addressee to{shard, shards_.BucketsOf(shard)};
   // The replicas keep no view for a read without a number.
   proto::ShardRead read = ReadOfKind(proto::ShardRead::OPEN);
-  to.Set(&read);
+  Address(to, at, &read);
   read.set_timestamp(at.value());
   const auto closed = std::make_shared<bool>(false);
   ParallelSteps openings(env_, tasks_);
@@ -281,6 +287,22 @@ std::vector<NodeId> RemoteShards::ReplicasToAsk(const RemoteRead& reading,
   return nodes;
 }
 
+std::vector<NodeId> RemoteShards::HealthyReplicas(const RemoteRead& reading, const Addressee& to) {
+  if (!shards_.CheckMajority(to.ref.id).ok()) return {};
+  std::vector<NodeId> nodes = ReplicasToAsk(reading, to);
+  for (const NodeId node : nodes) ProbeIfAvoided(node);
+  std::erase_if(nodes, [&](NodeId node) {
+    return avoided_until_.contains(node) || reading.failed_sites.contains(node);
+  });
+  return nodes;
+}
+
+void RemoteShards::KeepNearest(std::vector<NodeId>* nodes) const {
+  if (nodes->empty()) return;
+  const int nearest = DistanceTo(nodes->front());
+  std::erase_if(*nodes, [&](NodeId node) { return DistanceTo(node) > nearest; });
+}
+
 void RemoteShards::ProbeIfAvoided(NodeId node) {
   const auto avoided = avoided_until_.find(node);
   if (avoided == avoided_until_.end() || avoided->second > env_.clock().Now()) return;
@@ -323,7 +345,7 @@ Task<RemoteShards::Answer> RemoteShards::Ask(RemoteReadPtr reading, Addressee to
   MonotonicTime begun = env_.clock().Now();
   reading->retries.erase(ref.id);
   read.set_reading(reading->number);
-  to.Set(&read);
+  Address(to, reading->at, &read);
   read.set_timestamp(reading->at.value());
   read.set_generation((reading->map ? *reading->map : shards_.map()).partitioner().generation());
   if (const auto named = reading->subjects.find(ref.id); named != reading->subjects.end())
@@ -413,8 +435,10 @@ Task<RemoteShards::Answer> RemoteShards::AskNode(NodeId node, proto::ShardRead r
   std::string text = SignedTextOf(read);
   QR_CO_ASSIGN_OR_RETURN(*read.mutable_signature(),
                          co_await signatures_.sign(std::move(text), env_.clock().Now() + timeout));
+  const RpcMethod method =
+      read.kind() == proto::ShardRead::COPY ? RpcMethod::kCopyQuads : RpcMethod::kReadShard;
   auto call = [&](auto done) {
-    rpc_.Call(node, RpcMethod::kReadShard, read.SerializeAsString(), timeout, std::move(done));
+    rpc_.Call(node, method, read.SerializeAsString(), timeout, std::move(done));
   };
   ++open_questions_[node];
   const auto bytes = co_await Callback<StatusOr<std::string>>(std::move(call));

@@ -82,6 +82,13 @@ class RemoteShards {
   // them is split or merged first.
   Task<StatusOr<ShardSummary>> OpenAll(RemoteReadPtr reading, std::vector<ShardRef> shards);
 
+  // Returns the quads of `shards` that match `patterns`, with one request to each node of a cover.
+  // Returns nullopt if a node has too many (ShardReadService::kCopiedQuadsMax), or does not answer
+  // within `timeout`. It tries no other replica, and leaves nothing open.
+  Task<std::optional<std::vector<rdf::Quad>>> CopyQuads(
+      const std::vector<ShardRef>& shards, const std::vector<txn::ReadPattern>& patterns,
+      Timestamp at, Duration timeout);
+
   // An older program evaluates some expressions differently, so the reader accepts only its quads
   // and never its rows. Until the upgrade is finalized, a reader therefore opens its shards first,
   // and plans without fragments if such a program has answered.
@@ -122,8 +129,9 @@ class RemoteShards {
     ShardRef ref;
     BucketRange buckets;
     static Addressee Of(const Shards::Part& part) { return {part.ref(), part.buckets}; }
-    void Set(proto::ShardRead* read) const;
   };
+  // Names the shard in a request, with its quiet mark for `at`.
+  void Address(const Addressee& to, Timestamp at, proto::ShardRead* read) const;
 
   // Returns Unavailable if no replica answered.
   Task<Answer> Ask(RemoteReadPtr reading, Addressee to, proto::ShardRead read);
@@ -134,6 +142,13 @@ class RemoteShards {
                        const Status& last, MonotonicTime begun);
   Task<Answer> AskNode(NodeId node, proto::ShardRead read, Duration timeout);
   std::vector<NodeId> ReplicasToAsk(const RemoteRead& reading, const Addressee& to) const;
+  // Returns those of them that are not known to fail, or none if the shard has no majority.
+  std::vector<NodeId> HealthyReplicas(const RemoteRead& reading, const Addressee& to);
+  // Drops the nodes that are farther away than the first one.
+  void KeepNearest(std::vector<NodeId>* nodes) const;
+  struct Copy;
+  Task<void> CopyFrom(NodeId node, proto::ShardRead read, Duration timeout,
+                      std::shared_ptr<Copy> copy);
   void ProbeIfAvoided(NodeId node);
   Task<void> Probe(NodeId node);
   const placement::Locality& LocalityOf(NodeId node) const;
@@ -154,6 +169,7 @@ class RemoteShards {
   Env& env_;
   const NodeId self_;
   Shards& shards_;
+  const Transactions& transactions_;
   RpcEndpoint& rpc_;
   TaskScope& tasks_;
   Random& random_;

@@ -93,7 +93,8 @@ class RemoteShards::Source : public sparql::ShardSource {
     read.set_join(site.join);
     read.set_generation(map_.partitioner().generation());
     read.set_body(question);
-    for (const size_t shard : site.shards) AddresseeOf(shard).Set(read.add_parts());
+    for (const size_t shard : site.shards)
+      remote_.Address(AddresseeOf(shard), reading_->at, read.add_parts());
     remote_.tasks_.Spawn(
         remote_.DeliverToSite(reading_, NodeId(site.node), std::move(read), std::move(done)));
   }
@@ -113,14 +114,7 @@ class RemoteShards::Source : public sparql::ShardSource {
   }
 
   std::vector<NodeId> HealthyReplicasOf(size_t shard) const {
-    const Addressee to = AddresseeOf(shard);
-    if (!remote_.shards_.CheckMajority(to.ref.id).ok()) return {};
-    std::vector<NodeId> nodes = remote_.ReplicasToAsk(*reading_, to);
-    for (const NodeId node : nodes) remote_.ProbeIfAvoided(node);
-    std::erase_if(nodes, [this](NodeId node) {
-      return remote_.avoided_until_.contains(node) || reading_->failed_sites.contains(node);
-    });
-    return nodes;
+    return remote_.HealthyReplicas(*reading_, AddresseeOf(shard));
   }
 
   // A reading stays with the node that it has chosen or asked, which has the shard's view open.
@@ -130,8 +124,7 @@ class RemoteShards::Source : public sparql::ShardSource {
     if (nodes.empty()) return nodes;
     const NodeId first = nodes.front();
     if (first == reading_->NodeFor(reading_->refs[shard].id)) return {first};
-    const int nearest = remote_.DistanceTo(first);
-    std::erase_if(nodes, [&](NodeId node) { return remote_.DistanceTo(node) > nearest; });
+    remote_.KeepNearest(&nodes);
     return nodes;
   }
 

@@ -223,6 +223,7 @@ Task<StatusOr<LogIndex>> ShardLeader::CloseTimestamp(Timestamp snapshot, Monoton
     co_await shard_.changed().After(shard_.changed().count(), deadline);
   }
   if (lead != Current()) co_return NotLeading();
+  DeclareQuietIfIdle(lead);
   co_return shard_.state().applied_index();
 }
 
@@ -279,7 +280,7 @@ Task<StatusOr<ShardLeader::Written>> ShardLeader::Write(std::shared_ptr<const tx
                                 " updates of this shard are under way; retry later");
   }
   const txn::Participant::Ticket ticket = lead->machine.Latch(locks);
-  // After a read the leader needs a timestamp too, and the two can share a request.
+  // After a read or a declaration the leader needs a timestamp too, and asks for both at once.
   AskForGrant(lead);
   // A node that gets no timestamp hands the shard over, and the update must then go to the next
   // leader. So the wait is divided into short ones.
@@ -306,9 +307,7 @@ Task<StatusOr<ShardLeader::Written>> ShardLeader::Write(std::shared_ptr<const tx
     if (!admitted) co_return Unavailable("nothing was done: the shapes were changed meanwhile");
     co_return Unavailable("nothing was done: no timestamp could be had for the update");
   }
-  const uint64_t number = ++lead->proposed;
-  lead->open.insert(number);
-  lead->machine.Proposed(ticket, LogIndex{number});
+  const uint64_t number = NumberProposal(*lead, ticket);
   lead->in_flight.Hold(number, locks);
   CountWrites(payload);
   const replica::Place place = shard_.PlaceFor(payload.size());
@@ -370,11 +369,16 @@ void ShardLeader::ProposeQueuedDecisions(const LeadPtr& lead) {
                  });
 }
 
+uint64_t ShardLeader::NumberProposal(Lead& lead, txn::Participant::Ticket ticket) {
+  lead.open.insert(++lead.proposed);
+  lead.machine.Proposed(ticket, LogIndex{lead.proposed});
+  lead.declares_from = env_.clock().Now() + oracle_.quiet_after();
+  return lead.proposed;
+}
+
 ShardLeader::Proposal ShardLeader::BeginProposal(Lead& lead, const txn::TransactionEntry& entry,
                                                  txn::Participant::Ticket ticket) {
-  Proposal proposal{.number = ++lead.proposed, .ticket = ticket};
-  lead.open.insert(proposal.number);
-  lead.machine.Proposed(ticket, LogIndex{proposal.number});
+  Proposal proposal{.number = NumberProposal(lead, ticket), .ticket = ticket};
   const auto* decide = std::get_if<txn::Decide>(&entry);
   if (decide == nullptr) return proposal;
   const auto prepare = shard_.state().transactions().FindPrepared(decide->id);
@@ -436,14 +440,15 @@ void ShardLeader::AskForGrant(const LeadPtr& lead) {
 
 Task<void> ShardLeader::Ask(LeadPtr lead) {
   const MonotonicTime deadline = env_.clock().Now() + kGrantTimeout;
-  const auto grant = co_await oracle_.AllocateTimestamp(deadline);
+  const auto grant = co_await oracle_.AllocateForLeader(shard_.group(), deadline);
+  if (grant.ok() && grant->names_group) lead->named = grant->at;
   if (grant.ok() && !lead->knows_records) {
     lead->knows_records = system_ == nullptr || EnforcesShapes(system_->state().records()) ||
-                          oracle_.HasAppliedAsOf(*grant);
+                          oracle_.HasAppliedAsOf(grant->at);
     if (!lead->knows_records) lead->knows_records = (co_await system_->Freshen(deadline)).ok();
   }
   if (grant.ok() && lead->knows_records) {
-    lead->machine.Granted(*grant);
+    lead->machine.Granted(grant->at);
   } else {
     lead->machine.NotGranted();
   }

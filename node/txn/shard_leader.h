@@ -13,6 +13,9 @@
 // A split or a merge stops the shard with ProposeCut. The leader of a frozen shard answers as one
 // that does not lead, because the shards that replace it may have gone on already.
 //
+// A leader that is idle when a reader asks it declares its shard quiet (quiet_marks.h), and later
+// readers then do without it.
+//
 // The leader also cleans up. It starts a recovery of any transaction that stays open for longer
 // than TransactionOptions::abandoned_after, whichever node coordinated it. It forgets outcomes once
 // no node can ask for them any more.
@@ -71,6 +74,10 @@ class ShardLeader {
   static constexpr Duration kDrainGrace = milliseconds(50);
   // The longest that Begin waits for a frozen shard to thaw or to be retired.
   static constexpr Duration kFrozenWaitMax = seconds(1);
+
+  // A reader that asks although the shard has been declared quiet may lack the mark because the
+  // oracle has changed. The leader therefore repeats its declaration, but no more often than this.
+  static constexpr Duration kRedeclareInterval = seconds(1);
 
   using Recover = std::function<void(const txn::TransactionHead&)>;
   // `recover` starts the recovery of a transaction. The references must outlive this object, and
@@ -169,6 +176,11 @@ class ShardLeader {
     // Some timestamps from the oracle, each with the time at which it was noted.
     std::deque<std::pair<MonotonicTime, Timestamp>> grants;
     MonotonicTime forget_at;
+    // The last grant that has named the group, or zero if the oracle does not know that one.
+    Timestamp named;
+    // A reader that comes from this time on starts a declaration, unless one is under way.
+    MonotonicTime declares_from;
+    bool declaring = false;
     // The machine reopens at this time, unless a cut is being proposed.
     MonotonicTime closed_until;
     // A call of ProposeCut is running. While `held` is set, it lets no new proposal begin.
@@ -208,6 +220,11 @@ class ShardLeader {
   void Propose(const LeadPtr& lead, txn::TransactionEntry entry, txn::Participant::Ticket ticket);
   void AskForGrant(const LeadPtr& lead);
   Task<void> Ask(LeadPtr lead);
+  // Gives a proposal its number.
+  uint64_t NumberProposal(Lead& lead, txn::Participant::Ticket ticket);
+  // These two are in shard_leader_quiet.cc.
+  void DeclareQuietIfIdle(const LeadPtr& lead);
+  Task<void> DeclareQuiet(LeadPtr lead);
   void PollIn(Duration delay);
   void Poll();
   void RecoverAbandoned(Lead& lead);

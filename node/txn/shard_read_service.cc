@@ -1,5 +1,7 @@
 #include "node/txn/shard_read_service.h"
 
+#include <algorithm>
+
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "core/base/task_group.h"
@@ -126,6 +128,12 @@ std::string SignedTextOf(const proto::ShardRead& read) {
       StrAppend(&text, part.shard(), " ", part.first_bucket(), " ", part.end_bucket(), " ");
   }
   if (read.generation() != 0) StrAppend(&text, "generation ", read.generation(), " ");
+  const auto add_mark = [&text](const proto::ShardRead& of) {
+    if (of.quiet_index() != 0)
+      StrAppend(&text, "quiet ", of.quiet_group(), " ", of.quiet_index(), " ");
+  };
+  add_mark(read);
+  std::ranges::for_each(read.parts(), add_mark);
   return text += Fingerprint(read.body()).ToHex();
 }
 
@@ -146,13 +154,14 @@ ShardReadService::ShardReadService(Env& env, NodeId self, Shards& shards,
                      [this](OpenShards& dropped) {
                        for (auto& [buckets, open] : dropped) Close(std::move(open));
                      }}) {
-  rpc.Handle(RpcMethod::kReadShard,
-             [this](NodeId from, std::string_view bytes, RpcEndpoint::Reply reply) {
-               proto::ShardRead read;
-               if (!read.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-                 return reply(DataLoss("the read of a shard could not be decoded"));
-               tasks_.Spawn(Reply(from, std::move(read), std::move(reply)));
-             });
+  const auto receive = [this](NodeId from, std::string_view bytes, RpcEndpoint::Reply reply) {
+    proto::ShardRead read;
+    if (!read.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
+      return reply(DataLoss("the read of a shard could not be decoded"));
+    tasks_.Spawn(Reply(from, std::move(read), std::move(reply)));
+  };
+  rpc.Handle(RpcMethod::kReadShard, receive);
+  rpc.HandleRepeatable(RpcMethod::kCopyQuads, receive);
 }
 
 ShardReadService::~ShardReadService() {
@@ -206,6 +215,10 @@ Task<StatusOr<proto::ShardReadAnswer>> ShardReadService::Answer(NodeId from,
   answer.set_wire_version(shards_.system().wire_version());
   if (read.kind() == proto::ShardRead::RENEW) {
     Renew(from, read);
+    co_return answer;
+  }
+  if (read.kind() == proto::ShardRead::COPY) {
+    QR_CO_RETURN_IF_ERROR(co_await CopyQuads(read, &answer));
     co_return answer;
   }
   if (read.kind() == proto::ShardRead::SITE_QUESTION ||
@@ -346,6 +359,21 @@ ShardReadService::OpenShardPtr ShardReadService::NewSite(NodeId from, const prot
   return site;
 }
 
+QuietIndexOf ShardReadService::QuietIndexesOf(const proto::ShardRead& read) const {
+  return [this, &read](GroupId group) {
+    if (read.quiet_group() == group.value()) return LogIndex(read.quiet_index());
+    const auto part =
+        std::ranges::find(read.parts(), group.value(), &proto::ShardRead::quiet_group);
+    if (part != read.parts().end()) return LogIndex(part->quiet_index());
+    return transactions_.QuietIndex(group, Timestamp(read.timestamp()));
+  };
+}
+
+Status ShardReadService::CheckCurrent(ShardId id, const Shard& shard) const {
+  if (shards_.stamped() && shard.is_current()) return OkStatus();
+  return Unavailable("node ", self_, " has no current replica of shard ", id);
+}
+
 Task<StatusOr<ShardView>> ShardReadService::ViewFor(const proto::ShardRead& read,
                                                     BucketRange buckets) {
   if (const Status gone = shards_.Find({ShardId(read.shard()), read.epoch()}).status();
@@ -363,10 +391,10 @@ Task<StatusOr<ShardView>> ShardReadService::ViewFor(const proto::ShardRead& read
   std::vector<RangePart> parts;
   ShardViews views;
   for (const Shards::Part& part : shards_.Overlapping(buckets)) {
-    if (!shards_.stamped() || !part.shard->is_current()) {
+    if (const Status current = CheckCurrent(part.id, *part.shard); !current.ok()) {
       if (shards_.elastic() && QR_MUTANT("gap-after-split"))
         co_return ShardView::Latest(shards_.system().state());
-      co_return Unavailable("node ", self_, " has no current replica of shard ", part.id);
+      co_return current;
     }
     asked.push_back(part.ref());
     parts.push_back({.buckets = part.buckets});
@@ -377,9 +405,12 @@ Task<StatusOr<ShardView>> ShardReadService::ViewFor(const proto::ShardRead& read
   if (read.timestamp() != 0) {
     QR_CO_ASSIGN_OR_RETURN(const auto locks, LocksOf(read));
     const MonotonicTime deadline = env_.clock().Now() + kOpenTimeout;
-    QR_CO_ASSIGN_OR_RETURN(views,
-                           co_await TakeShardViews(env_, shards_, transactions_, asked,
-                                                   Timestamp(read.timestamp()), locks, deadline));
+    const bool of_quads =
+        read.kind() == proto::ShardRead::QUESTION || read.kind() == proto::ShardRead::OPEN;
+    QuietIndexOf quiet = of_quads ? QuietIndexesOf(read) : nullptr;
+    QR_CO_ASSIGN_OR_RETURN(views, co_await TakeShardViews(env_, shards_, transactions_, asked,
+                                                          Timestamp(read.timestamp()), locks,
+                                                          deadline, std::move(quiet)));
   }
   CountReadSubjects(shards_, read, buckets);
   if (parts.size() == 1 && parts.front().buckets == buckets)

@@ -4,6 +4,9 @@
 // timestamp, and the node keeps that view until the reader releases it or falls silent. Any replica
 // can open the same view, so a reader that loses one goes on with another. A view outlasts a split
 // or a merge of its shard, and can then be opened from the shards that have its buckets.
+//
+// A request for a copy of a few quads belongs to no reading. The event loop answers it, and keeps
+// nothing.
 #ifndef QUADRAFT_NODE_TXN_SHARD_READ_SERVICE_H_
 #define QUADRAFT_NODE_TXN_SHARD_READ_SERVICE_H_
 
@@ -50,6 +53,9 @@ class ShardReadService {
   static constexpr size_t kReadingsMax = 65'536;
   // One answer holds about this much of a shard's sessions, or of one of its keyed tables.
   static constexpr size_t kSessionPageBytes = 256u << 10;
+  // One answer copies at most this many quads, whose terms take at most this many bytes. The event
+  // loop spends about as long on them as on the first piece of a local look-up.
+  static constexpr size_t kCopiedQuadsMax = 128, kCopiedBytesMax = 32u << 10;
 
   // The references must outlive this object, and `tasks` must be destroyed before it.
   ShardReadService(Env& env, NodeId self, Shards& shards, Transactions& transactions,
@@ -95,6 +101,11 @@ class ShardReadService {
   // Returns null if the reading does not have these shards open.
   OpenShardPtr Find(RemoteReadKey reading, const std::vector<BucketRange>& key);
   Task<StatusOr<std::string>> AskSite(NodeId from, const proto::ShardRead& read);
+  // Returns the marks that `read` or its parts have brought, and else those of this node.
+  QuietIndexOf QuietIndexesOf(const proto::ShardRead& read) const;
+  Status CheckCurrent(ShardId id, const Shard& shard) const;
+  // This is in shard_read_copies.cc.
+  Task<Status> CopyQuads(const proto::ShardRead& read, proto::ShardReadAnswer* answer);
   Task<StatusOr<ShardView>> ViewFor(const proto::ShardRead& read, BucketRange buckets);
   Task<StatusOr<std::string>> AskReader(OpenShardPtr open, std::string question);
   Task<void> RunReader(OpenShardPtr open, std::string question);

@@ -12,19 +12,44 @@
 namespace quadraft::node {
 namespace {
 
+// The index at which a replica has closed a timestamp.
+struct ClosingIndex {
+  LogIndex index;
+  // It holds only for the quads (Shard::quads_closed).
+  bool of_quads = false;
+  // The replica has closed the timestamp before.
+  bool known = false;
+};
+
+// The index is zero if only the leader can tell it. A replica that is deleted and added again
+// during a wait must reach its applied index again.
+ClosingIndex ClosingIndexOf(const Shard& shard, Timestamp at, const QuietIndexOf& quiet) {
+  if (at == Timestamp{} || !shard.is_local()) return {};
+  const LogIndex applied = shard.state().applied_index();
+  if (at <= shard.closed()) return {.index = applied, .known = true};
+  if (quiet == nullptr) return {};
+  if (at <= shard.quads_closed()) return {.index = applied, .of_quads = true, .known = true};
+  const LogIndex mark = quiet(shard.group());
+  SIM_SOMETIMES(mark != LogIndex(), "read-by-quiet-mark");
+  return {.index = mark, .of_quads = mark != LogIndex()};
+}
+
 // The replica may be deleted, or hand its quads to another group, during any wait.
 Task<StatusOr<ShardView>> ViewOnceApplied(Env& env, const Shards& shards, Shard& shard,
-                                          LogIndex index,
+                                          ClosingIndex closing,
                                           std::shared_ptr<const txn::Footprint> locks, Timestamp at,
                                           MonotonicTime deadline) {
-  if (shard.holds_data() && shard.state().applied_index() < index)
+  const LogIndex index = closing.index;
+  // The leader may be holding the commit back, or may not know that this replica lags.
+  if (shard.holds_data() && !shard.HasCommitted(index))
     QR_CO_RETURN_IF_ERROR(co_await shard.Freshen(deadline));
   const bool latest = at == Timestamp{};
   txn::ReplicaRead read(std::move(locks), latest ? std::nullopt : std::optional(at));
   while (shard.holds_data()) {
     const store::GraphState& state = shard.state();
     const bool applied = state.applied_index() >= index;
-    if (applied) shard.NoteClosed(at);
+    if (applied) shard.NoteQuadsClosed(at);
+    if (applied && !closing.of_quads) shard.NoteClosed(at);
     const auto awaited = applied ? read.WaitsFor(state.transactions()) : std::nullopt;
     if (applied && !awaited) {
       shard.CountRead();
@@ -83,35 +108,30 @@ ShardView ShardView::Latest(const store::GraphState& state) {
 Task<StatusOr<ShardViews>> TakeShardViews(Env& env, Shards& shards, Transactions& transactions,
                                           std::vector<ShardRef> asked, Timestamp at,
                                           std::shared_ptr<const txn::Footprint> locks,
-                                          MonotonicTime deadline) {
+                                          MonotonicTime deadline, QuietIndexOf quiet) {
   ShardViews views;
-  if (asked.empty()) co_return views;
   // Each index belongs to the log of one group. Its replica can be read even once it is frozen.
-  std::vector<Shard*> replicas;
-  // The leaders of `open` are asked. The other replicas have closed the timestamp by their applied
-  // index, which a replica that is deleted and added again during a wait must reach again.
+  std::vector<std::pair<Shard*, ClosingIndex>> replicas;
+  // The leaders of these shards are asked.
   std::vector<ShardRef> open;
-  std::vector<LogIndex> closed_at;
   for (const ShardRef ref : asked) {
     QR_CO_ASSIGN_OR_RETURN(Shard* const shard, shards.Find(ref));
-    if (at == Timestamp{} || at > shard->closed()) open.push_back(ref);
-    closed_at.push_back(shard->is_local() ? shard->state().applied_index() : LogIndex{});
-    replicas.push_back(shard);
+    replicas.emplace_back(shard, ClosingIndexOf(*shard, at, quiet));
+    if (replicas.back().second.index == LogIndex()) open.push_back(ref);
   }
   std::vector<LogIndex> indexes;
   if (!open.empty()) {
     QR_CO_ASSIGN_OR_RETURN(indexes, co_await transactions.read_indexes().Ask(open, at, deadline));
   }
   for (size_t i = 0, next_open = 0; i < asked.size(); ++i) {
-    Shard* const shard = replicas[i];
-    const bool was_open = next_open < open.size() && open[next_open] == asked[i];
-    const LogIndex index = was_open ? indexes[next_open++] : closed_at[i];
+    auto [shard, closing] = replicas[i];
+    if (closing.index == LogIndex()) closing = {.index = indexes[next_open++]};
     auto awaited = locks;
-    if (!was_open && QR_MUTANT("complete-despite-prepared"))
+    if (closing.known && QR_MUTANT("complete-despite-prepared"))
       awaited = std::make_shared<txn::Footprint>();
     QR_CO_ASSIGN_OR_RETURN(
         views[asked[i].id],
-        co_await ViewOnceApplied(env, shards, *shard, index, std::move(awaited), at, deadline));
+        co_await ViewOnceApplied(env, shards, *shard, closing, std::move(awaited), at, deadline));
   }
   co_return views;
 }

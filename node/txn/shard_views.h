@@ -3,6 +3,7 @@
 #ifndef QUADRAFT_NODE_TXN_SHARD_VIEWS_H_
 #define QUADRAFT_NODE_TXN_SHARD_VIEWS_H_
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -45,19 +46,23 @@ struct ShardView {
 
 using ShardViews = std::map<ShardId, ShardView>;
 
+// Returns the quiet mark of a group that holds for the reader's timestamp, or zero.
+using QuietIndexOf = std::function<LogIndex(GroupId)>;
+
 // Has the leaders of `asked` close the timestamp, and waits until the local replicas have applied
 // the earlier writes and the decisions of the prepared transactions that `locks` reads. Returns
 // Unavailable if that takes too long, or if this node has no replica of one of the shards.
 //
 // A replica that has closed the timestamp before (Shard::closed) does not ask its leader. It still
-// waits for the prepared transactions.
+// waits for the prepared transactions. A caller that reads only quads passes `quiet`, and then a
+// replica with a mark does not ask its leader either.
 //
 // At timestamp zero it reads the latest state of one shard, and returns Unavailable instead of
 // waiting for a transaction, since new ones might keep coming.
 Task<StatusOr<ShardViews>> TakeShardViews(Env& env, Shards& shards, Transactions& transactions,
                                           std::vector<ShardRef> asked, Timestamp at,
                                           std::shared_ptr<const txn::Footprint> locks,
-                                          MonotonicTime deadline);
+                                          MonotonicTime deadline, QuietIndexOf quiet = nullptr);
 
 }  // namespace quadraft::node
 

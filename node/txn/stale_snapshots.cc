@@ -106,8 +106,7 @@ Task<bool> CrossShardSnapshots::CloseForStaleReads(ShardRef shard, Timestamp at,
   std::vector<ShardRef> one(1, shard);
   const auto no_locks = std::make_shared<txn::Footprint>();
   const MonotonicTime deadline = env_.clock().Now() + kRenewTimeout;
-  const StatusOr<ShardViews> views =
-      co_await TakeShardViews(env_, shards_, transactions_, std::move(one), at, no_locks, deadline);
+  const StatusOr<ShardViews> views = co_await LocalViews(std::move(one), at, no_locks, deadline);
   co_return views.ok();
 }
 

@@ -262,6 +262,7 @@ Task<StatusOr<txn::ShardAnswer>> Transactions::Send(RunPtr run, const txn::Shard
               std::move(done));
   });
   if (!answer.ok()) co_return answer.status();
+  shards_.OfBucket(request.to.begin).shard->TrustLeader(*leader);
   co_return txn::DecodeShardAnswer(*answer);
 }
 

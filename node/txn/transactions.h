@@ -95,6 +95,10 @@ class Transactions {
   bool IsCommitting() const;
 
   ReadIndexes& read_indexes() { return read_indexes_; }
+  // Returns the index of the group's quiet mark if this node knows one for `at`, and else zero.
+  LogIndex QuietIndex(GroupId group, Timestamp at) const {
+    return oracle_.marks().IndexFor(group, at);
+  }
 
  private:
   // A running coordinator or recovery, which lasts until it has cleaned up.

@@ -23,7 +23,7 @@ bool BlindWrites::Allows(const PendingUpdate& update) const {
   if (run_ < kRunMin || clock_.Now() >= run_ends_) return false;
   for (const txn::ReadPattern& pattern : update.read_set) {
     for (const size_t position : shards_.map().PositionsOf(pattern)) {
-      if (!shards_[position].is_local() || !shards_[position].leader()) return false;
+      if (!shards_[position].HasLiveLeader(kPauseMax)) return false;
     }
   }
   return true;

@@ -4,7 +4,8 @@
 // all, and the leaders check that when they prepare it (txn::Prepare::expects_changes). A wrong
 // guess costs an aborted attempt. The read also shows that the shards answer, before the update
 // takes locks that it cannot release without them. So a node writes blindly only during a run of
-// commits that would have guessed right, and only to shards whose leaders its own replicas follow.
+// commits that would have guessed right, and only to shards whose leaders its own replicas follow
+// or have just answered it.
 #ifndef QUADRAFT_NODE_UPDATE_BLIND_WRITES_H_
 #define QUADRAFT_NODE_UPDATE_BLIND_WRITES_H_
 

@@ -124,8 +124,8 @@ TEST_P(CrossShardUpdateTest, CountsAreExactWhenABlindWriteGuessesWrongly) {
       reads = Reads();
       EXPECT_EQ(CountsOf("INSERT", Pair(StrCat(next), StrCat(next))), "+2-0");
     }
-    // Only a node that holds the shards skips the read.
-    EXPECT_EQ(Reads() == reads, cluster_.node(node_)->shards()[0].is_local());
+    // The last update has skipped the read.
+    EXPECT_EQ(Reads(), reads);
   };
   begin_run();
   EXPECT_EQ(CountsOf("INSERT", Pair("0", "-1")), "+1-0");

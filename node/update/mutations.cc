@@ -131,6 +131,8 @@ Mutations::Mutations(Parts parts)
                   [this](PendingUpdate& update) { return Serve(update); }),
       batcher_({parts.env, parts.tasks, parts.shards, parts.metrics, parts.resources.rules, parts.batches},
                [this](PendingUpdate update, Duration leader_timeout) { return RunAlone(std::move(update), leader_timeout); }),
+      leader_batcher_({parts.env, parts.tasks, parts.shards, parts.metrics, parts.resources.rules, parts.batches, /*is_counted=*/false},
+                      [this](PendingUpdate update, Duration) { return RunJoined(std::move(update)); }),
       pause_random_(parts.env.random("transaction/pause")) {}
 
 void Mutations::ForgetErased() { shapes_->ForgetSchema(); }
@@ -183,7 +185,7 @@ Task<Mutations::Response> Mutations::Serve(PendingUpdate& update) {
   if (parts_.shards.awaits_directory()) return Refuse(Unavailable(kNoDirectory));
   if (update.route == UpdateRoute::kSystemShard && NeedsRouting(*update.request)) return Dispatch(update);
   const StatusOr<Shard*> shard = ShardOf(update);
-  return shard.ok() ? RunHere(update, **shard) : Refuse(shard.status());
+  return shard.ok() ? RunOrJoin(update, **shard) : Refuse(shard.status());
 }
 
 // In a classic cluster, the beginning and the end of a session concern the system shard alone.
@@ -278,7 +280,7 @@ Task<Mutations::Response> Mutations::Dispatch(PendingUpdate& update) {
   trace::Tracer* const tracer = update.route == UpdateRoute::kSystemShard ? nullptr : parts_.resources.tracer;
   trace::Span span(tracer, TraceOf(*update.request), coordinates ? "transaction" : "update of one shard");
   if (!here) parts_.metrics.updates_forwarded_total.Add();
-  Task<Response> attempt = here ? RunHere(update, *shard) : forwarding_.Forward(update, *shard, *executor);
+  Task<Response> attempt = here ? RunOrJoin(update, *shard) : forwarding_.Forward(update, *shard, *executor);
   Response response = co_await std::move(attempt);
   span.End(response.status());
   if (!response.ok()) shard->DoubtLeader();
@@ -301,6 +303,7 @@ std::unique_ptr<UpdateAttempt> Mutations::NewAttempt(PendingUpdate& update, Shar
                                    .shard = shard,
                                    .leader = *transactions.LeaderOf(shard.group()),
                                    .evaluation = evaluation_,
+                                   .hot_subjects = hot_subjects_of_leader_,
                                    .part_bytes_max = transactions.options().part_bytes_max,
                                    .shards = &parts_.shards,
                                    .oracle = &parts_.oracle};
@@ -320,6 +323,17 @@ std::unique_ptr<UpdateAttempt> Mutations::NewAttempt(PendingUpdate& update, Shar
                                       .check_room = [this](const txn::WriteSet& writes) { return CheckRoomFor(writes, parts_); },
                                       .batches = parts_.batches};
   return std::make_unique<CrossShardUpdate>(parts, update);
+}
+
+Task<Mutations::Response> Mutations::RunOrJoin(PendingUpdate& update, Shard& shard) {
+  const bool joins = update.route == UpdateRoute::kOneShard && shard.leads() && leader_batcher_.Takes(update);
+  return joins ? leader_batcher_.Run(update, Duration(0)) : RunHere(update, shard);
+}
+
+// The shard may have been split during the wait, and each sender then routes its update again.
+Task<Mutations::Response> Mutations::RunJoined(PendingUpdate update) {
+  QR_CO_ASSIGN_OR_RETURN(Shard* const shard, ShardOf(update));
+  co_return co_await RunHere(update, *shard);
 }
 
 Task<Mutations::Response> Mutations::RunHere(PendingUpdate& update, Shard& shard) {

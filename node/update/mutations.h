@@ -3,7 +3,7 @@
 //   0. batch     on a busy node, join small write sets into one (update_batcher.h)
 //   1. prepare   parse, fetch LOAD and SERVICE (update_evaluation.h)
 //   2. route     choose the node and the kind of commit (update_attempt.h)
-//   3. forward   send it to the shard's leader, which goes on at step 1 (update_forwarding.h)
+//   3. forward   send it to the shard's leader, which batches again and goes on at step 1 (update_forwarding.h)
 //   4. evaluate  compute the write set with the user's rights, and again after a conflict
 //   5. stages    let each feature complete, judge or refuse the write set (write_stages.h)
 //   6. commit    by one of the implementations of UpdateAttempt
@@ -103,6 +103,9 @@ class Mutations {
   Task<Response> Dispatch(PendingUpdate& update);
   StatusOr<Shard*> ShardOf(const PendingUpdate& update) const;
   std::unique_ptr<UpdateAttempt> NewAttempt(PendingUpdate& update, Shard& shard);
+  // Like RunHere, but an update of one shard among several may share its entry with others.
+  Task<Response> RunOrJoin(PendingUpdate& update, Shard& shard);
+  Task<Response> RunJoined(PendingUpdate update);
   Task<Response> RunHere(PendingUpdate& update, Shard& shard);
   // A stage may have `attempt` replaced by a wider one.
   Task<Response> Execute(PendingUpdate& update, std::unique_ptr<UpdateAttempt>& attempt, Shard& shard);
@@ -122,9 +125,9 @@ class Mutations {
   UpdateEvaluation evaluation_;
   const std::vector<std::shared_ptr<WriteStage>> stages_;
   UpdateForwarding forwarding_;
-  UpdateBatcher batcher_;
+  UpdateBatcher batcher_, leader_batcher_;
   Random& pause_random_;
-  HotSubjects hot_subjects_{parts_.env};
+  HotSubjects hot_subjects_{parts_.env}, hot_subjects_of_leader_{parts_.env};
   BlindWrites blind_writes_{parts_.env.clock(), parts_.shards};
   bool triple_terms_known_ = false;
   size_t evaluating_ = 0;

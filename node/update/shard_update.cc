@@ -60,9 +60,12 @@ std::optional<ShardRef> OnlyShardOf(const Change& change,
 ShardUpdate::ShardUpdate(Parts parts, PendingUpdate& update)
     : parts_(parts),
       update_(update),
-      gives_way_until_(EndOfYielding(parts.env.clock().Now(), update.deadline)) {}
+      gives_way_until_(EndOfYielding(parts.env.clock().Now(), update.deadline)),
+      turn_(parts.hot_subjects, update) {}
 
 Task<StatusOr<DatasetView>> ShardUpdate::Begin() {
+  // Without turns, each commit would make all rivals evaluate again.
+  co_await turn_.Await(has_conflicted_);
   QR_CO_ASSIGN_OR_RETURN(since_, co_await parts_.leader.Begin(update_.deadline));
   const MonotonicTime until =
       std::min(update_.deadline, parts_.env.clock().Now() + kLeadershipCheckInterval);
@@ -105,6 +108,7 @@ Task<StatusOr<UpdateAttempt::Verdict>> ShardUpdate::Validate(const StatusOr<Eval
     const MonotonicTime wakes = GivesWay() ? gives_way_until_ : update_.deadline;
     co_await changed.After(seen, std::min(wakes, now + kLossCheckInterval));
   }
+  has_conflicted_ = true;
   co_return Verdict::kConflict;
 }
 

@@ -10,6 +10,7 @@
 
 #include "node/txn/oracle.h"
 #include "node/txn/shard_leader.h"
+#include "node/update/hot_subjects.h"
 #include "node/update/update_attempt.h"
 
 namespace quadraft::node {
@@ -28,6 +29,8 @@ class ShardUpdate : public UpdateAttempt {
     Shard& shard;
     ShardLeader& leader;
     UpdateEvaluation& evaluation;
+    // No transaction may use these queues, because it would claim the updates in them.
+    HotSubjects& hot_subjects;
     size_t part_bytes_max = 0;
     // Errors name the shard without a majority that an update waits for. This may be null.
     const Shards* shards = nullptr;
@@ -56,6 +59,8 @@ class ShardUpdate : public UpdateAttempt {
   const Parts parts_;
   PendingUpdate& update_;
   const MonotonicTime gives_way_until_;
+  HotSubjects::Turn turn_;
+  bool has_conflicted_ = false;
   ShardLeader::Since since_;
   std::shared_ptr<const txn::Footprint> locks_;
 };

@@ -59,12 +59,15 @@ bool IsRefusal(const Status& status) {
   }
 }
 
+std::span<const uint32_t> UnchangedIn(const proto::MutationResponse& response) {
+  return {response.unchanged().data(), static_cast<size_t>(response.unchanged_size())};
+}
+
 StatusOr<std::vector<txn::WriteBatch::Counts>> CountsOfMembers(
     const txn::WriteBatch& writes, const StatusOr<proto::MutationResponse>& response) {
   QR_RETURN_IF_ERROR(response.status());
-  return writes.Divide(
-      {.inserted = response->inserted(), .deleted = response->deleted()},
-      {response->unchanged().data(), static_cast<size_t>(response->unchanged_size())});
+  return writes.Divide({.inserted = response->inserted(), .deleted = response->deleted()},
+                       UnchangedIn(*response));
 }
 
 std::vector<std::string_view> SubjectsOfWriteSet(const txn::WriteSetParts& parts) {
@@ -122,7 +125,11 @@ class UpdateBatcher::Batch {
     if (first.request->has_by()) *request->mutable_by() = first.request->by();
     request->set_wants_graphs(first.request->wants_graphs());
     request->set_wants_unchanged(true);
-    request->set_subjects_apart(keeps_subjects_apart_);
+    // The sender of a batch may not have known of the shapes.
+    const auto is_apart = [](const MemberPtr& member) {
+      return !member->update.request->wants_unchanged() || member->update.request->subjects_apart();
+    };
+    request->set_subjects_apart(keeps_subjects_apart_ && std::ranges::all_of(members_, is_apart));
     const auto is_gone = [](const MemberPtr& member) {
       return member->update.client_gone && member->update.client_gone();
     };
@@ -130,6 +137,8 @@ class UpdateBatcher::Batch {
         .request = std::move(request), .deadline = first.deadline, .client_gone = [this, is_gone] {
           return std::ranges::all_of(members_, is_gone);
         }};
+    update.route = first.route;
+    update.shard = first.shard;
     for (const MemberPtr& member : members_)
       update.deadline = std::min(update.deadline, member->update.deadline);
     if (is_transaction()) update.commits_by = now + kTransactionBeginsWithin;
@@ -148,6 +157,7 @@ class UpdateBatcher::Batch {
     if (positions_.size() + more > (is_transaction() ? kBatchShardsMax : 1)) return false;
     const Member& first = *members_.front();
     return member.leader_timeout == first.leader_timeout &&
+           member.update.shard == first.update.shard &&
            std::chrono::abs(member.update.deadline - first.update.deadline) <= kDeadlinesApartMax &&
            member.update.request->wants_graphs() == first.update.request->wants_graphs() &&
            HaveSameRights(*member.update.request, *first.update.request);
@@ -283,8 +293,10 @@ void UpdateBatcher::SendWaiting() {
 Task<void> UpdateBatcher::CommitBatch(std::unique_ptr<Batch> batch) {
   const std::vector<MemberPtr>& members = batch->members();
   under_way_ += members.size();
-  parts_.metrics.update_batches_total.Add();
-  parts_.metrics.updates_batched_total.Add(members.size());
+  if (parts_.is_counted) {
+    parts_.metrics.update_batches_total.Add();
+    parts_.metrics.updates_batched_total.Add(members.size());
+  }
   Task<Response> commit =
       commit_(batch->AsUpdate(parts_.env.clock().Now()), members.front()->leader_timeout);
   const Response response = co_await std::move(commit);
@@ -297,10 +309,14 @@ Task<void> UpdateBatcher::CommitBatch(std::unique_ptr<Batch> batch) {
   const bool lacks_common_shard = absl::IsUnavailable(counts.status()) && !batch->is_transaction();
   const bool repeats = (IsRefusal(counts.status()) && !lacks_common_shard) ||
                        (!counts.ok() && QR_MUTANT("batch-repeated-although-unknown"));
+  std::vector<std::vector<uint32_t>> unchanged;
+  if (counts.ok()) unchanged = batch->writes().DivideUnchanged(UnchangedIn(*response));
   for (size_t i = 0; i < members.size(); ++i) {
     std::optional<Response> answer;
     if (counts.ok()) {
-      answer = CountsResponse(response->log_index(), (*counts)[i].inserted, (*counts)[i].deleted);
+      if (!members[i]->update.request->wants_unchanged()) unchanged[i].clear();
+      answer = CountsResponse(response->log_index(), (*counts)[i].inserted, (*counts)[i].deleted,
+                              unchanged[i]);
       if (response->has_graphs_written()) {
         (*answer)->set_graphs_read(response->graphs_read());
         (*answer)->set_graphs_written(GraphsOfWriteSet(members[i]->update.request->write_set()));

@@ -4,6 +4,9 @@
 //
 // Updates wait only while the node is busy. They leave as soon as they are as many as those under
 // way, so that about two generations are in flight however many clients there are.
+//
+// A node has one batcher for the updates of its clients. A second one joins those that it commits
+// as the leader of one shard among several, whose members may be batches of the first kind.
 #ifndef QUADRAFT_NODE_UPDATE_UPDATE_BATCHER_H_
 #define QUADRAFT_NODE_UPDATE_UPDATE_BATCHER_H_
 
@@ -40,6 +43,8 @@ class UpdateBatcher {
     // If this is null, updates are batched.
     LiveSettings* settings = nullptr;
     BatchOptions options;
+    // The metrics count only the batches of the clients' updates.
+    bool is_counted = true;
   };
   UpdateBatcher(Parts parts, Commit commit);
   UpdateBatcher(const UpdateBatcher&) = delete;

@@ -91,6 +91,9 @@ std::string ReadFromAFrozenSource() {
   EXPECT_EQ(cluster.Split(kGateway, cluster.directory().shards[position].id).status, 200);
   cluster.world().RunUntilTrue([&] { return cluster.directory().shards.size() == 4; }, seconds(9));
   cluster.world().network().Cut(decider, stale);
+  // An update that went to the frozen source would wait until its leader has handed it over.
+  cluster.world().RunUntilTrue([&] { return cluster.node(kGateway)->shards().size() == 4; },
+                               seconds(1));
   EXPECT_EQ(cluster.Update(kGateway, StrCat("INSERT DATA { ", subject, " <urn:p> 1 }"))->status,
             200);
   EXPECT_EQ(cluster.node(stale)->shards().size(), 3u);

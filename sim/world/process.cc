@@ -11,7 +11,6 @@ namespace quadraft::sim {
 namespace {
 
 constexpr Duration kPostDelay = microseconds(1);     // So that a loop of posts cannot stop time.
-constexpr Duration kOffloadMax = microseconds(500);  // How long off-loop work takes at most.
 constexpr int64_t kMillion = 1'000'000;
 constexpr int64_t kForeverNs = int64_t{1} << 60;
 constexpr int64_t kWallStartUs = 1'750'000'000'000'000;  // 2025-06-15.
@@ -214,7 +213,8 @@ bool ProcessEnv::Cancel(TimerId timer) { return world_->CancelEvent(timer.value(
 
 void ProcessEnv::Offload(Closure work, Closure done) {
   if (!alive_) return;
-  const Duration takes(static_cast<int64_t>(offload_random_.Below(kOffloadMax.count())) + 1000);
+  const Duration most = world_->options().offload_max;
+  const Duration takes(static_cast<int64_t>(offload_random_.Below(most.count())) + 1000);
   world_->Schedule(takes + process_->worker_delay_, EventKind::kOffload, process_->index_, 0,
                    [this, work = std::move(work), done = std::move(done)]() mutable {
                      work();

@@ -33,7 +33,8 @@ struct WorldOptions {
   SimDiskOptions disk;      // Of each process.
   bool print_logs = false;  // To stderr, with virtual time, from print_level on.
   LogLevel print_level = LogLevel::kInfo;
-  LogLevel keep_level = LogLevel::kInfo;  // Process::log() keeps from here on.
+  LogLevel keep_level = LogLevel::kInfo;     // Process::log() keeps from here on.
+  Duration offload_max = microseconds(500);  // How long off-loop work takes at most.
 };
 
 class World {
@@ -54,6 +55,7 @@ class World {
   SimNetwork& network() { return network_; }
   Random& random(std::string_view name);  // The world's own, by name.
   uint64_t seed() const { return seed_; }
+  const WorldOptions& options() const { return options_; }
 
   int64_t now_ns() const { return now_ns_; }
   Duration now() const { return Duration(now_ns_); }  // Since the start of the run.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/sim_points.h"
 #include "sparql/algebra/clone.h"
 #include "sparql/algebra/search_vocabulary.h"
 #include "sparql/exec/builder.h"
@@ -179,6 +180,7 @@ class PatternSolutions : public Solutions {
   }
 
   Status PlanAndBuild() {
+    SIM_SOMETIMES(true, "pattern-planned");
     planner_.emplace(&context_, variables_.size(), dataset_);
     run_.emplace(&context_, &*planner_, &variables_);
     QR_ASSIGN_OR_RETURN(const PlanPtr chosen, Choose(&*planner_, learner_ == nullptr ? nullptr : learner_->corrections()));

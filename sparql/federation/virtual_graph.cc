@@ -6,30 +6,10 @@
 #include "sparql/algebra/walk.h"
 #include "sparql/exec/solutions.h"
 #include "sparql/planner/variables.h"
-#include "sparql/update/overlay_view.h"
-#include "store/read/merged_scan.h"
+#include "sparql/update/view_of_quads.h"
 
 namespace quadraft::sparql {
 namespace {
-
-class ViewOfNothing : public store::ReadView {
- public:
-  Timestamp timestamp() const override { return {}; }
-  std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override {
-    return store::MergeScans({}, 4 - spec.prefix.size());
-  }
-  StatusOr<uint64_t> EstimateRows(const store::ScanSpec&) const override { return uint64_t{0}; }
-  StatusOr<std::optional<uint64_t>> EstimateDistinct(const store::ScanSpec&) const override {
-    return std::optional<uint64_t>();
-  }
-  StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override {
-    return store::InlineId(term);
-  }
-  StatusOr<rdf::Term> Lookup(TermId id) const override {
-    if (std::optional<rdf::Term> term = store::InlineTerm(id)) return *std::move(term);
-    return DataLoss("no term has the id ", id);
-  }
-};
 
 bool IsGraphNamed(const Pattern& pattern, std::string_view iri) {
   const auto* const name = std::get_if<rdf::Term>(&pattern.graph);
@@ -107,20 +87,9 @@ bool NamesGraph(const Pattern* pattern, const Dataset& dataset, std::string_view
 
 StatusOr<std::shared_ptr<const store::ReadView>> ViewOfTriples(
     const std::vector<rdf::Quad>& quads) {
-  struct Owner {
-    OverlayTerms terms{std::make_shared<ViewOfNothing>()};
-    std::shared_ptr<const OverlayView> view;
-  };
-  const auto owner = std::make_shared<Owner>();
-  std::vector<OverlayView::Key> keys(quads.size());
-  for (size_t i = 0; i < quads.size(); ++i) {
-    QR_ASSIGN_OR_RETURN(keys[i][0], owner->terms.Intern(quads[i].subject));
-    QR_ASSIGN_OR_RETURN(keys[i][1], owner->terms.Intern(quads[i].predicate));
-    QR_ASSIGN_OR_RETURN(keys[i][2], owner->terms.Intern(quads[i].object));
-    keys[i][3] = store::kDefaultGraphId;
-  }
-  owner->view = OverlayView::WithAdded(&owner->terms, keys);
-  return std::shared_ptr<const store::ReadView>(owner, owner->view.get());
+  std::vector<rdf::Quad> triples = quads;
+  for (rdf::Quad& triple : triples) triple.graph = rdf::Term::DefaultGraph();
+  return ViewOfQuads(triples, Timestamp());
 }
 
 StatusOr<bool> AnswerVirtualGraph(std::string_view iri,

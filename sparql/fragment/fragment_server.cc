@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/base/mutant.h"
+#include "core/base/sim_points.h"
 #include "sparql/exec/solutions.h"
 #include "sparql/fragment/fragment_limits.h"
 #include "sparql/fragment/outward_links.h"
@@ -42,6 +43,7 @@ StatusOr<FragmentReply> EstimateParts(const Fragment& fragment,
   ExecContext context(view, limits);
   QR_ASSIGN_OR_RETURN(ResolvedDataset dataset,
                       ResolvedDataset::Resolve(fragment.dataset, &context));
+  SIM_SOMETIMES(true, "pattern-planned");
   Planner planner(&context, fragment.variables.size(), std::move(dataset));
   RowPageWriter page(1);
   const auto add = [&page](double value) {

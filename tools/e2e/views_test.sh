@@ -11,6 +11,8 @@ show() { # node, path, Python expression about the answer `a`
 
 found_cluster 3 --slow-query 0 --service-allow 'https://ada:pass@example.org/sparql?key=secret' --discover 'exec:/bin/false key=secret'
 size=${#nodes[@]}
+# A node without shards then copies the one quad, and evaluates the query itself.
+eventually is_finalized
 "$quadraft" update -e "$all" 'INSERT DATA { <urn:a> <urn:name> "Ada" }' >/dev/null
 "$quadraft" query -e "http://$(http 1)" 'SELECT ?s { ?s <urn:name> "Ada" }' >/dev/null
 
@@ -19,9 +21,7 @@ expect "what each says of itself" \
   "$(show 2 /cluster '",".join(n["http"] for n in a["nodes"] if n["memory_bytes"] > 1e6 and n["disk"]["total_bytes"] > 0)')" "$all"
 "$quadraft" queries --slow -e "$all" >"$folder/slow"
 grep -q 'SELECT ?s { ?s <urn:name> "_" }' "$folder/slow" || fail "the query should be there: $(cat "$folder/slow")"
-operator=project
-[ -z "$elastic" ] || operator=fragment # Node 1 holds no shard, so the shards evaluate the whole query.
-expect "its plan" "$("$quadraft" queries --slow -e "$all" -o json | grep -c "\"plan\": \"$operator")" 1
+expect "its plan" "$("$quadraft" queries --slow -e "$all" -o json | grep -c '"plan": "project')" 1
 
 "$quadraft" debug zip "$folder/one.zip" -e "localhost:$(http 1 | cut -d: -f2)" >"$folder/about"
 expect "one node leads to the others, and each is asked once" "$(python3 -m zipfile -l "$folder/one.zip" | grep -c /status.json)" "$size"

@@ -204,10 +204,16 @@ TEST(NodeMutantTest, UpdateDoesNotCommitAfterItsRightWasRevoked) {
 class AppliedCommitRace {
  public:
   // Returns how often a read of the first shard was found valid although a commit had changed it.
-  static int StaleValidations() { return AppliedCommitRace().Run(); }
+  static int StaleValidations() {
+    int stale = 0;
+    for (uint64_t seed = 1; seed <= kSeeds; ++seed) stale += AppliedCommitRace(seed).Run();
+    return stale;
+  }
 
  private:
-  static constexpr int kCommits = 20, kWriters = 16;
+  static constexpr int kSeeds = 4, kCommits = 20, kWriters = 16;
+
+  explicit AppliedCommitRace(uint64_t seed) : cluster_(seed, {.nodes = 3, .shards = 2}) {}
 
   int Run() {
     EXPECT_TRUE(cluster_.WaitUntilSettled());
@@ -239,7 +245,7 @@ class AppliedCommitRace {
     }
   }
 
-  ElasticCluster cluster_{/*seed=*/1, {.nodes = 3, .shards = 2}};
+  ElasticCluster cluster_;
   TaskScope tasks_;
   bool stopped_ = false;
   int stale_ = 0;

@@ -162,6 +162,7 @@ constexpr Unseen kUnseen[] = {
     {"cold-group-not-compacted", "how long a log is on the disk is no variable"},
     {"compacted-before-durable", "the node finds the hole as it restarts, and stops: no event"},
     {"compressed-entry-unmarked", "a payload changes: entries are told apart by index and term"},
+    {"confirmation-reused", "timestamps are another machine's: no variable"},
     {"durable-without-space", "the node finds the hole as it restarts, and stops: no event"},
     {"grant-without-confirmation", "timestamps are another machine's: no variable"},
     {"lease-ignores-drift", "time is no variable, and reads are no actions"},
