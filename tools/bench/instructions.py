@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """Counts the instructions of fixed operations with Callgrind.
 
-They are one write, one point read and ten queries with one shard, and one transaction over two
-shards and four queries on a node that holds no shard.
+They are one write, one point read and ten queries with one shard, one transaction over two shards
+and four queries on a node that holds no shard, and three small requests on six nodes.
 
     bazel test //tools/bench:instructions_test                 compares with instructions.txt
     bazel run //tools/bench:instructions_test -- --rewrite     records the present figures

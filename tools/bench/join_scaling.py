@@ -7,17 +7,15 @@ budget  runs a join on six nodes whose inputs exceed the memory and the spill sp
 
 import argparse
 import contextlib
-import os
 import pathlib
 import statistics
 import time
 
-from harness import QUERY_HEADERS, Arguments, Cluster, await_quiet, require, run_checks, say
+from harness import QUERY_HEADERS, Arguments, Cluster, await_quiet, limit_processor, require, run_checks, say
 from lib.six_nodes import ASKED_NODE, found_without_moves
 
 KINDS = 50
 QUIET_SECONDS_MAX = 30
-QUOTA_PERIOD_MICROSECONDS = 20_000
 BY_SUBJECT = "SELECT ?k (COUNT(*) AS ?n) { ?x <urn:next> ?y . ?y <urn:kind> ?k } GROUP BY ?k"
 BY_OBJECT = "SELECT (COUNT(*) AS ?n) { ?x <urn:tag> ?t . ?y <urn:tag> ?t FILTER(?x != ?y) }"
 JOINS = {"on a subject": BY_SUBJECT, "on an object": BY_OBJECT}
@@ -58,19 +56,6 @@ def time_join(cluster: Cluster, query: str, pairs: int) -> float:
     return time.monotonic() - began
 
 
-def limit_processor(groups: contextlib.ExitStack, options: argparse.Namespace, pid: int) -> None:
-    group = options.cgroup / f"quadraft-{os.getpid()}-{pid}"
-    group.mkdir()
-    groups.callback(group.rmdir)
-    quota = round(options.cores * QUOTA_PERIOD_MICROSECONDS)
-    if (group / "cpu.max").exists():
-        (group / "cpu.max").write_text(f"{quota} {QUOTA_PERIOD_MICROSECONDS}")
-    else:
-        (group / "cpu.cfs_period_us").write_text(str(QUOTA_PERIOD_MICROSECONDS))
-        (group / "cpu.cfs_quota_us").write_text(str(quota))
-    (group / "cgroup.procs").write_text(str(pid))
-
-
 def times_under_quota(options: argparse.Namespace, nodes: int) -> dict[str, float]:
     # A group can be removed only after its process has ended.
     with contextlib.ExitStack() as groups, contextlib.ExitStack() as stack:
@@ -83,7 +68,7 @@ def times_under_quota(options: argparse.Namespace, nodes: int) -> dict[str, floa
         for query in JOINS.values():
             time_join(cluster, query, options.pairs)
         for pid in cluster.pids():
-            limit_processor(groups, options, pid)
+            limit_processor(groups, options.cgroup, options.cores, pid)
         runs = range(options.rounds)
         times = {
             name: statistics.median(time_join(cluster, query, options.pairs) for _ in runs)

@@ -144,6 +144,40 @@ void CountTransactions(node::ElasticCluster& cluster) {
   CALLGRIND_STOP_INSTRUMENTATION;
 }
 
+// One client asks each node of a larger cluster in turn, so most of the work is that of messages.
+void CountSmallRequests() {
+  constexpr int kNodes = 6, kSubjects = 600, kRequests = 20 * kNodes;
+  node::ElasticCluster cluster(kSeed, {.nodes = kNodes, .shards = 12}, UseProductionOptions);
+  QR_CHECK(cluster.WaitUntilSettled());
+  std::string triples;
+  for (int i = 0; i < kSubjects; ++i)
+    StrAppend(&triples, "<urn:n", i, "> <urn:key> 'key ", i, "' . ");
+  const auto update = [&cluster](NodeId asked, std::string_view data) {
+    const auto answer = cluster.Update(asked, StrCat("INSERT DATA { ", data, " }"));
+    QR_CHECK(answer.ok() && answer->status == 200) << "an update failed";
+  };
+  update(NodeId{1}, triples);
+  // The balancer moves leaders at first.
+  cluster.world().RunFor(seconds(60));
+  const auto count = [](std::string_view name, const auto& request) {
+    // The first half teaches the nodes who leads each shard, and which shards are quiet.
+    for (int i = 0; i < 2 * kRequests; ++i) {
+      if (i == kRequests) BeginCounting();
+      request(NodeId(i % kNodes + 1), i);
+    }
+    EndCounting(name, kRequests);
+    CALLGRIND_STOP_INSTRUMENTATION;
+  };
+  count("six-point", [&](NodeId asked, int i) {
+    QR_CHECK(!cluster.Select(asked, StrCat("SELECT ?o { <urn:n", i, "> <urn:key> ?o }")).empty());
+  });
+  count("six-object", [&](NodeId asked, int i) {
+    QR_CHECK(!cluster.Select(asked, StrCat("SELECT ?s { ?s <urn:key> 'key ", i, "' }")).empty());
+  });
+  count("six-write",
+        [&](NodeId asked, int i) { update(asked, StrCat("<urn:n", i, "> <urn:p> 1")); });
+}
+
 void CountOverRemoteShards(const QueryFile& file) {
   const auto configure = [](NodeId id, node::NodeOptions* options) {
     UseProductionOptions(id, options);
@@ -170,5 +204,6 @@ int main(int argc, char** argv) {
   const quadraft::bench::QueryFile queries = quadraft::bench::ReadQueryFile(text.str());
   quadraft::bench::CountLocalQueries(queries);
   quadraft::bench::CountOverRemoteShards(queries);
+  quadraft::bench::CountSmallRequests();
   return 0;
 }

@@ -7,6 +7,8 @@ fit    Fits the simulator's table of costs to nine real data nodes, writes it to
        compares its predictions with three and six real data nodes.
 curve  Measures simulated clusters of each size, and writes the plot to --svg.
 bends  Checks that the model sees a bottleneck: without relays, and with all sessions in one shard.
+quota  Saturates three, six and twelve real data nodes, each of which may use the same share of a
+       core, and compares their growth with the model's.
 
 FOLDER keeps the result of each run, so a step that was interrupted goes on where it stopped. Take
 an empty folder after a change of the programs.
@@ -14,19 +16,22 @@ an empty folder after a change of the programs.
 
 import argparse
 import hashlib
+import itertools
 import json
 import pathlib
+import statistics
 import subprocess
 from collections.abc import Callable
 
-from harness import Arguments, Json, require, run_checks, say
+from harness import Arguments, Json, require, run_checks, say, take_turns
 from scaling_plot import Curves, plot
-from scaling_real import measure_real
+from scaling_real import measure_real, measure_under_quota
 
 WORK = ("message", "byte", "entry", "sync", "request", "job", "timer")
 LOADS = {"read": "Point reads", "write": "One-shard writes", "two-shards": "Two-shard updates"}
 FITTED_SIZE = 9
 PREDICTED_SIZES = (3, 6)
+QUOTA_SIZES = (3, 6, 12)
 # The requests a second of a whole real cluster. They are low, because processes that wait for one
 # of two cores form larger batches than nodes with a core each.
 REAL_RATES = {
@@ -201,11 +206,32 @@ def step_bends(options: argparse.Namespace) -> None:
     say_table(["load", *(f"{size} data nodes" for size in sizes), "of linear"], rows)
 
 
-STEPS = {"fit": step_fit, "curve": step_curve, "bends": step_bends}
+def step_quota(options: argparse.Namespace) -> None:
+    loads = ["read", "write"]
+    turns = take_turns(QUOTA_SIZES, lambda size: measure_under_quota(options, size), options.rounds)
+    real = {
+        size: {load: statistics.median(one[load] for one in runs) for load in loads}
+        for size, runs in zip(QUOTA_SIZES, turns, strict=True)
+    }
+    model = {size: dict(zip(loads, simulate(options, size, loads), strict=True)) for size in QUOTA_SIZES}
+    rows: list[list[object]] = []
+    for load in loads:
+        rates = (f"{real[size][load]:,.0f}" for size in QUOTA_SIZES)
+        growths = []
+        for few, many in itertools.pairwise(QUOTA_SIZES):
+            growth = real[many][load] / real[few][load]
+            predicted = model[many][load]["served"] / model[few][load]["served"]
+            growths.append(f"{growth:.2f} ({predicted / growth - 1:+.0%})")
+        rows.append([LOADS[load], *rates, *growths])
+    steps = (f"{many} over {few} (error of the model)" for few, many in itertools.pairwise(QUOTA_SIZES))
+    say_table(["requests a second", *(f"{size} data nodes" for size in QUOTA_SIZES), *steps], rows)
+
+
+STEPS = {"fit": step_fit, "curve": step_curve, "bends": step_bends, "quota": step_quota}
 
 
 def main() -> None:
-    parser = Arguments(__doc__)
+    parser = Arguments(__doc__, seconds=4, rounds=3)
     parser.add("steps", nargs="+", choices=list(STEPS))
     parser.add("--runs", required=True, type=pathlib.Path, help="the folder for the results of runs")
     parser.add("--quadraft", default="bazel-bin/tools/quadraft", help="the program (%(default)s)")
@@ -216,7 +242,12 @@ def main() -> None:
     parser.add("--sizes", nargs="+", type=int, default=sizes, help="data nodes, ascending %(default)s")
     parser.add("--logins", action="store_true", help="curve: every request has a token")
     parser.add("--bend-size", type=int, default=99, help="bends: the larger cluster (%(default)s)")
+    parser.add("--bench-http", default="bazel-bin/tools/bench/bench-http", help="quota: (%(default)s)")
+    parser.add("--cores", type=float, default=0.1, help="quota: the share of each node (%(default)s)")
+    parser.add("--cgroup", type=pathlib.Path, help="quota: a control group whose children get the CPU controller")
     options = parser.parse()
+    if "quota" in options.steps and options.cgroup is None:
+        parser.error("`quota` needs --cgroup")
     options.runs.mkdir(parents=True, exist_ok=True)
     for name in options.steps:
         STEPS[name](options)

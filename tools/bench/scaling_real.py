@@ -1,5 +1,6 @@
 """Gives real nodes the cluster and the loads of sim/scale, and measures their processor time."""
 
+import argparse
 import collections
 import contextlib
 import itertools
@@ -10,7 +11,7 @@ import socket
 import statistics
 import time
 
-from harness import HOST, Cluster, cpu_seconds, require
+from harness import HOST, Cluster, bench_http, cpu_seconds, limit_processor, require
 
 SUBJECTS_PER_SHARD = 60
 LONG_LITERAL_BYTES = 8192
@@ -19,6 +20,8 @@ MEASURED_SECONDS = 1
 # The loads take turns, and the median of each counts, because the speed of a machine drifts.
 ROUNDS = 3
 ANSWER_SECONDS = 30
+# A node under a quota runs in bursts, so it needs many waiting requests to use all of it.
+CLIENTS_PER_NODE = 64
 
 
 def found(cluster: Cluster, size: int) -> None:
@@ -133,3 +136,16 @@ def measure_real(program: str, size: int, loads: list[tuple[str, int]]) -> list[
         {name: statistics.median(one[name] for one in rounds) for name in rounds[0]}
         for rounds in runs.values()
     ]
+
+
+def measure_under_quota(options: argparse.Namespace, size: int) -> dict[str, float]:
+    """Returns the writes and the point reads a second that saturate the nodes."""
+    with contextlib.ExitStack() as groups, contextlib.ExitStack() as stack:
+        cluster = Cluster(stack, options.quadraft, size + 1)
+        found(cluster, size)
+        for pid in cluster.pids():
+            limit_processor(groups, options.cgroup, options.cores, pid)
+        data_nodes = cluster.endpoints().rpartition(",")[0]
+        load = {"clients": CLIENTS_PER_NODE * size, "seconds": options.seconds, "value_bytes": 10}
+        rows = bench_http(options.bench_http, cluster, endpoints=data_nodes, **load)
+    return {row["what"]: row["per_second"] for row in rows}

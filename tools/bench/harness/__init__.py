@@ -17,5 +17,5 @@ from .client import Answer, Client, Conflict, Headers, Json, basic_login, in_ses
 from .cluster import PASSWORD, POLL_SECONDS, ZONES, Cluster, running
 from .data import triple, write_numbers, write_random_texts, write_triples
 from .links import Proxy, found_behind_proxies
-from .machine import HOST, MB, Workers, await_quiet, cpu_seconds, free_ports, temporary_folder
+from .machine import HOST, MB, Workers, await_quiet, cpu_seconds, free_ports, limit_processor, temporary_folder
 from .measure import Comparison, bench_http, bench_writes, compare, compare_each, take_turns

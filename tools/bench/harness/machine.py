@@ -22,6 +22,7 @@ RESERVATIONS_MAX = 256
 # begins its idle work about five seconds after a load.
 QUIET_SHARE = 0.08
 QUIET_SECONDS = 6
+QUOTA_PERIOD_MICROSECONDS = 20_000
 
 Item = typing.TypeVar("Item")
 Result = typing.TypeVar("Result")
@@ -84,6 +85,20 @@ def await_quiet(pids: list[int], seconds_max: float) -> bool:
         used = [seconds - before.get(pid, 0) for pid, seconds in cpu_seconds(pids).items()]
         quiet = quiet + 1 if max(used, default=0) < QUIET_SHARE else 0
     return True
+
+
+def limit_processor(groups: contextlib.ExitStack, parent: pathlib.Path, cores: float, pid: int) -> None:
+    """Moves the process into a new control group with this quota. It must end before `groups` closes."""
+    group = parent / f"quadraft-{os.getpid()}-{pid}"
+    group.mkdir()
+    groups.callback(group.rmdir)
+    quota = round(cores * QUOTA_PERIOD_MICROSECONDS)
+    if (group / "cpu.max").exists():
+        (group / "cpu.max").write_text(f"{quota} {QUOTA_PERIOD_MICROSECONDS}")
+    else:
+        (group / "cpu.cfs_period_us").write_text(str(QUOTA_PERIOD_MICROSECONDS))
+        (group / "cpu.cfs_quota_us").write_text(str(quota))
+    (group / "cgroup.procs").write_text(str(pid))
 
 
 class Workers(typing.Generic[Result]):

@@ -57,7 +57,8 @@ def compare_each(
 
 def bench_http(program: str, cluster: Cluster, *flags: str, strict: bool = True, **values: object) -> list[Json]:
     """Returns the rows of bench-http. `warm_up=1` means --warm-up 1. If `strict`, no request may fail."""
-    command = [program, "--endpoints", cluster.endpoints(), "-o", "json", *flags]
+    values.setdefault("endpoints", cluster.endpoints())
+    command = [program, "-o", "json", *flags]
     command += [f"--{name.replace('_', '-')}={value}" for name, value in values.items()]
     trust = {"SSL_CERT_FILE": cluster.authority} if cluster.authority else {}
     done = subprocess.run(command, env=os.environ | trust, capture_output=True, text=True, check=False)
