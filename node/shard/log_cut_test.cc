@@ -145,6 +145,8 @@ TEST_F(LogCutTest, ARequestedCutDoesNotWaitForAnAbsentFollower) {
 TEST_F(LogCutTest, ARequestedCutFailsWhileAnEntryCannotCommit) {
   const NodeId leader = Leader();
   Write(leader, 1);
+  // The node must learn of that commit, even if it only follows in the write's shard.
+  cluster_.world().RunFor(2 * replica::ReplicaHost::kCommitDelayMax);
   for (const uint64_t id : {1, 2, 3}) {
     if (NodeId{id} != leader) cluster_.process(NodeId{id}).Crash();
   }

@@ -208,7 +208,7 @@ def step_bends(options: argparse.Namespace) -> None:
 
 def step_quota(options: argparse.Namespace) -> None:
     loads = ["read", "write"]
-    turns = take_turns(QUOTA_SIZES, lambda size: measure_under_quota(options, size), options.rounds)
+    turns = take_turns(QUOTA_SIZES, lambda size: measure_under_quota(options, size), options.turns)
     real = {
         size: {load: statistics.median(one[load] for one in runs) for load in loads}
         for size, runs in zip(QUOTA_SIZES, turns, strict=True)
@@ -231,7 +231,7 @@ STEPS = {"fit": step_fit, "curve": step_curve, "bends": step_bends, "quota": ste
 
 
 def main() -> None:
-    parser = Arguments(__doc__, seconds=4, rounds=3)
+    parser = Arguments(__doc__, seconds=4)
     parser.add("steps", nargs="+", choices=list(STEPS))
     parser.add("--runs", required=True, type=pathlib.Path, help="the folder for the results of runs")
     parser.add("--quadraft", default="bazel-bin/tools/quadraft", help="the program (%(default)s)")
@@ -243,6 +243,7 @@ def main() -> None:
     parser.add("--logins", action="store_true", help="curve: every request has a token")
     parser.add("--bend-size", type=int, default=99, help="bends: the larger cluster (%(default)s)")
     parser.add("--bench-http", default="bazel-bin/tools/bench/bench-http", help="quota: (%(default)s)")
+    parser.add("--turns", type=int, default=3, help="quota: how often each size runs (%(default)s)")
     parser.add("--cores", type=float, default=0.1, help="quota: the share of each node (%(default)s)")
     parser.add("--cgroup", type=pathlib.Path, help="quota: a control group whose children get the CPU controller")
     options = parser.parse()
