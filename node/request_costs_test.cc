@@ -104,6 +104,15 @@ class RequestCostsTest : public ::testing::Test {
     EXPECT_EQ(response.body.find("\"inserted\": 0"), std::string::npos) << response.body;
   }
 
+  Request WritesInSession(std::string query) {
+    const std::string session = StringMemberOf(
+        cluster_.Ask(NodeId{1}, "POST", "/sessions", std::move(query)).body, "session");
+    return [this, session](NodeId node, int number) {
+      Update(node, InsertionOf(number),
+             {{"quadraft-session", session}, {"quadraft-sequence", StrCat(number)}});
+    };
+  }
+
   static std::string InsertionOf(int number) {
     return StrCat("INSERT DATA { :n", number, " :written true }");
   }
@@ -185,19 +194,18 @@ TEST_F(RequestCostsTest, TwoHops) {
                      {"entry 273", "entry 276", "entry 2281", "entry 288", "entry 297"}));
 }
 
+constexpr Costs kPlainWrite{.messages = 11, .round_trips = 3, .jobs = 0};
+
 TEST_F(RequestCostsTest, WriteOfOneSubject) {
-  ExpectAtMost({.messages = 11, .round_trips = 3, .jobs = 0},
-               [this](NodeId node, int number) { Update(node, InsertionOf(number)); });
+  ExpectAtMost(kPlainWrite, [this](NodeId node, int number) { Update(node, InsertionOf(number)); });
 }
 
-TEST_F(RequestCostsTest, WriteInSession) {
-  const std::string session =
-      StringMemberOf(cluster_.Ask(NodeId{1}, "POST", "/sessions").body, "session");
-  int sequence = 0;
-  ExpectAtMost({.messages = 38, .round_trips = 3.4, .jobs = 0}, [&](NodeId node, int number) {
-    Update(node, InsertionOf(number),
-           {{"quadraft-session", session}, {"quadraft-sequence", StrCat(++sequence)}});
-  });
+TEST_F(RequestCostsTest, WriteInEnrolledSession) {
+  ExpectAtMost(kPlainWrite, WritesInSession("enrolled=true"));
+}
+
+TEST_F(RequestCostsTest, WriteInSessionThatIsNotEnrolled) {
+  ExpectAtMost({.messages = 38, .round_trips = 3.4, .jobs = 0}, WritesInSession(""));
 }
 
 TEST_F(RequestCostsTest, DeleteAndInsertBySubject) {

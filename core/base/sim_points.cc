@@ -46,6 +46,7 @@ constexpr std::string_view kMaybeNames[] = {
     "reads-confirmed",         // A transaction logs nothing in shards that it only reads, however few.
     "rpc-sent-twice",          // A request between nodes goes out twice.
     "run-ends-at-a-miss",      // A read fails as soon as its run lacks any remote quads.
+    "session-update-as-transaction", // An update in a session is a transaction of one shard.
     "shard-read-refused",      // A replica turns a question away, so that another one goes on.
     "short-append-batch",      // An Append of one entry.
     "short-copy",              // A replica finds three quads too many to copy.
@@ -62,6 +63,7 @@ constexpr std::string_view kMaybeNames[] = {
     "single-pattern-as-fragment", // A pattern that could stream as quads runs as a fragment.
     "slow-apply-turn",         // One entry is applied per turn of the loop, or a part of it.
     "slow-declaration",        // A leader waits before it tells the oracle that it is quiet.
+    "slow-enrolment",          // The answer of a session's home reaches the leader late.
     "slow-fragment",           // A replica may take over a second for an answer to another node.
     "small-apply-batch",       // Each applied entry is a write of its own; parts are small.
     "small-inflight-window",   // One Append at a time to a follower.
@@ -179,9 +181,11 @@ constexpr std::string_view kSometimesNames[] = {
     "state-ahead-of-log",
     "witness-has-no-snapshot",
     // core/txn, store/state: sessions
+    "session-enrolled",
     "session-evicted",
     "session-expired",
     "session-gate-closed",
+    "session-guest-swept",
     "session-retry-applied-together",
     "session-sequence-too-old",
     "session-unknown",

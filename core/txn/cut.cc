@@ -76,11 +76,16 @@ void AddOutcomes(const TransactionTable& more, TransactionTable* table) {
                   std::max(table->summary().oldest_grant, oldest));
 }
 
+SessionTable WithHomeIn(const SessionTable& source, BucketRange buckets, LogIndex grown_at) {
+  return source.Select(
+      [&](const SessionId& session) { return buckets.Contains(HomeBucketOf(session, grown_at)); });
+}
+
 StatusOr<SessionTable> PartOf(const SessionTable& source, BucketRange half, LogIndex grown_at) {
   const bool loses_sessions = QR_MUTANT("split-loses-sessions") && half.begin > 0;
-  return source.Select([&](const SessionId& session) {
-    return half.Contains(HomeBucketOf(session, grown_at)) && !loses_sessions;
-  });
+  SessionTable part = WithHomeIn(source, loses_sessions ? BucketRange() : half, grown_at);
+  if (!QR_MUTANT("outcome-left-behind")) part.AddAsGuests(source);
+  return part;
 }
 
 StatusOr<SessionTable> Unite(const SessionTable& lower, const SessionTable& upper) {

@@ -48,7 +48,12 @@ StatusOr<TransactionTable> Unite(const TransactionTable& lower, const Transactio
 // Adds the outcomes and the times of `more` to `table`, by the rules of Unite.
 void AddOutcomes(const TransactionTable& more, TransactionTable* table);
 
-// Returns the sessions whose home is in `half`, with their outcomes and their remaining time.
+// Returns the rows of the sessions whose home is in `buckets`, with their outcomes and their
+// remaining time. A change of the partitioner brings all outcomes of a session to its home by this.
+SessionTable WithHomeIn(const SessionTable& source, BucketRange buckets, LogIndex grown_at);
+
+// Returns those rows for `half`, and as guests the outcomes of all other enrolled sessions. An
+// outcome does not record its place, so both halves of a split need it.
 StatusOr<SessionTable> PartOf(const SessionTable& source, BucketRange half, LogIndex grown_at);
 
 // Returns the sessions of both tables on the clock of `lower`. Each session keeps its outcomes and

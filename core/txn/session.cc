@@ -9,6 +9,7 @@ namespace {
 
 constexpr char kFormat = 2;  // Of a payload; a write set's is 1.
 constexpr char kImportFormat = 7;
+constexpr char kEnrolledMark = 1;  // Ends the registration of an enrolled session.
 constexpr size_t kKeyDigits = 16;
 constexpr uint64_t kCodeMax = 16;  // absl::StatusCode's last.
 
@@ -42,14 +43,33 @@ bool GetUpdate(std::string_view* in, SessionCommand* command, std::string_view* 
   return command->sequence > 0 && command->kept_from > 0;
 }
 
+bool GetRegistration(std::string_view* in, SessionCommand* command) {
+  if (!GetFixed(in, &command->session.key) || !GetVarint(in, &command->timeout_ms) || !GetVarint(in, &command->sessions_max))
+    return false;
+  if (in->starts_with(kEnrolledMark)) {
+    in->remove_prefix(1);
+    command->session.index = LogIndex(kEnrolledSessionBit);
+  }
+  return command->sessions_max > 0;
+}
+
+bool GetEnrolment(std::string_view* in, SessionCommand* command) {
+  return GetId(in, &command->session) && GetVarint(in, &command->kept_from) &&
+         (in->empty() || GetBucketRange(in, &command->buckets));
+}
+
 bool GetBody(std::string_view* in, SessionCommand* command, std::string_view* writes) {
   switch (command->kind) {
     case SessionCommand::Kind::kRegister:
-      return GetFixed(in, &command->session.key) && GetVarint(in, &command->timeout_ms) &&
-             GetVarint(in, &command->sessions_max) && command->sessions_max > 0;
+      return GetRegistration(in, command);
     case SessionCommand::Kind::kUpdate:
       return GetUpdate(in, command, writes);
+    case SessionCommand::Kind::kGuestUpdate:
+      return GetUpdate(in, command, writes) && IsEnrolled(command->session.index);
+    case SessionCommand::Kind::kEnrol:
+      return GetEnrolment(in, command) && IsEnrolled(command->session.index);
     case SessionCommand::Kind::kClose:
+    case SessionCommand::Kind::kRelease:
       return GetId(in, &command->session);
     case SessionCommand::Kind::kRemoveMessages:
       return true;
@@ -91,8 +111,10 @@ std::string EncodeSessionCommand(const SessionCommand& command) {
       PutFixed<uint64_t>(&out, command.session.key);
       PutVarint(&out, command.timeout_ms);
       PutVarint(&out, command.sessions_max);
+      if (IsEnrolled(command.session.index)) out.push_back(kEnrolledMark);
       break;
     case SessionCommand::Kind::kUpdate:
+    case SessionCommand::Kind::kGuestUpdate:
       PutId(&out, command.session);
       PutVarint(&out, command.sequence);
       PutVarint(&out, command.kept_from);
@@ -101,7 +123,13 @@ std::string EncodeSessionCommand(const SessionCommand& command) {
       PutLengthPrefixed(&out, std::string_view(command.message).substr(0, kOutcomeMessageBytesMax));
       PutLengthPrefixed(&out, command.writes);
       break;
+    case SessionCommand::Kind::kEnrol:
+      PutId(&out, command.session);
+      PutVarint(&out, command.kept_from);
+      if (command.buckets != BucketRange()) PutBucketRange(&out, command.buckets);
+      break;
     case SessionCommand::Kind::kClose:
+    case SessionCommand::Kind::kRelease:
       PutId(&out, command.session);
       break;
     case SessionCommand::Kind::kRemoveMessages:
@@ -122,7 +150,7 @@ StatusOr<SessionCommand> DecodeSessionCommand(std::string_view payload, std::str
   SessionCommand command;
   const auto kind = static_cast<uint8_t>(payload[1]);
   payload.remove_prefix(2);
-  if (kind < 1 || kind > static_cast<uint8_t>(SessionCommand::Kind::kRemoveMessages))
+  if (kind < 1 || kind > static_cast<uint8_t>(SessionCommand::Kind::kRelease))
     return DataLoss("session command: kind ", kind);
   command.kind = static_cast<SessionCommand::Kind>(kind);
   if (!GetVarint(&payload, &command.time_ms) || !GetBody(&payload, &command, writes) || !payload.empty())
@@ -176,6 +204,7 @@ std::string EncodeSessionResult(const SessionResult& result) {
   std::string out(1, static_cast<char>(result.verdict));
   PutVarint(&out, result.kept_from);
   PutOutcome(&out, result.outcome);
+  if (!result.row.empty()) PutLengthPrefixed(&out, result.row);
   return out;
 }
 
@@ -185,8 +214,11 @@ StatusOr<SessionResult> DecodeSessionResult(std::string_view bytes) {
     return DataLoss("session result: malformed");
   result.verdict = static_cast<SessionVerdict>(bytes[0]);
   bytes.remove_prefix(1);
-  if (!GetVarint(&bytes, &result.kept_from) || !GetOutcome(&bytes, &result.outcome) || !bytes.empty())
+  std::string_view row;
+  if (!GetVarint(&bytes, &result.kept_from) || !GetOutcome(&bytes, &result.outcome) ||
+      (!bytes.empty() && (!GetLengthPrefixed(&bytes, &row) || row.empty())) || !bytes.empty())
     return DataLoss("session result: malformed");
+  result.row = row;
   return result;
 }
 

@@ -10,6 +10,9 @@
 //
 // A registration behind a timestamp (stamp.h) gives the session that timestamp as its number. Such
 // a number, and that of an imported session, says nothing about a place in the log.
+//
+// An enrolled session (docs/adr/0063-enrolled-sessions.md) also keeps outcomes in other shards than
+// its home, where it is called a guest. Its number is its timestamp plus kEnrolledSessionBit.
 #ifndef QUADRAFT_CORE_TXN_SESSION_H_
 #define QUADRAFT_CORE_TXN_SESSION_H_
 
@@ -23,6 +26,7 @@
 #include "core/base/hash.h"
 #include "core/base/ids.h"
 #include "core/base/status.h"
+#include "core/shard/bucket.h"
 
 namespace quadraft::txn {
 
@@ -36,6 +40,13 @@ struct SessionId {
   uint64_t key = 0;  // Drawn by chance, so that a number of another cluster's session, or a wrong one, is not taken for this.
   friend auto operator<=>(const SessionId&, const SessionId&) = default;
 };
+inline constexpr uint64_t kEnrolledSessionBit = uint64_t{1} << 62;
+inline bool IsEnrolled(LogIndex number) { return (number.value() & kEnrolledSessionBit) != 0; }
+// Returns the timestamp or the index at which the session with that number was registered.
+inline Timestamp RegisteredAt(LogIndex number) { return Timestamp(number.value() & ~kEnrolledSessionBit); }
+// A shard's leader renews an enrolment after this time, so the home grants as much beyond the timeout.
+inline uint64_t EnrolmentTermMs(uint64_t timeout_ms) { return timeout_ms / 4; }
+
 std::string FormatSessionId(const SessionId& id);                // "17-0123456789abcdef".
 std::optional<SessionId> ParseSessionId(std::string_view text);  // Of just that form.
 
@@ -51,10 +62,16 @@ struct SessionOutcome {
 
 struct SessionCommand {
   // kRemoveMessages names no session. It replaces the message of every outcome by kRemovedMessage.
-  enum class Kind : uint8_t { kRegister = 1, kUpdate = 2, kClose = 3, kRemoveMessages = 4 };
+  // The last three are for enrolled sessions:
+  // - kEnrol notes at the home that `buckets` serve the session, and renews it. Without buckets, it
+  //   only asks whether the session is open.
+  // - kGuestUpdate is kUpdate in another shard, whose leader knows that the session is open.
+  // - kRelease drops a guest after its session has ended.
+  enum class Kind : uint8_t { kRegister = 1, kUpdate = 2, kClose = 3, kRemoveMessages = 4, kEnrol = 5, kGuestUpdate = 6, kRelease = 7 };
+  bool is_update() const { return kind == Kind::kUpdate || kind == Kind::kGuestUpdate; }
   Kind kind = Kind::kRegister;
   uint64_t time_ms = 0;  // As the leader counts it, from the time that it found in the state.
-  SessionId session;     // Of kRegister only the key.
+  SessionId session;     // Of kRegister only the key, and kEnrolledSessionBit if the session is to have it.
   // kRegister
   uint64_t timeout_ms = 0;
   uint64_t sessions_max = 0;  // With this one; at least 1.
@@ -65,6 +82,8 @@ struct SessionCommand {
   uint32_t code = 0;  // Not 0: the update is refused, with `message`; else `writes` is what it does.
   std::string message;
   std::string writes;  // EncodeWriteSet.
+  // kEnrol has these and `kept_from`.
+  BucketRange buckets = {};
   friend bool operator==(const SessionCommand&, const SessionCommand&) = default;
 };
 bool IsSessionCommand(std::string_view payload);
@@ -99,6 +118,8 @@ struct SessionResult {
   SessionVerdict verdict = SessionVerdict::kDone;
   uint64_t kept_from = 0;  // Of the session; 0: there is none.
   SessionOutcome outcome;  // kDone, kRepeated.
+  // The home's row of an enrolled session (SessionTable::Encode), after kEnrol or before kClose.
+  std::string row = {};
   friend bool operator==(const SessionResult&, const SessionResult&) = default;
 };
 std::string EncodeSessionResult(const SessionResult& result);

@@ -39,6 +39,7 @@ StatusOr<std::string> WithoutLaterOutcomes(std::string_view encoded, Timestamp a
 StatusOr<SessionTable> SessionsAsOf(const SessionTable& sessions, Timestamp at) {
   SessionTable cut;
   for (const LogIndex number : sessions.Numbers()) {
+    if (IsEnrolled(number)) continue;
     QR_ASSIGN_OR_RETURN(const std::string kept, WithoutLaterOutcomes(sessions.Encode(number), at));
     QR_RETURN_IF_ERROR(cut.Restore(kept));
   }

@@ -15,6 +15,9 @@ namespace quadraft::txn {
 // Returns `sessions` without the outcomes of updates that committed after `at`. The table must
 // include every commit up to `at`. Outcomes that a client has acknowledged since do not come back;
 // their sequences are refused as too old, so no update is done twice.
+//
+// Enrolled sessions are left out. A backup reads the shards one after another, so it could find
+// such a session open at its home, and its outcomes released in a shard that it reads later.
 StatusOr<SessionTable> SessionsAsOf(const SessionTable& sessions, Timestamp at);
 
 }  // namespace quadraft::txn

@@ -26,19 +26,27 @@ SessionResult SessionTable::Begin(const SessionCommand& command, LogIndex index)
     if (!QR_MUTANT("session-keeps-erased-message")) RemoveMessages();
     return {SessionVerdict::kDone, 0, {.index = index}};
   }
+  if (command.kind == SessionCommand::Kind::kGuestUpdate || command.kind == SessionCommand::Kind::kRelease)
+    return BeginForGuest(command, index);
   const Session* const session = Find(command.session);
   if (session == nullptr) {
-    ++counters_.refused;
+    // A question without buckets comes from no client.
+    counters_.refused += command.kind != SessionCommand::Kind::kEnrol || command.buckets != BucketRange();
     SIM_SOMETIMES(true, "session-unknown");
     return {SessionVerdict::kUnknownSession, 0, {}};
   }
   if (command.kind == SessionCommand::Kind::kClose) {
+    std::string row = IsEnrolled(command.session.index) ? Encode(command.session.index) : "";
     Remove(command.session.index);
     ++counters_.closed;
-    return {SessionVerdict::kDone, 0, {.index = index}};
+    return {SessionVerdict::kDone, 0, {.index = index}, std::move(row)};
   }
-  Use(command.session.index, command.kept_from);
-  SessionResult result = Judge(*Find(command.session), command);
+  return command.kind == SessionCommand::Kind::kEnrol ? Enrol(command, index) : BeginUpdate(command);
+}
+
+SessionResult SessionTable::BeginUpdate(const SessionCommand& update) {
+  Use(update);
+  SessionResult result = Judge(*FindRow(update.session), update);
   counters_.deduplicated += result.verdict == SessionVerdict::kRepeated;
   counters_.refused += result.verdict > SessionVerdict::kRepeated;
   SIM_SOMETIMES(result.verdict == SessionVerdict::kRepeated, "session-update-repeated");
@@ -48,8 +56,9 @@ SessionResult SessionTable::Begin(const SessionCommand& command, LogIndex index)
 
 SessionResult SessionTable::RegisterAs(const SessionCommand& registration, LogIndex number) {
   Advance(registration.time_ms);
+  if (IsEnrolled(registration.session.index)) number = LogIndex(number.value() | kEnrolledSessionBit);
   SessionCommand bounded = registration;
-  bounded.sessions_max = std::max<uint64_t>(registration.sessions_max, sessions_.size());
+  bounded.sessions_max = std::max<uint64_t>(registration.sessions_max, open());
   if (!sessions_.contains(number)) Register(bounded, number);
   const Session* const session = Find({number, registration.session.key});
   if (session == nullptr) return {SessionVerdict::kOtherRequest, 0, {}};
@@ -60,7 +69,9 @@ Status SessionTable::Merge(const SessionTable& other) {
   const uint64_t their_clock_ms = other.summary_.clock_ms;
   std::vector<std::shared_ptr<Session>> added;
   for (const auto& [number, theirs] : other.sessions_) {
-    if (sessions_.contains(number) || theirs->deadline_ms < their_clock_ms) continue;
+    if (sessions_.contains(number) && !(IsEnrolled(number) && FindRow(theirs->id) != nullptr)) continue;
+    if (theirs->is_guest) added.push_back(theirs);
+    if (theirs->is_guest || theirs->deadline_ms < their_clock_ms) continue;
     const uint64_t left_ms = theirs->deadline_ms - their_clock_ms;
     if (left_ms > UINT64_MAX - summary_.clock_ms)
       return DataLoss("session ", number, ": its remaining time of ", left_ms, " ms is too long");
@@ -69,7 +80,11 @@ Status SessionTable::Merge(const SessionTable& other) {
   }
   for (std::shared_ptr<Session>& session : added) {
     changed_.insert(session->id.index);
-    Add(std::move(session));
+    if (sessions_.contains(session->id.index)) {
+      Unite(*session);
+    } else {
+      Add(std::move(session));
+    }
   }
   return OkStatus();
 }
@@ -113,9 +128,10 @@ SessionResult SessionTable::Judge(const Session& session, const SessionCommand& 
 }
 
 std::optional<SessionResult> SessionTable::KnownAnswer(const SessionCommand& update, LogIndex applied) const {
-  const Session* const session = Find(update.session);
+  const bool as_guest = update.kind == SessionCommand::Kind::kGuestUpdate;
+  const Session* const session = as_guest ? FindRow(update.session) : Find(update.session);
   // It may be registered and not here yet.
-  if (session == nullptr && update.session.index > applied) return std::nullopt;
+  if (session == nullptr && (as_guest || update.session.index > applied)) return std::nullopt;
   if (session == nullptr) return SessionResult{SessionVerdict::kUnknownSession, 0, {}};
   SessionResult result = Judge(*session, update);
   if (result.verdict == SessionVerdict::kDone) return std::nullopt;
@@ -146,7 +162,7 @@ void SessionTable::Advance(uint64_t time_ms) {
 }
 
 void SessionTable::Register(const SessionCommand& command, LogIndex index) {
-  while (sessions_.size() >= command.sessions_max && !QR_MUTANT("session-table-not-cut")) {
+  while (open() >= command.sessions_max && !QR_MUTANT("session-table-not-cut")) {
     SIM_SOMETIMES(true, "session-evicted");
     ++counters_.evicted;
     Remove(by_deadline_.begin()->second);
@@ -170,7 +186,11 @@ void SessionTable::Add(std::shared_ptr<Session> session) {
   outcomes_ += session->outcomes.size();
   ++summary_.count;
   const LogIndex number = session->id.index;
-  by_deadline_.emplace(session->deadline_ms, number);
+  if (session->is_guest) {
+    guests_.insert(number);
+  } else {
+    by_deadline_.emplace(session->deadline_ms, number);
+  }
   sessions_.emplace(number, std::move(session));
 }
 
@@ -184,6 +204,7 @@ void SessionTable::Remove(LogIndex number) {
   outcomes_ -= session.outcomes.size();
   --summary_.count;
   by_deadline_.erase({session.deadline_ms, number});
+  guests_.erase(number);
   changed_.insert(number);
   sessions_.erase(found);
 }
@@ -206,14 +227,19 @@ void SessionTable::RemoveMessages() {
 }
 
 // It lives on, and what its client has is dropped.
-void SessionTable::Use(LogIndex number, uint64_t kept_from) {
+void SessionTable::Use(const SessionCommand& command) {
+  const LogIndex number = command.session.index;
   Session& session = Mutable(number);
-  by_deadline_.erase({session.deadline_ms, number});
   summary_.digest.Subtract(session.Print());
-  session.deadline_ms = summary_.clock_ms + session.timeout_ms;
-  session.kept_from = std::max(session.kept_from, kept_from);
+  if (!session.is_guest) {
+    const uint64_t term_ms = command.kind == SessionCommand::Kind::kEnrol ? EnrolmentTermMs(session.timeout_ms) : 0;
+    const uint64_t promised_ms = IsEnrolled(number) ? session.deadline_ms : 0;
+    by_deadline_.erase({session.deadline_ms, number});
+    session.deadline_ms = std::max(promised_ms, summary_.clock_ms + session.timeout_ms + term_ms);
+    by_deadline_.emplace(session.deadline_ms, number);
+  }
+  session.kept_from = std::max(session.kept_from, command.kept_from);
   summary_.digest.Add(session.Print());
-  by_deadline_.emplace(session.deadline_ms, number);
   auto& outcomes = session.outcomes;
   while (!outcomes.empty() && outcomes.begin()->first < session.kept_from) {
     summary_.digest.Subtract(OutcomeFingerprint(session.id, outcomes.begin()->first, outcomes.begin()->second));
@@ -223,6 +249,11 @@ void SessionTable::Use(LogIndex number, uint64_t kept_from) {
 }
 
 const SessionTable::Session* SessionTable::Find(const SessionId& id) const {
+  const Session* const session = FindRow(id);
+  return session != nullptr && !session->is_guest ? session : nullptr;
+}
+
+const SessionTable::Session* SessionTable::FindRow(const SessionId& id) const {
   const auto found = sessions_.find(id.index);
   return found != sessions_.end() && found->second->id == id ? found->second.get() : nullptr;
 }
@@ -253,6 +284,7 @@ std::string SessionTable::Encode(LogIndex number) const {
     PutVarint(&out, sequence);
     PutOutcome(&out, outcome);
   }
+  if (IsEnrolled(number)) session.PutEnrolment(&out);
   return out;
 }
 
@@ -277,6 +309,7 @@ Status SessionTable::Restore(std::string_view in) {
     if (!GetVarint(&in, &sequence) || sequence <= last || !GetOutcome(&in, &outcome)) return DataLoss("session ", index, ": malformed");
     session->outcomes.emplace(last = sequence, std::move(outcome));
   }
+  if (IsEnrolled(session->id.index) && !session->GetEnrolment(&in)) return DataLoss("session ", index, ": malformed");
   if (!in.empty()) return DataLoss("session ", index, ": ", in.size(), " bytes too many");
   if (sessions_.contains(session->id.index)) return DataLoss("session ", index, " is there twice");
   changed_.insert(LogIndex{index});

@@ -6,6 +6,10 @@
 // Deterministic: what it holds follows from the commands alone. Invariants: 1. of the sequences of a session from `kept_from` on
 // exactly those that were applied have an outcome; 2. they lie within kSessionWindow; 3. `summary` is of what is there.
 // Bounded: sessions by what their registrations say, outcomes by the window, both named in errors.
+//
+// The table also has the guests, which are the rows of enrolled sessions whose home is elsewhere
+// (session_table_guests.cc). They never expire here, and leave only with kRelease. Of an enrolled
+// session, invariant 1 holds only for the updates whose place is in this shard.
 #ifndef QUADRAFT_CORE_TXN_SESSION_TABLE_H_
 #define QUADRAFT_CORE_TXN_SESSION_TABLE_H_
 
@@ -30,6 +34,7 @@ struct SessionCounters {
   uint64_t closed = 0;       // By their clients.
   uint64_t deduplicated = 0;  // Updates that had an outcome already.
   uint64_t refused = 0;      // Updates of unknown sessions, too old, too far ahead or of another request.
+  uint64_t enrolments = 0;   // Granted or renewed as the home.
 };
 
 class SessionTable {
@@ -46,11 +51,14 @@ class SessionTable {
   SessionResult RegisterAs(const SessionCommand& registration, LogIndex number);
 
   // Adds the sessions of `other` with their outcomes. This table keeps its clock, and each session
-  // keeps the time that it had left. A number that is taken here stays with its session. Returns
-  // DataLoss, and changes nothing, if a deadline does not fit this table's clock.
+  // keeps the time that it had left. A number that is taken here stays with its session, except that
+  // two rows of one enrolled session are united. Returns DataLoss, and changes nothing, if a
+  // deadline does not fit this table's clock.
   Status Merge(const SessionTable& other);
   // Returns a table with this clock and the sessions that `wanted` accepts. They count as changed.
   SessionTable Select(const std::function<bool(const SessionId&)>& wanted) const;
+  // Adds the outcomes of the enrolled sessions in `other` that this table lacks, as guests.
+  void AddAsGuests(const SessionTable& other);
   // Merges the sessions of an import. Returns DataLoss, and changes nothing, if one is malformed.
   Status Import(const SessionImport& sessions);
 
@@ -66,6 +74,16 @@ class SessionTable {
   // Returns true if a command of the kind kRemoveMessages would change anything.
   bool HasMessages() const;
 
+  // Returns the buckets that the home has enrolled the session in, as ascending ranges.
+  std::vector<BucketRange> EnrolledBuckets(const SessionId& id) const;
+  // Returns zero if the table is not the home of that session.
+  uint64_t TimeoutMs(const SessionId& id) const;
+  // Returns the guest with the next higher number, or else the first. Returns nullopt without any.
+  std::optional<SessionId> GuestAfter(LogIndex number) const;
+
+  // The summary counts both kinds of rows.
+  size_t open() const { return by_deadline_.size(); }
+  size_t guests() const { return guests_.size(); }
   const SessionSummary& summary() const { return summary_; }
   const SessionCounters& counters() const { return counters_; }
   size_t outcomes() const { return outcomes_; }  // Of all sessions.
@@ -91,20 +109,33 @@ class SessionTable {
     uint64_t deadline_ms = 0;  // Later than this it is forgotten.
     uint64_t kept_from = 1;
     std::map<uint64_t, SessionOutcome> outcomes;  // By sequence.
-    Hash128 Print() const { return SessionFingerprint(id, timeout_ms, deadline_ms, kept_from); }
+    // A guest has neither a timeout nor a deadline.
+    bool is_guest = false;
+    std::vector<BucketRange> enrolled_in = {};
+    Hash128 Print() const;
+    // These two handle the fields that only the row of an enrolled session has.
+    void PutEnrolment(std::string* out) const;
+    bool GetEnrolment(std::string_view* in);
   };
   void Advance(uint64_t time_ms);
   void Register(const SessionCommand& command, LogIndex index);
   void Remove(LogIndex number);
   void RemoveMessages();
   void Add(std::shared_ptr<Session> session);
-  void Use(LogIndex number, uint64_t kept_from);
+  void Use(const SessionCommand& command);
+  SessionResult BeginForGuest(const SessionCommand& command, LogIndex index);
+  SessionResult BeginUpdate(const SessionCommand& update);
+  SessionResult Enrol(const SessionCommand& command, LogIndex index);
+  void Unite(const Session& other);
+  // Find returns null for a guest, and FindRow does not.
   const Session* Find(const SessionId& id) const;
+  const Session* FindRow(const SessionId& id) const;
   Session& Mutable(LogIndex number);
   static SessionResult Judge(const Session& session, const SessionCommand& update);
 
   std::map<LogIndex, std::shared_ptr<Session>> sessions_;
   std::set<std::pair<uint64_t, LogIndex>> by_deadline_;
+  std::set<LogIndex> guests_;
   std::set<LogIndex> changed_;
   SessionSummary summary_;
   SessionCounters counters_;

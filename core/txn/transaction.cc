@@ -29,13 +29,6 @@ bool GetNumber(std::string_view* in, Id* id) {
   return true;
 }
 
-// Of two copies of one update in a session only one may be prepared at a time. No quad has this
-// lock.
-Footprint::Terms LockOf(const SessionCommand& command) {
-  return {Fingerprint64("session"), command.session.index.value(), command.session.key,
-          command.sequence};
-}
-
 void PutHead(std::string* out, const TransactionHead& head) {
   PutTransactionId(out, head.id);
   out->push_back(head.abridged ? kAbridgedMode : static_cast<char>(head.mode));
@@ -178,6 +171,11 @@ Status GetPrepare(std::string_view* in, Prepare* prepare, bool logged) {
   }
   prepare->session = session;
   return prepare->SetLocks();
+}
+
+Footprint::Terms LockOf(const SessionCommand& update) {
+  return {Fingerprint64("session"), update.session.index.value(), update.session.key,
+          update.sequence};
 }
 
 Status Prepare::SetLocks() {

@@ -73,6 +73,9 @@ struct TransactionHead {
   friend bool operator==(const TransactionHead&, const TransactionHead&) = default;
 };
 
+// Returns the lock that lets only one copy of an update in a session be under way. No quad has it.
+Footprint::Terms LockOf(const SessionCommand& update);
+
 struct Prepare {
   TransactionHead head;
   // The participant that this prepare is for.

@@ -14,6 +14,7 @@
 #include "node/query/transaction_scope.h"
 #include "node/shard/content_tag.h"
 #include "node/shard/session_http.h"
+#include "node/shard/session_place.h"
 #include "sparql/own_limit.h"
 #include "sparql/protocol/errors.h"
 #include "sparql/protocol/moment.h"
@@ -185,7 +186,10 @@ void GraphStoreHandler::StoreAs(http::Request request, const sparql::GraphStoreR
     decoded->graph =
         rdf::Term::Iri(NewGraphName(store, *session, node_.mutations.FreshBlankPrefix()));
   }
-  if (*session) (*session)->set_fingerprint(RequestFingerprint(*decoded, *scope, request.body));
+  if (*session) {
+    (*session)->set_fingerprint(RequestFingerprint(*decoded, *scope, request.body));
+    SetPlaceFromText(request.body, &**session);
+  }
   node_.tasks.Spawn(StoreWrite(*std::move(decoded), *std::move(scope), std::move(request.body),
                                *std::move(session), std::move(writer), std::move(page)));
 }

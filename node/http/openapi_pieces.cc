@@ -190,6 +190,8 @@ constexpr Parameter kParameters[] = {
     {"state", "query", "string", "The value that `GET /login` gave the identity provider.", true},
     {"iss", "query", "string", "The identity provider's issuer identifier (RFC 9207)."},
     {"error", "query", "string", "The identity provider's error code, if it refused the login."},
+    {"enrolled", "query", "boolean",
+     "With `true`, an elastic cluster keeps each outcome in the shard that the update writes."},
     {"If-Match", "header", "string",
      "The request proceeds only if the target has one of these ETags, or with `*` if it exists. "
      "The target of a SPARQL update is the whole dataset."},

@@ -41,7 +41,7 @@ constexpr Schema kSchemas[] = {
     {"Session",
      "A new session. The cluster keeps the outcomes of at most `window` writes, and ends the "
      "session after `timeout_ms` without use.",
-     "session:string window:integer timeout_ms:integer"},
+     "session:string window:integer timeout_ms:integer enrolled?:boolean"},
     {"RunningQuery",
      "A query that has been running for `ms` milliseconds. Only a caller who may read all graphs "
      "sees its rows, bytes and `progress`. That is the share of the expected rows that its scans "

@@ -9,6 +9,7 @@
 #include "node/http/handlers.h"
 #include "node/http/update_handler.h"
 #include "node/shard/session_http.h"
+#include "node/shard/session_place.h"
 #include "sparql/own_limit.h"
 
 namespace quadraft::node {
@@ -63,7 +64,8 @@ HttpAnswer PatchGraphs(const Call& call) {
     co_return sparql::UnsupportedMediaType(type, StrCat(rdf::kPatchMediaType, " in UTF-8"));
   QR_CO_ASSIGN_OR_RETURN(const sparql::RequestOptions options, sparql::DecodePatchOptions(request));
   QR_CO_ASSIGN_OR_RETURN(const auto conditions, sparql::DecodePreconditions(request));
-  QR_CO_ASSIGN_OR_RETURN(const auto session, DecodeSessionHeaders(request.headers));
+  QR_CO_ASSIGN_OR_RETURN(auto session, DecodeSessionHeaders(request.headers));
+  if (session) SetPlaceFromText(request.body, &*session);
   const UpdateTime time = updates.TimeOf(options, request.body.size(), /*evaluated=*/false);
   const auto body = std::make_shared<PatchBody>();
   body->text = std::move(request.body);

@@ -90,8 +90,8 @@ constexpr Path kPaths[] = {
          {api::kReadGraph, api::kReplaceGraph, api::kAddToGraph, api::kDeleteGraph})
         .In(kOne).Conditional().StreamedBy<&GraphStoreHandler::Store>(),
     Spec("/sessions", kWriteData, "Opens a session, in which each update is applied exactly once.",
-         {OnPost(OpenUpdateSession).Returns("SessionOpened @commit").See("sessions.md")
-              .Audited(kAuditShowsNoQuads)}).In(kOne),
+         {OnPost(OpenUpdateSession).With("enrolled").Under(kIgnoresUnknown)
+              .Returns("SessionOpened 400 @commit").See("sessions.md").Audited(kAuditShowsNoQuads)}).In(kOne),
     Spec("/sessions/ID", kWriteData, "Closes a session.",
          {OnDelete(CloseUpdateSession).Returns("Done 400 410 @commit").See("sessions.md")
               .Audited(kAuditShowsNoQuads)}).In(kOne),

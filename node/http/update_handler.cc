@@ -17,6 +17,7 @@
 #include "node/query/transaction_scope.h"
 #include "node/shard/content_tag.h"
 #include "node/shard/session_http.h"
+#include "node/shard/session_place.h"
 #include "node/update/dry_run.h"
 #include "node/update/optimistic_commit.h"
 #include "node/update/update_counts.h"
@@ -209,6 +210,7 @@ void UpdateHandler::Submit(UpdateText& text, const http::Request& request, Succe
   proto::MutationRequest mutation;
   if (*session) {
     (*session)->set_fingerprint(RequestFingerprint(text.request, text.base));
+    SetPlaceFromText(text.request.text, &**session);
     *mutation.mutable_session() = **std::move(session);
   }
   if (request.by != nullptr) EncodeBy(*request.by, request.client, mutation.mutable_by());
@@ -360,6 +362,7 @@ void UpdateHandler::Respond(const StatusOr<proto::MutationResponse>& response,
 
 HttpAnswer UpdateHandler::ChangeSession(const Call& call, proto::SessionRequest session) {
   const bool registers = session.kind() == proto::SessionRequest::REGISTER;
+  const bool names_kind = session.enrolled();
   const Duration timeout = std::min(node_.settings.Now().update_timeout, node_.leader_timeout);
   proto::MutationRequest request;
   *request.mutable_session() = std::move(session);
@@ -368,12 +371,13 @@ HttpAnswer UpdateHandler::ChangeSession(const Call& call, proto::SessionRequest 
       const proto::MutationResponse response,
       co_await node_.mutations.Run(std::move(request), call.Now() + timeout, timeout));
   QR_CO_RETURN_IF_ERROR(SessionError(response));
-  co_return registers ? JsonTextResponse(SessionJson(response), 201) : NoContent();
+  co_return registers ? JsonTextResponse(SessionJson(response, names_kind), 201) : NoContent();
 }
 
 HttpAnswer OpenUpdateSession(const Call& call) {
   proto::SessionRequest session;
   session.set_kind(proto::SessionRequest::REGISTER);
+  session.set_enrolled(call.Flag("enrolled"));
   return call.Get<UpdateHandler>().ChangeSession(call, std::move(session));
 }
 

@@ -279,6 +279,7 @@ void AddSessions(const Shards& shards, List* out) {
   out->Counter(kEnded, kHelp, c.closed, Label("reason", "closed"));
   out->Counter(kEnded, kHelp, c.evicted, Label("reason", "evicted"));
   out->Counter(kEnded, kHelp, c.expired, Label("reason", "expired"));
+  out->Counter("quadraft_session_enrolments_total", "Enrolments and their renewals, as applied by this node.", c.enrolments);
   out->Counter("quadraft_session_deduplicated_total", "Entries that held a copy of an update that was done before.", c.deduplicated);
   out->Counter("quadraft_session_refused_total", "Entries refused because of an unknown session or an invalid sequence number.", c.refused);
 }

@@ -34,11 +34,12 @@ LocalHoldings HoldingsOf(const Shards& shards) {
     if (!part.shard->holds_data()) continue;
     const txn::SessionTable& table = part.shard->state().sessions();
     ++local.replicas;
-    local.sessions += table.summary().count;
+    local.sessions += table.open();
     local.outcomes += table.outcomes();
     for (uint64_t SessionCounters::* const counter :
          {&SessionCounters::registered, &SessionCounters::closed, &SessionCounters::evicted,
-          &SessionCounters::expired, &SessionCounters::deduplicated, &SessionCounters::refused}) {
+          &SessionCounters::expired, &SessionCounters::deduplicated, &SessionCounters::refused,
+          &SessionCounters::enrolments}) {
       local.session_counters.*counter += table.counters().*counter;
     }
   }

@@ -15,14 +15,16 @@ namespace {
 
 constexpr size_t kTinyImportBytes = 64;
 
-// Returns the imports that bring a target its part of a frozen source's tables.
+// Returns the imports that bring a target its part of a frozen source's tables. A source that
+// shares no bucket with the target has only guests for it.
 StatusOr<std::vector<store::Import>> ImportsOfTables(const store::SideTables& tables,
-                                                     BucketRange buckets, LogIndex grown_at,
-                                                     store::Import seal) {
-  QR_ASSIGN_OR_RETURN(const txn::SessionTable sessions,
-                      txn::PartOf(tables.sessions(), buckets, grown_at));
-  QR_ASSIGN_OR_RETURN(const txn::TransactionTable outcomes,
-                      txn::PartOf(tables.transactions(), buckets));
+                                                     BucketRange buckets, bool overlaps,
+                                                     LogIndex grown_at, store::Import seal) {
+  const txn::SessionTable sessions = txn::WithHomeIn(tables.sessions(), buckets, grown_at);
+  txn::TransactionTable outcomes;
+  if (overlaps) {
+    QR_ASSIGN_OR_RETURN(outcomes, txn::PartOf(tables.transactions(), buckets));
+  }
   seal.oldest_grant = outcomes.summary().oldest_grant;
   seal.session_clock_ms = sessions.summary().clock_ms;
   std::vector<store::Import> imports(1, seal);
@@ -72,7 +74,7 @@ struct CopyRound::Reading {
   uint32_t through;
   std::string writes, toggles;
   uint64_t bytes = 0;
-  // A seal has the imports of the tables for each target whose buckets overlap the source's.
+  // A seal has the imports of the tables for each target.
   std::vector<std::vector<store::Import>> tables;
 };
 
@@ -119,10 +121,12 @@ StatusOr<std::shared_ptr<CopyRound::Reading>> CopyRound::Open(const store::Impor
     const uint32_t first =
         std::clamp(resumes ? cursors_[i].through : 0, buckets.begin, buckets.end - 1);
     request.from = std::min(request.from, first);
-    if (round.attempt == 0 || !buckets.Overlaps(parts_.source.buckets())) continue;
+    const bool overlaps = buckets.Overlaps(parts_.source.buckets());
+    if (round.attempt == 0 || (!overlaps && QR_MUTANT("seal-drops-guests"))) continue;
     const store::Growth growth =
         parts_.context.shards.system().state().growth().value_or(store::Growth());
-    QR_ASSIGN_OR_RETURN(tables[i], ImportsOfTables(state.tables(), buckets, growth.index, round));
+    QR_ASSIGN_OR_RETURN(tables[i],
+                        ImportsOfTables(state.tables(), buckets, overlaps, growth.index, round));
   }
   auto reading = std::make_shared<Reading>(std::move(versions), request);
   reading->budget = state.work_budget();

@@ -2,7 +2,7 @@
 
 #include <charconv>
 
-#include "node/base/json.h"
+#include "node/base/json_text.h"
 #include "sparql/protocol/errors.h"
 #include "sparql/protocol/shape_refusal.h"
 
@@ -58,12 +58,13 @@ StatusOr<std::optional<proto::SessionRequest>> DecodeSessionHeaders(const http::
   return std::optional(std::move(request));
 }
 
-std::string SessionJson(const proto::MutationResponse& registered) {
-  JsonObject body;
-  body.Add("session", txn::FormatSessionId({LogIndex{registered.log_index()}, registered.session_key()}));
-  body.Add("window", txn::kSessionWindow);
-  body.Add("timeout_ms", uint64_t{registered.session_timeout_ms()});
-  return body.Text();
+std::string SessionJson(const proto::MutationResponse& registered) { return SessionJson(registered, /*names_kind=*/false); }
+
+std::string SessionJson(const proto::MutationResponse& registered, bool names_kind) {
+  const txn::SessionId id{LogIndex{registered.log_index()}, registered.session_key()};
+  Json body = {{"session", txn::FormatSessionId(id)}, {"window", txn::kSessionWindow}, {"timeout_ms", registered.session_timeout_ms()}};
+  if (names_kind) body["enrolled"] = txn::IsEnrolled(id.index);
+  return JsonText(body);
 }
 
 Status SessionError(const proto::MutationResponse& response) {

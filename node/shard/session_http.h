@@ -29,6 +29,8 @@ StatusOr<std::optional<proto::SessionRequest>> DecodeSessionHeaders(const http::
 StatusOr<txn::SessionId> DecodeSessionId(std::string_view text);
 
 std::string SessionJson(const proto::MutationResponse& registered);
+// With `names_kind`, the object also says whether the session is enrolled.
+std::string SessionJson(const proto::MutationResponse& registered, bool names_kind);
 
 // The error that an answer stands for, with its HTTP status; OK: the update was applied, now or earlier.
 Status SessionError(const proto::MutationResponse& response);

@@ -26,6 +26,7 @@ txn::SessionCommand Sessions::Decoded(const proto::SessionRequest& request) {
   command.sequence = request.sequence();
   command.kept_from = request.kept_from();
   command.fingerprint = request.fingerprint();
+  if (request.kind() == proto::SessionRequest::ENROL) command.buckets = {request.first_bucket(), request.end_bucket()};
   return command;
 }
 
@@ -108,10 +109,22 @@ proto::MutationResponse Sessions::ResponseOf(const txn::SessionCommand& command,
   response.set_code(result.outcome.code);
   response.set_message(result.outcome.message);
   response.set_kept_from(result.kept_from);
+  response.set_session_row(result.row);
   if (command.kind != txn::SessionCommand::Kind::kRegister) return response;
   response.set_session_key(command.session.key);
   response.set_session_timeout_ms(command.timeout_ms);
   return response;
+}
+
+std::optional<txn::SessionResult> Sessions::KnownResultIn(const proto::MutationResponse& response) {
+  if (response.session_verdict() == 0) return std::nullopt;
+  return txn::SessionResult{.verdict = static_cast<txn::SessionVerdict>(response.session_verdict()),
+                            .kept_from = response.kept_from(),
+                            .outcome = {.index = LogIndex(response.log_index()),
+                                        .code = response.code(),
+                                        .inserted = response.inserted(),
+                                        .deleted = response.deleted(),
+                                        .message = response.message()}};
 }
 
 // Whether the state has entries of that format already.

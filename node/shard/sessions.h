@@ -11,6 +11,7 @@
 #ifndef QUADRAFT_NODE_SHARD_SESSIONS_H_
 #define QUADRAFT_NODE_SHARD_SESSIONS_H_
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
@@ -44,6 +45,8 @@ class Sessions {
   txn::SessionCommand CommandOf(const proto::SessionRequest& request);
   // The same of an encoded command that a coordinator has made (core/txn/transaction.h): its time is the leader's. Empty: nothing.
   void SetTime(std::string* command);
+  // Returns the time for a command that this leader proposes now.
+  uint64_t TimeMs();
   // An answer that needs no entry (SessionTable::KnownAnswer).
   std::optional<txn::SessionResult> KnownAnswer(const proto::SessionRequest& update) const;
   // As KnownAnswer, for a caller whose state holds everything that was committed when the update
@@ -55,13 +58,18 @@ class Sessions {
   // What the request itself says.
   static txn::SessionCommand Decoded(const proto::SessionRequest& request);
   static proto::MutationResponse ResponseOf(const txn::SessionCommand& command, const txn::SessionResult& result);
+  // Returns the result that the answer to a request of the kind ASK has, if any.
+  static std::optional<txn::SessionResult> KnownResultIn(const proto::MutationResponse& response);
+  // A session can be a guest in every shard, so a shard takes more of those than of its own.
+  size_t guests_max() const { return kGuestsPerSession * std::max<size_t>(options_.sessions_max, 1); }
 
   // Whether the first entry of that format may be proposed. FailedPrecondition: a member runs an older program. Unavailable: one
   // did not say.
   Task<Status> CheckMembers(PayloadFormat format, MonotonicTime deadline);
 
  private:
-  uint64_t TimeMs();
+  static constexpr size_t kGuestsPerSession = 16;
+
   StatusOr<bool> IsInUse(PayloadFormat format) const;
 
   Env& env_;

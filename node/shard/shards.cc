@@ -187,6 +187,11 @@ std::span<const Shards::Part> Shards::Overlapping(BucketRange buckets) const {
   return std::span(parts_).subspan(first, map_.OfBucket(buckets.end - 1) + 1 - first);
 }
 
+bool Shards::enrols_sessions() const {
+  return system_->formats() >= replica::kWireVersionEnrolledSessions &&
+         system_->state().growth().has_value();
+}
+
 uint32_t Shards::HomeBucketOf(const txn::SessionId& session) const {
   const std::optional<store::GraphState::Growth> growth = system_->state().growth();
   return growth ? txn::HomeBucketOf(session, growth->index) : 0;

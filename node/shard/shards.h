@@ -184,6 +184,9 @@ class Shards {
     return OfBucket(HomeBucketOf(session));
   }
   uint32_t HomeBucketOf(const txn::SessionId& session) const;
+  // Returns true if sessions have homes in all shards, and every node can run the protocol of
+  // enrolled ones. An older leader also takes no update in a session without a transaction.
+  bool enrols_sessions() const;
   const Part& OfBucket(uint32_t bucket) const { return parts_[map_.OfBucket(bucket)]; }
   // Returns the parts that have any of `buckets`, which must not be empty.
   std::span<const Part> Overlapping(BucketRange buckets) const;

@@ -95,11 +95,12 @@ void ShardLeader::CountWrites(std::string_view write_set) {
 
 // A prepare cannot fail once it is logged, so the leader judges its session before. The
 // coordinator of a prepare that is turned away tries again and then finds the verdict in the state.
-bool ShardLeader::AdmitsSession(std::string_view command) {
+bool ShardLeader::AdmitsSession(const Lead& lead, std::string_view command) {
   if (command.empty()) return true;
   Sessions& sessions = shard_.sessions();
   const auto update = txn::DecodeSessionCommand(command);
-  if (!update.ok() || sessions.FreshAnswer(*update)) return false;
+  if (!update.ok() || sessions.FreshAnswer(*update) || !lead.enrolments.Admits(*update))
+    return false;
   std::optional<std::string> expiry = sessions.ExpiryEntry(update->session);
   if (!expiry) return true;
   shard_.Propose(*std::move(expiry), [](const StatusOr<replica::ProposalResult>&) {});
@@ -140,7 +141,7 @@ txn::Participant::Step ShardLeader::Handle(Lead& lead, const txn::ShardRequest& 
     const bool is_outdated =
         !request.prepare->writes.empty() &&
         !lead.schema.Admits(claim, lead.machine, shard_.state().transactions());
-    if (is_outdated || !AdmitsSession(request.prepare->session) ||
+    if (is_outdated || !AdmitsSession(lead, request.prepare->session) ||
         lead.starvation_guard.ConflictsWithReservation(locks, env_.clock().Now(), &request.id)) {
       lead.machine.GiveUp(request.id);  // It may have latched while it waited for a grant.
       shard_.changed().Notify();
@@ -269,9 +270,15 @@ Timestamp ShardLeader::SchemaFloor() {
   return lead == nullptr ? Timestamp() : lead->schema.floor();
 }
 
-Task<StatusOr<ShardLeader::Written>> ShardLeader::Write(std::shared_ptr<const txn::Footprint> locks,
-                                                        std::string payload, MonotonicTime deadline,
-                                                        SchemaClaim claim) {
+std::shared_ptr<EnrolmentTable> ShardLeader::enrolments() {
+  const LeadPtr lead = Current();
+  if (lead == nullptr) return nullptr;
+  return {lead, &lead->enrolments};
+}
+
+Task<StatusOr<ShardLeader::Written>> ShardLeader::Write(
+    std::shared_ptr<const txn::Footprint> locks, std::string payload, MonotonicTime deadline,
+    SchemaClaim claim, std::unique_ptr<txn::SessionCommand> session) {
   const LeadPtr lead = Current();
   if (lead == nullptr) co_return NotLeading();
   if (lead->held) co_return Unavailable("the shard is being split or merged");
@@ -294,23 +301,34 @@ Task<StatusOr<ShardLeader::Written>> ShardLeader::Write(std::shared_ptr<const tx
   bool admitted = true;
   while (grant.ok() && lead == Current() && env_.clock().Now() < deadline) {
     const uint64_t seen = shard_.changed().count();
-    admitted = lead->schema.Admits(claim, lead->machine, shard_.state().transactions());
+    // The refusal that a session keeps has no claim, because it writes nothing.
+    admitted = (session != nullptr && session->code != 0) ||
+               lead->schema.Admits(claim, lead->machine, shard_.state().transactions());
     if (!admitted) break;
     at = lead->machine.Stamp(shard_.state().transactions(), ticket, *grant);
     if (at) break;
     AskForGrant(lead);
     co_await shard_.changed().After(seen, deadline);
   }
-  if (!at || lead != Current()) {
+  const bool is_released = session != nullptr && !lead->enrolments.Admits(*session) &&
+                           !QR_MUTANT("released-guest-writes");
+  if (!at || lead != Current() || is_released) {
     lead->machine.Ended(ticket);
     shard_.changed().Notify();
+    if (is_released) co_return Unavailable("nothing was done: the session is not enrolled here");
     if (!admitted) co_return Unavailable("nothing was done: the shapes were changed meanwhile");
     co_return Unavailable("nothing was done: no timestamp could be had for the update");
   }
   const uint64_t number = NumberProposal(*lead, ticket);
   lead->in_flight.Hold(number, locks);
   CountWrites(payload);
-  const replica::Place place = shard_.PlaceFor(payload.size());
+  // The release of a guest must not pass its update, which would then find no outcome of a copy.
+  const replica::Place place =
+      session != nullptr ? replica::Place::kAsProposed : shard_.PlaceFor(payload.size());
+  if (session != nullptr) {
+    session->writes = std::move(payload);
+    payload = txn::EncodeSessionCommand(*std::exchange(session, nullptr));
+  }
   if (place == replica::Place::kWhenReady && !QR_MUTANT("reads-not-held-for-a-late-place"))
     lead->passable.Hold(number, locks);
   auto result = co_await Callback<StatusOr<replica::ProposalResult>>(

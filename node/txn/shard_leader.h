@@ -41,6 +41,7 @@
 #include "core/txn/shard_message.h"
 #include "node/base/signal.h"
 #include "node/shard/shard.h"
+#include "node/txn/enrolment_table.h"
 #include "node/txn/oracle.h"
 #include "node/txn/schema_guard.h"
 #include "node/txn/starvation_guard.h"
@@ -122,9 +123,13 @@ class ShardLeader {
   };
   // Writes `payload`. Call it in the same turn of the event loop as Holds. Conflicting operations
   // are kept out until the entry is applied. Unavailable and ResourceExhausted mean that nothing
-  // was done, and DeadlineExceeded that the outcome is unknown.
+  // was done, and DeadlineExceeded that the outcome is unknown. With a `session`, the entry is that
+  // command around the payload, and its result is a txn::SessionResult.
   Task<StatusOr<Written>> Write(std::shared_ptr<const txn::Footprint> locks, std::string payload,
-                                MonotonicTime deadline, SchemaClaim claim = {});
+                                MonotonicTime deadline, SchemaClaim claim = {},
+                                std::unique_ptr<txn::SessionCommand> session = nullptr);
+  // Returns the table of the present leadership, or null if this node does not lead.
+  std::shared_ptr<EnrolmentTable> enrolments();
 
   // ---- Splits and merges (shard_leader_cut.cc)
   //
@@ -156,6 +161,7 @@ class ShardLeader {
     txn::RecentWrites recent;
     StarvationGuard starvation_guard;
     SchemaGuard schema;
+    EnrolmentTable enrolments;
     // This node has applied all records that were committed when the leadership began. Nothing is
     // written before, because the machine gets no grant.
     bool knows_records = false;
@@ -199,7 +205,7 @@ class ShardLeader {
   Status NotLeading() const;
   // Returns true if the encoded session command of a prepare, which may be empty, can still be
   // done.
-  bool AdmitsSession(std::string_view command);
+  bool AdmitsSession(const Lead& lead, std::string_view command);
   // Returns false if the machine turns the prepare away because of a cut, whatever it locks.
   bool MayPrepare(const Lead& lead, const txn::ShardRequest& prepare) const;
   txn::Participant::Step Handle(Lead& lead, const txn::ShardRequest& request);

@@ -76,7 +76,7 @@ ShardSummary ShardSummary::Of(const store::GraphState& state, Timestamp at) {
           .quads = sum ? sum->quads : state.quad_count(),
           .exact = sum.has_value(),
           .written = std::min(state.newest(), at),
-          .sessions = state.sessions().summary().count,
+          .sessions = state.sessions().open(),
           .outcomes = state.sessions().outcomes()};
 }
 

@@ -10,6 +10,7 @@
 #include "core/base/sim_points.h"
 #include "node/auth/access.h"
 #include "node/query/dataset_work.h"
+#include "node/shard/session_place.h"
 #include "node/txn/awaited_shard.h"
 #include "node/txn/starvation_guard.h"
 
@@ -30,10 +31,8 @@ constexpr int kConfirmedAttemptsMax = 2;
 constexpr Duration kGroupEvaluationMax = milliseconds(100);
 constexpr size_t kGroupBytesMax = 64u << 10;
 
-// Returns the command with which the home shard's prepare records the outcome in the session.
-std::string OutcomeOf(const proto::MutationRequest& request, const Status& status) {
-  if (!InSession(request)) return {};
-  txn::SessionCommand command = Sessions::Decoded(request.session());
+// Returns the command with which a prepare records the outcome in the session.
+std::string OutcomeOf(txn::SessionCommand command, const Status& status) {
   command.code = static_cast<uint32_t>(status.code());
   command.message = Message(status).substr(0, txn::kOutcomeMessageBytesMax);
   return txn::EncodeSessionCommand(command);
@@ -91,9 +90,7 @@ Task<StatusOr<DatasetView>> CrossShardUpdate::Begin() {
   // A blind attempt does not ask the session either. The leader of its shard refuses the prepare of
   // a repeated update, and the next attempt finds the answer.
   if (InSession(*update_.request) && !blind_) {
-    txn::SessionCommand command = Sessions::Decoded(update_.request->session());
-    QR_CO_ASSIGN_OR_RETURN(
-        known_, co_await parts_.remote_shards.KnownAnswer(std::move(command), snapshot_->at));
+    QR_CO_ASSIGN_OR_RETURN(known_, co_await AskSession());
   }
   // The accounts may have changed after the data of the snapshot were written.
   if (!update_.request->has_by() || !parts_.snapshots.HasAccountsAsOf(snapshot_->at)) {
@@ -101,6 +98,17 @@ Task<StatusOr<DatasetView>> CrossShardUpdate::Begin() {
                                                                           update_.deadline));
   }
   co_return snapshot_->dataset;
+}
+
+// Any replica of the home knows the session, but in another shard only the leader does.
+Task<Enrolments::Known> CrossShardUpdate::AskSession() {
+  const proto::SessionRequest& session = update_.request->session();
+  const Shards& shards = parts_.shards;
+  txn::SessionCommand command =
+      UpdateCommandFor(session, shards.OfBucket(PlaceOf(session, shards)).buckets, shards);
+  if (command.kind == txn::SessionCommand::Kind::kGuestUpdate)
+    return parts_.enrolments->Ask(update_);
+  return parts_.remote_shards.KnownAnswer(std::move(command), snapshot_->at);
 }
 
 Task<StatusOr<UpdateAttempt::Verdict>> CrossShardUpdate::Validate(const StatusOr<Evaluated>&) {
@@ -142,15 +150,14 @@ Task<StatusOr<TouchedParts>> CrossShardUpdate::Cut(Evaluated done) {
 }
 
 Task<txn::TransactionPlan> CrossShardUpdate::PlanOf(TouchedParts cut, txn::TransactionId id,
-                                                    std::string session) {
+                                                    Status status) {
   const auto all = std::make_shared<std::vector<txn::Prepare>>();
-  const uint32_t home =
-      parts_.shards.HomeBucketOf(Sessions::Decoded(update_.request->session()).session);
+  const bool in_session = InSession(*update_.request);
   size_t bytes = 0;
-  if (!session.empty()) cut.parts.try_emplace(map_.OfBucket(home));
+  if (in_session) cut.parts.try_emplace(map_.OfBucket(place_));
   for (auto& [position, part] : cut.parts) {
     const BucketRange range = map_.RangeAt(position);
-    const bool records = !session.empty() && range.Contains(home);
+    const bool records = in_session && range.Contains(place_);
     if (part.writes.empty() && part.reads.empty() && !records) continue;
     bytes += part.writes.size();
     txn::Prepare& prepare = all->emplace_back();
@@ -162,7 +169,8 @@ Task<txn::TransactionPlan> CrossShardUpdate::PlanOf(TouchedParts cut, txn::Trans
       prepare.reads.push_back(PatternOfClaim(claim_));
     prepare.expects_changes = blind_ && !prepare.writes.empty();
     if (records) {
-      prepare.session = session;
+      prepare.session =
+          OutcomeOf(UpdateCommandFor(update_.request->session(), range, parts_.shards), status);
       prepare.inserted = cut.inserted;
       prepare.deleted = cut.deleted;
     }
@@ -267,6 +275,7 @@ Task<std::optional<CrossShardUpdate::Response>> CrossShardUpdate::CommitGroup(
 Task<StatusOr<proto::MutationResponse>> CrossShardUpdate::Commit(StatusOr<Evaluated> result) {
   if (std::exchange(generation_, parts_.shards.generation()) != parts_.shards.generation())
     map_ = parts_.shards.map();
+  if (InSession(*update_.request)) place_ = PlaceOf(update_.request->session(), parts_.shards);
   TouchedParts cut;
   if (!result.ok()) co_return co_await CommitParts(std::move(cut), result.status());
   claim_ = result->claim;
@@ -303,7 +312,7 @@ Task<CrossShardUpdate::Response> CrossShardUpdate::CommitParts(TouchedParts cut,
   const QuadCounts counts{cut.inserted, cut.deleted, std::move(cut.unchanged)};
   const txn::TransactionId id = parts_.transactions.NewId(update_.first_snapshot, snapshot_->at);
   snapshot_->dataset = {};
-  txn::TransactionPlan plan = co_await PlanOf(std::move(cut), id, OutcomeOf(request, status));
+  txn::TransactionPlan plan = co_await PlanOf(std::move(cut), id, status);
   QR_CO_RETURN_IF_ERROR(
       co_await parts_.transactions.CheckShardsAnswer(plan, update_.read_deadline()));
   const std::shared_ptr<const txn::Prepare> anchor = plan.prepares[plan.AnchorPosition()];

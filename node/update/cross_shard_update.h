@@ -1,7 +1,7 @@
 // An update of several shards, on the node that received it. It is evaluated at a snapshot, cut
 // into the parts of the shards, and committed as one transaction (docs/life_of_an_update.md). The
-// prepares detect conflicts. An update in a session records its outcome in the session's home
-// shard with the same commit.
+// prepares detect conflicts. An update in a session records its outcome in the shard of its
+// place (node/shard/session_place.h) with the same commit.
 #ifndef QUADRAFT_NODE_UPDATE_CROSS_SHARD_UPDATE_H_
 #define QUADRAFT_NODE_UPDATE_CROSS_SHARD_UPDATE_H_
 
@@ -17,6 +17,7 @@
 #include "node/txn/transactions.h"
 #include "node/update/batch_options.h"
 #include "node/update/blind_writes.h"
+#include "node/update/enrolments.h"
 #include "node/update/hot_subjects.h"
 #include "node/update/update_attempt.h"
 #include "node/update/update_group.h"
@@ -47,6 +48,8 @@ class CrossShardUpdate : public UpdateAttempt {
     // Returns an error if a disk is too full for the writes.
     std::function<Status(const txn::WriteSet&)> check_room;
     BatchOptions batches = {};
+    // An update in an enrolled session needs this.
+    Enrolments* enrolments = nullptr;
   };
   CrossShardUpdate(Parts parts, PendingUpdate& update)
       : parts_(std::move(parts)),
@@ -71,7 +74,8 @@ class CrossShardUpdate : public UpdateAttempt {
   // `status` is the outcome for the update's session.
   Task<Response> CommitParts(TouchedParts cut, Status status);
   Task<StatusOr<TouchedParts>> Cut(Evaluated done);
-  Task<txn::TransactionPlan> PlanOf(TouchedParts cut, txn::TransactionId id, std::string session);
+  Task<txn::TransactionPlan> PlanOf(TouchedParts cut, txn::TransactionId id, Status status);
+  Task<Enrolments::Known> AskSession();
 
   const Parts parts_;
   PendingUpdate& update_;
@@ -79,9 +83,11 @@ class CrossShardUpdate : public UpdateAttempt {
   // for a shard that was split or merged since, and the update then begins again.
   ShardMap map_;
   uint64_t generation_;
+  // The place of an update in a session, under the partitioner of that map.
+  uint32_t place_ = 0;
   // This is empty before the first Begin. Its view is not restricted by rights.
   std::optional<ReadSnapshot> snapshot_;
-  // What the session's home shard knew of the update at that snapshot.
+  // What the session knew of the update at that snapshot.
   std::optional<txn::SessionResult> known_;
   // The longest pause before the next Begin. It doubles with each conflict.
   Duration pause_{0};

@@ -11,6 +11,7 @@
 #include "node/base/traces.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/shard/session_http.h"
+#include "node/shard/session_place.h"
 #include "node/shard/write_set_shard.h"
 #include "node/txn/changes.h"
 #include "node/update/cross_shard_update.h"
@@ -32,7 +33,7 @@ constexpr std::string_view kNoDirectory = "this node does not know yet where the
 bool ChangesSession(const proto::MutationRequest& request) { return request.has_session() && !InSession(request); }
 
 bool IsPlainWriteSet(const proto::MutationRequest& request) {
-  return request.update().empty() && request.optimistic().empty() && !request.has_session() && !request.has_condition();
+  return request.update().empty() && request.optimistic().empty() && !request.has_condition();
 }
 
 // That this try did nothing is not the whole truth when an earlier one may yet be done.
@@ -133,6 +134,8 @@ Mutations::Mutations(Parts parts)
                [this](PendingUpdate update, Duration leader_timeout) { return RunAlone(std::move(update), leader_timeout); }),
       leader_batcher_({parts.env, parts.tasks, parts.shards, parts.metrics, parts.resources.rules, parts.batches, /*is_counted=*/false},
                       [this](PendingUpdate update, Duration) { return RunJoined(std::move(update)); }),
+      enrolments_(parts.env, parts.tasks, parts.shards,
+                  [this](PendingUpdate update, Duration leader_timeout) { return RunAlone(std::move(update), leader_timeout); }),
       pause_random_(parts.env.random("transaction/pause")) {}
 
 void Mutations::ForgetErased() { shapes_->ForgetSchema(); }
@@ -148,6 +151,7 @@ Task<Mutations::Response> Mutations::Run(proto::MutationRequest request, Monoton
   PendingUpdate update{.request = std::make_shared<const proto::MutationRequest>(std::move(request)),
                        .deadline = deadline,
                        .client_gone = std::move(client_gone)};
+  if (txn::IsEnrolled(IdOf(update.request->session()).index)) return enrolments_.Run(std::move(update), leader_timeout);
   return batcher_.Takes(update) ? batcher_.Run(std::move(update), leader_timeout) : RunAlone(std::move(update), leader_timeout);
 }
 
@@ -165,7 +169,7 @@ Task<Mutations::Response> Mutations::RunAlone(PendingUpdate update, Duration lea
       co_return Answer(Unavailable("nothing was done: this node is a witness, and the leader requires a login or runs an older program; "
                                    "ask another node"), unknown);
     }
-    const bool open = InSession(*update.request) && absl::IsDeadlineExceeded(response.status());
+    const bool open = IsRepeatable(*update.request) && absl::IsDeadlineExceeded(response.status());
     const bool blindly = !response.ok() && !parts_.shards.system().leads() && QR_MUTANT("forward-retried-blindly");
     if (!open && !blindly && !absl::IsUnavailable(response.status())) co_return Answer(std::move(response), unknown);
     unknown |= open && !QR_MUTANT("session-retry-reported-as-failed");
@@ -232,7 +236,7 @@ Task<Status> Mutations::Route(PendingUpdate& update) {
     const std::span<const Shards::Part> present = parts_.shards.Overlapping(*found);
     if (present.size() == 1) only = present.front().ref();
   }
-  if (!only) co_return OkStatus();
+  if (!only || (InSession(*update.request) && !KeepsOutcome(*only, update.request->session(), parts_.shards))) co_return OkStatus();
   update.route = UpdateRoute::kOneShard;
   update.shard = *only;
   // What the leader would refuse need not travel there.
@@ -243,10 +247,9 @@ Task<Status> Mutations::Route(PendingUpdate& update) {
 void Mutations::RouteSessionChange(PendingUpdate& update) {
   const proto::SessionRequest& session = update.request->session();
   const Shards& shards = parts_.shards;
-  const bool registers = session.kind() == proto::SessionRequest::REGISTER;
   update.route = UpdateRoute::kOneShard;
-  update.shard = registers ? shards.part(pause_random_.Below(shards.size())).ref()
-                           : shards.HomeOf({LogIndex(session.number()), session.key()}).ref();
+  update.shard = session.kind() == proto::SessionRequest::REGISTER ? shards.part(pause_random_.Below(shards.size())).ref()
+                                                                   : shards.OfBucket(PlaceOf(session, shards)).ref();
 }
 
 StatusOr<Shard*> Mutations::ShardOf(const PendingUpdate& update) const {
@@ -293,8 +296,12 @@ std::unique_ptr<UpdateAttempt> Mutations::NewAttempt(PendingUpdate& update, Shar
     return std::make_unique<LatchedUpdate>(parts_.env, shard, evaluation_, update, &triple_terms_known_);
   }
   if (update.route == UpdateRoute::kOneShard && ChangesSession(*update.request)) {
-    const SessionChange::Parts parts{
-        .system = parts_.shards.system(), .home = shard, .buckets = shard.buckets(), .oracle = parts_.oracle};
+    const SessionChange::Parts parts{.system = parts_.shards.system(),
+                                     .home = shard,
+                                     .buckets = shard.buckets(),
+                                     .oracle = parts_.oracle,
+                                     .leader = transactions.LeaderOf(shard.group()),
+                                     .enrolments = &enrolments_};
     return std::make_unique<SessionChange>(parts, update);
   }
   if (update.route == UpdateRoute::kOneShard) {
@@ -306,7 +313,8 @@ std::unique_ptr<UpdateAttempt> Mutations::NewAttempt(PendingUpdate& update, Shar
                                    .hot_subjects = hot_subjects_of_leader_,
                                    .part_bytes_max = transactions.options().part_bytes_max,
                                    .shards = &parts_.shards,
-                                   .oracle = &parts_.oracle};
+                                   .oracle = &parts_.oracle,
+                                   .enrolments = &enrolments_};
     return std::make_unique<ShardUpdate>(parts, update);
   }
   const CrossShardUpdate::Parts parts{.env = parts_.env,
@@ -321,7 +329,8 @@ std::unique_ptr<UpdateAttempt> Mutations::NewAttempt(PendingUpdate& update, Shar
                                       .evaluation = evaluation_,
                                       .resources = parts_.resources,
                                       .check_room = [this](const txn::WriteSet& writes) { return CheckRoomFor(writes, parts_); },
-                                      .batches = parts_.batches};
+                                      .batches = parts_.batches,
+                                      .enrolments = &enrolments_};
   return std::make_unique<CrossShardUpdate>(parts, update);
 }
 

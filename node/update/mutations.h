@@ -39,6 +39,7 @@
 #include "node/txn/read_snapshots.h"
 #include "node/txn/transactions.h"
 #include "node/update/blind_writes.h"
+#include "node/update/enrolments.h"
 #include "node/update/hot_subjects.h"
 #include "node/update/update_attempt.h"
 #include "node/update/update_batcher.h"
@@ -126,6 +127,7 @@ class Mutations {
   const std::vector<std::shared_ptr<WriteStage>> stages_;
   UpdateForwarding forwarding_;
   UpdateBatcher batcher_, leader_batcher_;
+  Enrolments enrolments_;
   Random& pause_random_;
   HotSubjects hot_subjects_{parts_.env}, hot_subjects_of_leader_{parts_.env};
   BlindWrites blind_writes_{parts_.env.clock(), parts_.shards};

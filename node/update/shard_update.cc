@@ -4,10 +4,12 @@
 #include <utility>
 
 #include "core/base/sim_points.h"
+#include "node/shard/session_place.h"
 #include "node/txn/awaited_shard.h"
 #include "node/txn/starvation_guard.h"
 #include "node/update/prepared_commit.h"
 #include "node/update/update_parts.h"
+#include "node/update/update_text.h"
 
 namespace quadraft::node {
 namespace {
@@ -25,7 +27,7 @@ MonotonicTime EndOfYielding(MonotonicTime now, MonotonicTime deadline) {
   return now + std::min<Duration>(StarvationGuard::kRoomMax, (deadline - now) / 2);
 }
 
-std::shared_ptr<const txn::Footprint> LocksOf(const Evaluated& done) {
+std::shared_ptr<txn::Footprint> LocksOf(const Evaluated& done) {
   auto locks = done.footprint != nullptr ? done.footprint : std::make_shared<txn::Footprint>();
   if (done.footprint == nullptr) locks->AddWrites(done.effect.writes);
   locks->AddReads(done.effect.reads);
@@ -37,8 +39,7 @@ std::shared_ptr<const txn::Footprint> LocksOf(const Evaluated& done) {
 std::optional<ShardRef> OnlyShardOf(const Change& change,
                                     const std::vector<txn::ReadPattern>& read_set,
                                     const Shards& shards) {
-  if (change.clear || change.request->has_session() || change.request->has_condition())
-    return std::nullopt;
+  if (change.clear || change.request->has_condition()) return std::nullopt;
   // A forwarded update travels as text, so the shard's leader would lack the fetched data.
   if (change.fetched) return std::nullopt;
   // This route does not validate a refusal, and a prepared transaction may meet the requirement.
@@ -63,17 +64,27 @@ ShardUpdate::ShardUpdate(Parts parts, PendingUpdate& update)
       gives_way_until_(EndOfYielding(parts.env.clock().Now(), update.deadline)),
       turn_(parts.hot_subjects, update) {}
 
+std::optional<proto::MutationResponse> ShardUpdate::KnownAnswer() {
+  if (!known_) return std::nullopt;
+  return Sessions::ResponseOf(Sessions::Decoded(update_.request->session()), *known_);
+}
+
 Task<StatusOr<DatasetView>> ShardUpdate::Begin() {
   // Without turns, each commit would make all rivals evaluate again.
   co_await turn_.Await(has_conflicted_);
   QR_CO_ASSIGN_OR_RETURN(since_, co_await parts_.leader.Begin(update_.deadline));
+  if (InSession(*update_.request)) {
+    QR_CO_ASSIGN_OR_RETURN(
+        known_, co_await parts_.enrolments->AskHere(update_, parts_.shard, parts_.leader));
+  }
   const MonotonicTime until =
       std::min(update_.deadline, parts_.env.clock().Now() + kLeadershipCheckInterval);
   Status fresh = co_await parts_.system.FreshenAccounts(update_.request->has_by(), until);
   if (!fresh.ok() && until < update_.deadline && parts_.env.clock().Now() >= until)
     fresh = co_await AwaitSystemGroup();
   QR_CO_RETURN_IF_ERROR(fresh);
-  if (!ReadsDataset(***update_.change) && !update_.stages_read) co_return DatasetView();
+  if (!update_.change->ok() || (!ReadsDataset(***update_.change) && !update_.stages_read))
+    co_return DatasetView();
   if (!parts_.shard.holds_data()) co_return Unavailable("the shard has left this node");
   co_return DatasetView::Of(parts_.shard.state());
 }
@@ -94,8 +105,13 @@ Task<Status> ShardUpdate::AwaitSystemGroup() {
 }
 
 Task<StatusOr<UpdateAttempt::Verdict>> ShardUpdate::Validate(const StatusOr<Evaluated>& result) {
-  if (!result.ok()) co_return Verdict::kValid;
-  locks_ = LocksOf(*result);
+  const bool in_session = InSession(*update_.request);
+  if (!result.ok() && !(in_session && IsOutcome(result.status()))) co_return Verdict::kValid;
+  auto locks = result.ok() ? LocksOf(*result) : std::make_shared<txn::Footprint>();
+  // Another copy of the update may be a transaction, whose commit cannot fail once it is prepared.
+  if (in_session)
+    locks->writes.push_back(txn::LockOf(Sessions::Decoded(update_.request->session())));
+  locks_ = std::move(locks);
   if (parts_.leader.Holds(since_, *locks_, GivesWay()) && !SIM_MAYBE("update-evaluated-again"))
     co_return Verdict::kValid;
   // Another evaluation is worth its time only once nothing is in the way of this one's result.
@@ -133,6 +149,17 @@ Status ShardUpdate::CheckNoLostShardIsAwaited() const {
 }
 
 Task<StatusOr<proto::MutationResponse>> ShardUpdate::Commit(StatusOr<Evaluated> result) {
+  const proto::SessionRequest& request = update_.request->session();
+  std::unique_ptr<txn::SessionCommand> session;
+  if (InSession(*update_.request)) {
+    if (!parts_.shard.holds_data()) co_return Unavailable("the shard has left this node");
+    session = std::make_unique<txn::SessionCommand>(
+        UpdateCommandFor(request, parts_.shard.buckets(), *parts_.shards));
+    session->time_ms = parts_.shard.sessions().TimeMs();
+    session->code = static_cast<uint32_t>(result.status().code());
+    session->message = Message(result.status());
+    if (!result.ok()) result = Evaluated();
+  }
   if (!result.ok()) co_return result.status();
   if (result->encoded.size() > kFreedAsideBytes) {
     std::vector<txn::WriteSet> large;
@@ -140,9 +167,13 @@ Task<StatusOr<proto::MutationResponse>> ShardUpdate::Commit(StatusOr<Evaluated> 
     parts_.evaluation.Free(std::move(large));
   }
   QR_CO_RETURN_IF_ERROR(CheckPartSize(result->encoded, parts_.part_bytes_max));
-  QR_CO_ASSIGN_OR_RETURN(const ShardLeader::Written written,
-                         co_await parts_.leader.Write(locks_, std::move(result->encoded),
-                                                      update_.deadline, result->claim));
+  Task<StatusOr<ShardLeader::Written>> write = parts_.leader.Write(
+      locks_, std::move(result->encoded), update_.deadline, result->claim, std::move(session));
+  QR_CO_ASSIGN_OR_RETURN(const ShardLeader::Written written, co_await std::move(write));
+  if (InSession(*update_.request)) {
+    QR_CO_ASSIGN_OR_RETURN(const txn::SessionResult kept, txn::DecodeSessionResult(written.result));
+    co_return Sessions::ResponseOf(Sessions::Decoded(request), kept);
+  }
   QR_CO_ASSIGN_OR_RETURN(const store::ApplyResult counts, store::DecodeApplyResult(written.result));
   co_return CountsResponse(written.at.value(), counts.inserted, counts.deleted, counts.unchanged);
 }

@@ -1,6 +1,6 @@
 // An update of one shard among several, on that shard's leader. It is evaluated at the latest
 // state, ShardLeader::Holds detects conflicts, and one entry commits it at a timestamp from the
-// oracle.
+// oracle. In a session, the same entry records the outcome.
 #ifndef QUADRAFT_NODE_UPDATE_SHARD_UPDATE_H_
 #define QUADRAFT_NODE_UPDATE_SHARD_UPDATE_H_
 
@@ -10,13 +10,15 @@
 
 #include "node/txn/oracle.h"
 #include "node/txn/shard_leader.h"
+#include "node/update/enrolments.h"
 #include "node/update/hot_subjects.h"
 #include "node/update/update_attempt.h"
 
 namespace quadraft::node {
 
 // Returns the only shard that the change reads and writes. Returns nullopt if there are more, or if
-// the change needs a transaction because it has a session or a condition, or empties graphs.
+// the change needs a transaction because it has a condition or empties graphs. The caller must
+// compare the result with the place of an update in a session.
 std::optional<ShardRef> OnlyShardOf(const Change& change,
                                     const std::vector<txn::ReadPattern>& read_set,
                                     const Shards& shards);
@@ -36,10 +38,12 @@ class ShardUpdate : public UpdateAttempt {
     const Shards* shards = nullptr;
     // It is asked while the system group does not answer. This may be null.
     Oracle* oracle = nullptr;
+    // An update in a session needs this and `shards`.
+    Enrolments* enrolments = nullptr;
   };
   ShardUpdate(Parts parts, PendingUpdate& update);
 
-  std::optional<proto::MutationResponse> KnownAnswer() override { return std::nullopt; }
+  std::optional<proto::MutationResponse> KnownAnswer() override;
   Task<StatusOr<DatasetView>> Begin() override;
   Task<StatusOr<Verdict>> Validate(const StatusOr<Evaluated>& result) override;
   Task<StatusOr<proto::MutationResponse>> Commit(StatusOr<Evaluated> result) override;
@@ -62,6 +66,7 @@ class ShardUpdate : public UpdateAttempt {
   HotSubjects::Turn turn_;
   bool has_conflicted_ = false;
   ShardLeader::Since since_;
+  std::optional<txn::SessionResult> known_;
   std::shared_ptr<const txn::Footprint> locks_;
 };
 

@@ -130,6 +130,11 @@ inline bool InSession(const proto::MutationRequest& request) {
   return request.session().kind() == proto::SessionRequest::UPDATE;
 }
 
+// Returns true if a request may be sent again although its outcome is unknown.
+inline bool IsRepeatable(const proto::MutationRequest& request) {
+  return InSession(request) || request.session().kind() >= proto::SessionRequest::ENROL;
+}
+
 // Returns the response to an update outside a session.
 inline proto::MutationResponse CountsResponse(uint64_t log_index, uint64_t inserted,
                                               uint64_t deleted,

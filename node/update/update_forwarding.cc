@@ -70,7 +70,7 @@ Status CheckSignature(const proto::MutationRequest& request, const QueryResource
 Duration FormerLeaderTimeout(const proto::MutationRequest& request, size_t bytes) {
   if (bytes > kLongBytes) return kFormerLeaderTimeoutLong;
   // An update in a session can go to the next leader at once.
-  return InSession(request) ? Duration(0) : kFormerLeaderTimeout;
+  return IsRepeatable(request) ? Duration(0) : kFormerLeaderTimeout;
 }
 
 // `left` is the time until the sender's deadline.

@@ -157,15 +157,15 @@ Status CutChecker::Activate(const placement::ShardRow& row, const std::vector<Gr
   Estate estate{.versions = OldDigestsIn(history_, map, row.buckets)};
   estate.digest = DigestIn(history_.data(), map, row.buckets, &estate.quads);
   estate.internal_digest = DigestIn(history_.internal_data(), map, row.buckets);
-  // A target has rows of all sources, and the tables of those with the same numbers of buckets.
+  // A target has rows and sessions of all sources, and the outcomes of those with its buckets.
   txn::TransactionTable times;
   times.Wrote(Timestamp(1));
   for (const GroupId id : retired) {
     const Group& source = groups_.at(id);
     if (!source.frozen) continue;
     times.Wrote(source.frozen->transactions.summary().last);
-    if (!source.row.buckets.Overlaps(row.buckets)) continue;
     estate.sessions.push_back(source.frozen->sessions);
+    if (!source.row.buckets.Overlaps(row.buckets)) continue;
     estate.transactions.push_back(source.frozen->transactions);
   }
   estate.transactions.push_back(std::move(times));
@@ -280,6 +280,8 @@ Status CutChecker::CheckEstate(NodeId node, const Group& target, const Estate& e
     return Internal("its internal quads are not those that the committed entries leave there");
   const BucketRange buckets = target.row.buckets;
   QR_RETURN_IF_ERROR(CheckInheritedSessions(state.sessions(), buckets, estate.sessions, grown_at_));
+  QR_RETURN_IF_ERROR(CheckInheritedEnrolledSessions(state.sessions(), buckets, estate.sessions,
+                                                    target.row.filled_at == LogIndex()));
   QR_RETURN_IF_ERROR(
       CheckInheritedTransactions(state.transactions(), buckets, estate.transactions));
   return CheckVersions(node, target, estate, state);

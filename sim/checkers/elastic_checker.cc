@@ -39,6 +39,8 @@ Status CheckSessions(const node::Shards& shards, size_t position, std::set<LogIn
     uint64_t index = 0, key = 0;
     if (!GetVarint(&in, &index) || !GetFixed(&in, &key))
       return Internal("session homes: session ", number, " cannot be decoded");
+    // A guest has no timeout.
+    if (table.TimeoutMs({number, key}) == 0 && txn::IsEnrolled(number)) continue;
     if (!numbers->insert(number).second)
       return Internal("session homes: two shards have a session with the number ", number);
     const ShardId home = shards.HomeOf({number, key}).id;

@@ -20,6 +20,7 @@ using PortableSessions = std::map<LogIndex, PortableSession>;
 
 Status AddPortable(const txn::SessionTable& table, PortableSessions* sessions) {
   for (const LogIndex number : table.Numbers()) {
+    if (txn::IsEnrolled(number)) continue;
     const std::string encoded = table.Encode(number);
     std::string_view in = encoded;
     PortableSession session;
@@ -33,6 +34,34 @@ Status AddPortable(const txn::SessionTable& table, PortableSessions* sessions) {
     session.outcomes = in;
     if (!sessions->emplace(number, std::move(session)).second)
       return Internal("both sources have session ", number);
+  }
+  return OkStatus();
+}
+
+// What one or more rows say of an enrolled session.
+struct EnrolledRows {
+  uint64_t key = 0, kept_from = 1;
+  std::map<uint64_t, txn::SessionOutcome> outcomes;
+  bool has_home = false;
+  friend bool operator==(const EnrolledRows&, const EnrolledRows&) = default;
+};
+
+Status AddEnrolled(const txn::SessionTable& table, std::map<LogIndex, EnrolledRows>* sessions) {
+  for (const LogIndex number : table.Numbers()) {
+    if (!txn::IsEnrolled(number)) continue;
+    const std::string encoded = table.Encode(number);
+    std::string_view in = encoded;
+    EnrolledRows& rows = (*sessions)[number];
+    uint64_t skipped = 0, kept_from = 0, count = 0, is_guest = 0;
+    bool good = GetVarint(&in, &skipped) && GetFixed(&in, &rows.key) && GetVarint(&in, &skipped) &&
+                GetVarint(&in, &skipped) && GetVarint(&in, &kept_from) && GetVarint(&in, &count);
+    for (uint64_t sequence = 0; good && count > 0; --count)
+      good = GetVarint(&in, &sequence) && txn::GetOutcome(&in, &rows.outcomes[sequence]);
+    if (!good || !GetVarint(&in, &is_guest))
+      return Internal("session ", number, " cannot be decoded");
+    rows.has_home |= is_guest == 0;
+    rows.kept_from = std::max(rows.kept_from, kept_from);
+    rows.outcomes.erase(rows.outcomes.begin(), rows.outcomes.lower_bound(rows.kept_from));
   }
   return OkStatus();
 }
@@ -73,6 +102,23 @@ Status CheckInheritedSessions(const txn::SessionTable& target, BucketRange bucke
   }
   if (found.empty()) return OkStatus();
   return Internal("it has session ", found.begin()->first, ", whose home is elsewhere");
+}
+
+Status CheckInheritedEnrolledSessions(const txn::SessionTable& target, BucketRange buckets,
+                                      std::span<const txn::SessionTable> sources, bool of_cut) {
+  std::map<LogIndex, EnrolledRows> expected, found;
+  for (const txn::SessionTable& source : sources)
+    QR_RETURN_IF_ERROR(AddEnrolled(source, &expected));
+  QR_RETURN_IF_ERROR(AddEnrolled(target, &found));
+  for (auto& [number, rows] : expected) {
+    const bool is_home = buckets.Contains(static_cast<uint32_t>(rows.key % kShardBucketCount));
+    if (!is_home && !of_cut) continue;
+    rows.has_home &= is_home;
+    // A guest without outcomes may be left out.
+    if (found.try_emplace(number, EnrolledRows{.key = rows.key}).first->second != rows)
+      return Internal("it lacks enrolled session ", number, " or some of its outcomes");
+  }
+  return OkStatus();
 }
 
 StatusOr<txn::TransactionTable> OutcomesOf(std::span<const txn::TransactionTable> sources) {

@@ -16,6 +16,10 @@ namespace quadraft::sim {
 // its outcomes and its remaining time. `grown_at` is the index of the entry Grow.
 Status CheckInheritedSessions(const txn::SessionTable& target, BucketRange buckets,
                               std::span<const txn::SessionTable> sources, LogIndex grown_at);
+// The function above passes over enrolled sessions. The target of a cut must have all their
+// outcomes, and that of a new partitioner the outcomes of those whose home is in `buckets`.
+Status CheckInheritedEnrolledSessions(const txn::SessionTable& target, BucketRange buckets,
+                                      std::span<const txn::SessionTable> sources, bool of_cut);
 
 // Returns OK if `target` knows exactly the sources' outcomes and has their highest timestamps. It
 // must keep a commit unsettled exactly if `buckets` has the first bucket of that commit's anchor.

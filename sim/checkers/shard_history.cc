@@ -5,6 +5,7 @@
 
 #include "core/placement/directory.h"
 #include "core/txn/commit_placeholder.h"
+#include "core/txn/cut.h"
 #include "core/txn/decision_batch.h"
 #include "core/txn/session.h"
 #include "core/txn/stamp.h"
@@ -24,6 +25,7 @@ class ShardHistory::Group : public GroupLog {
   std::string_view name() const override { return "group"; }
   GroupId id() const { return id_; }
   txn::TransactionTable& table() { return table_; }
+  txn::SessionTable& sessions() { return sessions_; }
 
  private:
   Status Take(const raft::Entry& entry) override {
@@ -32,7 +34,7 @@ class ShardHistory::Group : public GroupLog {
     if (this == history_.groups_.front().get())
       return history_.OnSystemEntry(entry.index, *payload, has_open_pieces());
     if (txn::IsRecordChanges(*payload)) return TakeRecords(*payload);
-    return cut_.frozen ? OkStatus() : history_.OnEntry(&table_, *payload);
+    return cut_.frozen ? OkStatus() : history_.OnEntry(*this, entry.index, *payload);
   }
 
   // This restates the rules of Freeze and Thaw.
@@ -50,6 +52,8 @@ class ShardHistory::Group : public GroupLog {
   const GroupId id_;
   ShardHistory& history_;
   txn::TransactionTable table_;
+  // This only tells which updates the shard applies. NoteApplied judges that independently.
+  txn::SessionTable sessions_;
   store::CutRecord cut_;
 };
 
@@ -82,10 +86,11 @@ Status ShardHistory::AfterEvent(const EventRecord& event) {
 
 Status ShardHistory::OnSystemEntry(LogIndex index, std::string_view payload, bool between_pieces) {
   // Behind Grow, no entry of this group changes a quad.
-  if (grown_) return txn::IsRecordChanges(payload) ? FollowCuts(payload) : OkStatus();
+  if (grown_at_ != LogIndex())
+    return txn::IsRecordChanges(payload) ? FollowCuts(payload) : OkStatus();
   if (!txn::IsRecordChanges(payload)) {
     if (groups_.size() == 1) return OnUnstampedEntry(index, payload);
-    return OnEntry(&groups_.front()->table(), payload);
+    return OnEntry(*groups_.front(), index, payload);
   }
   QR_ASSIGN_OR_RETURN(const auto changes, txn::DecodeRecordChanges(payload));
   const auto grow = std::ranges::find(changes, store::kGrownRecord, &txn::RecordChange::name);
@@ -95,7 +100,7 @@ Status ShardHistory::OnSystemEntry(LogIndex index, std::string_view payload, boo
 }
 
 Status ShardHistory::Grow(LogIndex index, std::string_view heir) {
-  grown_ = true;
+  grown_at_ = index;
   txn::TransactionTable& inherited = groups_.front()->table();
   if (groups_.size() == 1) inherited.Wrote(Timestamp(index.value()));
   QR_ASSIGN_OR_RETURN(const placement::Directory directory, placement::ReadDirectory(records_));
@@ -105,6 +110,7 @@ Status ShardHistory::Grow(LogIndex index, std::string_view heir) {
     if (StrCat(row.group) != heir) continue;
     group.SkipThrough(index);
     group.table() = inherited;
+    group.sessions() = groups_.front()->sessions();
   }
   return OkStatus();
 }
@@ -129,6 +135,7 @@ Status ShardHistory::FollowCuts(std::string_view payload) {
     Group& target = AddGroup(row.group);
     if (row.filled_at == LogIndex()) target.SkipThrough(LogIndex{1});
     target.table() = *std::move(outcomes);
+    QR_ASSIGN_OR_RETURN(target.sessions(), InheritedSessions(row));
   }
   std::set<GroupId> filling;
   for (const placement::ShardRow& row : directory->Targets())
@@ -143,16 +150,56 @@ Status ShardHistory::FollowCuts(std::string_view payload) {
   return OkStatus();
 }
 
+StatusOr<txn::SessionTable> ShardHistory::InheritedSessions(const placement::ShardRow& row) {
+  txn::SessionTable imported;
+  std::map<BucketRange, const txn::SessionTable*> sources;
+  for (const auto& [group, buckets] : ranges_) {
+    const txn::SessionTable& source = AddGroup(group).sessions();
+    if (buckets.Overlaps(row.buckets)) sources.emplace(buckets, &source);
+    QR_RETURN_IF_ERROR(imported.Merge(txn::WithHomeIn(source, row.buckets, grown_at_)));
+  }
+  if (row.filled_at != LogIndex()) return imported;
+  const txn::SessionTable& lower = *sources.begin()->second;
+  return sources.size() == 1 ? txn::PartOf(lower, row.buckets, grown_at_)
+                             : txn::Unite(lower, *sources.rbegin()->second);
+}
+
+Status ShardHistory::NoteApplied(const txn::SessionCommand& update) {
+  if (applied_.emplace(update.session, update.sequence).second) return OkStatus();
+  return Internal("exactly once: sequence ", update.sequence, " of ",
+                  txn::FormatSessionId(update.session), " is committed a second time");
+}
+
+Status ShardHistory::OnSessionCommand(Group& group, LogIndex index, std::optional<Timestamp> at,
+                                      std::string_view payload) {
+  QR_ASSIGN_OR_RETURN(const txn::SessionCommand command, txn::DecodeSessionCommand(payload));
+  // The stamp of a session's registration is its number.
+  if (at && command.kind == txn::SessionCommand::Kind::kRegister) {
+    group.sessions().RegisterAs(command, LogIndex(at->value()));
+    return OkStatus();
+  }
+  const txn::SessionResult result = group.sessions().Begin(command, index);
+  if (!command.is_update() || result.verdict != txn::SessionVerdict::kDone) return OkStatus();
+  group.sessions().Record(command, {.fingerprint = command.fingerprint});
+  if (!at) return OkStatus();
+  QR_RETURN_IF_ERROR(NoteApplied(command));
+  if (command.code != 0) return OkStatus();
+  group.table().Wrote(*at);
+  return Commit(PlaceAt(*at), {command.writes});
+}
+
 Status ShardHistory::OnUnstampedEntry(LogIndex index, std::string_view payload) {
   const Timestamp at(index.value());
   if (!txn::IsSessionCommand(payload)) return Commit(PlaceAt(at), {payload});
   QR_ASSIGN_OR_RETURN(const txn::SessionCommand command, txn::DecodeSessionCommand(payload));
+  QR_RETURN_IF_ERROR(OnSessionCommand(*groups_.front(), index, std::nullopt, payload));
   if (sessions_.Append(command, index) != SessionModel::Ruling::kDo) return OkStatus();
   sessions_.Record(command, {.index = index});
   return command.code == 0 ? Commit(PlaceAt(at), {command.writes}) : OkStatus();
 }
 
-Status ShardHistory::OnEntry(txn::TransactionTable* table, std::string_view payload) {
+Status ShardHistory::OnEntry(Group& group, LogIndex index, std::string_view payload) {
+  txn::TransactionTable* const table = &group.table();
   if (txn::IsTransactionEntry(payload)) {
     QR_ASSIGN_OR_RETURN(const auto steps, txn::DecodeTransactionSteps(payload));
     for (const txn::TransactionEntry& entry : steps) {
@@ -161,13 +208,20 @@ Status ShardHistory::OnEntry(txn::TransactionTable* table, std::string_view payl
                          table->Find(prepare->head.id).status == txn::TransactionStatus::kUnknown;
       const txn::TransactionTable::Applied applied = table->Apply(entry);
       QR_RETURN_IF_ERROR(OnTransaction(entry, applied, fresh));
+      if (applied.commit == nullptr || applied.commit->session.empty()) continue;
+      QR_ASSIGN_OR_RETURN(const auto update, txn::DecodeSessionCommand(applied.commit->session));
+      QR_RETURN_IF_ERROR(NoteApplied(update));
+      QR_RETURN_IF_ERROR(OnSessionCommand(group, index, std::nullopt, applied.commit->session));
     }
     return OkStatus();
   }
   const auto at = txn::TakeStamp(&payload);
-  if (!at) return OkStatus();  // Of a session, without quads.
-  // The stamp of a session's registration is its number.
-  if (txn::IsSessionCommand(payload)) return OkStatus();
+  if (txn::IsSessionCommand(payload)) return OnSessionCommand(group, index, at, payload);
+  if (txn::IsSessionImport(payload)) {
+    QR_ASSIGN_OR_RETURN(const txn::SessionImport sessions, txn::DecodeSessionImport(payload));
+    return group.sessions().Import(sessions);
+  }
+  if (!at) return OkStatus();
   table->Wrote(*at);
   return Commit(PlaceAt(*at), {payload});
 }

@@ -18,10 +18,12 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "core/placement/directory.h"
 #include "core/txn/transaction_table.h"
 #include "sim/checkers/group_log.h"
 #include "sim/checkers/history.h"
@@ -71,8 +73,13 @@ class ShardHistory : public Checker, public History {
   Status OnSystemEntry(LogIndex index, std::string_view payload, bool between_pieces);
   Status Grow(LogIndex index, std::string_view heir);
   Status FollowCuts(std::string_view payload);
+  StatusOr<txn::SessionTable> InheritedSessions(const placement::ShardRow& row);
   Status OnUnstampedEntry(LogIndex index, std::string_view payload);
-  Status OnEntry(txn::TransactionTable* table, std::string_view payload);
+  Status OnEntry(Group& group, LogIndex index, std::string_view payload);
+  // `at` is the stamp of the entry, if it has one.
+  Status OnSessionCommand(Group& group, LogIndex index, std::optional<Timestamp> at,
+                          std::string_view payload);
+  Status NoteApplied(const txn::SessionCommand& update);
   Status OnTransaction(const txn::TransactionEntry& entry,
                        const txn::TransactionTable::Applied& applied, bool fresh);
   LogIndex PlaceAt(Timestamp at) { return LogIndex((at.value() << kPlaceBits) + places_[at]++); }
@@ -89,7 +96,10 @@ class ShardHistory : public Checker, public History {
   // These model the system group. The second counts only until it grows, and if it is alone.
   txn::RecordTable records_;
   SessionModel sessions_;
-  bool grown_ = false;
+  // The index of the entry Grow, or zero before it.
+  LogIndex grown_at_;
+  // The updates in sessions that shards with timestamps have applied.
+  std::set<std::pair<txn::SessionId, uint64_t>> applied_;
   std::map<LogIndex, Entry> versions_;
   std::map<Timestamp, uint64_t> places_;  // Given so far.
   // The versions that several updates may share (node/update/update_group.h), with the number of

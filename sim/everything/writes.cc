@@ -73,7 +73,8 @@ Task<void> Workload::SendUpdate(Client& client, Outset start, Update update, boo
 Task<bool> Workload::JoinSession(Client& client, http::Request* request) {
   Memory& memory = MemoryOf(client);
   if (Has(kSessions) && memory.session.empty()) {
-    const Answer opened = co_await AsAdmin(client, "POST", "/sessions", "");
+    const std::string target = client.random().OneIn(4) ? "/sessions" : "/sessions?enrolled=true";
+    const Answer opened = co_await AsAdmin(client, "POST", target, "");
     memory.session = MemberIn(opened, "session");
     memory.sequence = 0;
   }

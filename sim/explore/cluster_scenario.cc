@@ -302,6 +302,7 @@ void ClusterScenario::TakeIncrements(Duration pause_max) {
 
 void ClusterScenario::SetSessions(ClientOptions* options) const {
   options->sessions_of_ten = static_cast<int>(settings_["session.of-ten"]);
+  options->enrols = cluster_.elastic();
   options->sessions_last = SessionsLast();
 }
 

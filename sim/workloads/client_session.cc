@@ -24,7 +24,7 @@ Task<void> ClientWorkload::Client::RegisterSession() {
   const auto response = co_await Callback<StatusOr<http::Response>>([&](auto done) {
     http::SendOptions options;
     options.timeout = workload_.options_.request_timeout;
-    Pick().Send({.method = "POST", .path = "/sessions", .headers = {}, .body = {}}, std::move(options), std::move(done));
+    Pick().Send({.method = "POST", .path = "/sessions", .query = workload_.KindOfSession(random_), .headers = {}, .body = {}}, std::move(options), std::move(done));
   });
   const Answer answer = Judge(response, "POST /sessions", /*may_miss=*/false);
   constexpr std::string_view kLabel = "\"session\": \"";

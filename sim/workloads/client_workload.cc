@@ -83,6 +83,9 @@ void ClientWorkload::OnNewCluster(History* committed, Loss loss) {
   for (Client* const client : clients_) {
     client->repeats_last_ = loss == Loss::kNothing;
     if (loss != Loss::kNothing) client->session_.clear();  // The session or its last outcomes may be gone.
+    // No backup has an enrolled session.
+    const std::optional<txn::SessionId> id = txn::ParseSessionId(client->session_);
+    if (id && txn::IsEnrolled(id->index)) client->session_.clear();
   }
 }
 

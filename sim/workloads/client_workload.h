@@ -57,6 +57,7 @@ struct ClientOptions {
   int operations_full_speed = 1500;
   int sessions_of_ten = 0;     // Of ten clients so many work in sessions.
   bool sessions_last = false;  // No session can come to its end in this run.
+  bool enrols = false;         // Most sessions are enrolled ones.
   // Says when each operation begins, and seeds it; its clients are counted over all workloads.
   // Null: drawn from the world's seed. Not owned.
   OperationTape* operations = nullptr;
@@ -88,6 +89,9 @@ class ClientWorkload : public Workload {
   uint64_t operations() const { return operations_; }
 
  protected:
+  bool enrols() const { return options_.enrols; }
+  // Returns the query string for POST /sessions.
+  std::string KindOfSession(Random& random) const { return enrols() && !random.OneIn(4) ? "enrolled=true" : ""; }
   enum class Outcome : uint8_t { kOk, kFail, kUnknown };
   struct Answer {
     Outcome outcome = Outcome::kUnknown;

@@ -32,6 +32,11 @@ LedgerWorkload::LedgerWorkload(WorkloadContext context, const LedgerOptions& opt
 void LedgerWorkload::OnNewCluster(History* committed, Loss loss) {
   ClientWorkload::OnNewCluster(committed, loss);
   ++ledgers_max_;
+  // No backup has an enrolled session.
+  for (const std::vector<Ledger>& ledgers : ledgers_) {
+    for (const Ledger& ledger : ledgers)
+      ledger.ending->has_begun |= txn::IsEnrolled(ledger.session.index);
+  }
   if (loss == Loss::kNothing) return;
   highest_session_ = LogIndex{};
   for (std::vector<Ledger>& ledgers : ledgers_) {
@@ -49,7 +54,13 @@ Task<void> LedgerWorkload::Operate(Client& client) {
     co_await Open(client);
     co_return;
   }
-  Ledger& ledger = ledgers[random.Below(ledgers.size())];
+  const size_t chosen = random.Below(ledgers.size());
+  Ledger& ledger = ledgers[chosen];
+  if (ledger.ending->has_begun && random.OneIn(4)) {
+    co_await Audit(client, ledger);
+    ledgers.erase(ledgers.begin() + static_cast<ptrdiff_t>(chosen));
+    co_return;
+  }
   const uint64_t kind = random.Below(16);
   if (ledger.may_be_behind || kind < 2) {
     co_await Audit(client, ledger);
@@ -62,6 +73,8 @@ Task<void> LedgerWorkload::Operate(Client& client) {
     co_await Repeat(client, ledger, ledger.done - back);
   } else if (kind == 6) {
     co_await SendInUnknownSession(client, ledger);
+  } else if (kind == 7 && enrols()) {
+    co_await CloseAnother(client);
   } else {
     co_await Increment(client, ledger);
   }
@@ -69,20 +82,43 @@ Task<void> LedgerWorkload::Operate(Client& client) {
 
 Task<void> LedgerWorkload::Open(Client& client) {
   const LogIndex highest = highest_session_;
-  http::Request request{.method = "POST", .path = "/sessions"};
+  http::Request request{
+      .method = "POST", .path = "/sessions", .query = KindOfSession(client.random())};
   const Answer answer = co_await client.Send(std::move(request));
   client.Count(answer.outcome);
   if (!answer.ok()) co_return;
   const std::optional<txn::SessionId> session = RegisteredSession(answer.body);
-  if (!session || session->index <= highest) {
+  if (!session || txn::RegisteredAt(session->index).value() <= highest.value()) {
     Fail(Internal("session numbers: the cluster has session ", highest,
                   " and answers a later registration with ", answer.body));
     co_return;
   }
-  highest_session_ = std::max(highest_session_, session->index);
+  highest_session_ =
+      std::max(highest_session_, LogIndex(txn::RegisteredAt(session->index).value()));
   const auto subjects = static_cast<int>(client.random().Between(1, kLedgerSubjectsMax));
   ledgers_[client.index()].push_back(
       {.number = next_ledger_++, .subjects = subjects, .session = *session});
+}
+
+// The newest session of a client is the most likely one to be enrolling.
+Task<void> LedgerWorkload::CloseAnother(Client& client) {
+  const std::vector<Ledger>& ledgers = ledgers_[client.random().Below(ledgers_.size())];
+  if (ledgers.empty() || !txn::IsEnrolled(ledgers.back().session.index)) co_return;
+  const Ledger ledger = ledgers.back();
+  ledger.ending->has_begun = true;
+  http::Request request{.method = "DELETE",
+                        .path = StrCat("/sessions/", txn::FormatSessionId(ledger.session))};
+  const Answer closed = co_await client.Send(std::move(request));
+  client.Count(closed.outcome);
+  if (!closed.ok() && closed.status != 410) co_return;
+  const std::optional<uint64_t> count = CountIn(co_await client.Query(CountQuery(ledger)), ledger);
+  if (!ledger.ending->final_count) ledger.ending->final_count = count;
+}
+
+void LedgerWorkload::CheckNotAfterClose(const Ledger& ledger, uint64_t count) {
+  if (count <= ledger.ending->final_count.value_or(count)) return;
+  Fail(Internal("exactly once: ledger ", ledger.number, " counts ", count, ", but counted ",
+                *ledger.ending->final_count, " after its session was closed"));
 }
 
 Task<ClientWorkload::Answer> LedgerWorkload::SendUpdate(Client& client, const Ledger& ledger,
@@ -105,7 +141,8 @@ Task<ClientWorkload::Answer> LedgerWorkload::SendUpdate(Client& client, const Le
   client.Count(answer.outcome);
   const bool refused =
       answer.status >= 400 && answer.status < 500 && answer.status != 409 && answer.status != 429;
-  if (refused && (session == ledger.session || answer.status != 410)) {
+  const bool is_open = session == ledger.session && !ledger.ending->has_begun;
+  if (refused && (is_open || answer.status != 410)) {
     Fail(Internal("session answers: sequence ", sequence, " of ", txn::FormatSessionId(session),
                   " was refused with ", answer.status, ": ", answer.body));
   }
@@ -116,7 +153,7 @@ Task<void> LedgerWorkload::Increment(Client& client, Ledger& ledger) {
   const Answer answer = co_await SendUpdate(client, ledger, ledger.session, ledger.done + 1);
   if (answer.outcome == Outcome::kUnknown) ledger.in_doubt = true;
   if (!answer.ok()) co_return;
-  ++ledger.done;
+  CheckNotAfterClose(ledger, ++ledger.done);
   ledger.in_doubt = false;
   client.Acknowledged();
 }
@@ -167,6 +204,7 @@ Task<void> LedgerWorkload::Audit(Client& client, Ledger& ledger) {
   client.Count(answer.outcome);
   const std::optional<uint64_t> count = CountIn(answer, ledger);
   if (!count) co_return;
+  CheckNotAfterClose(ledger, *count);
   const uint64_t least = ledger.may_be_behind ? 0 : ledger.done;
   if (*count < least || *count > ledger.done + (ledger.in_doubt ? 1 : 0)) {
     Fail(Internal(*count < least ? "acknowledged write lost" : "exactly once", ": ledger ",
@@ -177,7 +215,8 @@ Task<void> LedgerWorkload::Audit(Client& client, Ledger& ledger) {
   ledger.in_doubt = false;
   if (*count == 0) co_return;
   ledger.may_be_behind = false;
-  highest_session_ = std::max(highest_session_, ledger.session.index);
+  if (!txn::IsEnrolled(ledger.session.index))
+    highest_session_ = std::max(highest_session_, ledger.session.index);
   co_await Repeat(client, ledger, *count);
 }
 

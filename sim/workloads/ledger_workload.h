@@ -19,6 +19,7 @@
 #define QUADRAFT_SIM_WORKLOADS_LEDGER_WORKLOAD_H_
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -41,6 +42,12 @@ class LedgerWorkload : public ClientWorkload {
   std::string_view history_model() const override { return ""; }
 
  private:
+  // Another client may close a ledger's session at any time.
+  struct Ending {
+    bool has_begun = false;
+    // What that client read after the answer to its close.
+    std::optional<uint64_t> final_count;
+  };
   struct Ledger {
     uint64_t number = 0;  // Names its subjects.
     int subjects = 1;
@@ -48,11 +55,14 @@ class LedgerWorkload : public ClientWorkload {
     uint64_t done = 0;           // The sequences up to this one are known to be done.
     bool in_doubt = false;       // The next sequence was sent and may have been done.
     bool may_be_behind = false;  // The cluster is new and may lack some of `done`.
+    std::shared_ptr<Ending> ending = std::make_shared<Ending>();
   };
 
   Task<void> Operate(Client& client) override;
   Task<void> FinalReads(Client& client) override;
   Task<void> Open(Client& client);
+  Task<void> CloseAnother(Client& client);
+  void CheckNotAfterClose(const Ledger& ledger, uint64_t count);
   Task<void> Increment(Client& client, Ledger& ledger);
   Task<void> Repeat(Client& client, const Ledger& ledger, uint64_t sequence);
   Task<void> SendInUnknownSession(Client& client, const Ledger& ledger);

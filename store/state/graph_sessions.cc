@@ -31,7 +31,7 @@ StatusOr<std::string> GraphState::ApplySession(const raft::Entry& entry, const W
   const bool together = result.verdict == txn::SessionVerdict::kRepeated && result.outcome.index >= first;
   SIM_SOMETIMES(together, "session-retry-applied-together");
   if (together && QR_MUTANT("retry-in-flight-applied-twice")) result.verdict = txn::SessionVerdict::kDone;
-  if (command->kind != txn::SessionCommand::Kind::kUpdate || result.verdict != txn::SessionVerdict::kDone)
+  if (!command->is_update() || result.verdict != txn::SessionVerdict::kDone)
     return txn::EncodeSessionResult(result);
   result.outcome = {.index = LogIndex(whole.at.value()),
                     .fingerprint = command->fingerprint,

@@ -167,7 +167,7 @@ class Writers:
         raise Failure(f"a write has no outcome after {WAIT_SECONDS} s: {last}")
 
     def write(self, number: int, stopping: threading.Event) -> None:
-        session = json.loads(self.send_until_known("/sessions", "", {}).text)["session"]
+        session = json.loads(self.send_until_known("/sessions?enrolled=true", "", {}).text)["session"]
         counter = f"<urn:writer:{number}> <urn:count>"
         while not stopping.wait(WRITER_PAUSE_SECONDS):
             sequence = self.done[number] + 1

@@ -59,7 +59,7 @@ void Load::OpenSession(Client& client) {
     client.session = answer->body.substr(begin, answer->body.find('"', begin) - begin);
     SendNext(client);
   };
-  client.http->Send({.method = "POST", .path = "/sessions"}, {.timeout = options_.request_timeout}, opened);
+  client.http->Send({.method = "POST", .path = "/sessions", .query = "enrolled=true"}, {.timeout = options_.request_timeout}, opened);
 }
 
 void Load::OnAnswer(Client& client, StatusOr<http::Response> answer) {

@@ -43,7 +43,7 @@ struct LoadOptions {
   size_t value_bytes = 256;
   int subjects = 1;  // That each write has a quad of; with several shards they lie in different ones.
   std::string graph = "http://bench.example/g";
-  // If this is true, each client first opens a session, and then writes in it.
+  // If this is true, each client first opens an enrolled session, and then writes in it.
   bool sessions = false;
 };
 

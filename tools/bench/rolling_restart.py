@@ -42,7 +42,7 @@ def send_to_any_node(cluster: Cluster, first: int, path: str, body: str, headers
 
 def run_client(cluster: Cluster, client: int, stop: threading.Event) -> int:
     """Inserts a new blank node with each update, so a repeated update would show in the count."""
-    session = json.loads(send_to_any_node(cluster, client, "/sessions", "", {}).text)["session"]
+    session = json.loads(send_to_any_node(cluster, client, "/sessions?enrolled=true", "", {}).text)["session"]
     done = 0
     while not stop.wait(CLIENT_PAUSE_SECONDS):
         text = f"INSERT DATA {{ [] <urn:client> {client} }}"

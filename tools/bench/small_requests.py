@@ -43,7 +43,7 @@ def insertion() -> str:
 
 
 def requests_for(cluster: Cluster, subjects: int) -> dict[str, Request]:
-    session, sequence = cluster.call(1, "POST", "/sessions").json()["session"], itertools.count(1)
+    session, sequence = cluster.call(1, "POST", "/sessions?enrolled=true").json()["session"], itertools.count(1)
 
     def increment(client: Client) -> None:
         value = f":n{next(NUMBERS) % subjects + 1} :v"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <string>
+#include <utility>
 
 #include "core/base/check.h"
 #include "core/txn/explorer/plain_model.h"
@@ -30,38 +31,39 @@ struct KeptOutcomes {
   }
 };
 
-struct EnrolledShard {
-  BucketMask enrolled = 0;
+// What a leader keeps in memory.
+struct LeaderEnrolment {
+  enum Step : uint8_t { kNone, kAsking, kAnswerUnderWay, kRefusalUnderWay, kEnrolled };
+  Step step = kNone;
+  // The home's row, as the answer has it.
+  KeptOutcomes inherited;
+};
+
+struct GuestShard {
   KeptOutcomes outcomes;
-  // The shard remembers that the session has ended. Later it keeps only a fence above the tickets'
-  // timestamps. All tickets are older than the end, so the model needs no numbers for that.
-  uint8_t tombstone = 0, fence = 0;
+  LeaderEnrolment leader;
 };
 
 struct SessionHome {
-  // These buckets were named by a ticket, and have not reported the end of the session.
   BucketMask enrolled = 0;
-  // The home has outcomes only from earlier generations.
-  KeptOutcomes inherited;
-  uint8_t ended = 0, closed = 0;
+  KeptOutcomes outcomes;
+  uint8_t ended = 0;
 };
 
-struct UpdateCopy {
-  uint8_t answered = 0;
-  // The copy has a ticket if this is not zero.
-  BucketMask ticket = 0;
-  uint8_t generation = 0;
-  KeptOutcomes inherited;
+struct ClosingClient {
+  uint8_t has_home_answer = 0, is_answered = 0;
+  BucketMask unreleased = 0;
 };
 
 struct EnrolmentState {
   // While the buckets are joined, only the first shard exists.
-  std::array<EnrolledShard, 2> shards{};
-  uint8_t joined = 0, cuts = 0, generation = 0;
+  std::array<GuestShard, 2> shards{};
+  uint8_t joined = 0, cuts = 0, elections = 0, generation = 0;
   SessionHome home;
-  std::array<UpdateCopy, EnrolmentScope::kCopiesMax> copies{};
-  // These count by sequence number.
-  std::array<uint8_t, 3> applied{};
+  ClosingClient close;
+  std::array<uint8_t, EnrolmentScope::kCopiesMax> answered{};
+  // These two are by sequence number. A copy of a refused update has been answered with 410.
+  std::array<uint8_t, 3> applied{}, refused{};
 };
 
 class EnrolmentModel : public PlainModel<EnrolmentState> {
@@ -73,23 +75,25 @@ class EnrolmentModel : public PlainModel<EnrolmentState> {
   State Initial() const { return {.joined = scope_.joined}; }
   std::string Stuck(const State& state) const {
     for (size_t copy = 0; copy < scope_.copies.size(); ++copy) {
-      if (state.copies[copy].answered == 0) return StrCat("copy ", copy, " gets no answer");
+      if (state.answered[copy] == 0) return StrCat("copy ", copy, " gets no answer");
     }
-    return state.home.closed == 0 ? "the end of the session never completes" : "";
+    return state.close.is_answered == 0 ? "the close never completes" : "";
   }
 
  private:
   using enum EnrolmentBug;
+  using Step = LeaderEnrolment::Step;
 
   bool Has(EnrolmentBug bug) const { return scope_.bug == bug; }
   int OwnerOf(int bucket) const { return now_->joined != 0 ? 0 : bucket; }
-  int BucketOf(size_t copy) const { return (scope_.copies[copy] - 1) ^ now_->generation; }
+  bool IsHome(int shard) const { return scope_.home_has_data && shard == 0; }
 
   void OfferEvents() override {
     for (size_t copy = 0; copy < scope_.copies.size(); ++copy) {
-      if (now_->copies[copy].answered != 0) continue;
-      if (now_->copies[copy].ticket == 0) TicketEvents(copy);
-      ArrivalEvents(copy);
+      if (now_->answered[copy] == 0) CopyEvents(copy);
+    }
+    for (int shard = 0; shard <= OwnerOf(1); ++shard) {
+      if (!IsHome(shard)) LeaderEvents(shard);
     }
     EndEvents();
     if (now_->cuts < scope_.cuts && now_->joined != 0)
@@ -101,123 +105,135 @@ class EnrolmentModel : public PlainModel<EnrolmentState> {
   }
 
   std::string Check(const State& next) override {
-    if (std::ranges::max(next.applied) > 1) return "an update is applied twice";
-    if (next.applied != now_->applied && next.home.closed != 0)
-      return "an update is applied after the session was closed";
+    for (size_t sequence = 1; sequence < next.applied.size(); ++sequence) {
+      if (next.applied[sequence] > 1) return "an update is applied twice";
+      const bool is_late = now_->close.is_answered != 0 || now_->refused[sequence] != 0;
+      if (is_late && next.applied[sequence] != now_->applied[sequence])
+        return "an update is applied after its client was told of the end";
+    }
     return "";
   }
 
-  // The sender's directory may be old, so a ticket may name any range that has the bucket.
-  void TicketEvents(size_t copy) {
-    if (now_->home.ended != 0 && !Has(kHomeEnrolsEndedSession)) {
-      return Offer([&](State& next) { next.copies[copy] = {.answered = 1}; },
-                   "the home refuses copy ", copy);
-    }
-    for (const BucketMask buckets : {MaskOfBucket(BucketOf(copy)), kBothBuckets}) {
-      const auto issue = [&](State& next) {
-        next.home.enrolled |= buckets;
-        next.copies[copy] = {
-            .ticket = buckets, .generation = next.generation, .inherited = next.home.inherited};
+  void CopyEvents(size_t copy) {
+    const int sequence = scope_.copies[copy];
+    const int shard = OwnerOf((sequence - 1) ^ now_->generation);
+    const Step step = now_->shards[shard].leader.step;
+    if (IsHome(shard) ? now_->home.ended != 0 : step == Step::kRefusalUnderWay) {
+      const auto refuse = [&](State& next) {
+        Release(next.shards[shard]);
+        next.answered[copy] = next.refused[sequence] = 1;
       };
-      Offer(issue, "copy ", copy, " gets a ticket for the buckets ", int{buckets});
+      return Offer(refuse, "shard ", shard, " refuses copy ", copy);
     }
-  }
-
-  void ArrivalEvents(size_t copy) {
-    const int bucket = BucketOf(copy);
-    const EnrolledShard& shard = now_->shards[OwnerOf(bucket)];
-    const UpdateCopy& sent = now_->copies[copy];
-    if (shard.tombstone != 0) {
-      return Offer([&](State& next) { next.copies[copy] = {.answered = 1}; },
-                   "the shard refuses copy ", copy);
+    if (!IsHome(shard) && step == Step::kNone) {
+      return Offer([&](State& next) { next.shards[shard].leader.step = Step::kAsking; }, "shard ",
+                   shard, " asks the home");
     }
-    if ((shard.enrolled & MaskOfBucket(bucket)) == 0) {
-      if (sent.ticket == 0) return;
-      if (shard.fence != 0 ||
-          (sent.generation != now_->generation && !Has(kTicketIgnoresGeneration))) {
-        return Offer([&](State& next) { next.copies[copy] = {}; }, "the ticket of copy ", copy,
-                     " is too old");
-      }
-    }
-    Offer([&](State& next) { Execute(copy, /*acknowledged=*/0, next); }, "copy ", copy, " arrives");
-    if (scope_.copies[copy] == 2 && now_->applied[1] != 0) {
-      Offer([&](State& next) { Execute(copy, /*acknowledged=*/1, next); }, "copy ", copy,
+    if (!IsHome(shard) && step != Step::kEnrolled) return;
+    Offer([&](State& next) { Execute(copy, shard, /*acknowledged=*/0, next); }, "copy ", copy,
+          " arrives");
+    if (sequence == 2 && now_->applied[1] != 0) {
+      Offer([&](State& next) { Execute(copy, shard, /*acknowledged=*/1, next); }, "copy ", copy,
             " arrives and acknowledges update 1");
     }
   }
 
-  // The enrolment, the update and its outcome are one entry of the shard's log.
-  void Execute(size_t copy, uint8_t acknowledged, State& next) const {
-    const int bucket = BucketOf(copy), sequence = scope_.copies[copy];
-    EnrolledShard& shard = next.shards[OwnerOf(bucket)];
-    const UpdateCopy sent = std::exchange(next.copies[copy], {.answered = 1});
-    if ((shard.enrolled & MaskOfBucket(bucket)) == 0) {
-      const BucketMask own = next.joined != 0 ? kBothBuckets : MaskOfBucket(bucket);
-      shard.enrolled |= Has(kEnrolmentWiderThanTicket) ? own : own & sent.ticket;
-      shard.outcomes.Unite(sent.inherited);
-    }
-    shard.outcomes.Unite({.acknowledged = acknowledged});
-    if (sequence <= shard.outcomes.acknowledged || shard.outcomes.has[sequence] != 0) return;
-    shard.outcomes.has[sequence] = 1;
+  // The update and its outcome are one entry of the shard's log.
+  void Execute(size_t copy, int shard, uint8_t acknowledged, State& next) const {
+    const int sequence = scope_.copies[copy];
+    next.answered[copy] = 1;
+    KeptOutcomes& own = IsHome(shard) ? next.home.outcomes : next.shards[shard].outcomes;
+    own.Unite({.acknowledged = acknowledged});
+    KeptOutcomes known = own;
+    if (!Has(kEnrolmentIgnoresHomeOutcomes)) known.Unite(next.shards[shard].leader.inherited);
+    if (sequence <= known.acknowledged || known.has[sequence] != 0) return;
+    own.has[sequence] = 1;
     ++next.applied[sequence];
   }
 
+  void LeaderEvents(int shard) {
+    const Step step = now_->shards[shard].leader.step;
+    const auto answer = [&](State& next) {
+      LeaderEnrolment& leader = next.shards[shard].leader;
+      leader = {.step = Step::kRefusalUnderWay};
+      if (next.home.ended != 0 && !Has(kHomeEnrolsEndedSession)) return;
+      next.home.enrolled |= next.joined != 0 ? kBothBuckets : MaskOfBucket(shard);
+      leader = {.step = Step::kAnswerUnderWay, .inherited = next.home.outcomes};
+    };
+    if (step == Step::kAsking) Offer(answer, "the home answers shard ", shard);
+    if (step == Step::kAnswerUnderWay) {
+      Offer([&](State& next) { next.shards[shard].leader.step = Step::kEnrolled; }, "shard ", shard,
+            " gets the answer");
+    }
+    const auto elect = [&](State& next) {
+      ++next.elections;
+      next.shards[shard].leader = {};
+    };
+    if (now_->elections < scope_.elections && step != Step::kNone)
+      Offer(elect, "shard ", shard, " gets a new leader");
+    const bool has_guest = std::ranges::max(now_->shards[shard].outcomes.has) != 0;
+    if (has_guest && (now_->home.ended != 0 || Has(kOpenSessionSwept)))
+      Offer([&](State& next) { Release(next.shards[shard]); }, "shard ", shard,
+            " sweeps the guest");
+  }
+
+  void Release(GuestShard& shard) const {
+    shard.outcomes = {};
+    if (shard.leader.step == Step::kAnswerUnderWay && Has(kEndedSessionReenrolled)) return;
+    if (shard.leader.step == Step::kEnrolled && Has(kReleaseKeepsEnrolment)) return;
+    shard.leader = {};
+  }
+
   void EndEvents() {
-    const SessionHome& home = now_->home;
-    if (home.ended == 0) Offer([](State& next) { next.home.ended = 1; }, "the session ends");
-    if (home.ended != 0 && home.closed == 0 && (home.enrolled == 0 || Has(kCloseBeforeShardsEnd)))
-      Offer([](State& next) { next.home.closed = 1; }, "the client is told that it is closed");
+    const ClosingClient& close = now_->close;
+    if (now_->home.ended == 0)
+      Offer([](State& next) { next.home = {.ended = 1}; }, "the session expires");
+    const auto begin = [this](State& next) {
+      const bool is_forgotten = next.home.ended != 0 && !Has(kForgottenSessionNotReleased);
+      next.close = {.has_home_answer = 1,
+                    .unreleased = is_forgotten ? kBothBuckets : next.home.enrolled};
+      next.home = {.ended = 1};
+    };
+    if (close.has_home_answer == 0) return Offer(begin, "the home logs the close");
+    if (close.is_answered == 0 && (close.unreleased == 0 || Has(kCloseBeforeShardsEnd)))
+      Offer([](State& next) { next.close.is_answered = 1; }, "the close is answered");
     for (int bucket = 0; bucket < 2; ++bucket) {
-      const auto end = [&](State& next) {
-        EnrolledShard& shard = next.shards[OwnerOf(bucket)];
-        shard = {.tombstone = 1, .fence = shard.fence};
-        next.home.enrolled &= ~MaskOfBucket(bucket);
+      const auto release = [&](State& next) {
+        Release(next.shards[OwnerOf(bucket)]);
+        next.close.unreleased &= ~MaskOfBucket(bucket);
       };
-      if (home.ended != 0 && (home.enrolled & MaskOfBucket(bucket)) != 0)
-        Offer(end, "the owner of bucket ", bucket, " logs the end");
-      const auto forget = [&](State& next) {
-        next.shards[bucket] = {.fence = !Has(kEndedSessionReenrolled)};
-      };
-      if (now_->shards[bucket].tombstone != 0)
-        Offer(forget, "shard ", bucket, " forgets the session");
+      if ((close.unreleased & MaskOfBucket(bucket)) != 0)
+        Offer(release, "the owner of bucket ", bucket, " releases the session");
     }
   }
 
   void Split(State& next) const {
     ++next.cuts;
     next.joined = 0;
-    EnrolledShard& upper = next.shards[1] = next.shards[0];
-    if (Has(kOutcomeLeftBehind)) upper.outcomes.has = {};
-    if (Has(kFenceLeftBehind)) upper.fence = 0;
+    if (!Has(kCutKeepsEnrolment)) next.shards[0].leader = {};
+    next.shards[1] = next.shards[0];
+    KeptOutcomes& upper = next.shards[1].outcomes;
+    if (IsHome(0)) upper.Unite(next.home.outcomes);
+    if (Has(kOutcomeLeftBehind)) upper.has = {};
     if (Has(kAcknowledgementLeftBehind)) next.shards[0].outcomes.acknowledged = 0;
-    for (int bucket = 0; bucket < 2; ++bucket) {
-      EnrolledShard& half = next.shards[bucket];
-      half.enrolled &= MaskOfBucket(bucket);
-      if (half.enrolled == 0) half.outcomes = {};
-    }
   }
 
   void Merge(State& next) const {
     ++next.cuts;
     next.joined = 1;
-    EnrolledShard& merged = next.shards[0];
-    const EnrolledShard upper = std::exchange(next.shards[1], {});
-    merged.enrolled |= upper.enrolled;
-    if (merged.enrolled != 0 && Has(kMergeWidensEnrolment)) merged.enrolled = kBothBuckets;
-    if (!Has(kMergeDropsOutcomes)) merged.outcomes.Unite(upper.outcomes);
-    merged.fence |= upper.fence;
-    if ((merged.tombstone | upper.tombstone) != 0) merged = {.tombstone = 1, .fence = merged.fence};
+    const GuestShard upper = std::exchange(next.shards[1], {});
+    if (!Has(kCutKeepsEnrolment)) next.shards[0].leader = {};
+    const bool joins_home = IsHome(0) && next.home.ended == 0;
+    if (!Has(kMergeDropsGuestOutcomes))
+      (joins_home ? next.home.outcomes : next.shards[0].outcomes).Unite(upper.outcomes);
   }
 
   void Repartition(State& next) const {
     next.generation = 1;
-    for (EnrolledShard& source : next.shards) {
-      KeptOutcomes sealed = std::exchange(source, {}).outcomes;
-      if (Has(kSealDropsOutcomes)) sealed.has = {};
-      if (Has(kSealDropsAcknowledgement)) sealed.acknowledged = 0;
-      next.home.inherited.Unite(sealed);
+    for (GuestShard& source : next.shards) {
+      const KeptOutcomes sealed = std::exchange(source, {}).outcomes;
+      if (next.home.ended == 0 && !Has(kSealDropsGuests)) next.home.outcomes.Unite(sealed);
     }
-    next.home.enrolled = 0;
   }
 
   const EnrolmentScope& scope_;

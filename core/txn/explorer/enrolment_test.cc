@@ -13,51 +13,48 @@ namespace {
 using enum EnrolmentBug;
 
 TEST(EnrolmentTest, EachPlantedBugIsKilledInAScopeThatPassesWithoutIt) {
-  constexpr std::string_view kTwice = "applied twice", kLate = "after the session was closed";
+  constexpr std::string_view kTwice = "applied twice", kLate = "was told of the end";
   ExpectAllKilled<EnrolmentScope>(
       {
           {"home-enrols-ended-session", {.copies = {1}, .bug = kHomeEnrolsEndedSession}, kLate},
-          {"enrolment-wider-than-ticket",
-           {.copies = {1, 2}, .joined = true, .cuts = 1, .bug = kEnrolmentWiderThanTicket},
-           kLate},
+          {"cut-keeps-enrolment", {.copies = {1, 2}, .cuts = 2, .bug = kCutKeepsEnrolment}, kLate},
           {"outcome-left-behind",
            {.copies = {2, 2}, .joined = true, .cuts = 1, .bug = kOutcomeLeftBehind},
            kTwice},
           {"acknowledgement-left-behind",
            {.copies = {1, 1, 2}, .joined = true, .cuts = 1, .bug = kAcknowledgementLeftBehind},
            kTwice},
-          {"merge-drops-outcomes",
-           {.copies = {2, 2}, .cuts = 1, .bug = kMergeDropsOutcomes},
-           kTwice},
-          {"merge-widens-enrolment",
-           {.copies = {1, 1, 2}, .cuts = 1, .bug = kMergeWidensEnrolment},
+          {"merge-drops-guest-outcomes",
+           {.copies = {2, 2}, .cuts = 1, .bug = kMergeDropsGuestOutcomes},
            kTwice},
           {"close-before-shards-end", {.copies = {1}, .bug = kCloseBeforeShardsEnd}, kLate},
+          {"forgotten-session-not-released",
+           {.copies = {1}, .bug = kForgottenSessionNotReleased},
+           kLate},
           {"ended-session-reenrolled", {.copies = {1}, .bug = kEndedSessionReenrolled}, kLate},
-          {"fence-left-behind",
-           {.copies = {2}, .joined = true, .cuts = 1, .bug = kFenceLeftBehind},
-           kLate},
-          {"seal-drops-outcomes",
-           {.copies = {1, 1}, .repartitions = true, .bug = kSealDropsOutcomes},
+          {"release-keeps-enrolment", {.copies = {1}, .bug = kReleaseKeepsEnrolment}, kLate},
+          {"open-session-swept", {.copies = {1, 1}, .bug = kOpenSessionSwept}, kTwice},
+          {"seal-drops-guests",
+           {.copies = {1, 1}, .repartitions = true, .bug = kSealDropsGuests},
            kTwice},
-          {"seal-drops-acknowledgement",
-           {.copies = {1, 1, 2},
-            .joined = true,
-            .repartitions = true,
-            .bug = kSealDropsAcknowledgement},
+          {"enrolment-ignores-home-outcomes",
+           {.copies = {1, 1}, .repartitions = true, .bug = kEnrolmentIgnoresHomeOutcomes},
            kTwice},
-          {"ticket-ignores-generation",
-           {.copies = {1}, .repartitions = true, .bug = kTicketIgnoresGeneration},
-           kLate},
       },
       ExploreEnrolment);
 }
 
 TEST(EnrolmentTest, HoldsForTwoCopiesOfEachUpdateUnderAllChanges) {
   uint64_t states = 0;
-  for (const bool joined : {false, true}) {
-    states += ExpectWholeSearch(ExploreEnrolment(
-        {.copies = {1, 1, 2, 2}, .joined = joined, .cuts = 3, .repartitions = true}));
+  for (const bool home_has_data : {false, true}) {
+    for (const bool joined : {false, true}) {
+      states += ExpectWholeSearch(ExploreEnrolment({.copies = {1, 1, 2, 2},
+                                                    .home_has_data = home_has_data,
+                                                    .joined = joined,
+                                                    .cuts = 3,
+                                                    .elections = 1,
+                                                    .repartitions = true}));
+    }
   }
   std::cout << states << " states\n";
 }

@@ -67,7 +67,7 @@ class Login:
 class Session:
     def __init__(self, client: Login) -> None:
         self.client = client
-        self.name = json.loads(client.must("POST", "/sessions").text)["session"]
+        self.name = json.loads(client.must("POST", "/sessions?enrolled=true").text)["session"]
         self.sequence = 0
 
     def write(self, path: str, body: str = "") -> Answer:

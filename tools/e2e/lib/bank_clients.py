@@ -33,7 +33,7 @@ class Teller:
 
     def __init__(self, nodes: list[str], number: int) -> None:
         self.nodes, self.turn, self.sequence = nodes, number, 0
-        self.session = json.loads(self.send("/sessions", "", {}))["session"]
+        self.session = json.loads(self.send("/sessions?enrolled=true", "", {}))["session"]
 
     def send(self, path: str, body: str, headers: dict[str, str]) -> str:
         """Tries the nodes in turn until one gives a definite answer, which must be a success."""

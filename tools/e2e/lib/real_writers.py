@@ -57,7 +57,7 @@ class Writer:
         send = self.send
         if in_sessions:
             send = self.send_until_known
-            headers["Quadraft-Session"] = json.loads(send("/sessions", "", {})[1])["session"]
+            headers["Quadraft-Session"] = json.loads(send("/sessions?enrolled=true", "", {})[1])["session"]
         number = 0
         while not os.path.exists(stop):
             number += 1
