@@ -111,7 +111,8 @@ std::vector<int> Cluster::responsive_nodes() const {
 }
 
 std::vector<std::string> Cluster::CommandOf(int node) const {
-  std::vector<std::string> command = {options_.binary, "start", "--pin-peers"};
+  const std::string& own_binary = nodes_[Index(node)].binary;
+  std::vector<std::string> command = {own_binary.empty() ? options_.binary : own_binary, "start", "--pin-peers"};
   const auto add = [&command](std::string flag, const auto& value) {
     command.push_back(std::move(flag));
     command.push_back(StrCat(value));
@@ -153,7 +154,7 @@ Status Cluster::Start(int node) {
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     ::dup2(log.get(), STDOUT_FILENO);
     ::dup2(log.get(), STDERR_FILENO);
-    ::execv(options_.binary.c_str(), const_cast<char* const*>(args.data()));
+    ::execv(args.front(), const_cast<char* const*>(args.data()));
     ::_exit(127);
   }
   self.pid = pid;

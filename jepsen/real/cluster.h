@@ -71,6 +71,8 @@ class Cluster {
   // FailedPrecondition when it runs already. Always from one thread: the kernel ends a child with
   // the thread that made it.
   Status Start(int node);
+  // Its next start runs this program in place of ClusterOptions::binary.
+  void SetBinary(int node, std::string path) { nodes_[Index(node)].binary = std::move(path); }
   // kill -9; waits for its end. Nothing when it does not run.
   void Kill(int node);
   void Pause(int node);   // SIGSTOP
@@ -109,6 +111,7 @@ class Cluster {
     uint16_t http_port = 0;
     uint16_t peer_port = 0;
     std::string peers;  // As this node is told.
+    std::string binary;  // This is empty unless SetBinary was called.
   };
 
   explicit Cluster(ClusterOptions options) : options_(std::move(options)) {}

@@ -63,6 +63,8 @@ class ElasticRun {
   Status RunStage(std::string_view name, bool hurts, const Goal& goal);
   Status AdvanceFaults();
   Status Grow();
+  Status UpgradeNodes(int first, int last);
+  Status Upgrade();
   Status BeginRandomMove();
   Status ReshapeAtRandom();
   // Waits until no shard has moved for kQuietTime, and returns where the shards lie.
@@ -181,6 +183,7 @@ Status ElasticRun::StartFounders() {
                                                  .shards = options_.shards,
                                                  .replicas = kCopies,
                                                  .joiners = kAllNodes - kFounders}));
+  for (int node = 1; node <= kAllNodes; ++node) cluster_->SetBinary(node, options_.upgrade_from);
   QR_RETURN_IF_ERROR(cluster_->Heal());
   QR_RETURN_IF_ERROR(cluster_->WaitUntilReady(options_.recovery_max));
   for (int node = 1; node <= kFounders; ++node) client_nodes_.insert(node);
@@ -221,6 +224,29 @@ Status ElasticRun::Grow() {
     if (std::ssize(client_nodes_) < kAllNodes) return Unavailable("a new node is not ready");
     return IsBalanced(kAllNodes);
   });
+}
+
+// A kill is harder on the clients than the graceful stop that an operator would use.
+Status ElasticRun::UpgradeNodes(int first, int last) {
+  const bool expected_errors = std::exchange(expects_errors_, true);
+  for (int node = first; node <= last; ++node) {
+    cluster_->Kill(node);
+    cluster_->SetBinary(node, options_.binary);
+    QR_RETURN_IF_ERROR(cluster_->Start(node));
+    QR_RETURN_IF_ERROR(cluster_->WaitUntilReady(options_.recovery_max));
+    QR_RETURN_IF_ERROR(
+        RunStage(StrCat("node ", node, " is upgraded"), false, TimePassed(kBaselineTime / 2)));
+  }
+  expects_errors_ = expected_errors;
+  return OkStatus();
+}
+
+Status ElasticRun::Upgrade() {
+  QR_RETURN_IF_ERROR(UpgradeNodes(1, kFounders));
+  QR_RETURN_IF_ERROR(ReshapeAtRandom());
+  QR_RETURN_IF_ERROR(cluster_->WaitUntilReady(options_.recovery_max));
+  QR_RETURN_IF_ERROR(UpgradeNodes(kFounders + 1, kAllNodes));
+  return RunStage("the upgrade is finalized", false, [this] { return Post("/upgrade", ""); });
 }
 
 // Most of these moves put two copies into one zone, so the placer answers with moves of its own.
@@ -361,6 +387,7 @@ Status ElasticRun::CheckEveryNode() {
 Status ElasticRun::Stages() {
   QR_RETURN_IF_ERROR(RunStage("before any move", false, TimePassed(kBaselineTime)));
   QR_RETURN_IF_ERROR(Grow());
+  if (!options_.upgrade_from.empty()) QR_RETURN_IF_ERROR(Upgrade());
   QR_RETURN_IF_ERROR(ReshapeAtRandom());
   QR_RETURN_IF_ERROR(Settle());
   QR_RETURN_IF_ERROR(LoseZone());

@@ -8,6 +8,9 @@
 //   5. Both nodes of a zone are killed, and the others must serve every shard.
 //   6. The three founders are decommissioned.
 //
+// With RunOptions::upgrade_from, the nodes begin with that program. After stage 2, half of them are
+// upgraded, stage 3 runs on both programs, the others are upgraded, and the upgrade is finalized.
+//
 // The faults of RunOptions::nemeses strike during stages 2, 3 and 6. If there are none, no client
 // may see an error outside stage 5. In the end every node must have all acknowledged updates
 // exactly once, and the histories must be strictly serializable.

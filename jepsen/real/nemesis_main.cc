@@ -24,6 +24,7 @@ Starts three real nodes on free loopback ports, lets clients work while faults c
   --mode MODE           classic, or elastic: three nodes become six and three again under bank and append, while shards move, split and merge;
                         or interactive: the same, in transactions over several requests (classic)
   --quads N             elastic: how many quads are loaded first, for the moves to copy (50000)
+  --upgrade-from PATH   elastic: the nodes begin with this older binary, and are upgraded one by one under load
   --seconds N           how long the faults last (30)
   --nemesis LIST        names, comma-separated, or all (all); "" for none
   --shards N            into how many the data is cut (1, or 12 if elastic); with several, money is moved between them
@@ -55,6 +56,8 @@ Status SetFlag(std::string_view flag, std::string_view value, RunOptions* option
     }
     options->elastic = value != "classic";
     options->interactive = value == "interactive";
+  } else if (flag == "--upgrade-from") {
+    options->upgrade_from = std::filesystem::absolute(value);
   } else if (flag == "--quads") {
     QR_ASSIGN_OR_RETURN(options->quads, ParseNumber(flag, value, 100'000'000));
   } else if (flag == "--nemesis") {
@@ -95,6 +98,7 @@ StatusOr<RunOptions> ParseArgs(const std::vector<std::string>& args) {
     std::erase_if(options.nemeses, [](const NemesisRow* row) { return row->name == "kill-in-cut"; });
   }
   if (options.binary.empty()) return InvalidArgument("--quadraft is missing");
+  if (!options.upgrade_from.empty() && !options.elastic) return InvalidArgument("--upgrade-from needs --mode elastic or interactive");
   options.binary = std::filesystem::absolute(options.binary);
   return options;
 }

@@ -37,6 +37,8 @@ struct RunOptions {
   int64_t quads = 50'000;
   // In those stages, each operation of a client is a transaction over several requests.
   bool interactive = false;
+  // If this is not empty, the nodes begin with this released program, and one stage upgrades them.
+  std::string upgrade_from = {};
 };
 
 enum class RunVerdict : uint8_t {

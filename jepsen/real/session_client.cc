@@ -138,8 +138,15 @@ StatusOr<std::string> SessionClient::Open(std::string path, std::string_view mem
 }
 
 Status SessionClient::AddSessionHeaders(http::Request* request) {
+  // A session that was opened before an upgrade is not enrolled, so the client changes it at times.
+  constexpr uint64_t kUpdatesPerSession = 200;
+  if (sequence_ == kUpdatesPerSession) {
+    const std::string path = StrCat("/sessions/", std::exchange(session_, ""));
+    SendOnce({.method = "DELETE", .path = path}).IgnoreError();
+    sequence_ = 0;
+  }
   if (session_.empty()) {
-    QR_ASSIGN_OR_RETURN(session_, Open("/sessions", "session"));
+    QR_ASSIGN_OR_RETURN(session_, Open("/sessions?enrolled=true", "session"));
   }
   request->headers.emplace_back("quadraft-session", session_);
   request->headers.emplace_back("quadraft-sequence", StrCat(++sequence_));
