@@ -10,6 +10,7 @@
 #include "node/http/graph_store_handler.h"
 #include "node/http/handlers.h"
 #include "node/http/prefixes.h"
+#include "node/http/query_relay.h"
 #include "node/http/routes.h"
 #include "node/http/sparql_handler.h"
 #include "node/http/transaction_handler.h"
@@ -105,7 +106,8 @@ void Node::MakeRoutes() {
       .audit = audit_.get(),
       .lacks_audit = audit_ == nullptr && options_.audit.of != AuditTrailOptions::Of::kNothing,
       .shards = shards_.get(),
-      .disk_guard = disk_guard_.get()});
+      .disk_guard = disk_guard_.get(),
+      .query_relay = &services_.Get<QueryRelay>()});
 }
 
 void Node::AddDataHandlers() {
@@ -123,7 +125,8 @@ void Node::AddDataHandlers() {
            [this](PrincipalPtr by, MonotonicTime deadline) {
              return services_.Get<merging::Merges>().ConflictTriples(std::move(by), deadline);
            }});
-  services_.Add<QueryHandler>(front, system_graph);
+  QueryRelay& relay = services_.Add<QueryRelay>(front, *remote_shards_, options_.relays_queries);
+  services_.Add<QueryHandler>(front, system_graph, &relay);
   services_.Add<UpdateHandler>(front);
   services_.Add<SparqlHandler>(front);
   services_.Add<GraphStoreHandler>(front);

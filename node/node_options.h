@@ -80,6 +80,8 @@ struct NodeOptions {
   // If this is true, half of all queries and updates take the engine's fast paths even for a few
   // rows (sparql::FastPaths::eager). The simulator sets it, because its datasets are small.
   bool eager_fast_paths = false;
+  // Tests of remote shards turn this off, because their clusters have a node with all shards.
+  bool relays_queries = true;
   replica::Options replica;
   store::WriteAheadLog::Options log;
   store::KvOptions kv;

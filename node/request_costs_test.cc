@@ -223,7 +223,7 @@ TEST_F(RequestCostsTest, TransactionOverTwoSubjects) {
       EXPECT_EQ(transaction.Update(kPrefix + InsertionOf(subject)).status, 204);
     EXPECT_EQ(transaction.Commit().status, 200);
   };
-  ExpectAtMost({.messages = 40, .round_trips = 5.4, .jobs = 0}, transact, /*requests=*/4);
+  ExpectAtMost({.messages = 38, .round_trips = 5.4, .jobs = 0}, transact, /*requests=*/4);
 }
 
 }  // namespace

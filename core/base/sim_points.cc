@@ -41,6 +41,7 @@ constexpr std::string_view kMaybeNames[] = {
     "prepare-in-chunks",       // A small transaction is uploaded and kept alive like a large one.
     "proposal-refused",        // As if too many proposals were pending.
     "quad-sought-by-predicate", // A writer looks a quad up as in a large batch with one predicate.
+    "query-relayed",           // A node passes a query to one that holds all shards.
     "query-without-fragments", // A query over remote shards gathers all its quads.
     "read-asked-again",        // A read index is asked for again before its answer.
     "reads-confirmed",         // A transaction logs nothing in shards that it only reads, however few.
@@ -65,6 +66,7 @@ constexpr std::string_view kMaybeNames[] = {
     "slow-declaration",        // A leader waits before it tells the oracle that it is quiet.
     "slow-enrolment",          // The answer of a session's home reaches the leader late.
     "slow-fragment",           // A replica may take over a second for an answer to another node.
+    "slow-session-update",     // A leader waits after it has found a session open.
     "small-apply-batch",       // Each applied entry is a write of its own; parts are small.
     "small-inflight-window",   // One Append at a time to a follower.
     "small-join-distributed",  // A query over remote shards runs as a distributed join, however small.

@@ -76,6 +76,7 @@ inline constexpr uint32_t kWireVersionRedactedPlans = 16;
 inline constexpr uint32_t kWireVersionDatasetErasures = 17;
 inline constexpr uint32_t kWireVersionQuietMarks = 17;
 inline constexpr uint32_t kWireVersionEnrolledSessions = 17;
+inline constexpr uint32_t kWireVersionRelayedQueries = 17;
 inline constexpr uint32_t kWireVersion = 17;
 // The version of the first release, whose formats a cluster writes until it is finalized.
 inline constexpr uint32_t kWireVersionReleased = 12;

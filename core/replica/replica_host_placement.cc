@@ -51,10 +51,11 @@ std::optional<NodeId> ReplicaHost::Successor(GroupId group, const raft::NodeSet&
   for (const raft::Progress& peer : leader->peers) {
     const bool can = raft.configuration().IsVoter(peer.node) && !raft.configuration().IsWitness(peer.node) && !but.Contains(peer.node) &&
                      VersionOf(peer.node) >= kWireVersionTransfer;
-    const bool silent = raft.quiesced() ? shared_.monitor.Of(peer.node) != raft::Health::kAlive
-                                        : peer.last_heard + options_.raft.check_quorum_timeout_min < now;
+    // A group that has just woken counts a dead member as heard, so the monitor is asked, too.
+    const raft::Health health = shared_.monitor.Of(peer.node);
+    const bool silent = raft.quiesced() ? health != raft::Health::kAlive
+                                        : health == raft::Health::kSilent || peer.last_heard + options_.raft.check_quorum_timeout_min < now;
     if (!can || silent) continue;
-    // A group that has just woken counts a dead member as heard, and a short log makes it seem near.
     const bool near = peer.state == raft::ProgressState::kReplicate &&
                       raft.log().last_index().value() - peer.match.value() <= options_.promotion_lag_max;
     best = std::max(best, std::optional(std::tuple(near, shared_.monitor.PriorityOf(peer.node), peer.match, peer.node)));

@@ -34,6 +34,8 @@ QR_COUNTER(update_errors_total, "quadraft_update_errors_total", "",
            "Updates that ended in an error or an unknown outcome.")
 QR_COUNTER(update_conflicts_total, "quadraft_update_conflicts_total", "",
            "Evaluations of updates that were repeated because of a conflicting write.")
+QR_COUNTER(queries_relayed_total, "quadraft_queries_relayed_total", "",
+           "Queries passed to a node with all shards.")
 QR_COUNTER(updates_forwarded_total, "quadraft_updates_forwarded_total", "",
            "Updates forwarded to the leader.")
 QR_COUNTER(update_batches_total, "quadraft_update_batches_total", "",

@@ -11,6 +11,7 @@
 #include "node/query/queries.h"
 #include "node/query/query_reading.h"
 #include "node/query/read_set.h"
+#include "node/query/transaction_scope.h"
 #include "sparql/exec/memory_pool.h"
 #include "sparql/protocol/errors.h"
 
@@ -25,7 +26,7 @@ LiveQuery::LiveQuery(Context context, sparql::Query query, const QueryRequest& r
       accept_(request.accept),
       timeout_(request.deadline - parts_.Now()),
       has_other_options_(request.explain || request.freshness.at || request.freshness.at_time ||
-                         writer_.notes().scope) {}
+                         TransactionOf(writer_) != nullptr) {}
 
 LiveQuery::~LiveQuery() { parts_.resources.memory->Give(answer_bytes_); }
 

@@ -8,6 +8,7 @@
 #include "node/base/errors.h"
 #include "node/base/traces.h"
 #include "node/http/prefixes.h"
+#include "node/http/query_relay.h"
 #include "node/query/query_reading.h"
 #include "node/query/transaction_scope.h"
 #include "sparql/algebra/walk.h"
@@ -125,6 +126,8 @@ void QueryHandler::Answer(sparql::Query&& query, sparql::ProtocolRequest&& reque
     return node_.tasks.Spawn(
         ServeAboutCluster(std::move(query), std::move(run), std::move(writer)));
   run.reading = std::move(reading);
+  if (relay_ != nullptr && relay_->Takes(query, run, writer))
+    return node_.tasks.Spawn(relay_->Serve(std::move(query), std::move(run), std::move(writer)));
   node_.tasks.Spawn(node_.queries.Serve(std::move(query), std::move(run), std::move(writer)));
 }
 

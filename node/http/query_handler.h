@@ -19,8 +19,8 @@ namespace quadraft::node {
 
 class QueryHandler {
  public:
-  QueryHandler(const Front& node, SystemGraph system_graph)
-      : node_(node), system_graph_(std::move(system_graph)) {}
+  QueryHandler(const Front& node, SystemGraph system_graph, class QueryRelay* relay = nullptr)
+      : node_(node), system_graph_(std::move(system_graph)), relay_(relay) {}
 
   // Parses the request's text, in which relative IRIs are resolved against `base`, and answers it.
   void Query(sparql::ProtocolRequest&& request, std::string base, bool head_only,
@@ -48,6 +48,7 @@ class QueryHandler {
 
   const Front& node_;
   const SystemGraph system_graph_;
+  QueryRelay* const relay_;
   LiveQueries live_;
   sparql::LookupCache lookups_;
 };

@@ -13,6 +13,7 @@
 #include "node/http/cors.h"
 #include "node/http/forwarded_scheme.h"
 #include "node/http/fuseki.h"
+#include "node/http/query_relay.h"
 #include "node/http/transaction_handler.h"
 #include "node/http/transaction_requests.h"
 #include "sparql/protocol/preconditions.h"
@@ -195,8 +196,10 @@ void Routes::Dispatch(const Path& path, http::Request&& request, http::ResponseW
   const Status open = parts_.shards == nullptr ? OkStatus() : parts_.shards->CheckServesData();
   if (!open.ok() && IsOnData(RightFor(path, request.method))) return RespondError(writer, open, AcceptOf(request));
   const auto handle = [this, &path](http::Request&& plain, http::ResponseWriter&& to) {
-    if (!TransactionHandler::Concerns(plain)) return parts_.dispatcher.Serve(path, std::move(plain), std::move(to));
-    parts_.dispatcher.services.Get<TransactionHandler>().Serve(path, std::move(plain), std::move(to));
+    ServiceSet& services = parts_.dispatcher.services;
+    if (TransactionHandler::Concerns(plain)) return services.Get<TransactionHandler>().Serve(path, std::move(plain), std::move(to));
+    if (parts_.query_relay != nullptr) parts_.query_relay->Offer(plain, to);
+    parts_.dispatcher.Serve(path, std::move(plain), std::move(to));
   };
   if (!RequestDecoder::IsCoded(request)) return handle(std::move(request), std::move(writer));
   parts_.tasks.Spawn(decoder_.Decode(parts_.env.executor(), std::move(request), std::move(writer), handle));

@@ -40,6 +40,7 @@ class Routes {
     // If this is set, it tells whether the node has left its cluster.
     const Shards* shards = nullptr;
     const DiskGuard* disk_guard = nullptr;
+    const class QueryRelay* query_relay = nullptr;
   };
   explicit Routes(Parts parts);
 

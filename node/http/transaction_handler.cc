@@ -53,8 +53,18 @@ TransactionHandler::TransactionHandler(const FeatureContext& node)
            .system = node.system,
            .transactions = transactions_,
            .serve = [this](InteractiveId id, http::Request request, http::ResponseWriter writer) {
+             if (id.home == NodeId())
+               return ServeRelayedQuery(std::move(request), std::move(writer));
              node_.tasks.Spawn(ServeAtHome(std::move(id), std::move(request), std::move(writer)));
            }}) {}
+
+void TransactionHandler::ServeRelayedQuery(http::Request request, http::ResponseWriter writer) {
+  const Path* const path = dispatcher_.api.Find(request.path).path;
+  Status serves = node_.shards.CheckServesData();
+  if (path == nullptr || node_.shards.has_left()) serves = Unavailable("this node cannot serve it");
+  if (!serves.ok()) return RespondError(writer, serves, AcceptOf(request));
+  dispatcher_.Serve(*path, std::move(request), std::move(writer));
+}
 
 HttpAnswer TransactionHandler::List(const Call& call) {
   if (node_.system.is_witness())

@@ -54,6 +54,8 @@ class TransactionHandler {
   void Doom(const InteractiveId& id, std::string_view reason);
 
   Task<void> Relay(InteractiveId id, http::Request request, http::ResponseWriter writer);
+  // The receiver also gets the queries that query_relay.h passes on.
+  void ServeRelayedQuery(http::Request request, http::ResponseWriter writer);
   Task<void> ServeAtHome(InteractiveId id, http::Request request, http::ResponseWriter writer);
   // These run in the turn of the transaction.
   Task<void> ServeInTurn(TransactionPtr transaction, http::Request request,

@@ -102,7 +102,9 @@ StatusOr<RelayReceiver::ExchangePtr> RelayReceiver::Open(Key key, std::string en
   auto exchange = std::make_shared<Exchange>(parts_.env);
   if (!exchange->head.ParseFromString(encoded_head))
     return DataLoss("the relayed request could not be decoded");
-  QR_ASSIGN_OR_RETURN(exchange->id, ParseInteractiveId(exchange->head.transaction()));
+  if (!exchange->head.transaction().empty()) {
+    QR_ASSIGN_OR_RETURN(exchange->id, ParseInteractiveId(exchange->head.transaction()));
+  }
   size_t room = kUploadBytesMax;
   for (const auto& [other, bytes] : uploads_) room -= bytes;
   if (exchanges_.size() >= kExchangesMax || exchange->head.body_bytes() > room)

@@ -35,7 +35,8 @@ class RelayReceiver {
     RequestSigner& signer;
     Shard& system;
     OpenTransactions& transactions;
-    // Serves a request whose user the sender has authenticated.
+    // Serves a request whose user the sender has authenticated. The id has no home if the request
+    // is a query outside any transaction.
     std::function<void(InteractiveId, http::Request, http::ResponseWriter)> serve;
   };
   explicit RelayReceiver(Parts parts);

@@ -14,9 +14,9 @@ namespace {
 
 using RelayCall = proto::InteractiveCall;
 
-std::string EncodeRelayedHead(const InteractiveId& id, const http::Request& request) {
+std::string EncodeRelayedHead(const std::string& transaction, const http::Request& request) {
   proto::RelayedHead head;
-  head.set_transaction(id.Text());
+  head.set_transaction(transaction);
   head.set_method(request.method);
   head.set_path(request.path);
   head.set_query(request.query);
@@ -43,7 +43,7 @@ void TakeRelayedNotes(const proto::RelayedPiece& last, http::AnswerNotes* notes)
   if (last.has_rows()) notes->rows = last.rows();
   notes->log_index = last.log_index();
   notes->reason = last.reason();
-  notes->graphs.assign(last.graphs().begin(), last.graphs().end());
+  if (!last.graphs().empty()) notes->graphs.assign(last.graphs().begin(), last.graphs().end());
   if (last.has_graphs_read()) notes->read = last.graphs_read();
   if (last.has_graphs_written()) notes->written = last.graphs_written();
 }
@@ -57,7 +57,7 @@ std::string SignedTextOfRelayed(std::string_view encoded_head, std::string_view 
 Task<StatusOr<proto::RelayedPiece>> RelaySender::Call(Exchange exchange, RelayCall call) {
   call.set_exchange(exchange.number);
   auto start = [&](auto done) {
-    rpc_.Call(exchange.home, RpcMethod::kInteractive, call.SerializeAsString(), kRelayTimeout,
+    rpc_.Call(exchange.home, RpcMethod::kInteractive, call.SerializeAsString(), exchange.timeout,
               std::move(done));
   };
   QR_CO_ASSIGN_OR_RETURN(const std::string answer,
@@ -70,7 +70,7 @@ Task<StatusOr<proto::RelayedPiece>> RelaySender::Call(Exchange exchange, RelayCa
 Task<StatusOr<proto::RelayedPiece>> RelaySender::Call(Exchange exchange, RelayCall::Kind kind) {
   RelayCall call;
   call.set_kind(kind);
-  return Call(exchange, std::move(call));
+  return Call(std::move(exchange), std::move(call));
 }
 
 void RelaySender::Tell(NodeId home, const RelayCall& call) {
@@ -78,14 +78,14 @@ void RelaySender::Tell(NodeId home, const RelayCall& call) {
             [](const StatusOr<std::string>&) {});
 }
 
-Task<StatusOr<proto::RelayedPiece>> RelaySender::Push(Exchange exchange, const InteractiveId& id,
+Task<StatusOr<proto::RelayedPiece>> RelaySender::Push(Exchange exchange,
                                                       const http::Request& request) {
-  const std::string head = EncodeRelayedHead(id, request);
+  const std::string head = EncodeRelayedHead(exchange.transaction, request);
   std::string signature;
   if (request.by != nullptr) {
     QR_CO_ASSIGN_OR_RETURN(signature,
                            co_await signer_.SignRead(SignedTextOfRelayed(head, request.body),
-                                                     env_.clock().Now() + kRelayTimeout));
+                                                     env_.clock().Now() + exchange.timeout));
   }
   for (size_t sent = 0;; sent += kRequestPieceBytes) {
     const bool last = request.body.size() - sent <= kRequestPieceBytes;
@@ -101,14 +101,28 @@ Task<StatusOr<proto::RelayedPiece>> RelaySender::Push(Exchange exchange, const I
 
 Task<Status> RelaySender::Forward(InteractiveId id, const http::Request& request,
                                   http::Headers common, http::ResponseWriter& writer) {
-  const Exchange exchange{id.home, env_.random("interactive/relay").Next()};
-  StatusOr<proto::RelayedPiece> piece = co_await Push(exchange, id, request);
+  return Run({.home = id.home, .transaction = id.Text()}, request, std::move(common), writer);
+}
+
+Task<Status> RelaySender::ForwardQuery(NodeId node, const http::Request& request,
+                                       http::Headers common, http::ResponseWriter& writer) {
+  return Run({.home = node, .timeout = 2 * kRelayPollMax}, request, std::move(common), writer);
+}
+
+Task<Status> RelaySender::Run(Exchange exchange, const http::Request& request, http::Headers common,
+                              http::ResponseWriter& writer) {
+  exchange.number = env_.random("interactive/relay").Next();
+  StatusOr<proto::RelayedPiece> piece = co_await Push(exchange, request);
   while (piece.ok() && piece->status() == 0 && !writer.client_gone())
     piece = co_await Call(exchange, RelayCall::PULL);
   Status status = piece.status();
   if (piece.ok() && piece->status() == 0) status = Cancelled("the client has gone");
+  if (status.ok() && exchange.transaction.empty() &&
+      (piece->status() == 429 || piece->status() == 503))
+    status = Unavailable("it has refused the query");
   const bool begins = status.ok();
   if (begins) {
+    exchange.timeout = kRelayTimeout;
     http::Response response{.status = static_cast<int>(piece->status())};
     for (const proto::RelayedHeader& header : piece->headers()) {
       std::pair<std::string, std::string> one(header.name(), header.value());
@@ -129,7 +143,7 @@ Task<Status> RelaySender::Forward(InteractiveId id, const http::Request& request
   RelayCall cancel;
   cancel.set_kind(RelayCall::CANCEL);
   cancel.set_exchange(exchange.number);
-  Tell(id.home, cancel);
+  Tell(exchange.home, cancel);
   co_return begins ? OkStatus() : status;
 }
 
@@ -139,7 +153,7 @@ Task<Status> RelaySender::Stream(Exchange exchange, proto::RelayedPiece piece,
   while (true) {
     if (piece.whole() || piece.broken()) TakeRelayedNotes(piece, &writer.notes());
     QR_CO_RETURN_IF_ERROR(writer.Write(std::move(*piece.mutable_body())));
-    if (piece.broken()) co_return Aborted("the transaction's node has broken the answer off");
+    if (piece.broken()) co_return Aborted("node ", exchange.home, " has broken the answer off");
     if (piece.whole()) co_return writer.Finish();
     const auto writable = std::make_shared<bool>(false);
     writer.WhenWritable([writable, wakeup](const Status&) {

@@ -49,6 +49,10 @@ class RelaySender {
   // returned.
   Task<Status> Forward(InteractiveId id, const http::Request& request, http::Headers common,
                        http::ResponseWriter& writer);
+  // Does the same for a query outside any transaction. It also fails if `node` is unavailable or
+  // too busy for the query, and waits less long for the answer to begin.
+  Task<Status> ForwardQuery(NodeId node, const http::Request& request, http::Headers common,
+                            http::ResponseWriter& writer);
   // Tells the home that a write of the transaction has failed on the way. The message may be lost.
   void Doom(const InteractiveId& id, std::string_view reason);
   // Returns what OpenTransactions::List gives on each of `nodes` that answers in time.
@@ -59,13 +63,17 @@ class RelaySender {
   struct Exchange {
     NodeId home;
     uint64_t number = 0;
+    // This is empty for a query outside any transaction.
+    std::string transaction = {};
+    Duration timeout = kRelayTimeout;
   };
 
+  Task<Status> Run(Exchange exchange, const http::Request& request, http::Headers common,
+                   http::ResponseWriter& writer);
   Task<StatusOr<proto::RelayedPiece>> Call(Exchange exchange, proto::InteractiveCall call);
   Task<StatusOr<proto::RelayedPiece>> Call(Exchange exchange, proto::InteractiveCall::Kind kind);
   // Returns the answer to the last piece of the request.
-  Task<StatusOr<proto::RelayedPiece>> Push(Exchange exchange, const InteractiveId& id,
-                                           const http::Request& request);
+  Task<StatusOr<proto::RelayedPiece>> Push(Exchange exchange, const http::Request& request);
   // Writes the response that has begun, from `piece` on.
   Task<Status> Stream(Exchange exchange, proto::RelayedPiece piece, http::ResponseWriter& writer);
   void Tell(NodeId home, const proto::InteractiveCall& call);

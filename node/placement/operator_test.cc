@@ -288,6 +288,23 @@ TEST(MoveOfLeaderTest, PassesOverADeadVoterWithAHigherPriority) {
   EXPECT_NE(replicas.Successor(row.group, {}).value_or(kDead), kDead);
 }
 
+// Unlike above, the dead voter has all entries, and would win the tie by its number.
+TEST(MoveOfLeaderTest, PassesOverAVoterThatHasDiedWhileItsGroupSlept) {
+  ElasticCluster cluster(/*seed=*/1, {.shards = 1}, [](NodeId, NodeOptions* options) {
+    options->replica.raft.quiesce_after = milliseconds(20);
+  });
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  cluster.world().RunFor(seconds(5));
+  const GroupId group = cluster.directory().shards.front().group;
+  replica::ReplicaHost& replicas = cluster.node(cluster.shard_leader(0))->replicas();
+  const NodeId dead = replicas.Successor(group, {}).value();
+  cluster.process(dead).Crash(sim::CrashKind::kKill);
+  cluster.world().RunFor(seconds(10));
+  replicas.ReadBarrier(group, [](const Status&) {}, MonotonicTime::max());
+  cluster.world().RunFor(milliseconds(1));
+  EXPECT_NE(replicas.Successor(group, {}).value_or(dead), dead);
+}
+
 TEST(MoveOfLeaderTest, ANodeGivesUpItsPriorityWhileItIsDecommissioned) {
   constexpr NodeId kPreferred{1};
   constexpr uint32_t kPriority = raft::kPriorityDefault + 1;

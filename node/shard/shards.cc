@@ -79,6 +79,10 @@ void Shards::Follow(placement::Directory directory, const MakeShard& make_shard)
   if (!elastic() || !std::ranges::equal(parts_, rows, same)) Regroup(rows, make_shard);
   for (size_t i = 0; i < rows.size(); ++i) parts_[i].shard->SetPlacement(rows[i]);
   FollowTargets(directory.Targets(), make_shard);
+  holders_of_all_.assign(rows.front().voters.begin(), rows.front().voters.end());
+  std::erase_if(holders_of_all_, [&rows](NodeId node) {
+    return std::ranges::any_of(rows, [node](const auto& row) { return !row.HasVoter(node); });
+  });
   // All nodes of a large cluster would ask the same replicas at once, mostly without need.
   if (has_many_nodes()) changed.clear();
   for (const Shard* const shard : changed) shard->DoubtLeader();

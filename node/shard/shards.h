@@ -133,6 +133,8 @@ class Shards {
   bool elastic() const { return !directory_.shards.empty(); }
   // Returns true if the cluster has so many nodes that a node rarely asks the same one twice.
   bool has_many_nodes() const { return directory_.nodes.size() >= kManyNodes; }
+  // Returns the nodes to which the directory assigns every shard.
+  const std::vector<NodeId>& holders_of_all() const { return holders_of_all_; }
   // Its rows are in the order of the parts. It is empty in a classic cluster.
   const placement::Directory& directory() const { return directory_; }
 
@@ -259,6 +261,7 @@ class Shards {
   uint64_t generation_ = 0;
   Signal rerouted_;
   placement::Directory directory_;
+  std::vector<NodeId> holders_of_all_;
   // This owns the system shard of an elastic cluster.
   std::unique_ptr<Shard> system_without_quads_;
   bool awaits_directory_ = false;

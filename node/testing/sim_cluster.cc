@@ -63,6 +63,7 @@ NodeOptions SimCluster::OptionsOf(NodeId id) {
   options.kv = store::KvOptions::Small();
   options.query_helpers = std::make_shared<NoHelperThreads>(4);
   options.eager_fast_paths = true;
+  options.relays_queries = false;
   options.on_fatal = [this, id](const Status&) {
     ++fatal_errors_;
     process(id).Crash(sim::CrashKind::kKill);  // As the process ends in production.

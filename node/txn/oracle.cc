@@ -198,13 +198,16 @@ Task<void> Oracle::AskSoon() {
   tasks_.Spawn(Ask(std::exchange(waiting_, {})));
 }
 
+bool Oracle::NeedsRelays() const {
+  const raft::Configuration& members = replicas_.raft(group_).configuration();
+  return members.voters().size() + members.state().learners.size() >= relays_from_nodes_;
+}
+
 std::optional<NodeId> Oracle::ChooseRelay() {
   if (records_ == nullptr) return std::nullopt;
-  const raft::Configuration& members = replicas_.raft(group_).configuration();
   const bool relays =
-      members.voters().size() + members.state().learners.size() >= relays_from_nodes_ ||
-      SIM_MAYBE("timestamp-by-relay") || QR_MUTANT("relay-answers-late-requests");
-  return relays ? relay_.Choose(members) : std::nullopt;
+      NeedsRelays() || SIM_MAYBE("timestamp-by-relay") || QR_MUTANT("relay-answers-late-requests");
+  return relays ? relay_.Choose(replicas_.raft(group_).configuration()) : std::nullopt;
 }
 
 // Until there is an answer; callers whose time is over leave earlier.
@@ -287,9 +290,11 @@ Task<StatusOr<Timestamp>> Oracle::AskLeader(Duration timeout, GroupId named) {
                   .followed = replicas_.FollowedTerm(group_, *leader),
                   .named = named};
   Confirmations::RoundPtr round;
-  if (sends_new_messages()) {
+  if (sends_new_messages()) request.marks_as_of = marks_.as_of();
+  // In a large cluster, the voters would have to answer as many requests as the leader, beside
+  // their own clients. One round of the leader's heartbeats confirms many requests instead.
+  if (sends_new_messages() && !NeedsRelays()) {
     round = confirmations_.Ask(group_, *leader);
-    request.marks_as_of = marks_.as_of();
     request.voters = round->voters;
   }
   QR_CO_ASSIGN_OR_RETURN(TimestampGrant grant, co_await Send(*leader, request, timeout));

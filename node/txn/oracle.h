@@ -184,6 +184,7 @@ class Oracle {
   void AskForWaiting();
   Task<void> AskSoon();
   Task<void> Ask(std::vector<Waiting> callers);
+  bool NeedsRelays() const;
   std::optional<NodeId> ChooseRelay();
   Task<StatusOr<Timestamp>> AskUntil(MonotonicTime deadline, GroupId named);
   // Returns a confirmed timestamp, and notes what has come with it.

@@ -75,8 +75,7 @@ Task<std::optional<std::vector<rdf::Quad>>> RemoteShards::CopyQuads(
 Task<void> RemoteShards::CopyFrom(NodeId node, proto::ShardRead read, Duration timeout,
                                   std::shared_ptr<Copy> copy) {
   const Answer answer = co_await AskNode(node, std::move(read), timeout);
-  if (absl::IsDeadlineExceeded(answer.status()))
-    avoided_until_[node] = env_.clock().Now() + kAvoidedFor;
+  if (absl::IsDeadlineExceeded(answer.status())) Avoid(node);
   if (copy->failed) co_return;
   copy->failed =
       !answer.ok() || answer->too_many() || !AppendCopiedQuads(*answer, &copy->quads).ok();

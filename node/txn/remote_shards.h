@@ -110,6 +110,11 @@ class RemoteShards {
   // Returns only the sessions among them.
   Task<StatusOr<txn::SessionTable>> Sessions(Timestamp at);
 
+  // Returns one of the nearest among `nodes` that are not known to fail, or nullopt.
+  std::optional<NodeId> ChooseHealthy(std::vector<NodeId> nodes);
+  // Asks a node that has not answered last, until it answers a probe.
+  void Avoid(NodeId node) { avoided_until_[node] = env_.clock().Now() + kAvoidedFor; }
+
   ShardReadService& service() { return service_; }
 
  private:

@@ -76,6 +76,8 @@ Task<StatusOr<DatasetView>> ShardUpdate::Begin() {
   if (InSession(*update_.request)) {
     QR_CO_ASSIGN_OR_RETURN(
         known_, co_await parts_.enrolments->AskHere(update_, parts_.shard, parts_.leader));
+    // The simulator's updates are mostly too fast for a close to overtake them.
+    if (SIM_MAYBE("slow-session-update")) co_await Sleep(parts_.env.executor(), milliseconds(100));
   }
   const MonotonicTime until =
       std::min(update_.deadline, parts_.env.clock().Now() + kLeadershipCheckInterval);

@@ -56,6 +56,8 @@ constexpr InvariantRow kRows[] = {
      "every event of a server, in an elastic cluster", kElastic},
     {"one owner", "no node has two replicas that own one range, so the system group keeps nothing but records once it has grown",
      "every event of a server, in an elastic cluster", kElastic},
+    {"quiet marks", "a node's mark for a timestamp covers every write to the group's buckets up to that timestamp",
+     "every event, in an elastic cluster", "sim/checkers/quiet_checker.cc"},
     {"session homes", "every session lies in its home shard, and no two have one number", "at the end, in an elastic cluster", kElastic},
     {"moves finish", "after the faults no move stays under way, and every node has exactly the replicas that the directory names",
      "after the faults, in an elastic cluster", "sim/explore/cluster_scenario.cc"},

@@ -164,6 +164,19 @@ StatusOr<txn::SessionTable> ShardHistory::InheritedSessions(const placement::Sha
                              : txn::Unite(lower, *sources.rbegin()->second);
 }
 
+void ShardHistory::NoteWrite(GroupId group, LogIndex index, Timestamp at) {
+  constexpr size_t kRetiredKeptMax = 8;
+  const auto range = ranges_.find(group);
+  if (range == ranges_.end()) return;
+  last_writes_[group].buckets = range->second;
+  for (auto& [written, write] : last_writes_) {
+    if (write.buckets.Overlaps(range->second)) write = {write.buckets, group, index, at};
+  }
+  if (last_writes_.size() <= ranges_.size() + kRetiredKeptMax) return;
+  last_writes_.erase(std::ranges::find_if(
+      last_writes_, [this](const auto& write) { return !ranges_.contains(write.first); }));
+}
+
 Status ShardHistory::NoteApplied(const txn::SessionCommand& update) {
   if (applied_.emplace(update.session, update.sequence).second) return OkStatus();
   return Internal("exactly once: sequence ", update.sequence, " of ",
@@ -185,6 +198,7 @@ Status ShardHistory::OnSessionCommand(Group& group, LogIndex index, std::optiona
   QR_RETURN_IF_ERROR(NoteApplied(command));
   if (command.code != 0) return OkStatus();
   group.table().Wrote(*at);
+  NoteWrite(group.id(), index, *at);
   return Commit(PlaceAt(*at), {command.writes});
 }
 
@@ -208,7 +222,9 @@ Status ShardHistory::OnEntry(Group& group, LogIndex index, std::string_view payl
                          table->Find(prepare->head.id).status == txn::TransactionStatus::kUnknown;
       const txn::TransactionTable::Applied applied = table->Apply(entry);
       QR_RETURN_IF_ERROR(OnTransaction(entry, applied, fresh));
-      if (applied.commit == nullptr || applied.commit->session.empty()) continue;
+      if (applied.commit == nullptr) continue;
+      if (!applied.commit->writes.empty()) NoteWrite(group.id(), index, applied.fact.timestamp);
+      if (applied.commit->session.empty()) continue;
       QR_ASSIGN_OR_RETURN(const auto update, txn::DecodeSessionCommand(applied.commit->session));
       QR_RETURN_IF_ERROR(NoteApplied(update));
       QR_RETURN_IF_ERROR(OnSessionCommand(group, index, std::nullopt, applied.commit->session));
@@ -223,6 +239,7 @@ Status ShardHistory::OnEntry(Group& group, LogIndex index, std::string_view payl
   }
   if (!at) return OkStatus();
   table->Wrote(*at);
+  NoteWrite(group.id(), index, *at);
   return Commit(PlaceAt(*at), {payload});
 }
 

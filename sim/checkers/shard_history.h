@@ -60,6 +60,16 @@ class ShardHistory : public Checker, public History {
   // Returns the quads that a read at that timestamp sees of what is committed so far.
   oracle::Dataset DataAsOf(Timestamp at) const;
 
+  struct LastWrite {
+    BucketRange buckets;
+    GroupId group;
+    LogIndex index;
+    Timestamp at;
+  };
+  // Has the last write to the buckets of each group of an elastic cluster. For a group that was
+  // retired lately, that may be the write of a successor.
+  const std::map<GroupId, LastWrite>& last_writes() const { return last_writes_; }
+
  private:
   class Group;
   struct Open {  // Not committed as yet.
@@ -79,6 +89,7 @@ class ShardHistory : public Checker, public History {
   // `at` is the stamp of the entry, if it has one.
   Status OnSessionCommand(Group& group, LogIndex index, std::optional<Timestamp> at,
                           std::string_view payload);
+  void NoteWrite(GroupId group, LogIndex index, Timestamp at);
   Status NoteApplied(const txn::SessionCommand& update);
   Status OnTransaction(const txn::TransactionEntry& entry,
                        const txn::TransactionTable::Applied& applied, bool fresh);
@@ -106,6 +117,7 @@ class ShardHistory : public Checker, public History {
   // quads that each writes. They read, have no session, and have no mark or several.
   std::map<LogIndex, uint64_t> shareable_;
   std::map<txn::TransactionId, Open> open_;
+  std::map<GroupId, LastWrite> last_writes_;
 };
 
 }  // namespace quadraft::sim

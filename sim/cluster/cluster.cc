@@ -158,6 +158,7 @@ class Cluster::NodeProgram : public Program {
     options.query_spill_bytes_max = from.query_spill_bytes_max;
     options.query_helpers = std::make_shared<NoHelperThreads>(4);
     options.eager_fast_paths = true;
+    options.relays_queries = false;
     // Most checkers take each version for one update. The scenario `batches` turns this on.
     options.batches.joins_plain_data = false;
     // Nor, where clients count on their sessions' lasting, how many a leader lets be open and for how long.

@@ -6,6 +6,7 @@
 #include "sim/checkers/committed_log.h"
 #include "sim/checkers/cut_checker.h"
 #include "sim/checkers/elastic_checker.h"
+#include "sim/checkers/quiet_checker.h"
 #include "sim/checkers/raft_checker.h"
 #include "sim/checkers/replica_checker.h"
 #include "sim/checkers/shard_history.h"
@@ -288,6 +289,7 @@ void ClusterScenario::AddElasticCheckers() {
   committed_ = history.get();
   auto cuts = std::make_unique<CutChecker>(&cluster_, history.get());
   checkers_.Add(std::make_unique<AllGroupsChecker>(world_, &cluster_));
+  checkers_.Add(std::make_unique<QuietChecker>(&cluster_, history.get()));
   checkers_.Add(std::make_unique<ReplicaChecker>(&cluster_));
   checkers_.Add(std::move(history));
   checkers_.Add(std::move(cuts));

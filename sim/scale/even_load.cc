@@ -49,7 +49,7 @@ EvenLoad::EvenLoad(MeteredCluster& cluster)
   world_.RunFor(milliseconds(1));
   for (NodeId node{1}; node < cluster.system_leader(); node = node.Next()) {
     clients_.push_back({.node = node});
-    for (size_t i = 0; i < kConnectionsPerNode; ++i) {
+    for (size_t i = 0; i < kOpenConnectionsPerNode; ++i) {
       connections_.push_back(std::make_unique<http::HttpClient>(
           *process.env(), MeteredCluster::AddressOf(node), http::ClientOptions()));
       clients_.back().free.push_back(connections_.back().get());
@@ -216,9 +216,27 @@ void EvenLoad::ScheduleRequest(Client& client, Duration slot) {
   });
 }
 
+// A run is shorter than the pause after which the shards of a large cluster become quiet.
+Status EvenLoad::AwaitQuietShards() {
+  constexpr uint64_t kSlowRate = 100;
+  constexpr Duration kSlowTime = milliseconds(100);
+  world_.RunFor(node::Oracle::kQuietAfterMin +
+                node::Oracle::kQuietAfterPerShard * static_cast<int64_t>(cluster_.shards()));
+  return Measure({.kind = LoadKind::kRead,
+                  .rate = kSlowRate,
+                  .warm_up = kSlowTime,
+                  .length = kSlowTime})
+      .status();
+}
+
 StatusOr<LoadResult> EvenLoad::Run(const LoadPlan& plan) {
+  if (plan.kind == LoadKind::kRead) QR_RETURN_IF_ERROR(AwaitQuietShards());
   if (UsesSessions(plan.kind))
     QR_RETURN_IF_ERROR(RegisterSessions(plan.kind == LoadKind::kSessionsInOneShard));
+  return Measure(plan);
+}
+
+StatusOr<LoadResult> EvenLoad::Measure(const LoadPlan& plan) {
   plan_ = plan;
   result_ = {};
   end_ = world_.now() + plan.warm_up + plan.length;

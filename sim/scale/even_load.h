@@ -58,6 +58,9 @@ struct LoadResult {
 class EvenLoad {
  public:
   static constexpr size_t kConnectionsPerNode = 32, kSubjectsPerShard = 60;
+  // A load with a given rate may use more connections than a saturating one. Otherwise the nodes
+  // with longer latencies would get less than that rate, and the others would seem the bottleneck.
+  static constexpr size_t kOpenConnectionsPerNode = 3 * kConnectionsPerNode;
 
   // The cluster must be founded, and must not run after this object is destroyed.
   explicit EvenLoad(MeteredCluster& cluster);
@@ -78,6 +81,8 @@ class EvenLoad {
 
   void Send(Client& client, http::Request request, OnAnswer on_answer);
   Status AwaitAnswers();
+  Status AwaitQuietShards();
+  StatusOr<LoadResult> Measure(const LoadPlan& plan);
   Status LogIn();
   Status RegisterSessions(bool in_one_shard);
   void ScheduleRequest(Client& client, Duration slot);

@@ -1,5 +1,5 @@
-// Directed tests for the planted bugs of quiet marks (docs/adr/0062-quiet-marks.md) that random
-// faults meet too rarely. Each runs one schedule without its bug and with it.
+// Directed tests for the planted bugs of quiet marks (docs/adr/0062-quiet-marks.md) that clients
+// notice only in rare schedules. Each runs one schedule without its bug and with it.
 #include <gtest/gtest.h>
 
 #include <string>

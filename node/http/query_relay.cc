@@ -1,0 +1,64 @@
+#include "node/http/query_relay.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "core/base/sim_points.h"
+#include "node/http/cors.h"
+#include "node/query/read_set.h"
+#include "sparql/distributed/gathered_query.h"
+#include "sparql/federation/federation.h"
+
+namespace quadraft::node {
+namespace {
+
+struct OfferedRequest : http::RequestScope {
+  explicit OfferedRequest(http::Request copied) : request(std::move(copied)) {}
+  http::Request request;
+};
+
+}  // namespace
+
+void QueryRelay::Offer(const http::Request& request, http::ResponseWriter& writer) const {
+  const std::vector<NodeId>& holders = node_.shards.holders_of_all();
+  if (holders.empty() || std::ranges::count(holders, node_.self) > 0 ||
+      request.body.size() > kBodyBytesMax ||
+      node_.system.formats() < replica::kWireVersionRelayedQueries)
+    return;
+  if (enabled_ || SIM_MAYBE("query-relayed") || QR_MUTANT("relay-without-rights"))
+    writer.notes().scope = std::make_shared<OfferedRequest>(request);
+}
+
+bool QueryRelay::Takes(const sparql::Query& query, const QueryRequest& run,
+                       http::ResponseWriter& writer) const {
+  if (std::dynamic_pointer_cast<OfferedRequest>(writer.notes().scope) == nullptr) return false;
+  // Only such a request is nothing but its query.
+  if (run.reading == nullptr) return false;
+  // The freshness of a stale read is this node's, and each node has its own list of services.
+  if (run.freshness.consistency != sparql::Consistency::kLinearizable ||
+      (query.pattern != nullptr && sparql::HasService(*query.pattern)))
+    return false;
+  if (node_.settings.Value("query-joins").front() != "auto") return false;
+  // A stream from the shards survives the death of a replica, and a copy takes fewer messages.
+  return !sparql::IsStreamed(query) && SelectivePatternsOf(query, PatternsReadBy(query)).empty();
+}
+
+Task<void> QueryRelay::Serve(sparql::Query query, QueryRequest run, http::ResponseWriter writer) {
+  const auto offered = std::static_pointer_cast<OfferedRequest>(writer.notes().scope);
+  if (QR_MUTANT("relay-without-rights")) offered->request.by = nullptr;
+  if (const auto holder = remote_shards_.ChooseHealthy(node_.shards.holders_of_all())) {
+    http::Headers common = CommonHeaders(offered->request, node_.settings.Now().cors_origins);
+    const Status sent =
+        co_await sender_.ForwardQuery(*holder, offered->request, std::move(common), writer);
+    if (sent.ok()) {
+      node_.metrics.queries_relayed_total.Add();
+      co_return;
+    }
+    if (absl::IsDeadlineExceeded(sent)) remote_shards_.Avoid(*holder);
+  }
+  co_await node_.queries.Serve(std::move(query), std::move(run), std::move(writer));
+}
+
+}  // namespace quadraft::node

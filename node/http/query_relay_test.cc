@@ -1,0 +1,74 @@
+// Queries on a node without shards, in a cluster whose other nodes hold all of them.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <string>
+
+#include "node/testing/elastic_cluster.h"
+
+namespace quadraft::node {
+namespace {
+
+class QueryRelayTest : public testing::Test {
+ protected:
+  static constexpr NodeId kWithoutShards{4};
+  static constexpr char kJoin[] = "SELECT (SUM(?v) AS ?n) { ?s <urn:next> ?t . ?t <urn:v> ?v }";
+
+  void SetUp() override {
+    ASSERT_TRUE(cluster_.WaitUntilSettled());
+    std::string quads;
+    for (int i = 0; i < 100; ++i)
+      StrAppend(&quads, "<urn:s", i, "> <urn:v> ", i, " ; <urn:next> <urn:s", i + 1, "> . ");
+    ASSERT_EQ(cluster_.Update(kWithoutShards, StrCat("INSERT DATA { ", quads, "}"))->status, 200);
+  }
+
+  uint64_t Relayed() {
+    const std::string page = cluster_.Ask(kWithoutShards, "GET", "/metrics").body;
+    const std::string name = "\nquadraft_queries_relayed_total ";
+    return std::stoull(page.substr(page.find(name) + name.size()));
+  }
+
+  ElasticCluster cluster_{1,
+                          {.nodes = 4, .shards = 3, .empty_node = kWithoutShards},
+                          [](NodeId, NodeOptions* options) { options->relays_queries = true; }};
+};
+
+TEST_F(QueryRelayTest, OnlyAFreshQueryThatIsNotSelectiveIsRelayed) {
+  EXPECT_EQ(cluster_.Select(kWithoutShards, kJoin), "4950\n");
+  EXPECT_EQ(Relayed(), 1);
+  EXPECT_EQ(cluster_.Select(kWithoutShards, "SELECT ?v { <urn:s7> <urn:v> ?v }"), "7\n");
+  const http::Request stale = SimCluster::QueryRequest(kJoin, "consistency=local", "text/csv");
+  EXPECT_EQ(cluster_.Call(kWithoutShards, stale)->status, 200);
+  EXPECT_EQ(Relayed(), 1);
+}
+
+TEST_F(QueryRelayTest, ALongAnswerArrivesWhole) {
+  const std::string rows = cluster_.Select(
+      kWithoutShards, "SELECT ?a ?b ?p { ?a <urn:v> ?x . ?b ?p ?y } ORDER BY ?a ?b ?p");
+  EXPECT_EQ(std::ranges::count(rows, '\n'), 20'000);
+  EXPECT_GT(rows.size(), 256u << 10);
+  EXPECT_EQ(Relayed(), 1);
+}
+
+TEST_F(QueryRelayTest, QueriesGoOnWhileAnyOneHolderIsSilent) {
+  for (NodeId silent{1}; silent < kWithoutShards; silent = silent.Next()) {
+    cluster_.process(silent).Crash();
+    cluster_.world().RunFor(seconds(5));
+    const uint64_t before = Relayed();
+    for (int i = 0; i < 10; ++i) EXPECT_EQ(cluster_.Select(kWithoutShards, kJoin), "4950\n");
+    EXPECT_GE(Relayed() - before, 9) << silent;
+    cluster_.process(silent).Start();
+    ASSERT_TRUE(cluster_.WaitUntilSettled());
+  }
+}
+
+TEST_F(QueryRelayTest, AQueryKeepsItsDataset) {
+  ASSERT_EQ(cluster_.Ask(NodeId{1}, "POST", "/$/datasets", "dbName=other").status, 200);
+  http::Request request = SimCluster::QueryRequest(kJoin, "", "text/csv");
+  request.path = "/other/sparql";
+  EXPECT_EQ(cluster_.Call(kWithoutShards, request)->body, "n\r\n0\r\n");
+  EXPECT_EQ(Relayed(), 1);
+}
+
+}  // namespace
+}  // namespace quadraft::node
