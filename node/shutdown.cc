@@ -59,7 +59,12 @@ Task<void> FinishRequestsOfNodes(ShutdownParts parts, MonotonicTime until) {
   const Clock& clock = parts.env.clock();
   if (parts.audit != nullptr)
     co_await parts.audit->Flush(std::max(until, clock.Now() + kLastRecords));
-  while (parts.rpc.answering() > 0 && clock.Now() < until) co_await Sleep(executor, kPollInterval);
+  const auto answers = [&parts] {
+    const auto of_service = [](const auto& service) { return service->IsAnsweringNodes(); };
+    return parts.rpc.answering() > 0 ||
+           (parts.services != nullptr && std::ranges::any_of(*parts.services, of_service));
+  };
+  while (answers() && clock.Now() < until) co_await Sleep(executor, kPollInterval);
   co_await Sleep(executor, kLastMessages);
 }
 

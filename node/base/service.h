@@ -77,6 +77,8 @@ class Service {
   virtual Task<void> Drain(MonotonicTime until) { co_return; }
   // The HTTP server is about to stop, so the service ends the responses that would never finish.
   virtual void EndStreams() {}
+  // The node stays for its grace period while another node still pulls an answer from the service.
+  virtual bool IsAnsweringNodes() const { return false; }
 
   // These add the service's series to /metrics, and its members to /status.
   virtual void AddGauges(std::vector<Gauge>* out) const {}

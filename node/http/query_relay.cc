@@ -6,10 +6,13 @@
 
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "node/base/errors.h"
 #include "node/http/cors.h"
 #include "node/query/read_set.h"
 #include "sparql/distributed/gathered_query.h"
 #include "sparql/federation/federation.h"
+#include "sparql/protocol/errors.h"
+#include "sparql/protocol/vendor_errors.h"
 
 namespace quadraft::node {
 namespace {
@@ -40,7 +43,12 @@ bool QueryRelay::Takes(const sparql::Query& query, const QueryRequest& run,
   if (run.freshness.consistency != sparql::Consistency::kLinearizable ||
       (query.pattern != nullptr && sparql::HasService(*query.pattern)))
     return false;
-  if (node_.settings.Value("query-joins").front() != "auto") return false;
+  LiveSettings& settings = node_.settings;
+  if (!settings.Switch("query-relay") || !settings.Switch("query-pushdown") ||
+      settings.Value("query-joins").front() != "auto")
+    return false;
+  // Each node counts a user's queries by itself.
+  if (node_.access.LimitsOf(run.by).queries != 0) return false;
   // A stream from the shards survives the death of a replica, and a copy takes fewer messages.
   return !sparql::IsStreamed(query) && SelectivePatternsOf(query, PatternsReadBy(query)).empty();
 }
@@ -49,13 +57,21 @@ Task<void> QueryRelay::Serve(sparql::Query query, QueryRequest run, http::Respon
   const auto offered = std::static_pointer_cast<OfferedRequest>(writer.notes().scope);
   if (QR_MUTANT("relay-without-rights")) offered->request.by = nullptr;
   if (const auto holder = remote_shards_.ChooseHealthy(node_.shards.holders_of_all())) {
-    http::Headers common = CommonHeaders(offered->request, node_.settings.Now().cors_origins);
-    const Status sent =
-        co_await sender_.ForwardQuery(*holder, offered->request, std::move(common), writer);
+    Queries::Forward forward = [&](const std::atomic<bool>& cancelled) {
+      http::Headers common = CommonHeaders(offered->request, node_.settings.Now().cors_origins);
+      return sender_.ForwardQuery(*holder, offered->request, run.deadline, cancelled,
+                                  std::move(common), writer);
+    };
+    Status sent = co_await node_.queries.ListWhile(run, std::move(forward));
     if (sent.ok()) {
       node_.metrics.queries_relayed_total.Add();
       co_return;
     }
+    const bool is_late = absl::IsFailedPrecondition(sent);
+    if (is_late)
+      sent = sparql::WithAdvice(DeadlineExceeded(sent.message()), MoreTimeAdvice(run.vendor));
+    if (is_late || absl::IsCancelled(sent))
+      co_return RespondError(writer, sparql::AsReadError(run.vendor, sent), run.accept);
     if (absl::IsDeadlineExceeded(sent)) remote_shards_.Avoid(*holder);
   }
   co_await node_.queries.Serve(std::move(query), std::move(run), std::move(writer));

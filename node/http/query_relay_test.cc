@@ -2,6 +2,8 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 
 #include "node/testing/elastic_cluster.h"
@@ -55,10 +57,62 @@ TEST_F(QueryRelayTest, QueriesGoOnWhileAnyOneHolderIsSilent) {
     cluster_.process(silent).Crash();
     cluster_.world().RunFor(seconds(5));
     const uint64_t before = Relayed();
-    for (int i = 0; i < 10; ++i) EXPECT_EQ(cluster_.Select(kWithoutShards, kJoin), "4950\n");
+    for (int i = 0; i < 10; ++i)
+      EXPECT_EQ(cluster_.Select(kWithoutShards, kJoin, "timeout=1000"), "4950\n");
     EXPECT_GE(Relayed() - before, 9) << silent;
     cluster_.process(silent).Start();
     ASSERT_TRUE(cluster_.WaitUntilSettled());
+  }
+}
+
+TEST_F(QueryRelayTest, AHolderThatStopsFinishesItsAnswerFirst) {
+  // Each of the answer's pieces then takes a while.
+  cluster_.world().network().AddConditions({.delay = milliseconds(40)});
+  std::optional<StatusOr<http::Response>> answer;
+  cluster_.Send(
+      kWithoutShards,
+      SimCluster::QueryRequest("SELECT * { ?a ?p ?x . ?b ?q ?y . ?c <urn:v> ?z FILTER(?z < 10) }",
+                               "", "text/csv"),
+      [&answer](StatusOr<http::Response> got) { answer = std::move(got); });
+  NodeId holder;
+  cluster_.world().RunFor(milliseconds(300));
+  for (NodeId id{1}; id < kWithoutShards; id = id.Next()) {
+    if (cluster_.Ask(id, "GET", "/queries").body.find("urn:v") != std::string::npos) holder = id;
+  }
+  ASSERT_NE(holder, NodeId());
+  cluster_.node(holder)->Drain(seconds(60), [&] {
+    // The process ends with the grace period, after the last piece has left.
+    cluster_.world().After(milliseconds(100), [&] { cluster_.process(holder).Crash(); });
+  });
+  ASSERT_TRUE(cluster_.world().RunUntilTrue([&] { return answer.has_value(); }, seconds(60)));
+  ASSERT_TRUE(answer->ok()) << answer->status();
+  EXPECT_EQ(std::ranges::count((*answer)->body, '\n'), 400'001);
+  EXPECT_EQ(http::Find((*answer)->headers, "quadraft-served-by"), StrCat(holder));
+}
+
+TEST_F(QueryRelayTest, EitherNodeListsAndCancelsAQuery) {
+  cluster_.world().network().AddConditions({.delay = milliseconds(40)});
+  for (const bool at_holder : {false, true}) {
+    std::optional<StatusOr<http::Response>> answer;
+    cluster_.Send(kWithoutShards,
+                  SimCluster::QueryRequest("SELECT * { ?a ?p ?x . ?b ?q ?y . ?c <urn:v> ?z }", "",
+                                           "text/csv"),
+                  [&answer](StatusOr<http::Response> got) { answer = std::move(got); });
+    cluster_.world().RunFor(milliseconds(300));
+    int cancelled = 0;
+    for (const NodeId id : cluster_.Running()) {
+      if ((id != kWithoutShards) != at_holder) continue;
+      for (const auto& query : nlohmann::json::parse(cluster_.Ask(id, "GET", "/queries").body)) {
+        const std::string path = StrCat("/queries/", query.at("id").get<uint64_t>());
+        cancelled += cluster_.Ask(id, "DELETE", path).status == 204;
+      }
+    }
+    EXPECT_EQ(cancelled, 1);
+    ASSERT_TRUE(cluster_.world().RunUntilTrue([&] { return answer.has_value(); }, seconds(3)));
+    EXPECT_FALSE(answer->ok() && (*answer)->status == 200);
+    cluster_.world().RunFor(seconds(1));
+    for (const NodeId id : cluster_.Running())
+      EXPECT_TRUE(nlohmann::json::parse(cluster_.Ask(id, "GET", "/queries").body).empty());
   }
 }
 

@@ -61,7 +61,8 @@ TransactionHandler::TransactionHandler(const FeatureContext& node)
 void TransactionHandler::ServeRelayedQuery(http::Request request, http::ResponseWriter writer) {
   const Path* const path = dispatcher_.api.Find(request.path).path;
   Status serves = node_.shards.CheckServesData();
-  if (path == nullptr || node_.shards.has_left()) serves = Unavailable("this node cannot serve it");
+  if (path == nullptr || is_stopping_ || node_.shards.has_left())
+    serves = Unavailable("this node cannot serve it");
   if (!serves.ok()) return RespondError(writer, serves, AcceptOf(request));
   dispatcher_.Serve(*path, std::move(request), std::move(writer));
 }

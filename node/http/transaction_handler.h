@@ -26,9 +26,12 @@
 
 namespace quadraft::node {
 
-class TransactionHandler {
+class TransactionHandler : public Service {
  public:
   explicit TransactionHandler(const FeatureContext& node);
+
+  void EndStreams() override { is_stopping_ = true; }
+  bool IsAnsweringNodes() const override { return receiver_.has_exchanges(); }
 
   HttpAnswer List(const Call& call);
   // Serves the request here, or has the home of its transaction serve it.
@@ -75,6 +78,7 @@ class TransactionHandler {
   const Dispatcher& dispatcher_;
   RelaySender sender_;
   RelayReceiver receiver_;
+  bool is_stopping_ = false;
 };
 
 }  // namespace quadraft::node

@@ -87,7 +87,7 @@ void RelayReceiver::Receive(NodeId from, std::string_view bytes, RpcEndpoint::Re
   exchange.last_call = parts_.env.clock().Now();
   const bool uploading = uploads_.contains(key);
   if (call.kind() == Call::PULL && !uploading && !exchange.pulling)
-    return parts_.tasks.Spawn(Pull(*std::move(found), std::move(reply)));
+    return parts_.tasks.Spawn(Pull(*std::move(found), kRelayPollMax, std::move(reply)));
   if (call.kind() == Call::PUSH && uploading) {
     exchange.body += call.body();
     if (exchange.body.size() >= exchange.head.body_bytes())
@@ -136,15 +136,16 @@ Task<void> RelayReceiver::Start(ExchangePtr exchange, std::string signature,
   writer.notes().audited = true;
   parts_.serve(exchange->id, RequestOfRelayed(exchange->head, std::move(exchange->body)),
                std::move(writer));
-  co_await Pull(std::move(exchange), std::move(reply));
+  const Duration wait = exchange->head.transaction().empty() ? kRelayFirstPoll : kRelayPollMax;
+  co_await Pull(std::move(exchange), wait, std::move(reply));
 }
 
-Task<void> RelayReceiver::Pull(ExchangePtr exchange, RpcEndpoint::Reply reply) {
+Task<void> RelayReceiver::Pull(ExchangePtr exchange, Duration wait, RpcEndpoint::Reply reply) {
   using State = http::RelayedResponse::State;
   http::RelayedResponse& response = exchange->response;
   const Clock& clock = parts_.env.clock();
   exchange->pulling = true;
-  const MonotonicTime until = clock.Now() + kRelayPollMax;
+  const MonotonicTime until = clock.Now() + wait;
   while (response.state() == State::kOpen && response.body_bytes() == 0 && clock.Now() < until)
     co_await exchange->wakeup.Until(until);
   exchange->pulling = false;

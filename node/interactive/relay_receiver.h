@@ -43,6 +43,7 @@ class RelayReceiver {
   RelayReceiver(const RelayReceiver&) = delete;
   RelayReceiver& operator=(const RelayReceiver&) = delete;
 
+  bool has_exchanges() const { return !exchanges_.empty(); }
   // Dooms the transaction if only a part of one of its requests has arrived.
   void DoomIfUploading(const InteractiveId& id);
 
@@ -56,7 +57,7 @@ class RelayReceiver {
   StatusOr<ExchangePtr> Open(Key key, std::string encoded_head);
   // Checks the signature of a complete request, has it served, and answers as Pull does.
   Task<void> Start(ExchangePtr exchange, std::string signature, RpcEndpoint::Reply reply);
-  Task<void> Pull(ExchangePtr exchange, RpcEndpoint::Reply reply);
+  Task<void> Pull(ExchangePtr exchange, Duration wait, RpcEndpoint::Reply reply);
   void Close(Key key);
   // Runs for as long as there are exchanges.
   Task<void> CloseSilentExchanges();

@@ -55,6 +55,8 @@ std::string SignedTextOfRelayed(std::string_view encoded_head, std::string_view 
 }
 
 Task<StatusOr<proto::RelayedPiece>> RelaySender::Call(Exchange exchange, RelayCall call) {
+  if (exchange.cancelled != nullptr && exchange.cancelled->load())
+    co_return Cancelled("the query was cancelled by an operator");
   call.set_exchange(exchange.number);
   auto start = [&](auto done) {
     rpc_.Call(exchange.home, RpcMethod::kInteractive, call.SerializeAsString(), exchange.timeout,
@@ -105,16 +107,29 @@ Task<Status> RelaySender::Forward(InteractiveId id, const http::Request& request
 }
 
 Task<Status> RelaySender::ForwardQuery(NodeId node, const http::Request& request,
+                                       MonotonicTime deadline, const std::atomic<bool>& cancelled,
                                        http::Headers common, http::ResponseWriter& writer) {
-  return Run({.home = node, .timeout = 2 * kRelayPollMax}, request, std::move(common), writer);
+  // Most of the query's time must remain for this node if the other is dead.
+  const Duration first_timeout =
+      std::clamp<Duration>((deadline - env_.clock().Now()) / 3, 2 * kRelayFirstPoll, kRelayPollMax);
+  return Run(
+      {.home = node, .timeout = first_timeout, .deadline = deadline, .cancelled = &cancelled},
+      request, std::move(common), writer);
 }
 
 Task<Status> RelaySender::Run(Exchange exchange, const http::Request& request, http::Headers common,
                               http::ResponseWriter& writer) {
   exchange.number = env_.random("interactive/relay").Next();
   StatusOr<proto::RelayedPiece> piece = co_await Push(exchange, request);
-  while (piece.ok() && piece->status() == 0 && !writer.client_gone())
-    piece = co_await Call(exchange, RelayCall::PULL);
+  if (exchange.transaction.empty()) exchange.timeout = 2 * kRelayPollMax;
+  while (piece.ok() && piece->status() == 0 && !writer.client_gone()) {
+    // The other node may allow more time than this one.
+    if (env_.clock().Now() >= exchange.deadline) {
+      piece = FailedPrecondition("the query has not ended in time on node ", exchange.home);
+    } else {
+      piece = co_await Call(exchange, RelayCall::PULL);
+    }
+  }
   Status status = piece.status();
   if (piece.ok() && piece->status() == 0) status = Cancelled("the client has gone");
   if (status.ok() && exchange.transaction.empty() &&
@@ -129,6 +144,8 @@ Task<Status> RelaySender::Run(Exchange exchange, const http::Request& request, h
       if (std::ranges::find(common, one) == common.end())
         response.headers.push_back(std::move(one));
     }
+    if (exchange.transaction.empty())
+      response.headers.emplace_back("quadraft-served-by", StrCat(exchange.home));
     if (piece->whole()) {
       TakeRelayedNotes(*piece, &writer.notes());
       response.body = std::move(*piece->mutable_body());

@@ -9,6 +9,7 @@
 #ifndef QUADRAFT_NODE_INTERACTIVE_RELAY_SENDER_H_
 #define QUADRAFT_NODE_INTERACTIVE_RELAY_SENDER_H_
 
+#include <atomic>
 #include <cstddef>
 #include <map>
 #include <optional>
@@ -28,6 +29,9 @@ namespace quadraft::node {
 
 // The home answers a call after this time at the latest, even if it has nothing to send yet.
 inline constexpr Duration kRelayPollMax = seconds(1);
+// The first call of a query is answered this soon, so that its sender need not wait long for a node
+// that has died.
+inline constexpr Duration kRelayFirstPoll = milliseconds(20);
 // A call fails after this time, and the home drops an exchange that has had no call for as long.
 inline constexpr Duration kRelayTimeout = seconds(6);
 // A piece of a response is small enough for the RPC layer to send it again.
@@ -50,8 +54,10 @@ class RelaySender {
   Task<Status> Forward(InteractiveId id, const http::Request& request, http::Headers common,
                        http::ResponseWriter& writer);
   // Does the same for a query outside any transaction. It also fails if `node` is unavailable or
-  // too busy for the query, and waits less long for the answer to begin.
-  Task<Status> ForwardQuery(NodeId node, const http::Request& request, http::Headers common,
+  // too busy for the query, and waits less long for the answer to begin. FailedPrecondition means
+  // that the answer has not begun by `deadline`.
+  Task<Status> ForwardQuery(NodeId node, const http::Request& request, MonotonicTime deadline,
+                            const std::atomic<bool>& cancelled, http::Headers common,
                             http::ResponseWriter& writer);
   // Tells the home that a write of the transaction has failed on the way. The message may be lost.
   void Doom(const InteractiveId& id, std::string_view reason);
@@ -66,6 +72,8 @@ class RelaySender {
     // This is empty for a query outside any transaction.
     std::string transaction = {};
     Duration timeout = kRelayTimeout;
+    MonotonicTime deadline = MonotonicTime::max();
+    const std::atomic<bool>* cancelled = nullptr;
   };
 
   Task<Status> Run(Exchange exchange, const http::Request& request, http::Headers common,

@@ -26,12 +26,12 @@ constexpr size_t kLookupBytes = 4u << 10;  // Of a lookup's answer are made on t
 constexpr double kCheapCost = 20'000;      // Rows touched: such a query takes some milliseconds, and waits for nobody.
 constexpr size_t kFreedOnLoopBytes = 1u << 20;
 
+}  // namespace
+
 std::string MoreTimeAdvice(sparql::Vendor vendor) {
   return StrCat("Nothing was changed. Give the query more time (`timeout` in ", vendor == sparql::Vendor::kRdf4j ? "seconds" : "milliseconds",
                 ", or the node's --query-timeout), or ask for less.");
 }
-
-}  // namespace
 
 bool Queries::Answering::MustParseAgain() const {
   return transaction == nullptr && request.reading != nullptr && request.reading->IsOutdated() && !QR_MUTANT("query-keeps-stale-regime");
@@ -103,6 +103,20 @@ Task<void> Queries::Serve(sparql::Query query, QueryRequest request, http::Respo
     }
     RespondError(writer, sparql::AsReadError(request.vendor, std::move(status)), request.accept);
   }
+}
+
+Task<Status> Queries::ListWhile(const QueryRequest& request, Forward forward) {
+  const uint64_t id = ++last_id_;
+  Running& running = running_[id];
+  running.started = env_.clock().Now();
+  // The other node reports a query that works for long.
+  running.waits_since = running.started;
+  running.text = request.text;
+  if (request.by != nullptr) running.user = request.by->name;
+  running.wakeup = std::make_shared<Wakeup>(env_);
+  const Status status = co_await forward(*running.cancelled);
+  running_.erase(id);
+  co_return status;
 }
 
 size_t Queries::RunningOf(const std::string& user) const {

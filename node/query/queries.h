@@ -62,6 +62,9 @@ struct QueryRequest {
   std::shared_ptr<class QueryReading> reading = nullptr;
 };
 
+// Returns the advice for a query whose time is over.
+std::string MoreTimeAdvice(sparql::Vendor vendor);
+
 class Queries {
  public:
   static constexpr size_t kRunningMax = 512;  // The default of the setting max-queries.
@@ -74,6 +77,10 @@ class Queries {
 
   // Answers through `writer`, always. An error after the answer has begun breaks it off visibly.
   Task<void> Serve(sparql::Query query, QueryRequest request, http::ResponseWriter writer);
+
+  // Lists a query for as long as `forward` has another node run it. Cancel sets the flag.
+  using Forward = std::function<Task<Status>(const std::atomic<bool>& cancelled)>;
+  Task<Status> ListWhile(const QueryRequest& request, Forward forward);
 
   // The dataset as fresh as that, as far as `by` may read it; or why it is not to be had in time.
   // For `opens_all`, see ReadRequest.

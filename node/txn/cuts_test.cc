@@ -338,13 +338,14 @@ TEST_F(CutsTest, FrozenShardPromisesNothingAndItsClientsWaitForTheThaw) {
 
 TEST_F(CutsTest, DrainedShardReopensByItself) {
   Begin();
-  const std::string session = OpenSession(kFirst);
   ASSERT_EQ(Await(FirstLeader().Drain(MonotonicTime::max())), OkStatus());
   const Duration closed = cluster_->world().now();
   // An update of the shard alone is served, and a transaction is not.
   EXPECT_EQ(JsonIn(cluster_->Update(kFirst, Increment("<urn:c0>"))).value("inserted", 0), 1);
   EXPECT_LT(cluster_->world().now() - closed, ShardLeader::kClosedMax / 2);
-  EXPECT_EQ(OutcomeOf(kFirst, session, 1), "done");
+  http::Request conditional = SimCluster::UpdateRequest(Increment("<urn:c0>"));
+  conditional.headers.emplace_back("if-match", "*");
+  EXPECT_EQ(JsonIn(cluster_->Call(kFirst, std::move(conditional))).value("inserted", 0), 1);
   EXPECT_GT(cluster_->world().now() - closed, ShardLeader::kClosedMax / 2);
 }
 

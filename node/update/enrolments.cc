@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "absl/strings/strip.h"
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "node/base/parallel_steps.h"
@@ -52,6 +53,16 @@ Task<Enrolments::Response> Enrolments::Run(PendingUpdate update, Duration leader
                                      SessionHasEnded());
   }
   const PendingUpdate about{.request = update.request, .deadline = update.deadline};
+  const proto::SessionRequest& session = about.request->session();
+  if (txn::RegisteredAt(IdOf(session).index) < LastRecoveryIn(shards_.system().state().records())) {
+    // A recovery has ended the session (rule E12), and its home may have lost some of its buckets.
+    const proto::MutationResponse ended =
+        Sessions::ResponseOf(Sessions::Decoded(session), SessionHasEnded());
+    Status closed = (co_await Send(about, SessionRequest::CLOSE, kNoBuckets)).status();
+    if (closed.ok()) closed = co_await ReleaseAfterClose(about, ended);
+    if (closed.ok()) co_return ended;
+    co_return InSession(*about.request) ? AsRefusalOfUpdate(closed) : closed;
+  }
   Task<Response> served = path_(std::move(update), leader_timeout);
   Response response = co_await std::move(served);
   if (response.ok() && !InSession(*about.request))
@@ -162,7 +173,7 @@ Task<Status> Enrolments::ReleaseAfterClose(const PendingUpdate& close,
   co_return DeadlineExceeded(
       "the session is closed, but a shard has not confirmed that, and may still apply an update of "
       "it; send this request again (",
-      released.message(), ")");
+      absl::StripPrefix(released.message(), "nothing was done: "), ")");
 }
 
 void Enrolments::Sweep(const PendingUpdate& update, Shard& shard, EnrolmentTable& table) {

@@ -1,4 +1,5 @@
 // Enrolled sessions on whole nodes, together with the changes of a cluster that they must survive.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -120,6 +121,9 @@ TEST_F(EnrolmentsTest, UpdatesAreAppliedOnceThroughAChangeOfThePartitioner) {
 TEST_F(EnrolmentsTest, ACloseReachesEveryShardThatHasServedTheSession) {
   ExpectAllUpdates("200 done");
   EXPECT_EQ(GuestsIn(GuestPosition(session_)), 1);
+  const NodeId home = cluster_.shard_leader((GuestPosition(session_) + 3) % kShardsAtFirst);
+  EXPECT_THAT(cluster_.Ask(home, "GET", "/metrics").body,
+              testing::HasSubstr("\nquadraft_session_enrolments_total 3\n"));
   EXPECT_EQ(Close(session_), 204);
   for (size_t i = 0; i < kShardsAtFirst; ++i) EXPECT_EQ(GuestsIn(i), 0) << i;
   ExpectAllUpdates("410 none");
@@ -155,6 +159,20 @@ TEST_F(EnrolmentsTest, AWrongKeyDoesNothingAndLeavesTheSessionAlone) {
   EXPECT_EQ(Send(txn::FormatSessionId(wrong), 2, update), "410 none");
   EXPECT_EQ(Close(txn::FormatSessionId(wrong)), 410);
   EXPECT_EQ(Send(session_, 1, update), "200 repeated");
+}
+
+TEST_F(EnrolmentsTest, ARecoveryEndsTheSessionInEveryShard) {
+  ExpectAllUpdates("200 done");
+  const std::string later = Open();
+  const Timestamp recovery = txn::RegisteredAt(txn::ParseSessionId(later)->index);
+  cluster_.node(cluster_.leader().value())
+      ->replicas()
+      .Propose(kSystemGroup,
+               txn::EncodeRecordChanges({{std::string(kRecoveryRecord), StrCat(recovery)}}),
+               [](const auto&) {});
+  cluster_.world().RunFor(seconds(2));
+  ExpectAllUpdates("410 none");
+  EXPECT_EQ(Send(later, 1, Adding({subjects_[GuestPosition(later)]})), "200 done");
 }
 
 class ShortEnrolmentsTest : public EnrolmentsTest {

@@ -40,7 +40,7 @@ def main() -> None:
     parser.add("--at-once", type=int, default=8, help="concurrent queries (8)")
     options = parser.parse()
     budget = str(options.budget_mb)
-    limits = ["--query-memory-mb", budget, "--query-spill-mb", budget]
+    limits = ["--query-memory-mb", budget, "--query-spill-mb", budget, "--query-relay=false"]
     with running(options.quadraft, 3, "--shards", "6", "--replicas", "3", *limits) as cluster:
         data, quads = cluster.folder / "texts.nt", options.data_mb * MB // LITERAL_BYTES
         write_random_texts(data, quads, LITERAL_BYTES)

@@ -5,7 +5,8 @@
 
 64 clients write one subject, write two, write one in a session, or read one. Then 16 clients
 increment the same two subjects. Each figure is the median of the turns. Entries and Raft messages
-are counted per write.
+are counted per write. Only an elastic cluster enrols sessions, so that load has one for its seven
+shards.
 """
 
 import argparse
@@ -64,7 +65,8 @@ def run_turn(cluster: Cluster, options: argparse.Namespace, flags: list[str] | N
 
 
 def measure(options: argparse.Namespace, shards: int, flags: list[str] | None) -> dict[str, float]:
-    with running(options.quadraft, NODES, "--shards", str(shards)) as cluster:
+    elastic = ["--replicas", str(NODES)] if shards > 1 and "--sessions" in (flags or []) else []
+    with running(options.quadraft, NODES, "--shards", str(shards), *elastic) as cluster:
         cluster.update(1, f"INSERT DATA {{ {HOT.format(0, 0)} }}")
         homes = {cluster.get(1, f"/shards?subject=urn:hot:{name}")["shard"] for name in "ac"}
         require(len(homes) == min(shards, 2), "the hot subjects lie in one shard")
