@@ -148,6 +148,10 @@ Status Node::AwaitCluster() {
   ConnectPeers({});
   joining_ = std::make_unique<Joining>(env_, options_.id, *rpc_);
   AnswerAsNewcomer(*rpc_, options_.replica.wire_version);
+  // A leader that has just added this node would take a missing handler for an older program.
+  if (options_.sessions.known) {
+    rpc_->Handle(RpcMethod::kDescribe, [](NodeId, std::string_view, RpcEndpoint::Reply reply) { reply(Unavailable("it is still joining")); });
+  }
   AnswerKeyTrials(env_, tasks_, *rpc_, sealed_env_ == nullptr ? nullptr : &sealed_env_->folder());
   QR_RETURN_IF_ERROR(Listen());
   env_.Log(LogLevel::kInfo, StrCat("node ", options_.id, " listens at ", http::UrlOf(http_->address()),
