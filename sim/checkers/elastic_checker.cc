@@ -162,7 +162,11 @@ Status ElasticChecker::CheckChange(const node::Shards::Part& part, const raft::R
 bool ElasticChecker::MayHaveData(NodeId node, GroupId group, LogIndex added_at) const {
   if (cluster_.node(node) == nullptr || cluster_.process(node).broken()) return true;
   const raft::Raft* const raft = cluster_.RaftOf(node, group);
-  return raft != nullptr && raft->log().last_index() >= std::max(added_at, LogIndex{1});
+  // After a restart, a node opens a replica only once it has applied the directory that names it.
+  if (raft == nullptr)
+    return cluster_.RaftOf(node, node::kSystemGroup) != nullptr &&
+           cluster_.node(node)->storage().Holds(group);
+  return raft->log().last_index() >= std::max(added_at, LogIndex{1});
 }
 
 std::pair<const node::Shards*, size_t> ElasticChecker::BestHolder(GroupId group) const {
