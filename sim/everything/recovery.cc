@@ -1,6 +1,7 @@
 // The recovery of a shard in the cluster that holds the restored state of all features.
 #include <algorithm>
 #include <iterator>
+#include <nlohmann/json.hpp>
 #include <vector>
 
 #include "sim/everything/restore.h"
@@ -20,10 +21,10 @@ void EraseIn(oracle::Dataset* data, const std::string& iri) {
 
 }  // namespace
 
-Status RestoredCluster::Eventually(Status (RestoredCluster::*step)()) {
+Status RestoredCluster::Eventually(const std::function<Status()>& step) {
   const Duration end = cluster_.world().now() + kRecoveryStepMax;
   while (true) {
-    Status done = (this->*step)();
+    Status done = step();
     if (done.ok() || cluster_.world().now() >= end) return done;
     cluster_.world().RunFor(seconds(1));
   }
@@ -45,6 +46,17 @@ Status RestoredCluster::RecoverShards() {
 Status RestoredCluster::CheckLedgerHasStarted() {
   const bool waits = node::PrivacyBed::Field(Ask("GET", ledger_path_), "state") == "starting";
   return waits ? Internal("the ledger does not begin its new origin") : OkStatus();
+}
+
+// The recovery may revive a batched update that the forced erasure has removed. Only an operator
+// may discard it again, so the repetition fails with an error that asks for that.
+bool RestoredCluster::RepetitionAwaitsOperator() {
+  const auto page = nlohmann::json::parse(Ask("GET", "/tasks?jobs=failing").body, nullptr,
+                                          /*allow_exceptions=*/false);
+  return page.contains("jobs") && std::ranges::any_of(page["jobs"], [](const nlohmann::json& job) {
+           return job.value("name", "") == "undone-erasures" &&
+                  job.dump().find("--force would discard") != std::string::npos;
+         });
 }
 
 Status RestoredCluster::CheckRecovery(Random& random) {
@@ -92,12 +104,20 @@ Status RestoredCluster::CheckRecovery(Random& random) {
   if (random.OneIn(2)) cluster_.world().RunFor(seconds(1));
   for (const NodeId lost : voters) cluster_.process(lost).Crash(CrashKind::kPower);
   cluster_.process(survivor).Start();
-  QR_RETURN_IF_ERROR(Eventually(&RestoredCluster::RecoverShards));
+  QR_RETURN_IF_ERROR(Eventually([this] { return RecoverShards(); }));
   // The cluster repeats the erasure by itself, unless the entry is lost too.
   if (listed() == listed_before) QR_RETURN_IF_ERROR(erase());
-  QR_RETURN_IF_ERROR(Annotate(Eventually(&RestoredCluster::CheckDatasets),
-                              StrCat("the erasure of ", subject, " in '", limit, "'")));
-  QR_RETURN_IF_ERROR(Eventually(&RestoredCluster::CheckLedgerHasStarted));
+  bool forced = false;
+  const auto check = [&]() -> Status {
+    if (!forced && RepetitionAwaitsOperator()) {
+      forced = true;
+      QR_RETURN_IF_ERROR(erase());
+    }
+    return CheckDatasets();
+  };
+  QR_RETURN_IF_ERROR(
+      Annotate(Eventually(check), StrCat("the erasure of ", subject, " in '", limit, "'")));
+  QR_RETURN_IF_ERROR(Eventually([this] { return CheckLedgerHasStarted(); }));
   return CheckIsNew(kept);
 }
 

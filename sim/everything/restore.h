@@ -3,6 +3,7 @@
 #ifndef QUADRAFT_SIM_EVERYTHING_RESTORE_H_
 #define QUADRAFT_SIM_EVERYTHING_RESTORE_H_
 
+#include <functional>
 #include <map>
 #include <string>
 
@@ -38,8 +39,9 @@ class RestoredCluster {
   Status CheckIsNew(const Keepsakes& kept);
   Status RecoverShards();
   Status CheckLedgerHasStarted();
+  bool RepetitionAwaitsOperator();
   // Lets time pass until `step` succeeds, and otherwise returns its last error.
-  Status Eventually(Status (RestoredCluster::*step)());
+  Status Eventually(const std::function<Status()>& step);
   http::Response Ask(const std::string& method, const std::string& target,
                      const std::string& body = {});
 
