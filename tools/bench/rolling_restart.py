@@ -55,8 +55,8 @@ def group_status(cluster: Cluster, node: int, group: int) -> Json:
     return next(row for row in cluster.get(node, "/status")["groups"] if row["group"] == group)
 
 
-def outdate(cluster: Cluster, stopped: int) -> list[int]:
-    """Writes until a shard of the stopped node has cut its log. Returns the shard's other voters."""
+def outdate(cluster: Cluster, stopped: int) -> tuple[int, int]:
+    """Writes until a shard of the stopped node has cut its log. Returns another voter and the group."""
     asked = cluster.nodes()[0]
     shard = next(row for row in cluster.get(asked, "/shards") if stopped in row["voters"])
     subject = next(
@@ -74,7 +74,7 @@ def outdate(cluster: Cluster, stopped: int) -> list[int]:
         cluster.update(others[0], update)
         groups = [group_status(cluster, node, shard["group"]) for node in others]
         if all(group["log_begins_after"] > held for group in groups):
-            return others
+            return others[0], shard["group"]
     raise Failure(f"shard {shard['shard']} does not cut its log")
 
 
@@ -82,7 +82,8 @@ def restart(cluster: Cluster, node: int) -> bool:
     """Returns true if `can-stop` was seen to protect another voter during the snapshot."""
     cluster.cli("node", "can-stop", str(node), "--wait", CAN_STOP_SECONDS)
     cluster.stop(node)
-    other = outdate(cluster, node)[0]
+    other, group = outdate(cluster, node)
+    cut = group_status(cluster, other, group)["log_begins_after"]
     cluster.start(node)
     begun, refusals = time.monotonic(), []
 
@@ -91,6 +92,8 @@ def restart(cluster: Cluster, node: int) -> bool:
         return cluster.call(node, "GET", "/readyz").status == 200
 
     cluster.wait_for(f"node {node} is ready", is_ready, pause=0.3)
+    held = group_status(cluster, node, group)["last_index"]
+    require(held >= cut, f"node {node} is ready with {held} entries of group {group}, whose log is cut at {cut}")
     installed = cluster.metric(node, "quadraft_raft_snapshots_installed_total")
     require(installed > 0, f"node {node} is ready before it has installed its snapshot")
     say(f"node {node} is ready after {time.monotonic() - begun:.1f} s and {installed:.0f} snapshots")
