@@ -31,6 +31,9 @@ CLIENT_PAUSE_SECONDS = 0.2
 BALLAST_LITERALS, BALLAST_LITERAL_BYTES = 30, 100_000
 BALLAST_WRITES_MAX = 20
 CAN_STOP_SECONDS = "120"
+# A peer keeps unsent entries until its next attempt to connect fails, which takes at most 1.5 s.
+# A node that returned earlier could catch up from them without a snapshot.
+QUEUE_DROP_SECONDS = 2
 
 
 def send_to_any_node(cluster: Cluster, first: int, path: str, body: str, headers: Headers) -> Answer:
@@ -84,6 +87,7 @@ def restart(cluster: Cluster, node: int) -> bool:
     cluster.stop(node)
     other, group = outdate(cluster, node)
     cut = group_status(cluster, other, group)["log_begins_after"]
+    time.sleep(QUEUE_DROP_SECONDS)
     cluster.start(node)
     begun, refusals = time.monotonic(), []
 
