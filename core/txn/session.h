@@ -71,7 +71,7 @@ struct SessionCommand {
   bool is_update() const { return kind == Kind::kUpdate || kind == Kind::kGuestUpdate; }
   Kind kind = Kind::kRegister;
   uint64_t time_ms = 0;  // As the leader counts it, from the time that it found in the state.
-  SessionId session;     // Of kRegister only the key, and kEnrolledSessionBit if the session is to have it.
+  SessionId session;     // A registration sets only the key, and kEnrolledSessionBit if it asks for an enrolled session.
   // kRegister
   uint64_t timeout_ms = 0;
   uint64_t sessions_max = 0;  // With this one; at least 1.
