@@ -141,7 +141,7 @@ test("inference is chosen for a query, and is saved with it for other users", as
   assert.equal(await other.locator("#planted").count(), 0);
   await saved.click();
   await other.getByRole("tab", { name }).waitFor();
-  await editor(other).getByText("SELECT").waitFor();
+  await editor(other).getByText("SELECT ?who").waitFor(); // The placeholder of an empty editor has "SELECT" too.
   assert.equal(await editor(other).innerText(), text);
   assert.equal(await answer(other).count(), 0);
   await button("Run", other).click();

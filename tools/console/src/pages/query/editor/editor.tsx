@@ -7,7 +7,7 @@ import { highlightSelectionMatches, search, searchKeymap } from "@codemirror/sea
 import { EditorState, Prec } from "@codemirror/state";
 import { drawSelection, EditorView, highlightSpecialChars, keymap, lineNumbers, placeholder } from "@codemirror/view";
 import { sparql } from "codemirror-lang-sparql";
-import { useEffect, useRef } from "preact/hooks";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import { completion } from "../complete/source";
 import { options } from "../options";
 import { openTab, write, type Tab } from "../tabs";
@@ -54,11 +54,12 @@ export function Editor({ tab, run, verdict }: Props) {
   const view = useRef<EditorView>(undefined);
   const latest = useRef(run);
   latest.current = run;
-  useEffect(() => {
+  // Layout effects change the text in the same frame as the tab, so that no keystroke goes to the former text.
+  useLayoutEffect(() => {
     view.current = new EditorView({ parent: box.current!, extensions: nonce });
     return () => view.current!.destroy();
   }, []);
-  useEffect(() => {
+  useLayoutEffect(() => {
     const shown = view.current!;
     shown.setState(stateOf(tab, () => latest.current()));
     return () => {
@@ -69,13 +70,13 @@ export function Editor({ tab, run, verdict }: Props) {
   }, [tab.id]);
   // The text was changed from elsewhere: an example, the history, a link. More may have been typed since this was rendered, so the tab
   // is asked and not the property.
-  useEffect(() => {
+  useLayoutEffect(() => {
     const shown = view.current!;
     const text = openTab.value.text;
     if (openTab.value.id !== tab.id || shown.state.doc.toString() === text) return;
     shown.dispatch({ changes: { from: 0, to: shown.state.doc.length, insert: text } });
   }, [tab.text]);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (!verdict) return;
     const shown = view.current!;
     const place = verdict === "good" ? {} : { selection: { anchor: Math.min(verdict.offset, shown.state.doc.length) }, scrollIntoView: true };
