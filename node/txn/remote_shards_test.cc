@@ -107,6 +107,40 @@ TEST(RemoteShardsTest, DistributedJoinReplacesADeadNode) {
 }
 
 // The reader holds no shard, and prefers node 2.
+// The reader has half of the shards, by which it plans the join before it has asked any node.
+// Every site of the other half fails while one of its shards has no leader.
+TEST(RemoteShardsTest, JoinThatFitsNoSingleNodeOutlastsAnElection) {
+  constexpr int kItems = 6000;
+  const NodeId reader{1};
+  ElasticCluster cluster(/*seed=*/1, {.nodes = 6, .shards = 6},
+                         [reader](NodeId id, NodeOptions* options) {
+                           options->eager_fast_paths = false;
+                           if (id != reader) return;
+                           options->query_memory_bytes_max = 2u << 20;
+                           options->query_spill_bytes_max = 0;
+                         });
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  std::string pairs = "INSERT DATA { ";
+  for (int i = 0; i < kItems; ++i)
+    StrAppend(&pairs, "<urn:n", i, "> <urn:tag> <urn:", i / 2, std::string(600, 'x'), "> . ");
+  ASSERT_EQ(cluster.Update(NodeId{2}, pairs + "}")->status, 200);
+  for (int round = 0; round < 12; ++round) {
+    const NodeId stopped(4 + round % 3);
+    std::string touch = "INSERT DATA { ";
+    for (size_t shard = 0; shard < 6; ++shard)
+      StrAppend(&touch, cluster.SubjectIn(shard), " <urn:round> ", round, " . ");
+    ASSERT_EQ(cluster.Update(reader, touch + "}")->status, 200);
+    cluster.process(stopped).Pause();
+    cluster.world().After(milliseconds(1000), [&] { cluster.process(stopped).Resume(); });
+    cluster.world().RunFor(milliseconds(200 + 50 * round));
+    EXPECT_EQ(
+        cluster.Select(reader, "SELECT (COUNT(*) AS ?n) { ?x <urn:tag> ?t . ?y <urn:tag> ?t }"),
+        StrCat(2 * kItems, "\n"))
+        << round;
+    cluster.world().RunFor(seconds(5));
+  }
+}
+
 class OlderReplicaTest : public testing::Test {
  protected:
   static constexpr NodeId kReader{4}, kNearest{2};

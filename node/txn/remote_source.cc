@@ -81,6 +81,7 @@ class RemoteShards::Source : public sparql::ShardSource {
     return nodes;
   }
 
+  void ForgetFailedSites() override { reading_->failed_sites.clear(); }
   uint64_t BeginJoin() override { return ++reading_->joins; }
 
   void AskSite(const Site& site, const std::string& question, Done done) override {

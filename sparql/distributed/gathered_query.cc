@@ -336,6 +336,8 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
     // Estimates miss skew and long texts, so a central join may turn out too large.
     if (IsOverOwnLimit(status) && may_distribute_) {
       options.joins = JoinStrategy::kNeverCentral;
+      // All sites of a shard fail during its election, which the central join has waited out.
+      options.shards->ForgetFailedSites();
       const Status distributed = co_await BeginAnew(options, start);
       if (!absl::IsResourceExhausted(distributed)) status = distributed;
     }

@@ -243,6 +243,9 @@ TEST_F(DistributedJoinTest, CentralJoinThatOverflowsIsDistributed) {
   Load(600, /*tag_bytes=*/12'000);
   options_.limits.memory_bytes_max = 4u << 20;
   EXPECT_EQ(Ask(kPairs).value_or(""), "n\r\n1200\r\n");
+  // The client should retry, and not be told that the query is too large.
+  shards_->FailJoins();
+  EXPECT_TRUE(absl::IsUnavailable(Ask(kPairs).status()));
   options_.joins = JoinStrategy::kCentral;
   EXPECT_TRUE(absl::IsResourceExhausted(Ask(kPairs).status()));
 }

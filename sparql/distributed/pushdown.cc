@@ -178,6 +178,10 @@ Task<StatusOr<bool>> Pushdown::RunJoin() {
     }
     join_ = nullptr;
   }
+  if (state == State::kLost && options_.joins == JoinStrategy::kNeverCentral) {
+    co_return Unavailable(
+        "the join is too large for one node, and the nodes that would share it are failing");
+  }
   if (has_run || state == State::kLost) options_.joins = JoinStrategy::kCentral;
   co_return state == State::kFinished;
 }

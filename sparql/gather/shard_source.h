@@ -82,6 +82,8 @@ class ShardSource {
   virtual std::vector<uint64_t> ChooseNodes(const std::vector<size_t>& shards, bool evenly) {
     return std::vector<uint64_t>(shards.size());
   }
+  // Lets ChooseNodes choose the nodes again that have failed AskSite.
+  virtual void ForgetFailedSites() {}
   // Returns a higher number at each call. A site forgets a join when it learns of a later one.
   virtual uint64_t BeginJoin() { return 0; }
   // This works like Ask, but tries no other node, and an error does not end the read.

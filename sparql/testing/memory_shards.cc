@@ -202,7 +202,8 @@ void MemoryShards::AskSite(const Site& site, const std::string& question, Done d
 
 Task<void> MemoryShards::ServeSite(Site site, std::string question, Done done) {
   // A join has many more questions than a fragment, and most joins should finish.
-  const bool fails = ++questions_ == failing_question_ || (Fails() && (site.join == 0 || Fails()));
+  const bool fails = ++questions_ == failing_question_ || (fails_joins_ && site.join != 0) ||
+                     (Fails() && (site.join == 0 || Fails()));
   co_await Sleep(executor_, microseconds(random_.Between(100, 900)));
   OpenJoin& join = joins_by_node_[site.node];
   if (fails) join = {};

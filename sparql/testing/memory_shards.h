@@ -82,6 +82,8 @@ class MemoryShards : public ShardSource, public std::enable_shared_from_this<Mem
   // The site that gets the question or the fetch with this number, counted from now, loses all
   // that it holds.
   void FailSiteAt(uint64_t number) { failing_question_ = questions_ + number; }
+  // From now on every question of a distributed join fails.
+  void FailJoins() { fails_joins_ = true; }
   // Gives the sites a spill space, for example.
   void LimitSites(QueryLimits limits) { site_limits_ = std::move(limits); }
 
@@ -126,6 +128,7 @@ class MemoryShards : public ShardSource, public std::enable_shared_from_this<Mem
   QueryLimits site_limits_;
   std::map<std::vector<size_t>, OpenSite> sites_;
   std::map<uint64_t, OpenJoin> joins_by_node_;
+  bool fails_joins_ = false;
   TaskScope tasks_;
 };
 
