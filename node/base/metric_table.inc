@@ -36,6 +36,8 @@ QR_COUNTER(update_conflicts_total, "quadraft_update_conflicts_total", "",
            "Evaluations of updates that were repeated because of a conflicting write.")
 QR_COUNTER(queries_relayed_total, "quadraft_queries_relayed_total", "",
            "Queries passed to a node with all shards.")
+QR_COUNTER(query_relay_failures_total, "quadraft_query_relay_failures_total", "",
+           "Relayed queries that this node then ran itself.")
 QR_COUNTER(updates_forwarded_total, "quadraft_updates_forwarded_total", "",
            "Updates forwarded to the leader.")
 QR_COUNTER(update_batches_total, "quadraft_update_batches_total", "",

@@ -6,6 +6,7 @@
 
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "node/auth/access.h"
 #include "node/base/errors.h"
 #include "node/http/cors.h"
 #include "node/query/read_set.h"
@@ -28,7 +29,12 @@ void QueryRelay::Offer(const http::Request& request, http::ResponseWriter& write
   const std::vector<NodeId>& holders = node_.shards.holders_of_all();
   if (holders.empty() || std::ranges::count(holders, node_.self) > 0 ||
       request.body.size() > kBodyBytesMax ||
-      node_.system.formats() < replica::kWireVersionRelayedQueries)
+      node_.system.formats() < replica::kWireVersionRelayedQueries ||
+      http::Find(request.headers, "content-type").starts_with("application/sparql-update"))
+    return;
+  LiveSettings& settings = node_.settings;
+  if (!settings.Switch("query-relay") || !settings.Switch("query-pushdown") ||
+      settings.Value("query-joins").front() != "auto")
     return;
   if (enabled_ || SIM_MAYBE("query-relayed") || QR_MUTANT("relay-without-rights"))
     writer.notes().scope = std::make_shared<OfferedRequest>(request);
@@ -42,10 +48,6 @@ bool QueryRelay::Takes(const sparql::Query& query, const QueryRequest& run,
   // The freshness of a stale read is this node's, and each node has its own list of services.
   if (run.freshness.consistency != sparql::Consistency::kLinearizable ||
       (query.pattern != nullptr && sparql::HasService(*query.pattern)))
-    return false;
-  LiveSettings& settings = node_.settings;
-  if (!settings.Switch("query-relay") || !settings.Switch("query-pushdown") ||
-      settings.Value("query-joins").front() != "auto")
     return false;
   // Each node counts a user's queries by itself.
   if (node_.access.LimitsOf(run.by).queries != 0) return false;
@@ -67,12 +69,16 @@ Task<void> QueryRelay::Serve(sparql::Query query, QueryRequest run, http::Respon
       node_.metrics.queries_relayed_total.Add();
       co_return;
     }
-    const bool is_late = absl::IsFailedPrecondition(sent);
-    if (is_late)
-      sent = sparql::WithAdvice(DeadlineExceeded(sent.message()), MoreTimeAdvice(run.vendor));
+    if (absl::IsDeadlineExceeded(sent)) remote_shards_.Avoid(*holder);
+    const bool is_late = node_.env.clock().Now() >= run.deadline;
+    if (is_late) {
+      sent =
+          sparql::WithAdvice(DeadlineExceeded("the query has not ended in time on node ", *holder),
+                             MoreTimeAdvice(run.vendor));
+    }
     if (is_late || absl::IsCancelled(sent))
       co_return RespondError(writer, sparql::AsReadError(run.vendor, sent), run.accept);
-    if (absl::IsDeadlineExceeded(sent)) remote_shards_.Avoid(*holder);
+    node_.metrics.query_relay_failures_total.Add();
   }
   co_await node_.queries.Serve(std::move(query), std::move(run), std::move(writer));
 }

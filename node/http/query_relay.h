@@ -13,6 +13,8 @@
 
 #include "node/http/handlers.h"
 #include "node/interactive/relay_sender.h"
+#include "node/query/queries.h"
+#include "node/query/query_resources.h"
 #include "node/txn/remote_shards.h"
 
 namespace quadraft::node {
@@ -29,7 +31,7 @@ class QueryRelay {
         sender_(node.env, node.rpc, *node.resources.signer),
         enabled_(enabled) {}
 
-  // Keeps a copy of the request with `writer`, if another node holds all shards.
+  // Keeps a copy of a request that may be a query with `writer`, if another node holds all shards.
   void Offer(const http::Request& request, http::ResponseWriter& writer) const;
   bool Takes(const sparql::Query& query, const QueryRequest& run,
              http::ResponseWriter& writer) const;

@@ -24,9 +24,10 @@ class QueryRelayTest : public testing::Test {
     ASSERT_EQ(cluster_.Update(kWithoutShards, StrCat("INSERT DATA { ", quads, "}"))->status, 200);
   }
 
-  uint64_t Relayed() {
+  uint64_t Relayed() { return Metric("quadraft_queries_relayed_total"); }
+  uint64_t Metric(std::string_view metric) {
     const std::string page = cluster_.Ask(kWithoutShards, "GET", "/metrics").body;
-    const std::string name = "\nquadraft_queries_relayed_total ";
+    const std::string name = StrCat("\n", metric, " ");
     return std::stoull(page.substr(page.find(name) + name.size()));
   }
 
@@ -63,6 +64,8 @@ TEST_F(QueryRelayTest, QueriesGoOnWhileAnyOneHolderIsSilent) {
     cluster_.process(silent).Start();
     ASSERT_TRUE(cluster_.WaitUntilSettled());
   }
+  EXPECT_LT(Relayed(), 30);
+  EXPECT_EQ(Relayed() + Metric("quadraft_query_relay_failures_total"), 30);
 }
 
 TEST_F(QueryRelayTest, AHolderThatStopsFinishesItsAnswerFirst) {

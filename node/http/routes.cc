@@ -198,7 +198,9 @@ void Routes::Dispatch(const Path& path, http::Request&& request, http::ResponseW
   const auto handle = [this, &path](http::Request&& plain, http::ResponseWriter&& to) {
     ServiceSet& services = parts_.dispatcher.services;
     if (TransactionHandler::Concerns(plain)) return services.Get<TransactionHandler>().Serve(path, std::move(plain), std::move(to));
-    if (parts_.query_relay != nullptr) parts_.query_relay->Offer(plain, to);
+    const auth::Right needed = RightFor(path, plain.method);
+    if (parts_.query_relay != nullptr && (needed == auth::kReadData || needed == auth::kReadOrWrite))
+      parts_.query_relay->Offer(plain, to);
     parts_.dispatcher.Serve(path, std::move(plain), std::move(to));
   };
   if (!RequestDecoder::IsCoded(request)) return handle(std::move(request), std::move(writer));

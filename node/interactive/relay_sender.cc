@@ -121,19 +121,18 @@ Task<Status> RelaySender::Run(Exchange exchange, const http::Request& request, h
                               http::ResponseWriter& writer) {
   exchange.number = env_.random("interactive/relay").Next();
   StatusOr<proto::RelayedPiece> piece = co_await Push(exchange, request);
-  if (exchange.transaction.empty()) exchange.timeout = 2 * kRelayPollMax;
+  if (exchange.is_query()) exchange.timeout = 2 * kRelayPollMax;
   while (piece.ok() && piece->status() == 0 && !writer.client_gone()) {
     // The other node may allow more time than this one.
     if (env_.clock().Now() >= exchange.deadline) {
-      piece = FailedPrecondition("the query has not ended in time on node ", exchange.home);
+      piece = Aborted("its answer has not begun in time");
     } else {
       piece = co_await Call(exchange, RelayCall::PULL);
     }
   }
   Status status = piece.status();
   if (piece.ok() && piece->status() == 0) status = Cancelled("the client has gone");
-  if (status.ok() && exchange.transaction.empty() &&
-      (piece->status() == 429 || piece->status() == 503))
+  if (status.ok() && exchange.is_query() && (piece->status() == 429 || piece->status() == 503))
     status = Unavailable("it has refused the query");
   const bool begins = status.ok();
   if (begins) {
@@ -144,7 +143,7 @@ Task<Status> RelaySender::Run(Exchange exchange, const http::Request& request, h
       if (std::ranges::find(common, one) == common.end())
         response.headers.push_back(std::move(one));
     }
-    if (exchange.transaction.empty())
+    if (exchange.is_query())
       response.headers.emplace_back("quadraft-served-by", StrCat(exchange.home));
     if (piece->whole()) {
       TakeRelayedNotes(*piece, &writer.notes());

@@ -54,8 +54,7 @@ class RelaySender {
   Task<Status> Forward(InteractiveId id, const http::Request& request, http::Headers common,
                        http::ResponseWriter& writer);
   // Does the same for a query outside any transaction. It also fails if `node` is unavailable or
-  // too busy for the query, and waits less long for the answer to begin. FailedPrecondition means
-  // that the answer has not begun by `deadline`.
+  // too busy for the query, and if the answer has not begun by `deadline`.
   Task<Status> ForwardQuery(NodeId node, const http::Request& request, MonotonicTime deadline,
                             const std::atomic<bool>& cancelled, http::Headers common,
                             http::ResponseWriter& writer);
@@ -74,6 +73,8 @@ class RelaySender {
     Duration timeout = kRelayTimeout;
     MonotonicTime deadline = MonotonicTime::max();
     const std::atomic<bool>* cancelled = nullptr;
+
+    bool is_query() const { return transaction.empty(); }
   };
 
   Task<Status> Run(Exchange exchange, const http::Request& request, http::Headers common,

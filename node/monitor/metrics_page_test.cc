@@ -45,7 +45,7 @@ const std::set<std::string>& Quiet() {
       "quadraft_fragment_cache_bytes", "quadraft_fragment_cache_hits_total", "quadraft_fragment_cache_misses_total",
       "quadraft_fragment_cache_evictions_total", "quadraft_fragments_running",
       // See node/http/query_relay_test.cc and node/update/enrolments_test.cc.
-      "quadraft_queries_relayed_total", "quadraft_session_enrolments_total",
+      "quadraft_queries_relayed_total", "quadraft_query_relay_failures_total", "quadraft_session_enrolments_total",
   };
   return names;
 }
