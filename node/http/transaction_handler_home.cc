@@ -270,9 +270,9 @@ Task<void> TransactionHandler::AnswerLateCommit(InteractiveId id, TransactionEnd
     const bool counted = co_await MayLearnCounts(node_.env.executor(), node_.access, &mutation);
     const StatusOr<proto::MutationResponse> recorded =
         co_await node_.mutations.Run(std::move(mutation), time.deadline, time.leader_timeout);
-    const Timestamp registered = txn::RegisteredAt(LogIndex(parameters->session->number()));
+    const LogIndex session(parameters->session->number());
     const Status told =
-        CheckSessionKnows(recorded, registered < LastRecoveryIn(transactions_.records()));
+        CheckSessionKnows(recorded, PredatesRecovery(session, transactions_.records()));
     if (told.ok()) co_return updates.Respond(recorded, Success(), counted, accept, writer);
     // That this request has done nothing says nothing about the commit.
     ending = {.why = told};

@@ -71,7 +71,7 @@ Status SessionError(const proto::MutationResponse& response) {
   switch (static_cast<SessionVerdict>(response.session_verdict())) {
     case SessionVerdict::kUnknownSession:
       return sparql::Gone(
-          "the session is not known: it expired, was closed, or had to make room. This request did nothing; whether an earlier copy of it was done is not known: check the data, then register a new session (POST /sessions)");
+          "the session is not known: it expired, was closed, had to make room, or ended with a recovery or a restore. This request did nothing; whether an earlier copy of it was done is not known: check the data, then register a new session (POST /sessions)");
     case SessionVerdict::kSequenceTooOld:
       return sparql::Gone(StrCat("the session keeps outcomes from sequence ", response.kept_from(),
                                  " on. This request did nothing; whether an earlier copy of it was done is not known: check the data"));

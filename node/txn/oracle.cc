@@ -7,6 +7,7 @@
 #include "core/base/bytes.h"
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "core/txn/session.h"
 
 namespace quadraft::node {
 namespace {
@@ -350,6 +351,10 @@ std::string Oracle::LastRecovery() const {
 
 Timestamp ReservedTimestampIn(const txn::RecordTable& records) {
   return TimestampInRecord(records, kTimestampsRecord);
+}
+
+bool PredatesRecovery(LogIndex session, const txn::RecordTable& records) {
+  return txn::RegisteredAt(session) < LastRecoveryIn(records);
 }
 
 Timestamp LastRecoveryIn(const txn::RecordTable& records) {

@@ -59,6 +59,8 @@ Timestamp ReservedTimestampIn(const txn::RecordTable& records);
 // Returns the timestamp of the last recovery of any shard, or zero. The dataset at an earlier
 // timestamp may have had updates that it lacks now.
 Timestamp LastRecoveryIn(const txn::RecordTable& records);
+// Returns true if the session with that number was registered before the last recovery.
+bool PredatesRecovery(LogIndex session, const txn::RecordTable& records);
 
 class Oracle {
  public:

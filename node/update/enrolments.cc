@@ -54,7 +54,7 @@ Task<Enrolments::Response> Enrolments::Run(PendingUpdate update, Duration leader
   }
   const PendingUpdate about{.request = update.request, .deadline = update.deadline};
   const proto::SessionRequest& session = about.request->session();
-  if (txn::RegisteredAt(IdOf(session).index) < LastRecoveryIn(shards_.system().state().records())) {
+  if (PredatesRecovery(IdOf(session).index, shards_.system().state().records())) {
     // A recovery has ended the session (rule E12), and its home may have lost some of its buckets.
     const proto::MutationResponse ended =
         Sessions::ResponseOf(Sessions::Decoded(session), SessionHasEnded());

@@ -41,8 +41,8 @@ StatusOr<txn::SessionCommand> SessionChange::BeginCommand() {
                        KeyWithHomeIn(parts_.buckets, command.session.key)};
   }
   // A recovery may have cost the home the end of the session, after which guests were dropped.
-  const Timestamp recovered = LastRecoveryIn(parts_.system.state().records());
-  if (command.kind == Kind::kEnrol && txn::RegisteredAt(command.session.index) < recovered)
+  if (command.kind == Kind::kEnrol &&
+      PredatesRecovery(command.session.index, parts_.system.state().records()))
     command.kind = Kind::kClose;
   if (command.kind != Kind::kRelease) return command;
   const std::shared_ptr<EnrolmentTable> table = parts_.leader->enrolments();

@@ -132,7 +132,9 @@ inline bool InSession(const proto::MutationRequest& request) {
 
 // Returns true if a request may be sent again although its outcome is unknown.
 inline bool IsRepeatable(const proto::MutationRequest& request) {
-  return InSession(request) || request.session().kind() >= proto::SessionRequest::ENROL;
+  const proto::SessionRequest::Kind kind = request.session().kind();
+  return InSession(request) || kind == proto::SessionRequest::ENROL ||
+         kind == proto::SessionRequest::RELEASE || kind == proto::SessionRequest::ASK;
 }
 
 // Returns the response to an update outside a session.
