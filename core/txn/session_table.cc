@@ -165,7 +165,7 @@ void SessionTable::Register(const SessionCommand& command, LogIndex index) {
   while (open() >= command.sessions_max && !QR_MUTANT("session-table-not-cut")) {
     SIM_SOMETIMES(true, "session-evicted");
     ++counters_.evicted;
-    Remove(by_deadline_.begin()->second);
+    Remove(by_idleness_.begin()->second);
   }
   // Release eacbf9c began restored logs below the numbers of restored sessions. The restored session
   // keeps its number, as it does on replicas of that release, and the new one is unknown.
@@ -175,7 +175,7 @@ void SessionTable::Register(const SessionCommand& command, LogIndex index) {
   auto session = std::make_shared<Session>();
   session->id = {index, command.session.key};
   session->timeout_ms = command.timeout_ms;
-  session->deadline_ms = summary_.clock_ms + command.timeout_ms;
+  session->deadline_ms = summary_.clock_ms + command.timeout_ms + session->TermMs();
   Add(std::move(session));
 }
 
@@ -190,6 +190,7 @@ void SessionTable::Add(std::shared_ptr<Session> session) {
     guests_.insert(number);
   } else {
     by_deadline_.emplace(session->deadline_ms, number);
+    by_idleness_.insert(session->IdlenessKey());
   }
   sessions_.emplace(number, std::move(session));
 }
@@ -204,6 +205,7 @@ void SessionTable::Remove(LogIndex number) {
   outcomes_ -= session.outcomes.size();
   --summary_.count;
   by_deadline_.erase({session.deadline_ms, number});
+  by_idleness_.erase(session.IdlenessKey());
   guests_.erase(number);
   changed_.insert(number);
   sessions_.erase(found);
@@ -232,11 +234,11 @@ void SessionTable::Use(const SessionCommand& command) {
   Session& session = Mutable(number);
   summary_.digest.Subtract(session.Print());
   if (!session.is_guest) {
-    const uint64_t term_ms = command.kind == SessionCommand::Kind::kEnrol ? EnrolmentTermMs(session.timeout_ms) : 0;
-    const uint64_t promised_ms = IsEnrolled(number) ? session.deadline_ms : 0;
     by_deadline_.erase({session.deadline_ms, number});
-    session.deadline_ms = std::max(promised_ms, summary_.clock_ms + session.timeout_ms + term_ms);
+    by_idleness_.erase(session.IdlenessKey());
+    session.deadline_ms = summary_.clock_ms + session.timeout_ms + session.TermMs();
     by_deadline_.emplace(session.deadline_ms, number);
+    by_idleness_.insert(session.IdlenessKey());
   }
   session.kept_from = std::max(session.kept_from, command.kept_from);
   summary_.digest.Add(session.Print());

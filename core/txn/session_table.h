@@ -13,6 +13,7 @@
 #ifndef QUADRAFT_CORE_TXN_SESSION_TABLE_H_
 #define QUADRAFT_CORE_TXN_SESSION_TABLE_H_
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <memory>
@@ -112,6 +113,9 @@ class SessionTable {
     // A guest has neither a timeout nor a deadline.
     bool is_guest = false;
     std::vector<BucketRange> enrolled_in = {};
+    // Returns how much longer than its timeout the session lasts.
+    uint64_t TermMs() const { return IsEnrolled(id.index) ? EnrolmentTermMs(timeout_ms) : 0; }
+    std::pair<uint64_t, LogIndex> IdlenessKey() const { return {deadline_ms - std::min(deadline_ms, TermMs()), id.index}; }
     Hash128 Print() const;
     // These two handle the fields that only the row of an enrolled session has.
     void PutEnrolment(std::string* out) const;
@@ -135,6 +139,9 @@ class SessionTable {
 
   std::map<LogIndex, std::shared_ptr<Session>> sessions_;
   std::set<std::pair<uint64_t, LogIndex>> by_deadline_;
+  // This is the order of eviction. It leaves out the terms of enrolled sessions, by which abandoned
+  // ones would outlast all others.
+  std::set<std::pair<uint64_t, LogIndex>> by_idleness_;
   std::set<LogIndex> guests_;
   std::set<LogIndex> changed_;
   SessionSummary summary_;

@@ -48,11 +48,26 @@ TEST_F(GuestTableTest, TheHomeJoinsTheRangesThatItEnrols) {
 TEST_F(GuestTableTest, AnEnrolmentRenewsTheSessionAndAQuestionDoesNot) {
   Apply(home_, {.kind = Kind::kEnrol, .time_ms = 100, .buckets = {0, 1}});
   // An update at the home must not shorten what the other shard was promised.
-  Apply(home_, {.kind = Kind::kUpdate, .time_ms = 101, .sequence = 1});
+  Apply(home_, {.kind = Kind::kUpdate, .time_ms = 100, .sequence = 1});
   const uint64_t end_ms = 100 + kTimeoutMs + EnrolmentTermMs(kTimeoutMs);
   EXPECT_EQ(Apply(home_, {.kind = Kind::kEnrol, .time_ms = end_ms}), SessionVerdict::kDone);
   EXPECT_EQ(Apply(home_, {.kind = Kind::kEnrol, .time_ms = end_ms + 1}),
             SessionVerdict::kUnknownSession);
+}
+
+TEST_F(GuestTableTest, AnAbandonedSessionIsEvictedBeforeNewerOnesOfEitherKind) {
+  for (const uint64_t kind : {uint64_t{0}, kEnrolledSessionBit}) {
+    SessionTable home = home_;
+    Apply(home, {.kind = Kind::kEnrol, .time_ms = 1, .buckets = {0, 1}});
+    for (const uint64_t time_ms : {2, 3}) {
+      home.RegisterAs({.time_ms = time_ms,
+                       .session = {LogIndex(kind), 7},
+                       .timeout_ms = kTimeoutMs,
+                       .sessions_max = 2},
+                      LogIndex(20 + time_ms));
+    }
+    EXPECT_EQ(home.Numbers(), (std::vector{LogIndex(kind + 22), LogIndex(kind + 23)}));
+  }
 }
 
 TEST_F(GuestTableTest, AGuestNeverExpiresAndLeavesWithItsRelease) {
