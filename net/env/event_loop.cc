@@ -32,6 +32,11 @@ int64_t ReadClock(clockid_t id) {
 MonotonicTime SystemClock::Now() const {
   return MonotonicTime(Duration(ReadClock(CLOCK_BOOTTIME)));  // CLOCK_MONOTONIC stands still while the machine sleeps.
 }
+MonotonicTime EventLoop::ExpiringClock::Now() const {
+  constexpr Duration kBeyondDeadlines = seconds(int64_t{10} * 365 * 24 * 3600);
+  const MonotonicTime now = SystemClock::Now();
+  return has_expired.load(std::memory_order_relaxed) ? now + kBeyondDeadlines : now;
+}
 WallTime SystemClock::WallNow() const { return WallTime{ReadClock(CLOCK_REALTIME) / 1000}; }
 
 struct EventLoop::Registration {

@@ -64,6 +64,10 @@ class EventLoop : public Executor {
   // Shutdown calls `stop` first, to end other threads that post to this loop. There is one at most.
   void BeforeShutdown(Closure stop) { before_shutdown_ = std::move(stop); }
 
+  // Sets the monotonic clock far ahead. The work that Shutdown waits for then ends at its next
+  // check of a deadline. Call this only when the loop will not run again.
+  void ExpireDeadlines() { clock_.has_expired.store(true, std::memory_order_relaxed); }
+
   Clock& clock() { return clock_; }
   // The number of the current round.
   uint64_t round() const { return round_; }
@@ -88,7 +92,11 @@ class EventLoop : public Executor {
   void CompactTimers();
   void Wake();
 
-  SystemClock clock_;
+  struct ExpiringClock final : SystemClock {
+    MonotonicTime Now() const override;
+    std::atomic<bool> has_expired = false;
+  };
+  ExpiringClock clock_;
   Fd epoll_;
   Fd wake_;
   std::atomic<bool> stop_{false};

@@ -39,4 +39,17 @@ read -r done errors <"$folder/outcome"
 [ "$done" -gt 0 ] || fail "nothing was written"
 held=$("$quadraft" query -e "$all" -o csv 'SELECT (COUNT(*) AS ?n) { ?s <http://e/n> ?o }' | tail -n 1 | tr -d '\r')
 [ "$held" -eq "$done" ] || fail "$done writes acknowledged, $held there"
+
+# A node that is told twice does not wait for its workers. This query would run for an hour.
+values="{ $(seq -s ' ' 1000) }"
+endless="SELECT (SUM(?a * ?b * ?c * ?d) AS ?n) { VALUES ?a $values VALUES ?b $values VALUES ?c $values VALUES ?d $values }"
+curl -s -o /dev/null "$(url 2)/sparql?timeout=3600000" --data-urlencode "query=$endless" &
+writers=$!
+until curl -fsS "$(url 2)/queries" | grep -q VALUES; do
+  kill -0 "$writers" || fail "the endless query has ended"
+  sleep 0.1
+done
+sleep 0.2
+kill -INT "${node_pids[2]}"
+stop_node 2
 echo "restarts: ok, $done writes of $clients clients through $restarts restarts of leaders, no error"

@@ -357,6 +357,8 @@ int Running::Run(SignalWatch& signals) {
   tasks_.Spawn(RelieveMemory());
   load_ != nullptr ? loading_.Spawn(LoadFiles()) : AnnounceReadiness();
   env_->Run();
+  // A worker may still run a query, an update or a fragment, whose result nobody will take.
+  env_->loop().ExpireDeadlines();
   env_->loop().Shutdown();  // No worker may touch the node while it is destroyed.
   loading_.DestroyAll();
   tasks_.DestroyAll();
