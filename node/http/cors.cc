@@ -37,7 +37,7 @@ http::Headers CorsHeaders(const http::Request& request, std::string_view allowed
   const bool any = Lists(allowed, "*");
   if (!any && !Lists(allowed, origin)) return {};
   http::Headers headers = {{"access-control-allow-origin", std::string(any ? "*" : origin)},
-                           {"access-control-expose-headers", "location, allow, retry-after, etag, quadraft-outcome, quadraft-timestamp, quadraft-mark, quadraft-cursor, quadraft-more, quadraft-warning"}};
+                           {"access-control-expose-headers", "location, allow, retry-after, etag, quadraft-outcome, quadraft-timestamp, quadraft-mark, quadraft-cursor, quadraft-more, quadraft-warning, quadraft-served-by"}};
   if (!any) headers.emplace_back("vary", "origin");
   if (request.method == "OPTIONS" && !http::Find(request.headers, "access-control-request-method").empty()) {
     headers.emplace_back("access-control-allow-methods", MethodsOf(request.path, api));

@@ -27,6 +27,8 @@ struct OfferedRequest : http::RequestScope {
 
 void QueryRelay::Offer(const http::Request& request, http::ResponseWriter& writer) const {
   const std::vector<NodeId>& holders = node_.shards.holders_of_all();
+  // The relay would give the head of a stream the length of its missing body.
+  if (request.method == "HEAD") return;
   if (holders.empty() || std::ranges::count(holders, node_.self) > 0 ||
       request.body.size() > kBodyBytesMax ||
       node_.system.formats() < replica::kWireVersionRelayedQueries ||

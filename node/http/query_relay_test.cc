@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "net/http/percent.h"
 #include "node/testing/elastic_cluster.h"
 
 namespace quadraft::node {
@@ -43,6 +44,21 @@ TEST_F(QueryRelayTest, OnlyAFreshQueryThatIsNotSelectiveIsRelayed) {
   const http::Request stale = SimCluster::QueryRequest(kJoin, "consistency=local", "text/csv");
   EXPECT_EQ(cluster_.Call(kWithoutShards, stale)->status, 200);
   EXPECT_EQ(Relayed(), 1);
+}
+
+TEST_F(QueryRelayTest, NeitherAHeadRequestNorADrainedHolderIsUsed) {
+  const http::Request head{
+      .method = "HEAD", .path = "/sparql", .query = StrCat("query=", http::PercentEncode(kJoin))};
+  EXPECT_EQ(cluster_.Call(kWithoutShards, head)->status, 200);
+  EXPECT_EQ(Relayed(), 0);
+  ASSERT_LT(cluster_.Ask(NodeId{2}, "POST", "/drain").status, 300);
+  for (int i = 0; i < 20; ++i) {
+    const auto answer =
+        cluster_.Call(kWithoutShards, SimCluster::QueryRequest(kJoin, "", "text/csv"));
+    EXPECT_EQ(answer->body, "n\r\n4950\r\n");
+    EXPECT_NE(http::Find(answer->headers, "quadraft-served-by"), "2");
+  }
+  EXPECT_GT(Relayed(), 0);
 }
 
 TEST_F(QueryRelayTest, ALongAnswerArrivesWhole) {

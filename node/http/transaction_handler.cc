@@ -8,6 +8,7 @@
 #include "node/api/responses.h"
 #include "node/auth/owner_name.h"
 #include "node/base/errors.h"
+#include "node/cluster/draining.h"
 #include "node/http/blazegraph.h"
 #include "node/http/cors.h"
 #include "node/http/dataset_routing.h"
@@ -61,7 +62,7 @@ TransactionHandler::TransactionHandler(const FeatureContext& node)
 void TransactionHandler::ServeRelayedQuery(http::Request request, http::ResponseWriter writer) {
   const Path* const path = dispatcher_.api.Find(request.path).path;
   Status serves = node_.shards.CheckServesData();
-  if (path == nullptr || is_stopping_ || node_.shards.has_left())
+  if (path == nullptr || is_stopping_ || node_.draining.on() || node_.shards.has_left())
     serves = Unavailable("this node cannot serve it");
   if (!serves.ok()) return RespondError(writer, serves, AcceptOf(request));
   dispatcher_.Serve(*path, std::move(request), std::move(writer));

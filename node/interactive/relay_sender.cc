@@ -154,6 +154,9 @@ Task<Status> RelaySender::Run(Exchange exchange, const http::Request& request, h
     writer.StartStream(response.status, std::move(response.headers)).IgnoreError();
     status = co_await Stream(exchange, *std::move(piece), writer);
     if (status.ok()) co_return status;
+    if (writer.notes().reason.empty() && !writer.client_gone())
+      writer.notes().reason =
+          StrCat("the answer of node ", exchange.home, " broke off: ", Message(status));
     writer.Abort(Message(status));
   }
   RelayCall cancel;
