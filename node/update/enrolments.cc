@@ -36,7 +36,9 @@ bool SaysEnded(const proto::MutationResponse& response) {
 // Whatever became of a request about the session, the update itself has done nothing.
 Status AsRefusalOfUpdate(const Status& status) {
   if (!absl::IsDeadlineExceeded(status)) return status;
-  return Unavailable("nothing was done: a shard of the session did not answer in time; retry");
+  return Unavailable(
+      "nothing was done: a shard of the session did not answer in time (`quadraft shard list` "
+      "shows which); retry");
 }
 
 }  // namespace

@@ -62,6 +62,7 @@ Status WithoutLeader(const Shards& shards, ShardId shard) {
 std::string CauseOf(const Status& attempt) {
   absl::string_view cause = attempt.message();
   absl::ConsumePrefix(&cause, "nothing was done: ");
+  absl::ConsumeSuffix(&cause, ", and check that a majority of the nodes runs");
   absl::ConsumeSuffix(&cause, "; retry");
   absl::ConsumeSuffix(&cause, "; the outcome is unknown");
   return std::string(cause);
