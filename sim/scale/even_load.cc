@@ -6,6 +6,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_split.h"
+#include "node/txn/oracle.h"
 
 namespace quadraft::sim {
 namespace {
