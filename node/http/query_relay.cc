@@ -10,8 +10,11 @@
 #include "node/base/errors.h"
 #include "node/http/cors.h"
 #include "node/query/read_set.h"
+#include "sparql/algebra/search_vocabulary.h"
 #include "sparql/distributed/gathered_query.h"
 #include "sparql/federation/federation.h"
+#include "sparql/fragment/demand.h"
+#include "sparql/planner/query_traits.h"
 #include "sparql/protocol/errors.h"
 #include "sparql/protocol/vendor_errors.h"
 
@@ -57,10 +60,21 @@ bool QueryRelay::Takes(const sparql::Query& query, const QueryRequest& run,
   return !sparql::IsStreamed(query) && SelectivePatternsOf(query, PatternsReadBy(query)).empty();
 }
 
+void QueryRelay::BreakTiesIfRelayed(http::ResponseWriter& writer, sparql::Query* query) const {
+  if (std::dynamic_pointer_cast<Received>(writer.notes().scope) == nullptr) return;
+  // A search breaks its own ties, and further sort keys would keep the LIMIT from reaching it.
+  if (query->pattern == nullptr || sparql::MaySearch(*query->pattern)) return;
+  if (sparql::BreakTies(node_.shards.map().partitioner(), query)) sparql::SortByAllVariables(query);
+}
+
 Task<void> QueryRelay::Serve(sparql::Query query, QueryRequest run, http::ResponseWriter writer) {
   const auto offered = std::static_pointer_cast<OfferedRequest>(writer.notes().scope);
   if (QR_MUTANT("relay-without-rights")) offered->request.by = nullptr;
-  if (const auto holder = remote_shards_.ChooseHealthy(node_.shards.holders_of_all())) {
+  // Each holder has its own ids, and so its own order of rows. All pages go to the same one.
+  const uint64_t key = query.pattern == nullptr
+                           ? 0
+                           : sparql::TraitsOfQuery(*query.pattern, query.dataset).paging_key;
+  if (const auto holder = remote_shards_.ChooseHealthy(node_.shards.holders_of_all(), key)) {
     Queries::Forward forward = [&](const std::atomic<bool>& cancelled) {
       http::Headers common = CommonHeaders(offered->request, node_.settings.Now().cors_origins);
       return sender_.ForwardQuery(*holder, offered->request, run.deadline, cancelled,

@@ -24,6 +24,9 @@ class QueryRelay {
   // Offer copies the request before it is known to be a query, so a longer one stays here.
   static constexpr size_t kBodyBytesMax = 64u << 10;
 
+  // This is the scope of a request that another node has relayed to this one.
+  struct Received : http::RequestScope {};
+
   // Without `enabled`, only the simulator relays a query now and then.
   QueryRelay(const Front& node, RemoteShards& remote_shards, bool enabled)
       : node_(node),
@@ -37,6 +40,9 @@ class QueryRelay {
              http::ResponseWriter& writer) const;
   // This node runs the query itself if the other fails before its answer has begun.
   Task<void> Serve(sparql::Query query, QueryRequest run, http::ResponseWriter writer);
+  // Adds the sort keys that the first node would add if it ran the query itself, so that pages fit
+  // together whichever of the two nodes serves them.
+  void BreakTiesIfRelayed(http::ResponseWriter& writer, sparql::Query* query) const;
 
  private:
   const Front& node_;

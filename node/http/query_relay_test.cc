@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <set>
+#include <sstream>
 #include <string>
 
 #include "net/http/percent.h"
@@ -59,6 +61,45 @@ TEST_F(QueryRelayTest, NeitherAHeadRequestNorADrainedHolderIsUsed) {
     EXPECT_NE(http::Find(answer->headers, "quadraft-served-by"), "2");
   }
   EXPECT_GT(Relayed(), 0);
+}
+
+TEST_F(QueryRelayTest, AllPagesOfAQueryGoToOneHolder) {
+  std::set<std::string> holders_of_any;
+  for (int bound = 100; bound < 112; ++bound) {
+    std::set<std::string> holders, rows;
+    for (int offset = 0; offset < 99; offset += 33) {
+      const std::string page = StrCat("SELECT ?s { ?s <urn:next> ?t . ?t <urn:v> ?v FILTER(?v < ",
+                                      bound, ") } LIMIT 33 OFFSET ", offset);
+      const auto answer =
+          cluster_.Call(kWithoutShards, SimCluster::QueryRequest(page, "", "text/csv"));
+      holders.emplace(http::Find(answer->headers, "quadraft-served-by"));
+      std::istringstream lines(answer->body);
+      for (std::string line; std::getline(lines, line);) rows.insert(line);
+    }
+    EXPECT_EQ(rows.size(), 1 + 99);
+    EXPECT_EQ(holders.size(), 1);
+    holders_of_any.merge(holders);
+  }
+  EXPECT_EQ(holders_of_any, (std::set<std::string>{"1", "2", "3"}));
+}
+
+TEST_F(QueryRelayTest, AHolderBreaksTiesAsTheFirstNodeWould) {
+  // The replicas must have applied the commit before they serve stale reads.
+  cluster_.world().RunFor(seconds(1));
+  const std::string join = "SELECT ?s ?v { ?s <urn:next> ?t . ?t <urn:v> ?v } ";
+  for (const char* slice :
+       {"ORDER BY (?v > 50) LIMIT 10", "ORDER BY (?v > 50) LIMIT 10 OFFSET 10", "LIMIT 2000"}) {
+    const uint64_t before = Relayed();
+    const auto ask = [&](const char* parameters) {
+      return cluster_
+          .Call(kWithoutShards, SimCluster::QueryRequest(join + slice, parameters, "text/csv"))
+          ->body;
+    };
+    const std::string relayed = ask("");
+    // A stale read is never relayed.
+    EXPECT_EQ(relayed, ask("consistency=local")) << slice;
+    EXPECT_EQ(Relayed(), before + 1);
+  }
 }
 
 TEST_F(QueryRelayTest, ALongAnswerArrivesWhole) {

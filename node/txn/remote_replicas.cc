@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/hash.h"
 #include "node/txn/remote_read_state.h"
 
 namespace quadraft::node {
@@ -59,12 +60,18 @@ std::vector<NodeId> RemoteShards::HealthyReplicas(const RemoteRead& reading, con
   return nodes;
 }
 
-std::optional<NodeId> RemoteShards::ChooseHealthy(std::vector<NodeId> nodes) {
+std::optional<NodeId> RemoteShards::ChooseHealthy(std::vector<NodeId> nodes, uint64_t key) {
   for (const NodeId node : nodes) ProbeIfAvoided(node);
   std::erase_if(nodes, [this](NodeId node) { return avoided_until_.contains(node); });
+  if (nodes.empty()) return std::nullopt;
+  if (key != 0) {
+    return std::ranges::max(nodes, {}, [&](NodeId node) {
+      return std::pair(LocalityOf(node).region == LocalityOf(self_).region,
+                       Fingerprint64(StrCat(node), key));
+    });
+  }
   PreferNearAndIdle(nodes);
   KeepNearest(&nodes);
-  if (nodes.empty()) return std::nullopt;
   return nodes[random_.Below(nodes.size())];
 }
 

@@ -110,8 +110,9 @@ class RemoteShards {
   // Returns only the sessions among them.
   Task<StatusOr<txn::SessionTable>> Sessions(Timestamp at);
 
-  // Returns one of the nearest among `nodes` that are not known to fail, or nullopt.
-  std::optional<NodeId> ChooseHealthy(std::vector<NodeId> nodes);
+  // Returns one of the nearest among `nodes` that are not known to fail, or nullopt. For a `key`
+  // other than zero, all nodes of a region make the same choice (rendezvous hashing).
+  std::optional<NodeId> ChooseHealthy(std::vector<NodeId> nodes, uint64_t key);
   // Asks a node that has not answered last, until it answers a probe.
   void Avoid(NodeId node) { avoided_until_[node] = env_.clock().Now() + kAvoidedFor; }
 

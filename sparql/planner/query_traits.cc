@@ -44,13 +44,17 @@ class TraitsReader {
     return {.shape = shape_,
             .instance = static_cast<uint32_t>(instance_),
             .pins_plan = has_open_slice_ || (has_slice_ && varies),
-            .resumable = !varies && !has_slice_ && !has_order_};
+            .resumable = !varies && !has_slice_ && !has_order_,
+            .paging_key = has_slice_ ? MixHash(shape_, constants_) | 1 : 0};
   }
 
  private:
   void Shape(uint64_t number) { shape_ = MixHash(shape_, number); }
   void Shape(std::string_view text) { shape_ = Fingerprint64(text, shape_); }
-  void Constant(const rdf::Term& term) { instance_ = Fingerprint64(term.value, instance_); }
+  void Constant(const rdf::Term& term) {
+    instance_ = Fingerprint64(term.value, instance_);
+    constants_ = Fingerprint64(term.value, constants_);
+  }
 
   void Add(const VarOrTerm& part, bool in_shape = false) {
     if (const Var* const var = std::get_if<Var>(&part)) return Shape(var->index);
@@ -111,7 +115,7 @@ class TraitsReader {
     for (const auto& child : pattern.children) Add(*child);
   }
 
-  uint64_t shape_ = 0, instance_ = 0;
+  uint64_t shape_ = 0, instance_ = 0, constants_ = 0;
   bool has_function_ = false, has_order_ = false, has_slice_ = false;
   bool has_open_slice_ = false;  // A slice lacks a total order.
   bool varies_ = false;          // The solutions may depend on the order of the rows.

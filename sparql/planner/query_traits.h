@@ -20,6 +20,9 @@ struct QueryTraits {
   // Every plan has the same multiset of solutions, and may give them in any order. Another plan can
   // then take over after some of them were handed out.
   bool resumable = false;
+  // The pages of one answer share this hash of the query without its OFFSETs and LIMITs. It is zero
+  // if the query has neither.
+  uint64_t paging_key = 0;
 };
 
 QueryTraits TraitsOfQuery(const Pattern& pattern, const Dataset& dataset);
