@@ -310,8 +310,10 @@ class FoldValues : public Aggregate {
   // number waits only as long as there was none of them.
   static bool AddToSum(const Cell& cell, Group* group) {
     if (cell.is_exact()) return group->value.kind < ValueKind::kFloat && group->pending.Add(cell);
-    if (cell.kind != CellKind::kDouble || group->value.kind != ValueKind::kDouble) return false;
-    std::get<double>(group->value.payload) += cell.floating();
+    const bool as_floats = cell.kind == CellKind::kFloat && group->value.kind == ValueKind::kFloat;
+    if (!as_floats && (!cell.is_floating() || group->value.kind != ValueKind::kDouble)) return false;
+    double& sum = std::get<double>(group->value.payload);
+    sum = as_floats ? static_cast<float>(sum) + static_cast<float>(cell.floating()) : sum + cell.floating();
     return true;
   }
 

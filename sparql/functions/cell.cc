@@ -1,5 +1,6 @@
 #include "sparql/functions/cell.h"
 
+#include <algorithm>
 #include <cmath>
 #include <string>
 
@@ -66,7 +67,22 @@ Cell CompareDates(ExpressionKind comparison, const Cell& a, const Cell& b) {
   return BooleanCell(Compares(comparison, minutes, Int128{0}));
 }
 
+float FloatOfCell(const Cell& cell) { return static_cast<float>(DoubleOfCell(cell)); }
+
+// Two numbers, of which one is floating, meet at the wider of their kinds.
+bool MeetAsFloats(const Cell& a, const Cell& b) {
+  return std::max(a.kind, b.kind) == CellKind::kFloat;
+}
+
+template <typename T>
+T FloatingResult(ExpressionKind operation, T left, T right) {
+  if (operation == ExpressionKind::kAdd) return left + right;
+  if (operation == ExpressionKind::kSubtract) return left - right;
+  return operation == ExpressionKind::kMultiply ? left * right : left / right;
+}
+
 Value NumberOf(const Cell& cell) {
+  if (cell.kind == CellKind::kFloat) return Value::Float(cell.floating());
   if (cell.kind == CellKind::kDouble) return Value::Double(cell.floating());
   return cell.kind == CellKind::kInteger ? Value::Integer(cell.number)
                                          : Value::DecimalNumber(cell.decimal());
@@ -102,9 +118,11 @@ Cell CellOfValue(const Value& value) {
     case ValueKind::kInteger:
     case ValueKind::kDecimal:
       return ExactCell(value);
+    case ValueKind::kFloat:
     case ValueKind::kDouble:
-      return {
-          .kind = CellKind::kDouble, .number = DoubleCell(value.floating()).number, .id = value.id};
+      return {.kind = value.kind == ValueKind::kFloat ? CellKind::kFloat : CellKind::kDouble,
+              .number = DoubleCell(value.floating()).number,
+              .id = value.id};
     case ValueKind::kBoolean:
       return {.kind = CellKind::kBoolean, .number = value.boolean(), .id = value.id};
     case ValueKind::kDate:
@@ -141,23 +159,24 @@ TermId InlineIdOfCell(const Cell& cell) {
 }
 
 double DoubleOfCell(const Cell& cell) {
-  if (cell.kind == CellKind::kDouble) return cell.floating();
+  if (cell.is_floating()) return cell.floating();
   return cell.scale == 0 ? static_cast<double>(cell.number) : cell.decimal().AsDouble();
 }
 
 Cell TruthOfCell(const Cell& cell) {
   if (cell.kind == CellKind::kBoolean || cell.is_exact()) return BooleanCell(cell.number != 0);
   if (cell.kind == CellKind::kString) return BooleanCell(cell.text_size > 0);
-  if (cell.kind == CellKind::kDouble)
-    return BooleanCell(!std::isnan(cell.floating()) && cell.floating() != 0);
+  if (cell.is_floating()) return BooleanCell(!std::isnan(cell.floating()) && cell.floating() != 0);
   return cell.kind == CellKind::kUnknown ? Cell() : ErrorCell();
 }
 
 Cell CompareOtherCells(ExpressionKind comparison, const Cell& a, const Cell& b) {
   if (a.kind == CellKind::kError || b.kind == CellKind::kError) return ErrorCell();
   if (a.kind == CellKind::kUnknown || b.kind == CellKind::kUnknown) return {};
-  if (a.is_numeric() && b.is_numeric())
-    return BooleanCell(Compares(comparison, DoubleOfCell(a), DoubleOfCell(b)));
+  if (a.is_numeric() && b.is_numeric()) {
+    return BooleanCell(MeetAsFloats(a, b) ? Compares(comparison, FloatOfCell(a), FloatOfCell(b))
+                                          : Compares(comparison, DoubleOfCell(a), DoubleOfCell(b)));
+  }
   const bool orders =
       comparison != ExpressionKind::kEqual && comparison != ExpressionKind::kNotEqual;
   const auto by_equality = [&](bool equal) {
@@ -178,10 +197,9 @@ Cell OtherCellArithmetic(ExpressionKind operation, const Cell& a, const Cell& b)
   if (!a.is_numeric() || !b.is_numeric()) return {};
   if (a.is_exact() && b.is_exact())
     return CellOfValue(Arithmetic(operation, NumberOf(a), NumberOf(b)));
-  const double left = DoubleOfCell(a), right = DoubleOfCell(b);
-  if (operation == ExpressionKind::kAdd) return DoubleCell(left + right);
-  if (operation == ExpressionKind::kSubtract) return DoubleCell(left - right);
-  return DoubleCell(operation == ExpressionKind::kMultiply ? left * right : left / right);
+  if (MeetAsFloats(a, b))
+    return FloatCell(FloatingResult(operation, FloatOfCell(a), FloatOfCell(b)));
+  return DoubleCell(FloatingResult(operation, DoubleOfCell(a), DoubleOfCell(b)));
 }
 
 }  // namespace quadraft::sparql

@@ -26,6 +26,7 @@ enum class CellKind : uint8_t {
   kError,
   kInteger,
   kDecimal,  // The value is `number` divided by ten to the power of `scale`.
+  kFloat,    // It is held as the double of the same value.
   kDouble,
   kBoolean,
   kDate,       // An xsd:date without a time zone, in days since 1970.
@@ -59,7 +60,8 @@ struct Cell {
   TermId id;
 
   bool is_exact() const { return kind == CellKind::kInteger || kind == CellKind::kDecimal; }
-  bool is_numeric() const { return is_exact() || kind == CellKind::kDouble; }
+  bool is_floating() const { return kind == CellKind::kFloat || kind == CellKind::kDouble; }
+  bool is_numeric() const { return is_exact() || is_floating(); }
   bool is_name() const { return kind == CellKind::kName || kind == CellKind::kIri; }
   bool is_string() const { return kind >= CellKind::kString; }
   bool has_text() const { return kind >= CellKind::kIri; }
@@ -77,6 +79,9 @@ constexpr Cell BooleanCell(bool truth) { return {.kind = CellKind::kBoolean, .nu
 constexpr Cell IntegerCell(int64_t value) { return {.kind = CellKind::kInteger, .number = value}; }
 constexpr Cell DoubleCell(double value) {
   return {.kind = CellKind::kDouble, .number = std::bit_cast<int64_t>(value)};
+}
+constexpr Cell FloatCell(float value) {
+  return {.kind = CellKind::kFloat, .number = std::bit_cast<int64_t>(double{value})};
 }
 // Returns a plain string, or one with the language of `like`. The text is at most as long as a
 // cell's.

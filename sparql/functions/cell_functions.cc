@@ -92,7 +92,8 @@ Cell MatchesLanguage(const Cell& tag, const Cell& range) {
 Cell IsNumber(const Cell& a) { return BooleanCell(a.is_numeric()); }
 
 Cell Absolute(const Cell& a) {
-  if (a.kind == CellKind::kDouble) return DoubleCell(std::fabs(a.floating()));
+  if (a.is_floating())
+    return {.kind = a.kind, .number = DoubleCell(std::fabs(a.floating())).number};
   if (!a.is_exact()) return ErrorCell();
   if (a.number == INT64_MIN) return {};
   return {.kind = a.kind, .scale = a.scale, .number = a.number < 0 ? -a.number : a.number};
@@ -102,7 +103,7 @@ enum class Rounding : uint8_t { kDown, kUp, kHalfUp };
 
 template <Rounding kRounding>
 Cell Rounded(const Cell& a) {
-  if (!a.is_exact()) return a.kind == CellKind::kDouble ? Cell() : ErrorCell();
+  if (!a.is_exact()) return a.is_floating() ? Cell() : ErrorCell();
   if (a.scale == 0) return {.kind = a.kind, .number = a.number};
   const int64_t unit = kPowersOfTen[a.scale];
   const int64_t fraction = (a.number % unit + unit) % unit;
@@ -162,6 +163,13 @@ Cell ToDouble(const Cell& a) {
   return parsed ? DoubleCell(*parsed) : Cell();
 }
 
+Cell ToFloat(const Cell& a) {
+  if (a.is_numeric()) return FloatCell(static_cast<float>(DoubleOfCell(a)));
+  if (a.kind != CellKind::kString) return {};
+  const std::optional<float> parsed = ParseFloat(a.text());
+  return parsed ? FloatCell(*parsed) : Cell();
+}
+
 Cell ToInteger(const Cell& a) {
   if (a.kind == CellKind::kString) return ParsedExact(CellKind::kInteger, a.text());
   if (!a.is_exact() && a.kind != CellKind::kBoolean) return {};
@@ -203,6 +211,7 @@ constexpr CellKernelRow kCellKernels[] = {
     {"HOURS", 1, ApplyToCells<PartOfTime<std::chrono::hours, std::chrono::days>, 0>},
     {"MINUTES", 1, ApplyToCells<PartOfTime<std::chrono::minutes, std::chrono::hours>, 0>},
     {rdf::kXsdDouble, 1, ApplyToCells<ToDouble, 0>},
+    {rdf::kXsdFloat, 1, ApplyToCells<ToFloat, 0>},
     {rdf::kXsdInteger, 1, ApplyToCells<ToInteger, 0>},
     {rdf::kXsdDecimal, 1, ApplyToCells<ToDecimal, 0>},
 };

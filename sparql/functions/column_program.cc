@@ -100,6 +100,15 @@ class ColumnCompiler {
            std::ranges::any_of(node.args, [](const auto& arg) { return HasCallOfStr(*arg); });
   }
 
+  static bool YieldsNumber(const Node& node) {
+    if (node.function == nullptr)
+      return node.kind >= ExpressionKind::kAdd && node.kind <= ExpressionKind::kDivide;
+    constexpr std::string_view kNames[] = {rdf::kXsdInteger, rdf::kXsdDecimal, rdf::kXsdFloat,
+                                           rdf::kXsdDouble,  "STRLEN",         "ABS",
+                                           "ROUND",          "FLOOR",          "CEIL"};
+    return std::ranges::count(kNames, node.function->name) > 0;
+  }
+
   static void AddColumns(const Node& node, std::vector<int>* columns) {
     if (node.column >= 0 && std::ranges::count(*columns, node.column) == 0)
       columns->push_back(node.column);
@@ -172,13 +181,15 @@ class ColumnCompiler {
     if (columns.size() != 1 || TestsOnlyTheId(node)) return CompileNode(node, place);
     place.in_memo = true;
     StepPtr inner = CompileNode(node, place);
-    if (inner == nullptr && (place.is_root || place.is_lazy)) return nullptr;
+    // The general evaluator remembers its own results, and better than a memo can remember texts.
+    if (inner == nullptr && (place.is_lazy || (place.is_root && !YieldsNumber(node))))
+      return nullptr;
     RowEvaluator general;
     if (!place.is_lazy && !node.args.empty()) general = GeneralEvaluatorOf(node);
     ++memos_;
     ++program_->steps_;
     return MemoStep(static_cast<size_t>(columns[0]), place.reads_iris || HasCallOfStr(node),
-                    std::move(inner), std::move(general));
+                    std::move(inner), std::move(general), env_->context().caches());
   }
 
   StepPtr CompileNode(const Node& node, Place place) {

@@ -220,13 +220,19 @@ class LoadsVariable : public ColumnStep {
 
 class Remembers : public ColumnStep {
  public:
-  Remembers(size_t column, bool reads_iris, StepPtr inner, RowEvaluator general)
-      : column_(column),
+  Remembers(CacheBudget* budget, size_t column, bool reads_iris, StepPtr inner,
+            RowEvaluator general)
+      : budget_(budget),
+        column_(column),
         costly_tags_(1u << static_cast<int>(IdTag::kLiteral) |
                      1u << static_cast<int>(IdTag::kLocal) |
                      (reads_iris ? 1u << static_cast<int>(IdTag::kIri) : 0)),
         inner_(std::move(inner)),
         general_(std::move(general)) {}
+  Remembers(const Remembers&) = delete;
+  ~Remembers() override {
+    if (grown_bytes_ > 0) budget_->Give(grown_bytes_);
+  }
 
   const Cell* Run(const Batch& batch, std::span<const uint32_t> rows) override {
     if (bypassed_chunks_ > 0) {
@@ -246,7 +252,8 @@ class Remembers : public ColumnStep {
     }
 
     if (cells_.size() < rows.size()) cells_.resize(rows.size());
-    slots_.resize(kMemoSlots);
+    if (slots_.empty()) slots_.resize(kMemoSlots);
+    if (costly_misses_ > slots_.size()) Grow();
     missed_rows_.clear();
     missed_places_.clear();
     for (size_t i = 0; i < rows.size(); ++i) {
@@ -277,6 +284,9 @@ class Remembers : public ColumnStep {
   // If the memo has had the time to fill, and still fewer than one in so many rows hit, it is
   // bypassed for so many chunks.
   static constexpr size_t kRowsPerUsefulHit = 8, kBypassedChunks = 16;
+  // A join may repeat terms only after many others. The memo therefore grows when the general
+  // evaluator has computed as many results as it has slots, which costs more than the new slots.
+  static constexpr size_t kMemoGrowth = 4, kMemoSlotsMax = 64 * kMemoSlots;
 
   struct Slot {
     TermId id;
@@ -285,8 +295,17 @@ class Remembers : public ColumnStep {
 
   // Only the highest bits of the product depend on all bits of the id, and short strings and
   // doubles differ only in high ones.
-  Slot& SlotOf(TermId id) {
-    return slots_[id.value() * 0x9e3779b97f4a7c15u >> std::countl_zero(kMemoSlots - 1)];
+  Slot& SlotOf(TermId id) { return slots_[id.value() * 0x9e3779b97f4a7c15u >> hash_shift_]; }
+
+  void Grow() {
+    costly_misses_ = 0;
+    const size_t bytes = (kMemoGrowth - 1) * slots_.size() * sizeof(Slot);
+    if (budget_ == nullptr || slots_.size() >= kMemoSlotsMax || !budget_->Take(bytes)) return;
+    grown_bytes_ += bytes;
+    std::vector<Slot> old(kMemoGrowth * slots_.size());
+    old.swap(slots_);
+    hash_shift_ = std::countl_zero(slots_.size() - 1);
+    for (const Slot& slot : old) SlotOf(slot.id) = slot;
   }
 
   void ComputeMissed(const Batch& batch) {
@@ -298,20 +317,23 @@ class Remembers : public ColumnStep {
         futile_rows_ = 0;
         cell = CellOfValue(general_(batch, missed_rows_[i]));
         if (cell.has_text()) cell = Cell();  // Its text has gone with the value.
+        costly_misses_ += cell.kind == CellKind::kUnknown ? 0 : 1;
       }
       cells_[missed_places_[i]] = cell;
       if (!cell.has_text()) SlotOf(id) = {id, cell};
     }
   }
 
+  CacheBudget* const budget_;
   const size_t column_;
   uint32_t costly_tags_;
   const StepPtr inner_;
   const RowEvaluator general_;
   std::vector<Cell> cells_;
   std::vector<Slot> slots_;
+  int hash_shift_ = std::countl_zero(kMemoSlots - 1);
   std::vector<uint32_t> missed_rows_, missed_places_;
-  size_t futile_rows_ = 0, bypassed_chunks_ = 0;
+  size_t futile_rows_ = 0, bypassed_chunks_ = 0, costly_misses_ = 0, grown_bytes_ = 0;
 };
 
 Cell QuickTruth(const Cell& cell) {
@@ -441,8 +463,10 @@ StepPtr RegexStep(EvaluationEnvironment* env, StepPtr text, std::string pattern,
                                         std::move(flags));
 }
 
-StepPtr MemoStep(size_t column, bool reads_iris, StepPtr inner, RowEvaluator general) {
-  return std::make_unique<Remembers>(column, reads_iris, std::move(inner), std::move(general));
+StepPtr MemoStep(size_t column, bool reads_iris, StepPtr inner, RowEvaluator general,
+                 CacheBudget* budget) {
+  return std::make_unique<Remembers>(budget, column, reads_iris, std::move(inner),
+                                     std::move(general));
 }
 
 }  // namespace quadraft::sparql

@@ -54,8 +54,10 @@ inline constexpr size_t kMemoSlots = 1024,
 
 // Runs `inner`, which reads only `column`, once for each term: equal neighbours share a result, and
 // results without text are remembered. `general` decides what `inner` leaves unknown. Either may be
-// null. With `reads_iris`, IRIs count as terms that are costly to read.
-StepPtr MemoStep(size_t column, bool reads_iris, StepPtr inner, RowEvaluator general);
+// null. With `reads_iris`, IRIs count as terms that are costly to read. The memo may grow
+// within `budget`, which must outlive the step.
+StepPtr MemoStep(size_t column, bool reads_iris, StepPtr inner, RowEvaluator general,
+                 CacheBudget* budget = nullptr);
 
 }  // namespace quadraft::sparql
 

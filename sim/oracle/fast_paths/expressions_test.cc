@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "sim/oracle/fast_paths/metered_view.h"
 #include "sim/oracle/fast_paths/versioned_store.h"
 
 namespace quadraft::sim::oracle {
@@ -46,6 +47,12 @@ constexpr std::string_view kValues[] = {"0",
                                         "'INF'^^xsd:double",
                                         "'-INF'^^xsd:double",
                                         "'0.5'^^xsd:float",
+                                        "'0.1'^^xsd:float",
+                                        "'16777216'^^xsd:float",
+                                        "16777217",
+                                        "0.1",
+                                        "'-3E38'^^xsd:float",
+                                        "'NaN'^^xsd:float",
                                         "'x'^^xsd:integer",
                                         "true",
                                         "false",
@@ -149,6 +156,7 @@ class RandomExpressions {
                                            "langmatches(X, X)",
                                            "langmatches(lang(X), 'EN')",
                                            "xsd:double(X)",
+                                           "xsd:float(X)",
                                            "xsd:dateTime(X)",
                                            "xsd:date(X)",
                                            "xsd:integer(X)",
@@ -229,9 +237,9 @@ TEST_F(ColumnExpressionsTest, FiltersBindingsAndAggregatesEqualTheGeneralEvaluat
   }
 }
 
-TEST_F(ColumnExpressionsTest, AllPairsOfValuesCompareAsInTheGeneralEvaluator) {
-  for (const std::string_view test :
-       {"?a = ?b", "?a != ?b", "?a < ?b", "?a >= ?b", "langmatches(lang(?a), ?b)"}) {
+TEST_F(ColumnExpressionsTest, AllPairsOfValuesCombineAsInTheGeneralEvaluator) {
+  for (const std::string_view test : {"?a = ?b", "?a != ?b", "?a < ?b", "?a >= ?b", "?a + ?b",
+                                      "?a / ?b", "langmatches(lang(?a), ?b)"}) {
     ExpectSameAnswer(
         StrCat("SELECT ?a ?b (", test, " AS ?v) { { SELECT DISTINCT ?a { ?s :v ?a } } ",
                "{ SELECT DISTINCT ?b { ?s :v ?b } } }"),
@@ -252,6 +260,29 @@ TEST_F(ColumnExpressionsTest, ComparisonsOfBareIdsEqualTheGeneralEvaluator) {
       }
     }
   }
+}
+
+TEST_F(ColumnExpressionsTest, AnAggregateRarelyEvaluatesACastAgainForARepeatedTerm) {
+  constexpr size_t kPrices = 5000, kRepeats = 40;
+  std::string data = StrCat(kXsdPrefix, "INSERT DATA { ");
+  for (size_t i = 0; i < kPrices; ++i) StrAppend(&data, ":o", i, " :price '", i, ".25'^^:usd . ");
+  txn::WriteSet writes;
+  writes.inserts = sparql::ParseUpdate(data + "}", {}).value().operations[0].quads;
+  store_.Apply(writes);
+  // Each price comes again only after all others.
+  std::string query =
+      StrCat(kXsdPrefix, "SELECT (AVG(xsd:float(xsd:string(?p))) AS ?mean) { { ?o :price ?p }");
+  for (size_t i = 1; i < kRepeats; ++i) query += " UNION { ?o :price ?p }";
+  query += "}";
+  ReadCounts counts;
+  const auto view = std::make_shared<MeteredView>(store_.ViewAt(2, /*sharded=*/false), &counts);
+  sparql::QueryLimits general;
+  general.fast_paths.column_expressions = false;
+  const std::string expected = AnswerOf(query, view, general).value();
+  counts = {};
+  EXPECT_EQ(AnswerOf(query, view, {}).value(), expected);
+  EXPECT_GE(counts.terms, kPrices);
+  EXPECT_LT(counts.terms, 5 * kPrices);
 }
 
 TEST_F(ColumnExpressionsTest, SeeksPassOverNoRowThatPasses) {

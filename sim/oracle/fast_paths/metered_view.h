@@ -17,6 +17,8 @@ struct ReadCounts {
   // These scans have neither a subject nor an object. The first kind begins with a seek.
   uint64_t seeking_scans = 0, whole_scans = 0;
   uint64_t rows = 0;
+  // This counts the terms whose texts were read.
+  uint64_t terms = 0;
 
   uint64_t look_ups() const { return subject_look_ups + object_look_ups; }
   // Returns the cost in rows. Opening a scan takes about as long as reading 64 of them.
@@ -28,10 +30,29 @@ class MeteredView : public store::ForwardingView {
   // With `gathered`, the view claims that its rows come from other nodes.
   MeteredView(std::shared_ptr<const store::ReadView> base, ReadCounts* counts,
               bool gathered = false)
-      : ForwardingView(std::move(base)), counts_(counts), gathered_(gathered) {}
+      : ForwardingView(std::move(base)), counts_(counts), gathered_(gathered) {
+    if (gathered) return;
+    for (const ReadView* const part : this->base()->Parts()) {
+      parts_.push_back(std::make_unique<MeteredView>(
+          std::shared_ptr<const ReadView>(this->base(), part), counts));
+    }
+  }
 
   bool is_gathered() const override { return gathered_; }
-  std::vector<const ReadView*> Parts() const override { return {}; }
+  std::vector<const ReadView*> Parts() const override {
+    std::vector<const ReadView*> parts;
+    parts.reserve(parts_.size());
+    for (const auto& part : parts_) parts.push_back(part.get());
+    return parts;
+  }
+  StatusOr<rdf::Term> Lookup(TermId id) const override {
+    ++counts_->terms;
+    return base()->Lookup(id);
+  }
+  Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const override {
+    counts_->terms += ids.size();
+    return base()->LookupAll(ids, out);
+  }
   std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override {
     return std::make_unique<MeteredScan>(base()->Scan(spec), spec, counts_);
   }
@@ -73,6 +94,7 @@ class MeteredView : public store::ForwardingView {
 
   ReadCounts* const counts_;
   const bool gathered_;
+  std::vector<std::unique_ptr<MeteredView>> parts_;
 };
 
 }  // namespace quadraft::sim::oracle
