@@ -1,5 +1,6 @@
 #include "sparql/exec/path_edges.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "sparql/exec/fetching_view.h"
@@ -17,8 +18,10 @@ constexpr Var kEdgeSubject{UINT32_MAX}, kEdgeObject{UINT32_MAX - 1};
 constexpr uint64_t kRowsPerLookUp = 64, kRowsPerListedEdge = 2;
 // A gathered view looks for an object in every local shard and in the fetched quads.
 constexpr uint64_t kRowsPerGatheredLookUp = 4 * kRowsPerLookUp;
-// A merge may read two batches in vain, which cost as much as so many look-ups.
-constexpr size_t kMergedNodesMin = 2 * kBatchRows / kRowsPerLookUp, kEagerMergedNodesMin = 2;
+// A merge may read so many rows of each shard in vain, so the look-ups must cost more.
+constexpr size_t kMergeWasteRows = 2 * kBatchRows, kEagerMergedNodesMin = 2;
+// A node with more edges from several shards is looked up, which needs no buffer.
+constexpr size_t kSortedEndsMax = 8 * kBatchRows;
 // An estimate may count a thousand rows, so a search of fewer look-ups does not ask for one.
 constexpr uint64_t kLookUpsBeforeEstimate = 32, kEagerLookUpsBeforeEstimate = 4;
 // In PathWork, a node counts as so many edges. That lies between its cost in the list and that of
@@ -38,12 +41,43 @@ Status CountPathWork(ExecContext* context, uint64_t edges, PathWork* work) {
   return context->CountWork(edges * kClockWorkPerEdge);
 }
 
+// A position in the edges of one shard, which are sorted by their starts.
+struct EdgeCursor {
+  // Passes over the edges of the batch up to those of `node`, and returns the ends of these.
+  std::span<const TermId> Take(TermId node) {
+    if (row == batch.rows) return {};
+    const TermId* const starts = batch.columns[0].data();
+    const size_t first = row = store::GallopTo(starts, row, batch.rows, node);
+    while (row < batch.rows && starts[row] == node) ++row;
+    return {batch.columns[1].data() + first, row - first};
+  }
+
+  Status Load() {
+    QR_ASSIGN_OR_RETURN(const size_t rows, source.Next(&batch));
+    row = 0;
+    ended = rows == 0;
+    return OkStatus();
+  }
+
+  QuadSource source;
+  Batch batch;
+  size_t row = 0;
+  bool ended = false;
+};
+
+std::vector<const store::ReadView*> PartsOrWhole(const store::ReadView& view) {
+  std::vector<const store::ReadView*> parts = view.Parts();
+  if (parts.empty()) parts.push_back(&view);
+  return parts;
+}
+
 }  // namespace
 
 PathEdges::PathEdges(ExecContext* context, const QuadPattern& quad)
     : context_(context),
       quad_(quad),
       gathered_(context->view().is_gathered()),
+      parts_(PartsOrWhole(context->view())),
       list_cost_(kRowsPerLookUp * (context->limits().fast_paths.eager ? kEagerLookUpsBeforeEstimate
                                                                       : kLookUpsBeforeEstimate)) {}
 
@@ -57,13 +91,19 @@ std::optional<store::Permutation> PathEdges::OrderByStart(bool forward) const {
   return context_->view().HasOrder(order) ? std::optional(order) : std::nullopt;
 }
 
-QuadSource PathEdges::OpenScan(store::Permutation order) const {
+QuadSource PathEdges::OpenScan(store::Permutation order, const store::ReadView* part) const {
   QuadPattern quad = quad_;
   quad.slots[0].var = kEdgeSubject;
   quad.slots[2].var = kEdgeObject;
   const ScanOptions options{.by_column = context_->limits().fast_paths.column_scans,
+                            .part = {.view = part},
                             .fully_ordered = true};
   return QuadSource(context_, quad, order, ScanVars(quad, order), options);
+}
+
+uint64_t PathEdges::LookUpCost(bool forward) const {
+  if (forward) return kRowsPerLookUp;
+  return gathered_ ? kRowsPerGatheredLookUp : parts_.size() * kRowsPerLookUp;
 }
 
 Status PathEdges::AddEnds(std::span<const TermId> ends, PathWork* work, KeySet* out) {
@@ -76,13 +116,15 @@ Status PathEdges::Follow(std::span<const TermId> nodes, bool forward, PathWork* 
   if (IsQueryLocal(predicate())) return OkStatus();
   const size_t column = forward ? 0 : 1;
   const bool eager = context_->limits().fast_paths.eager;
-  bool merges = !gathered_ && nodes.size() >= (eager ? kEagerMergedNodesMin : kMergedNodesMin);
+  const size_t merged_min =
+      eager ? kEagerMergedNodesMin : parts_.size() * kMergeWasteRows / LookUpCost(forward);
+  bool merges = !gathered_ && nodes.size() >= merged_min;
   while (!nodes.empty()) {
     QR_RETURN_IF_ERROR(UpdateList(column));
     if (list_) return FollowList(nodes, column, work, out);
     size_t served = 1;
     if (const auto order = std::exchange(merges, false) ? OrderByStart(forward) : std::nullopt) {
-      QR_ASSIGN_OR_RETURN(served, Merge(nodes, *order, work, out));
+      QR_ASSIGN_OR_RETURN(served, Merge(nodes, forward, *order, work, out));
     } else {
       QR_RETURN_IF_ERROR(LookUp(nodes.front(), forward, work, out));
     }
@@ -103,7 +145,7 @@ Status PathEdges::LookUp(TermId node, bool forward, PathWork* work, KeySet* out)
   quad.slots[forward ? 0 : 2].id = node;
   quad.slots[forward ? 2 : 0].var = forward ? kEdgeObject : kEdgeSubject;
   QuadSource source(context_, quad, BestPermutation(quad));
-  read_cost_ += gathered_ && !forward ? kRowsPerGatheredLookUp : kRowsPerLookUp;
+  read_cost_ += LookUpCost(forward);
   // Without a list, searches from many starts would repeat their look-ups. Reading more than a
   // batch of edges costs far more than finding them, so those are not kept.
   bool keeps = gathered_ && list_cost_ == UINT64_MAX;
@@ -132,35 +174,46 @@ void PathEdges::Keep(TermId node, std::span<const TermId> ends, std::optional<Ke
   all.offsets.push_back(all.ends.size());
 }
 
-StatusOr<size_t> PathEdges::Merge(std::span<const TermId> nodes, store::Permutation order,
-                                  PathWork* work, KeySet* out) {
-  QuadSource source = OpenScan(order);
-  read_cost_ += kRowsPerLookUp;
-  Batch batch;
-  size_t served = 0;
-  uint64_t unused_rows = 0;
-  for (TermId last = kNoTerm; served < nodes.size();) {
-    // The edges of the last batch's last node may go on in the next batch.
-    if (nodes[served] != last) {
-      if (unused_rows > kBatchRows + served * kRowsPerLookUp) break;
-      QR_RETURN_IF_ERROR(source.SkipTo(nodes[served]));
+// Each shard is probed on its own, so only the edges that are followed must be put in order.
+StatusOr<size_t> PathEdges::Merge(std::span<const TermId> nodes, bool forward,
+                                  store::Permutation order, PathWork* work, KeySet* out) {
+  std::vector<EdgeCursor> cursors;
+  cursors.reserve(parts_.size());
+  for (const store::ReadView* const part : parts_) cursors.push_back({OpenScan(order, part)});
+  read_cost_ += parts_.size() * kRowsPerLookUp;
+  uint64_t unused_rows = 0, allowed_rows = parts_.size() * kBatchRows;
+  // Only the edges that lead to a node can lie in several shards.
+  const bool sorts = !forward && parts_.size() > 1;
+  std::vector<TermId> ends;
+  for (size_t served = 0; served < nodes.size(); ++served, allowed_rows += LookUpCost(forward)) {
+    ends.clear();
+    for (EdgeCursor& cursor : cursors) {
+      while (!cursor.ended) {
+        const std::span<const TermId> found = cursor.Take(nodes[served]);
+        unused_rows -= found.size();
+        if (sorts) {
+          ends.insert(ends.end(), found.begin(), found.end());
+        } else if (!found.empty()) {
+          QR_RETURN_IF_ERROR(AddEnds(found, work, out));
+        }
+        if (cursor.row < cursor.batch.rows) break;
+        if (ends.size() > kSortedEndsMax) return served;
+        // Otherwise the node's edges may go on in the next batch.
+        if (found.empty()) {
+          if (unused_rows > allowed_rows) return served;
+          QR_RETURN_IF_ERROR(cursor.source.SkipTo(nodes[served]));
+        }
+        QR_RETURN_IF_ERROR(context_->CheckInterrupted());
+        QR_RETURN_IF_ERROR(cursor.Load());
+        read_cost_ += cursor.batch.rows;
+        unused_rows += cursor.batch.rows;
+      }
     }
-    QR_RETURN_IF_ERROR(context_->CheckInterrupted());
-    QR_ASSIGN_OR_RETURN(const size_t rows, source.Next(&batch));
-    if (rows == 0) return nodes.size();
-    read_cost_ += rows;
-    unused_rows += rows;
-    const TermId* const starts = batch.columns[0].data();
-    last = starts[rows - 1];
-    for (size_t row = 0; served < nodes.size(); ++served) {
-      const size_t first = row = store::GallopTo(starts, row, rows, nodes[served]);
-      while (row < rows && starts[row] == nodes[served]) ++row;
-      unused_rows -= row - first;
-      QR_RETURN_IF_ERROR(AddEnds({batch.columns[1].data() + first, row - first}, work, out));
-      if (row == rows) break;
-    }
+    if (ends.empty()) continue;
+    std::ranges::sort(ends);
+    QR_RETURN_IF_ERROR(AddEnds(ends, work, out));
   }
-  return served;
+  return nodes.size();
 }
 
 Status PathEdges::FollowList(std::span<const TermId> nodes, size_t column, PathWork* work,

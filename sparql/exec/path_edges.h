@@ -3,11 +3,12 @@
 //   PathEdges edges(&context, quad);
 //   QR_RETURN_IF_ERROR(edges.Follow(sorted_nodes, /*forward=*/true, &work, &reached));
 //
-// A few nodes are looked up one by one, and many are merged with one scan. Once those reads have
-// cost as much as reading all edges would, the edges go into an adjacency list, if the query has
-// memory to spare. All three ways yield the same nodes in the same order, so the order of an answer
-// does not depend on the free memory. A scan of a gathered view would fetch every edge from the
-// other nodes. Unless that has happened, such a view gets only look-ups, whose results are kept.
+// A few nodes are looked up one by one, and many are merged with a scan of each shard. Once those
+// reads have cost as much as reading all edges would, the edges go into an adjacency list, if the
+// query has memory to spare. All three ways yield the same nodes in the same order, so the order of
+// an answer does not depend on the free memory. A scan of a gathered view would fetch every edge
+// from the other nodes. Unless that has happened, such a view gets only look-ups, whose results are
+// kept.
 #ifndef QUADRAFT_SPARQL_EXEC_PATH_EDGES_H_
 #define QUADRAFT_SPARQL_EXEC_PATH_EDGES_H_
 
@@ -66,15 +67,19 @@ class PathEdges {
 
   // Returns the order that sorts the edges by their start, if the view has it.
   std::optional<store::Permutation> OrderByStart(bool forward) const;
-  QuadSource OpenScan(store::Permutation order) const;
+  // Scans `part`, or the whole view if that is null.
+  QuadSource OpenScan(store::Permutation order, const store::ReadView* part = nullptr) const;
+  // Returns the cost in rows of a scan. A look-up of an object asks every shard.
+  uint64_t LookUpCost(bool forward) const;
   Status AddEnds(std::span<const TermId> ends, PathWork* work, KeySet* out);
 
   Status LookUp(TermId node, bool forward, PathWork* work, KeySet* out);
   // Keeps the ends of a node, or drops all that are kept if memory is short.
   void Keep(TermId node, std::span<const TermId> ends, std::optional<KeptLookUps>* kept);
-  // Returns how many of `nodes` it has served. It stops early if they lie too far apart.
-  StatusOr<size_t> Merge(std::span<const TermId> nodes, store::Permutation order, PathWork* work,
-                         KeySet* out);
+  // Returns how many of `nodes` it has served. It stops early if they lie too far apart, and
+  // before a node whose edges are too many to sort.
+  StatusOr<size_t> Merge(std::span<const TermId> nodes, bool forward, store::Permutation order,
+                         PathWork* work, KeySet* out);
   Status FollowList(std::span<const TermId> nodes, size_t column, PathWork* work, KeySet* out);
 
   // Builds or drops the list, as costs and memory say. A list that stays has an index on `column`.
@@ -89,6 +94,8 @@ class PathEdges {
   ExecContext* const context_;
   const QuadPattern quad_;
   const bool gathered_;
+  // These are the view's shards, or else the view itself.
+  const std::vector<const store::ReadView*> parts_;
   uint64_t read_cost_ = 0;  // What look-ups and merges have cost so far, in rows of a scan.
   uint64_t list_cost_;      // The list is considered when read_cost_ reaches this.
   std::optional<uint64_t> estimated_edges_;

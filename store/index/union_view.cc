@@ -166,7 +166,12 @@ std::unique_ptr<QuadScan> UnionView::ScanColumns(const ScanSpec& spec,
     if (scans.emplace_back(part.view->ScanColumns(spec, of_part)) == nullptr) return nullptr;
   }
   if (need.order == ColumnNeed::Order::kNone) return ConcatenateScans(std::move(scans));
-  if (need.order == ColumnNeed::Order::kFirstColumn) return MergeByFirstColumn(std::move(scans));
+  // The rows of a subject lie in one part, so merging by subject keeps the order of all columns.
+  const bool by_subject =
+      !partitioner_.has_families() &&
+      PermutationColumns(spec.permutation)[spec.prefix.size()] == Position::kSubject;
+  if (need.order == ColumnNeed::Order::kFirstColumn || by_subject)
+    return MergeByFirstColumn(std::move(scans));
   return MergeScans(std::move(scans), 4 - spec.prefix.size());
 }
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "gtest/gtest.h"
@@ -117,6 +118,26 @@ TEST_F(ClosureWorkTest, AWideFrontierIsMergedWithAScan) {
     EXPECT_LT(reads.cost(), 4 * kTreeNodes);
   }
   EXPECT_LT(Read("SELECT * { ?x :up+ :n1 } LIMIT 10", 10).look_ups(), 20u);
+}
+
+TEST_F(ClosureWorkTest, ShardsAreProbedWithTheWholeFrontierAndKeepTheOrder) {
+  // The last path meets the hub, whose edges are too many to be sorted.
+  const std::pair<std::string_view, uint64_t> cases[] = {
+      {"?x :up+ :n1", kTreeNodes - 1},
+      {":n1 :down+ ?x", kTreeNodes - 1},
+      {"?x (!(:in|:type|:down|:next))+ :n1", kTreeNodes - 1},
+      {":n5 (:in|^:in|^:up)+ ?x", kTreeNodes + 1}};
+  for (const auto& [pattern, solutions] : cases) {
+    for (const bool eager : {false, true}) {
+      limits_.fast_paths.eager = eager;
+      sharded_ = false;
+      Read(pattern, solutions);
+      const std::string expected = answer_;
+      sharded_ = true;
+      EXPECT_LT(Read(pattern, solutions).look_ups(), 400u) << pattern;
+      EXPECT_TRUE(answer_ == expected) << "the rows or their order differ: " << pattern;
+    }
+  }
 }
 
 TEST_F(ClosureWorkTest, ManyStartsShareOneReadOfTheEdges) {
