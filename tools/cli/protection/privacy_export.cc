@@ -16,6 +16,7 @@
 #include "tools/cli/common/dataset_flag.h"
 #include "tools/cli/common/download.h"
 #include "tools/cli/common/json_request.h"
+#include "tools/cli/common/login.h"
 #include "tools/cli/common/quantity.h"
 #include "tools/cli/common/terminal.h"
 #include "tools/cli/common/usage.h"
