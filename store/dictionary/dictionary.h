@@ -54,6 +54,8 @@ class Dictionary {
   // These two are as in ReadView, where the second is called BucketOfSubject.
   Status LookupAll(std::span<const TermId> ids, EncodedTerms* out) const;
   StatusOr<uint32_t> BucketOf(TermId id) const;
+  // Implements ReadView::BucketsOfSubjects. Only the terms of stored blocks have known buckets.
+  Status BucketsOf(std::span<const TermId> ids, std::vector<uint32_t>* out) const;
   // Implements ReadView::SummarizeAll. Only the literals of stored blocks have summaries.
   Status SummarizeAll(std::span<const TermId> ids, LiteralSummarizer summarize, std::vector<uint64_t>* out) const;
 
@@ -107,6 +109,8 @@ class Dictionary {
   };
   struct BlockPlaces;
   StatusOr<TermPlace> PlaceOfTerm(TermId id, const Partitioner& partitioner) const;
+  // Returns the places of the stored block that has the term of this sequence number.
+  StatusOr<std::shared_ptr<const BlockPlaces>> PlacesWith(uint64_t sequence, const Partitioner& partitioner) const;
 
   // These hide what the layouts differ in.
   uint64_t terms_per_block() const { return uint64_t{1} << block_bits_; }

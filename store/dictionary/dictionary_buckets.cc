@@ -1,10 +1,12 @@
 // The part of Dictionary that finds buckets. It caches them for whole blocks of terms.
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <iterator>
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "store/dictionary/dictionary.h"
 #include "store/dictionary/packed_terms.h"
@@ -18,6 +20,8 @@ constexpr std::string_view kPartitionerKey(&kPartitionerKind, 1);
 constexpr uint64_t kPartitionedBlock = uint64_t{1} << 63;
 // The bits between that one and the number of the block hold the generation.
 constexpr int kGenerationShift = 40;
+// BucketsOf remembers one block for so many of its ids.
+constexpr size_t kIdsPerRememberedBlock = 4;
 
 // A value that begins with this byte lists the plans of several generations (store/FORMAT.md).
 constexpr char kGenerationsFormat = 1;
@@ -45,6 +49,11 @@ bool MayBeSubject(IdTag tag) { return tag == IdTag::kIri || tag == IdTag::kBlank
 }  // namespace
 
 struct Dictionary::BlockPlaces {
+  static TermPlace Of(std::string_view term, const Partitioner& partitioner) {
+    return {static_cast<uint16_t>(partitioner.PositionOfEncoded(term)),
+            static_cast<uint16_t>(partitioner.FamilyOfEncoded(term))};
+  }
+
   size_t count = 0;
   std::array<TermPlace, kPackedTermsPerBlock> places{};
 };
@@ -117,30 +126,54 @@ Status Dictionary::SetPartitioner(const Partitioner& partitioner) {
 
 StatusOr<Dictionary::TermPlace> Dictionary::PlaceOfTerm(TermId id,
                                                         const Partitioner& partitioner) const {
-  const auto place_of = [&partitioner](std::string_view term) {
-    return TermPlace{static_cast<uint16_t>(partitioner.PositionOfEncoded(term)),
-                     static_cast<uint16_t>(partitioner.FamilyOfEncoded(term))};
-  };
   const uint64_t sequence = IdValueOf(id);
   if (layout_ == Layout::kBucketed || !MayBeSubject(TagOf(id)) ||
       sequence >= recent_.stored_end()) {
     QR_ASSIGN_OR_RETURN(const rdf::Term term, Lookup(id));
-    return place_of(rdf::EncodeTerm(term));
+    return BlockPlaces::Of(rdf::EncodeTerm(term), partitioner);
   }
+  QR_ASSIGN_OR_RETURN(const auto block, PlacesWith(sequence, partitioner));
+  return block->places[SlotOf(sequence)];
+}
+
+StatusOr<std::shared_ptr<const Dictionary::BlockPlaces>> Dictionary::PlacesWith(
+    uint64_t sequence, const Partitioner& partitioner) const {
   const uint64_t placed = kPartitionedBlock | partitioner.generation() << kGenerationShift;
   const uint64_t key = BlockOf(sequence) | (partitioner.is_hash() ? 0 : placed);
-  const size_t slot = SlotOf(sequence);
-  const auto known = cache().Find<BlockPlaces>(buckets_owner_, key);
-  if (known != nullptr && slot < known->count) return known->places[slot];
+  auto known = cache().Find<BlockPlaces>(buckets_owner_, key);
+  if (known != nullptr && SlotOf(sequence) < known->count) return known;
   QR_ASSIGN_OR_RETURN(const CachedTerms block, BlockWith(sequence, OutgrowsCache()));
   auto found = std::make_shared<BlockPlaces>();
   for (std::string scratch; found->count < block.size();) {
     const std::string_view term = block.At(found->count, &scratch);
     const bool has_place = !term.empty() && MayBeSubject(TagOfEncoded(term));
-    found->places[found->count++] = has_place ? place_of(term) : TermPlace();
+    found->places[found->count++] = has_place ? BlockPlaces::Of(term, partitioner) : TermPlace();
   }
   cache().Put(buckets_owner_, key, found, sizeof(BlockPlaces));
-  return found->places[slot];
+  return std::shared_ptr<const BlockPlaces>(std::move(found));
+}
+
+Status Dictionary::BucketsOf(std::span<const TermId> ids, std::vector<uint32_t>* out) const {
+  out->assign(ids.size(), kUnknownBucket);
+  const uint64_t stored_end = recent_.stored_end();
+  // Each slot has the number and the places of a block, which spares most visits to the cache.
+  std::vector<std::pair<uint64_t, std::shared_ptr<const BlockPlaces>>> blocks(
+      std::bit_ceil(ids.size() / kIdsPerRememberedBlock));
+  for (size_t i = 0; i < ids.size(); ++i) {
+    const uint64_t sequence = SequenceOf(ids[i]);
+    if (!MayBeSubject(TagOf(ids[i])) || sequence >= stored_end) continue;
+    if (layout_ == Layout::kBucketed) {
+      QR_ASSIGN_OR_RETURN((*out)[i], BucketOf(ids[i]));
+      continue;
+    }
+    auto& [number, block] = blocks[BlockOf(sequence) & (blocks.size() - 1)];
+    if (block == nullptr || number != BlockOf(sequence) || SlotOf(sequence) >= block->count) {
+      QR_ASSIGN_OR_RETURN(block, PlacesWith(sequence, hashing_));
+      number = BlockOf(sequence);
+    }
+    (*out)[i] = block->places[SlotOf(sequence)].position;
+  }
+  return OkStatus();
 }
 
 StatusOr<uint32_t> Dictionary::BucketOf(TermId id) const {

@@ -348,9 +348,13 @@ TEST_P(DictionaryTest, BatchesAndBucketsAgreeWithSingleLookupsWhileTheLastBlockG
     ASSERT_TRUE(dictionary->LookupAll(ids, &batch).ok());
     ASSERT_EQ(batch.terms.size(), ids.size());
     EXPECT_EQ(batch.terms[0], "");
+    std::vector<uint32_t> buckets;
+    ASSERT_TRUE(dictionary->BucketsOf(ids, &buckets).ok());
     for (size_t k = 1; k < ids.size(); ++k) {
       const Term term = *dictionary->Lookup(ids[k]);
       ASSERT_EQ(batch.terms[k], rdf::EncodeTerm(term));
+      const bool is_flushed = k <= static_cast<size_t>(i - i % 7 + 2);
+      ASSERT_EQ(buckets[k], is_flushed && !term.is_literal() ? *dictionary->BucketOf(ids[k]) : kUnknownBucket);
       if (term.is_literal()) continue;
       ASSERT_EQ(*dictionary->BucketOf(ids[k]), BucketOf((clashing() ? Clashing : Fingerprint)(batch.terms[k])));
     }

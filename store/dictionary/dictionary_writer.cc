@@ -83,6 +83,7 @@ void DictionaryWriter::ReviewIndex(uint64_t forgotten) {
 }
 
 Status DictionaryWriter::Open() {
+  incarnation_ = kv_->env().random("dictionary/incarnation").Next();
   RenewHandle();
   // First: a run that is begun from here on is marked as well.
   QR_RETURN_IF_ERROR(sweeper_.Resume({}));

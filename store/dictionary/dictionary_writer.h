@@ -23,6 +23,7 @@
 
 #include "store/dictionary/datatype_filter.h"
 #include "store/dictionary/dictionary.h"
+#include "store/read/dictionary_version.h"
 #include "store/runs/run_store.h"
 #include "store/runs/sweeper.h"
 
@@ -60,6 +61,7 @@ class DictionaryWriter {
   StatusOr<TermId> IdOfEncoded(std::string_view bytes);
   // Ids that are given from now on begin here.
   uint64_t next_sequence() const { return dictionary_->recent_.end_sequence(); }
+  DictionaryVersion version() const { return {incarnation_, removals_, next_sequence(), dictionary_->used_terms() != nullptr}; }
   // Bytes of terms that no flush has begun to write.
   size_t recent_bytes() const { return dictionary_->recent_.bytes() - begun_bytes_; }
 
@@ -118,6 +120,7 @@ class DictionaryWriter {
   std::shared_ptr<Holders> holders_;
   std::shared_ptr<Dictionary> handle_;  // It points to the dictionary and owns holders_.
   TermMarks* marks_ = nullptr;          // Those of the running TermSweep.
+  uint64_t incarnation_ = 0, removals_ = 0;  // See DictionaryVersion.
   Sweeper sweeper_;
   std::unique_ptr<RunStore> runs_;
   uint64_t stored_ = 1;             // Sequences before this one are in the store.

@@ -157,6 +157,7 @@ Status TermSweep::Commit(KvBatch* batch) {
   if (rows.empty()) return batch->count() == 0 ? OkStatus() : writer_.kv_->Write(batch, false);
 
   // The caches go first, because an error below may come after the batch was written.
+  ++writer_.removals_;
   for (const Rewrite& rewrite : slice) {
     dictionary_.cache().Erase(dictionary_.blocks_owner_, rewrite.number);
     dictionary_.cache().Erase(dictionary_.blocks_owner_, KeyOfComparable(rewrite.number));

@@ -50,6 +50,9 @@ class IndexView : public ReadView {
     return dictionary_->SummarizeAll(ids, summarize, out);
   }
   StatusOr<uint32_t> BucketOfSubject(TermId id) const override { return dictionary_->BucketOf(id); }
+  Status BucketsOfSubjects(std::span<const TermId> ids, std::vector<uint32_t>* out) const override {
+    return dictionary_->BucketsOf(ids, out);
+  }
   bool HasOrder(Permutation order) const override { return dictionary_->layout() == Layout::kDense || ReadView::HasOrder(order); }
   bool has_column_scans() const override { return true; }
   std::unique_ptr<QuadScan> ScanColumns(const ScanSpec& spec, const ColumnNeed& need) const override;

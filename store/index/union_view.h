@@ -54,6 +54,9 @@ class UnionView : public ReadView {
   StatusOr<uint32_t> BucketOfSubject(TermId id) const override {
     return parts_[0].view->BucketOfSubject(id);
   }
+  Status BucketsOfSubjects(std::span<const TermId> ids, std::vector<uint32_t>* out) const override {
+    return parts_[0].view->BucketsOfSubjects(ids, out);
+  }
   bool HasOrder(Permutation order) const override;
   bool has_column_scans() const override;
   std::unique_ptr<QuadScan> ScanColumns(const ScanSpec& spec,

@@ -1,21 +1,20 @@
 #include "store/read/dataset_names.h"
 
 #include "core/rdf/dataset_graph.h"
+#include "store/read/dictionary_version.h"
 
 namespace quadraft::store {
 namespace {
 
-// No dictionary reaches this bit of a sequence. Overlays and gathered views set it too, but have
-// other values in the bits above it (gathered_ids.h).
-constexpr uint64_t kBeyondDictionary = uint64_t{1} << 45;
-constexpr uint64_t kAliasMark = uint64_t{0x3ffd} << 46 | kBeyondDictionary;
+// Overlays and gathered views have other values in the upper bits (gathered_ids.h).
+constexpr uint64_t kAliasMark = uint64_t{0x3ffd} << 46 | kMadeUpIdBit;
 
 bool IsNodeId(TermId id) { return TagOf(id) == IdTag::kIri || TagOf(id) == IdTag::kBlank; }
 
 }  // namespace
 
 bool DatasetNames::IsAlias(TermId id) {
-  return IsNodeId(id) && (IdValueOf(id) & ~(kBeyondDictionary - 1)) == kAliasMark;
+  return IsNodeId(id) && (IdValueOf(id) & ~(kMadeUpIdBit - 1)) == kAliasMark;
 }
 
 StatusOr<std::optional<TermId>> DatasetNames::Find(const rdf::Term& term) {
@@ -39,7 +38,7 @@ StatusOr<std::optional<TermId>> DatasetNames::Find(const rdf::Term& term) {
 StatusOr<rdf::Term> DatasetNames::Lookup(TermId id) {
   if (!IsAlias(id)) return dictionary_->Lookup(id);
   const std::lock_guard lock(mutex_);
-  const uint64_t number = id.value() & (kBeyondDictionary - 1);
+  const uint64_t number = id.value() & (kMadeUpIdBit - 1);
   if (number >= aliased_.size()) return DataLoss("no term has the id ", id);
   return aliased_[number];
 }
@@ -71,7 +70,7 @@ StatusOr<TermId> DatasetNames::StoredId(TermId own) {
   }
   const StatusOr<rdf::Term> name = own == kDefaultGraphId ? rdf::Term::DefaultGraph() : Lookup(own);
   // A view above this one may have ids of its own.
-  if (!name.ok() && (own.value() & kBeyondDictionary) != 0) return kNoTerm;
+  if (!name.ok() && (own.value() & kMadeUpIdBit) != 0) return kNoTerm;
   QR_RETURN_IF_ERROR(name.status());
   std::optional<TermId> stored;
   if (renames()) {

@@ -16,8 +16,8 @@
 namespace quadraft::store {
 
 // Passes every call to its base. LookupAll and BucketOfSubject therefore do not go through Lookup,
-// and a wrapper that changes terms must override all three. It must also override SummarizeAll
-// and ScanColumns if it gives another term to an id of its base.
+// and a wrapper that changes terms must override all three. It must also override SummarizeAll,
+// BucketsOfSubjects and ScanColumns if it gives another term to an id of its base.
 class ForwardingView : public ReadView {
  public:
   explicit ForwardingView(std::shared_ptr<const ReadView> base) : base_(std::move(base)) {}
@@ -47,6 +47,9 @@ class ForwardingView : public ReadView {
   }
   StatusOr<uint32_t> BucketOfSubject(TermId id) const override {
     return base_->BucketOfSubject(id);
+  }
+  Status BucketsOfSubjects(std::span<const TermId> ids, std::vector<uint32_t>* out) const override {
+    return base_->BucketsOfSubjects(ids, out);
   }
   bool HasOrder(Permutation order) const override { return base_->HasOrder(order); }
   bool has_column_scans() const override { return base_->has_column_scans(); }

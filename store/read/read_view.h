@@ -148,6 +148,8 @@ struct DatasetGraphs {
   size_t others = 0;
 };
 
+inline constexpr uint32_t kUnknownBucket = UINT32_MAX;
+
 class CharacteristicSets;  // characteristic_sets.h
 struct CompanionRequest;   // companion_request.h
 struct ShardSearch;        // shard_search.h
@@ -193,6 +195,12 @@ class ReadView {
   }
   // Returns the bucket of an IRI or a blank node, which is equal on all nodes. Fails as Lookup does.
   virtual StatusOr<uint32_t> BucketOfSubject(TermId id) const;
+  // Replaces *out by the bucket of each id, which takes far less time than single calls. A view may
+  // return kUnknownBucket for any id, and does so for all that are no IRI and no blank node.
+  virtual Status BucketsOfSubjects(std::span<const TermId> ids, std::vector<uint32_t>* out) const {
+    out->assign(ids.size(), kUnknownBucket);
+    return OkStatus();
+  }
 
   // Returns true if scans and estimates may use this order.
   virtual bool HasOrder(Permutation order) const { return static_cast<int>(order) < kPermutationCount; }

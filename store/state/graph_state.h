@@ -246,6 +246,7 @@ class GraphState : public replica::StateMachine, private CollectedState, private
   // Estimates the encoded bytes of the terms that the quads use. It is equal on all replicas with one layout.
   uint64_t term_weight() const { return budget_.term_weight(); }
   Layout layout() const { return terms_->dictionary()->layout(); }
+  DictionaryVersion dictionary_version() const { return terms_->version(); }
   // The store's dictionary keeps a partitioner for each generation of groups. SetPartitioner sets that of the argument's generation.
   const Partitioner& partitioner() const { return PartitionerOf(group_); }
   const Partitioner& PartitionerOf(GroupId group) const { return terms_->dictionary()->PartitionerOf(group); }
