@@ -10,6 +10,9 @@
 
 namespace quadraft::node {
 
+// From this version on, all nodes read the ids of other nodes' dictionaries in the pages of a join.
+constexpr uint32_t kFormatsWithIdsInJoins = 17;
+
 class RemoteShards::Source : public sparql::ShardSource {
  public:
   Source(RemoteShards& remote, RemoteReadPtr reading, std::vector<ShardView> local,
@@ -18,7 +21,8 @@ class RemoteShards::Source : public sparql::ShardSource {
         reading_(std::move(reading)),
         map_(reading_->map.value()),
         local_(std::move(local)),
-        written_(written) {}
+        written_(written),
+        exchanges_ids_(remote.shards_.system().formats() >= kFormatsWithIdsInJoins) {}
 
   Timestamp timestamp() const override { return written_; }
   size_t shard_count() const override { return local_.size(); }
@@ -81,6 +85,7 @@ class RemoteShards::Source : public sparql::ShardSource {
     return nodes;
   }
 
+  bool SitesExchangeIds() const override { return exchanges_ids_; }
   void ForgetFailedSites() override { reading_->failed_sites.clear(); }
   uint64_t BeginJoin() override { return ++reading_->joins; }
 
@@ -134,6 +139,7 @@ class RemoteShards::Source : public sparql::ShardSource {
   const ShardMap& map_;
   const std::vector<ShardView> local_;
   const Timestamp written_;
+  const bool exchanges_ids_;
 };
 
 std::shared_ptr<sparql::ShardSource> RemoteShards::SourceOf(RemoteReadPtr reading,

@@ -147,6 +147,7 @@ ShardReadService::ShardReadService(Env& env, NodeId self, Shards& shards,
       tasks_(tasks),
       signatures_(signatures),
       random_(env.random("read/reader")),
+      translations_(std::make_shared<sparql::TermTranslations>()),
       readings_(env, tasks,
                 {.reads_max = kReadingsMax,
                  .sweep_interval = [this] { return SweepInterval(); },
@@ -354,8 +355,13 @@ ShardReadService::OpenShardPtr ShardReadService::NewSite(NodeId from, const prot
     fetch_pages_(NodeId(node), pages, std::move(done));
   };
   site->join_number = read.join();
-  site->join = std::make_shared<sparql::JoinSite>(
-      &env_.executor(), site->view, shards_.partitioner(), self_.value(), std::move(fetch));
+  sparql::SiteDictionary dictionary{shards_.system().state().dictionary_version(), translations_};
+  if (QR_MUTANT("translation-survives-restart")) dictionary.version.incarnation = 0;
+  // Two nodes with the same seed would otherwise take each other's ids for their own.
+  dictionary.version.incarnation += self_.value();
+  site->join =
+      std::make_shared<sparql::JoinSite>(&env_.executor(), site->view, shards_.partitioner(),
+                                         self_.value(), std::move(fetch), std::move(dictionary));
   return site;
 }
 

@@ -24,6 +24,10 @@
 #include "sparql/engine.h"
 #include "sparql/gather/shard_source.h"
 
+namespace quadraft::sparql {
+class TermTranslations;
+}  // namespace quadraft::sparql
+
 namespace quadraft::node {
 
 // Where clients must log in, nodes sign their reads with the cluster's key, so that an outsider who
@@ -121,6 +125,7 @@ class ShardReadService {
   TaskScope& tasks_;
   const ReadSignatures& signatures_;
   Random& random_;
+  const std::shared_ptr<sparql::TermTranslations> translations_;
   RemoteReads<OpenShards> readings_;
   std::function<sparql::QueryLimits()> limits_;
   PageFetcher fetch_pages_;

@@ -56,6 +56,13 @@ uint32_t FirstBucketOf(const ShardSource& shards, size_t shard) {
 
 }  // namespace
 
+double JoinTask::ExpectedRows() const {
+  double rows = 0;
+  for (const Pattern* const slot : ValuesIn(query.pattern.get()))
+    rows += slot->table != nullptr ? slot->table->ExpectedRows() : 0;
+  return rows;
+}
+
 // A row whose subject lies in no shard of the task has no partner, so any site may get it.
 JoinAttempt::JoinAttempt(const JoinTask& task, const std::vector<uint64_t>& nodes, uint64_t join)
     : task_(task), options_(*task.options) {
@@ -220,12 +227,10 @@ std::shared_ptr<StageTable> JoinAttempt::NewTable(size_t step) const {
 
 void JoinAttempt::CompareWithCentralJoin() {
   if (plan_.cost >= plan_.central_cost) state_ = State::kDeclined;
-  double rows = 0;
-  for (const Pattern* const slot : ValuesIn(task_.query.pattern.get()))
-    rows += slot->table != nullptr ? slot->table->ExpectedRows() : 0;
   // There is no limit if a central join would not fit.
   if (plan_.central_cost < static_cast<double>(task_.budget->limits().memory_bytes_max))
-    step_rows_max_ = WholeEstimate(std::max(kUncheckedStepRows, kStepGrowthMax * rows));
+    step_rows_max_ =
+        WholeEstimate(std::max(kUncheckedStepRows, kStepGrowthMax * task_.ExpectedRows()));
 }
 
 Status JoinAttempt::BeginStep(GatherCounts* counts) {
@@ -293,8 +298,10 @@ void JoinAttempt::ChooseLateColumns(size_t number) {
 }
 
 RowRouting JoinAttempt::RoutingOf(const JoinStep& step) const {
-  if (step.kind == JoinStep::Kind::kCollect) return {};
-  RowRouting routing{.partitions = sites_.size(), .family = step.placement.family.value_or(0)};
+  RowRouting routing{.by_ids = options_.shards->SitesExchangeIds()};
+  if (step.kind == JoinStep::Kind::kCollect) return routing;
+  routing.partitions = sites_.size();
+  routing.family = step.placement.family.value_or(0);
   if (step.placement.family) routing.owners = owners_;
   for (const Var key : step.placement.keys)
     routing.key_columns.push_back(std::ranges::find(step.columns, key) - step.columns.begin());

@@ -28,6 +28,9 @@ namespace quadraft::sparql {
 
 // What all attempts of a join share. The pointers must outlive them.
 struct JoinTask {
+  // Returns the rows of all tables of the query, whether they are filled or not.
+  double ExpectedRows() const;
+
   const GatherOptions* options = nullptr;
   // These have the memory and the terms of the asking node's tables.
   ExecContext* budget = nullptr;

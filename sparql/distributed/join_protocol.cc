@@ -1,8 +1,10 @@
 #include "sparql/distributed/join_protocol.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "sparql/algebra/walk.h"
+#include "store/read/dictionary_version.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -54,12 +56,22 @@ std::string EncodePagesRequest(const PagesRequest& request) {
   std::string out(1, kPagesRequestMark);
   PutNumbers(&out,
              {request.step, request.first_page, request.partition ? *request.partition + 1 : 0});
+  if (!request.ids.empty()) PutVarint(&out, request.ids.size());
+  for (uint64_t last = 0; const TermId id : request.ids)
+    PutVarint(&out, id.value() - std::exchange(last, id.value()));
   return out;
 }
 
 StatusOr<PagesRequest> DecodePagesRequest(std::string_view bytes) {
   FieldReader in(bytes);
-  const PagesRequest request = GetPagesRequest(&in);
+  PagesRequest request = GetPagesRequest(&in);
+  if (!in.ended()) {
+    request.ids = in.List([&in, last = uint64_t{0}]() mutable {
+      const TermId id(last += in.Number());
+      in.Require(store::IsDictionaryId(id));
+      return id;
+    });
+  }
   if (!in.ended()) return MalformedJoinMessage(bytes);
   return request;
 }
@@ -87,6 +99,8 @@ std::string EncodeStepRequest(const StepRequest& request) {
     for (const auto& source : input.sources) PutNumbers(&out, {source.node, source.rows});
     PutLengthPrefixed(&out, input.pages);
   }
+  // Programs before wire version 17 expect the end here.
+  if (request.routing.by_ids) PutVarint(&out, 1);
   return out;
 }
 
@@ -113,6 +127,7 @@ StatusOr<StepRequest> DecodeStepRequest(std::string_view bytes) {
   request.inputs = in.List([&] {
     return StepInput{in.Number(), GetPagesRequest(&in), in.List(source), std::string(in.Bytes())};
   });
+  request.routing.by_ids = !in.ended() && in.Flag();
   if (!in.ended()) return MalformedJoinMessage(bytes);
   return request;
 }

@@ -31,6 +31,9 @@ struct RowRouting {
   // `family`, and its bucket decides. The buckets ascend from zero.
   std::vector<Owner> owners;
   uint64_t family = 0;
+  // Sites send each other ids in place of terms (page_translator.h). With the hash partitioner, the
+  // hash of an IRI or a blank node is then its bucket, which a dictionary knows without the text.
+  bool by_ids = false;
 };
 
 // Asks a site for the next pages of a step's output.
@@ -39,6 +42,9 @@ struct PagesRequest {
   // A broadcast reads all partitions, and leaves this unset.
   std::optional<uint64_t> partition;
   uint64_t first_page = 0;
+  // If there are any, the site sends one page with the terms of the first of these ids instead. An
+  // empty page says that it needs more time, and the request is repeated.
+  std::vector<TermId> ids;
 };
 
 // The rows of one table in a step's pattern.

@@ -10,6 +10,25 @@
 #include "sparql/fragment/fragment_limits.h"
 
 namespace quadraft::sparql {
+namespace {
+
+// All workers may be busy with long steps. After this time a request for texts gets an empty page,
+// so that its sender can tell a busy site from a dead one.
+constexpr Duration kTextWaitMax = milliseconds(400);
+
+}  // namespace
+
+// The work for one request for texts, which its repetitions share.
+struct JoinSite::TextJob {
+  void Wake() {
+    for (Callback<bool>::Done& resume : std::exchange(waiting, {})) resume(true);
+  }
+
+  // A worker sets the page. Only the event loop uses the other fields.
+  StatusOr<std::string> page;
+  bool done = false;
+  std::vector<Callback<bool>::Done> waiting;
+};
 
 // What a site keeps of a step between two requests.
 struct JoinSite::Step {
@@ -73,6 +92,7 @@ class JoinSite::Call {
       QR_ASSIGN_OR_RETURN(step->evaluation,
                           StepEvaluation::Open(step->site.get(), request, limits, held_by_others));
     }
+    QR_RETURN_IF_ERROR(step->evaluation->CheckInterrupted());
     std::vector<PageCursor>& cursors = step->evaluation->cursors();
     for (size_t i = 0; i < pages.size(); ++i) {
       const StepInput::Source before = cursors[i].source;
@@ -106,10 +126,14 @@ class JoinSite::Call {
 };
 
 JoinSite::JoinSite(Executor* executor, std::shared_ptr<const store::ReadView> view,
-                   Partitioner partitioner, uint64_t node, Fetch fetch)
+                   Partitioner partitioner, uint64_t node, Fetch fetch, SiteDictionary dictionary)
     : executor_(executor),
       data_(new SiteData{std::move(view), std::move(partitioner), node}),
-      fetch_(std::move(fetch)) {}
+      fetch_(std::move(fetch)) {
+  if (dictionary.translations != nullptr)
+    data_->view = WithTermsOf(dictionary.version, std::move(data_->view));
+  data_->dictionary = std::move(dictionary);
+}
 
 void JoinSite::Cancel() { data_->cancelled = true; }
 
@@ -188,6 +212,7 @@ Task<Status> JoinSite::Run(std::shared_ptr<Call> call) {
 
 Task<StatusOr<std::string>> JoinSite::ReadPages(std::string question) {
   QR_CO_ASSIGN_OR_RETURN(const PagesRequest request, DecodePagesRequest(question));
+  if (!request.ids.empty()) co_return co_await ReadTexts(Fingerprint(question), request.ids);
   const auto found = steps_.find(request.step);
   if (found == steps_.end() || found->second->output == nullptr)
     co_return Unavailable("node ", data_->node, " has lost the rows of a join");
@@ -200,6 +225,31 @@ Task<StatusOr<std::string>> JoinSite::ReadPages(std::string question) {
   };
   co_await RunOffloaded(*executor_, std::move(read));
   co_return std::move(*pages);
+}
+
+Task<StatusOr<std::string>> JoinSite::ReadTexts(Hash128 question, std::vector<TermId> ids) {
+  const auto [place, added] = text_jobs_.try_emplace(question, std::make_shared<TextJob>());
+  const std::shared_ptr<TextJob> job = place->second;
+  if (added) {
+    executor_->Offload(
+        [job, site = data_, ids = std::move(ids)] { job->page = TextsOfIds(ids, *site->view); },
+        [job] {
+          job->done = true;
+          job->Wake();
+        });
+  }
+  if (!job->done) {
+    const TimerId timer = executor_->RunAfter(kTextWaitMax, [job] { job->Wake(); });
+    const auto wait = [&job](Callback<bool>::Done done) {
+      job->waiting.push_back(std::move(done));
+    };
+    Callback<bool> woken(wait);
+    co_await woken;
+    executor_->Cancel(timer);
+  }
+  if (!job->done) co_return RowPageWriter(1).Finish();
+  text_jobs_.erase(question);
+  co_return job->page;
 }
 
 }  // namespace quadraft::sparql

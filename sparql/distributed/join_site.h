@@ -17,6 +17,7 @@
 #include "core/base/task.h"
 #include "core/env/executor.h"
 #include "core/shard/partitioner.h"
+#include "sparql/distributed/page_translator.h"
 #include "sparql/engine.h"
 #include "sparql/gather/shard_source.h"
 
@@ -31,7 +32,7 @@ class JoinSite : public std::enable_shared_from_this<JoinSite> {
 
   // `view` has the site's shards, and hides nothing.
   JoinSite(Executor* executor, std::shared_ptr<const store::ReadView> view, Partitioner partitioner,
-           uint64_t node, Fetch fetch);
+           uint64_t node, Fetch fetch, SiteDictionary dictionary = {});
 
   // Answers a StepRequest, and a repeated one as before. Only one call may run at a time. The step
   // gets the lower of the node's `limits` and the request's. An error is the fault of this node.
@@ -45,14 +46,19 @@ class JoinSite : public std::enable_shared_from_this<JoinSite> {
  private:
   struct Step;
   class Call;
+  struct TextJob;
 
   Task<Status> Run(std::shared_ptr<Call> call);
+  Task<StatusOr<std::string>> ReadTexts(Hash128 question, std::vector<TermId> ids);
   void WorkAhead(const std::shared_ptr<Step>& step, uint64_t pause_bytes);
 
   Executor* const executor_;
   const std::shared_ptr<SiteData> data_;
   const Fetch fetch_;
   std::map<uint64_t, std::shared_ptr<Step>> steps_;
+  // These are the open requests for texts, by their fingerprints. Each input of a step at each site
+  // has at most one.
+  std::map<Hash128, std::shared_ptr<TextJob>> text_jobs_;
   uint64_t next_sequence_ = 0;
   std::string last_reply_;
 };

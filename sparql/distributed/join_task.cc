@@ -12,6 +12,12 @@
 namespace quadraft::sparql {
 namespace {
 
+// A site of the cover takes about 30 ms for so many rows. With three replicas, a spread over all
+// nodes then gives each about 10 ms, which is worth the further requests and moved rows.
+constexpr size_t kCoverSiteRowsMax = 500'000;
+// A site of the cover also needs this much of the query's memory for each row.
+constexpr size_t kSiteRowBytes = 256;
+
 class UnfilledStages {
  public:
   UnfilledStages(const StageRun& current, double rows) : current_(current), rows_(rows) {}
@@ -79,6 +85,19 @@ std::unique_ptr<JoinTask> NewJoinTask(const Query& residual, const StageRun& roo
   if (shards.empty()) return nullptr;
   task->shards.assign(shards.begin(), shards.end());
   return task;
+}
+
+// Fewer sites move fewer rows and send fewer requests, so a join begins with the smallest cover.
+std::vector<uint64_t> ChooseSites(const JoinTask& task) {
+  ShardSource& shards = *task.options->shards;
+  const QueryLimits& limits = task.budget->limits();
+  if (task.options->joins != JoinStrategy::kNeverCentral && !limits.fast_paths.eager) {
+    std::vector<uint64_t> cover = shards.ChooseNodes(task.shards, /*evenly=*/false);
+    const auto sites = static_cast<double>(std::set(cover.begin(), cover.end()).size());
+    const size_t site_rows = std::min(kCoverSiteRowsMax, limits.memory_bytes_max / kSiteRowBytes);
+    if (task.ExpectedRows() <= sites * static_cast<double>(site_rows)) return cover;
+  }
+  return shards.ChooseNodes(task.shards, /*evenly=*/true);
 }
 
 bool ReducesRows(const Query& residual) {

@@ -21,6 +21,9 @@ std::unique_ptr<JoinTask> NewJoinTask(const Query& residual, const StageRun& roo
 // Returns true if the residual query has fewer rows than its joins, so that the sites send few.
 bool ReducesRows(const Query& residual);
 
+// Returns a node for each shard of the task, or zero if it has none. Call it on the event loop.
+std::vector<uint64_t> ChooseSites(const JoinTask& task);
+
 }  // namespace quadraft::sparql
 
 #endif  // QUADRAFT_SPARQL_DISTRIBUTED_JOIN_TASK_H_

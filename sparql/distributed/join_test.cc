@@ -93,6 +93,20 @@ TEST_F(DistributedJoinTest, CostsChooseHowRowsMove) {
   EXPECT_EQ(shards_->counts().joins, joins);
 }
 
+TEST_F(DistributedJoinTest, SitesFetchEachTextOnceAndFewRowsBringTheirTexts) {
+  for (const uint64_t items : {kItems, uint64_t{600}}) {
+    Load(items);
+    options_.joins = JoinStrategy::kOwner;
+    const std::vector<std::string> expected = CentralRows(kCount);
+    EXPECT_EQ(Rows(kCount), expected);
+    const uint64_t texts = shards_->asked_texts();
+    EXPECT_EQ(texts > 0, items == kItems);
+    EXPECT_LE(texts, items);
+    EXPECT_EQ(Rows(kCount), expected);
+    EXPECT_EQ(shards_->asked_texts(), texts);
+  }
+}
+
 TEST_F(DistributedJoinTest, InputsMayExceedTheLimitsOfOneNode) {
   constexpr std::string_view kPairs =
       "SELECT (COUNT(*) AS ?n) { ?x :tag ?t . ?y :tag ?t FILTER(?x != ?y) }";

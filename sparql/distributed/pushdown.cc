@@ -162,7 +162,7 @@ Task<StatusOr<bool>> Pushdown::RunJoin() {
   State state = State::kLost;
   bool has_run = false;
   for (int attempt = 0; attempt < kJoinAttemptsMax && state == State::kLost; ++attempt) {
-    const auto nodes = options_.shards->ChooseNodes(join_task_->shards, /*evenly=*/true);
+    const std::vector<uint64_t> nodes = ChooseSites(*join_task_);
     if (std::ranges::count(nodes, 0) > 0) break;
     join_ = std::make_unique<JoinAttempt>(*join_task_, nodes, options_.shards->BeginJoin());
     QR_CO_RETURN_IF_ERROR(co_await Offload(&Pushdown::AdvanceJoin));

@@ -66,6 +66,8 @@ StatusOr<std::unique_ptr<StepEvaluation>> StepEvaluation::Open(SiteData* site,
                                                                HeldBytes others) {
   QR_ASSIGN_OR_RETURN(const FragmentRequest first, DecodeFragmentRequest(request.fragment_request));
   QR_ASSIGN_OR_RETURN(Fragment fragment, DecodeFragment(first.fragment));
+  if (request.routing.by_ids && site->dictionary.translations == nullptr)
+    return DataLoss("node ", site->node, " cannot take part in a join that exchanges ids");
   limits = LimitsOfFragment(limits, first, fragment.now);
   limits.cancelled = &site->cancelled;
   others.SubtractFrom(&limits);
@@ -84,29 +86,36 @@ StepEvaluation::StepEvaluation(SiteData* site, const StepRequest& request,
       rows_max_(request.rows_max),
       page_bytes_(page_bytes),
       reads_quads_(ReadsQuads(*fragment.pattern)),
+      collects_(request.collects),
       limits_(limits),
       budget_(nullptr, limits),
       texts_(&budget_, budget_.limits().memory_bytes_max / kInputTextShare),
-      restriction_(reads_quads_ ? site->view : nullptr, fragment.grants),
+      restriction_(reads_quads_ || routing_.by_ids ? site->view : nullptr, fragment.grants),
       terms_(restriction_.dictionary().get(), &budget_, &texts_),
       fragment_(std::move(fragment)) {}
 
 Status StepEvaluation::AddInputs(const std::vector<StepInput>& inputs) {
   const std::vector<Pattern*> slots = ValuesIn(fragment_.pattern.get());
   std::map<Var, int> mentions = CountBindingMentions(fragment_.pattern.get());
+  const std::string dataset =
+      fragment_.grants ? auth::GraphRights(*fragment_.grants).dataset().value_or("") : "";
   for (const StepInput& input : inputs) {
     if (input.position >= slots.size()) return DataLoss("an input of a join step has no table");
     const std::vector<Var>& columns = slots[input.position]->value_variables;
     const auto table = std::make_shared<StageTable>(&budget_, columns.size(), "", "");
     slots[input.position]->table = tables_.emplace_back(table);
-    for (size_t i = 0; reads_quads_ && i < columns.size(); ++i) {
+    for (size_t i = 0; reads_quads_ && !routing_.by_ids && i < columns.size(); ++i) {
       if (mentions[columns[i]] == 1) table->Carry(i);
     }
     const auto add = [this, table](std::string_view page) { return table->AddPage(page, &terms_); };
     PageCursor uploaded{.source = {.rows = UINT64_MAX}, .add_page = add};
     if (!input.pages.empty()) QR_RETURN_IF_ERROR(uploaded.Take(input.pages));
-    for (const StepInput::Source& source : input.sources)
+    for (const StepInput::Source& source : input.sources) {
       cursors_.push_back({source, input.request, add});
+      if (!routing_.by_ids) continue;
+      cursors_.back().translator = std::make_shared<PageTranslator>(
+          site_->dictionary, dataset, &terms_, table.get(), columns.size());
+    }
   }
   return OkStatus();
 }
@@ -115,7 +124,7 @@ std::shared_ptr<const store::ReadView> StepEvaluation::View() {
   std::shared_ptr<const store::ReadView> view = site_->view;
   if (!reads_quads_) return NewTermsView({std::shared_ptr<void>(), &terms_}, view->timestamp());
   if (!QR_MUTANT("join-step-without-rights"))
-    view = restriction_.Of(std::move(view), [this] { return CheckInterrupted(limits_); });
+    view = restriction_.Of(std::move(view), [this] { return CheckInterrupted(); });
   if (tables_.empty()) return view;
   return std::make_shared<ViewWithInputs>(std::move(view), &terms_, budget_.spilled_bytes() > 0);
 }
@@ -130,6 +139,9 @@ Status StepEvaluation::StartEngine() {
                                       View(), limits_, fragment_.columns));
   rows_.emplace(solutions_.get(), fragment_.columns.size(), routing_, site_->partitioner,
                 [this](Batch* batch) { return Prepare(batch); });
+  // The asking node needs the texts of the rows that it collects.
+  if (routing_.by_ids && !collects_)
+    rows_->SendIdsOf(site_->view.get(), site_->dictionary.version.incarnation);
   return OkStatus();
 }
 

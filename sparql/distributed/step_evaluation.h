@@ -23,6 +23,7 @@ struct SiteData {
   uint64_t node = 0;
   std::atomic<bool> cancelled = false;
   IssuedTickets tickets;
+  SiteDictionary dictionary;
 };
 
 class StepEvaluation {
@@ -38,6 +39,7 @@ class StepEvaluation {
   Status Fill(std::shared_ptr<StepOutput>* output, uint64_t pause_bytes);
   bool ended() const { return rows_ && rows_->ended(); }
   HeldBytes held() const;
+  Status CheckInterrupted() const { return budget_.CheckInterrupted(); }
 
  private:
   StepEvaluation(SiteData* site, const StepRequest& request, const QueryLimits& limits,
@@ -53,7 +55,7 @@ class StepEvaluation {
   const std::vector<uint64_t> late_columns_;
   const uint64_t site_number_, rows_max_;
   const size_t page_bytes_;
-  const bool reads_quads_;
+  const bool reads_quads_, collects_;
   QueryLimits limits_;
   // The tables and their terms give their memory back to this.
   ExecContext budget_;

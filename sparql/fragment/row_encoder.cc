@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <bit>
 #include <numeric>
+#include <utility>
 
 #include "sparql/exec/term_column.h"
+#include "store/read/dictionary_version.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -78,7 +80,9 @@ Status RowEncoder::AddRow(size_t row, RowPageWriter* page) {
 Status RowEncoder::Encode(size_t column, size_t row) {
   const TermId id = batch_->columns[column][row];
   if (HasTextInView(id)) {
-    const Window& window = windows_[column];
+    Window& window = windows_[column];
+    if (store::IsDictionaryId(id) && !std::exchange(window.has_dictionary_terms, true))
+      window.numbers.clear();
     if (row < window.first_row || row - window.first_row >= window.numbers.size())
       QR_RETURN_IF_ERROR(MoveWindow(column, row));
     const auto numbers = std::span(window.numbers).subspan(row - window.first_row);
@@ -129,7 +133,8 @@ StatusOr<bool> RowEncoder::FillWindow(std::span<const TermId> ids, size_t bytes_
   window->numbers.resize(ids.size());
   uint32_t number = 0;
   for (size_t row = 0; row < ids.size(); ++row) {
-    if ((row == 0 || ids[row] != ids[row - 1]) && HasTextInView(ids[row]))
+    if ((row == 0 || ids[row] != ids[row - 1]) && HasTextInView(ids[row]) &&
+        (window->has_dictionary_terms || !store::IsDictionaryId(ids[row])))
       number = distinct_.Add(ids[row]).first;
     window->numbers[row] = number;
   }

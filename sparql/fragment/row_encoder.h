@@ -69,6 +69,8 @@ class RowEncoder {
     size_t first_row = 0;
     // This shrinks when the texts are long, and grows again when they are short.
     size_t rows_max = 2 * kWideBatchCells;
+    // The dictionary's terms are left out until one is needed, since pages may take their ids.
+    bool has_dictionary_terms = false;
     // Each row has an index into `extents`, which lie in `text`.
     std::vector<uint32_t> numbers;
     std::vector<Extent> extents;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/bytes.h"
+#include "store/read/dictionary_version.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -80,12 +81,20 @@ inline char* RowPageWriter::RoomFor(size_t bytes) {
   return cells_.data() + cell_bytes_;
 }
 
+void RowPageWriter::SendIdsOf(uint64_t dictionary, const std::vector<bool>& columns) {
+  dictionary_ = dictionary;
+  for (size_t column = 0; column < columns.size(); ++column)
+    previous_[column].takes_ids = columns[column];
+}
+
 bool RowPageWriter::TryAdd(size_t column, TermId id) {
   Previous& previous = previous_[column];
   char* out = RoomFor(kCellHeadBytesMax);
   if (id == store::kNoTerm) {
     out = WriteCellNumber(out, kUnboundCell);
-  } else if (IsPortableId(id)) {
+  } else if (const bool as_id = previous.takes_ids && store::IsDictionaryId(id);
+             as_id || IsPortableId(id)) {
+    has_ids_ |= as_id;
     out = WriteCellNumber(out, kInlineCell);
     out = WriteCellNumber(out, id.value() ^ std::exchange(previous.id, id.value()));
   } else {
@@ -119,10 +128,17 @@ std::string RowPageWriter::Finish() const {
   std::string page;
   PutVarint(&page, rows_);
   page.append(cells_, 0, cell_bytes_);
+  if (has_ids_) PutFixed(&page, dictionary_);
   return page;
 }
 
 StatusOr<RowPage> RowPage::Decode(std::string_view bytes, size_t columns) {
+  StatusOr<RowPage> page = DecodeWithIds(bytes, columns);
+  if (page.ok() && page->dictionary_) return DataLoss("a page of rows has ids of another node");
+  return page;
+}
+
+StatusOr<RowPage> RowPage::DecodeWithIds(std::string_view bytes, size_t columns) {
   struct Previous {
     uint64_t id = 0;
     size_t term_offset = 0, term_bytes = 0;
@@ -154,7 +170,11 @@ StatusOr<RowPage> RowPage::Decode(std::string_view bytes, size_t columns) {
     } else if (kind == kInlineCell) {
       if (!ReadCellNumber(&in, &change)) return malformed();
       cell = TermId(previous.id ^= change);
-      if (!IsSoundInlineId(cell)) return malformed();
+      if (store::IsDictionaryId(cell)) {
+        page.dictionary_ = 0;
+      } else if (!IsSoundInlineId(cell)) {
+        return malformed();
+      }
     } else if (kind == kNewTermCell) {
       if (!ReadCellNumber(&in, &shared) || !ReadCellNumber(&in, &rest) ||
           shared > previous.term_bytes || rest > in.size())
@@ -167,6 +187,7 @@ StatusOr<RowPage> RowPage::Decode(std::string_view bytes, size_t columns) {
       cell = store::MakeTermId(store::IdTag::kLocal, known);
     }
   }
+  if (page.dictionary_ && !GetFixed(&in, &*page.dictionary_)) return malformed();
   if (!in.empty() || page.offsets_.back() > kDecodedTextBytesMax) return malformed();
   page.text_ = ExpandTerms(terms, page.offsets_);
   return page;

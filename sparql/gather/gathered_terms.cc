@@ -47,25 +47,35 @@ StatusOr<TermId> GatheredTerms::Intern(const rdf::Term& term, bool assumed) {
 StatusOr<TermId> GatheredTerms::InternEncoded(std::string_view encoded) {
   const Hash128 fingerprint = Fingerprint(encoded);
   if (const auto own = ids_.fingerprints.Find(fingerprint)) return ids_.ids[*own];
-  return InternNew(encoded, fingerprint, &ids_);
+  return InternNew(encoded, fingerprint, /*searches=*/true, &ids_);
 }
 
 Status GatheredTerms::InternAll(std::span<const std::string_view> encoded, bool carried,
                                 std::span<TermId> ids) {
-  Ids& known = carried ? carried_ids_ : ids_;
+  return InternIn(carried ? &carried_ids_ : &ids_, /*searches=*/!carried, encoded, ids);
+}
+
+Status GatheredTerms::InternForeign(std::span<const std::string_view> encoded,
+                                    std::span<TermId> ids) {
+  return InternIn(&ids_, /*searches=*/false, encoded, ids);
+}
+
+Status GatheredTerms::InternIn(Ids* known, bool searches, std::span<const std::string_view> encoded,
+                               std::span<TermId> ids) {
   std::array<Hash128, kPrefetchedTerms> fingerprints;
   for (size_t first = 0; first < encoded.size(); first += kPrefetchedTerms) {
     const size_t count = std::min(kPrefetchedTerms, encoded.size() - first);
     for (size_t i = 0; i < count; ++i) {
       fingerprints[i] = Fingerprint(encoded[first + i]);
-      known.fingerprints.PrefetchSlot(fingerprints[i]);
+      known->fingerprints.PrefetchSlot(fingerprints[i]);
     }
-    for (size_t i = 0; i < count; ++i) known.fingerprints.PrefetchKey(fingerprints[i]);
+    for (size_t i = 0; i < count; ++i) known->fingerprints.PrefetchKey(fingerprints[i]);
     for (size_t i = 0; i < count; ++i) {
-      if (const auto own = known.fingerprints.Find(fingerprints[i])) {
-        ids[first + i] = known.ids[*own];
+      if (const auto own = known->fingerprints.Find(fingerprints[i])) {
+        ids[first + i] = known->ids[*own];
       } else {
-        QR_ASSIGN_OR_RETURN(ids[first + i], InternNew(encoded[first + i], fingerprints[i], &known));
+        QR_ASSIGN_OR_RETURN(ids[first + i],
+                            InternNew(encoded[first + i], fingerprints[i], searches, known));
       }
     }
   }
@@ -73,11 +83,11 @@ Status GatheredTerms::InternAll(std::span<const std::string_view> encoded, bool 
 }
 
 StatusOr<TermId> GatheredTerms::InternNew(std::string_view encoded, const Hash128& fingerprint,
-                                          Ids* ids) {
+                                          bool searches, Ids* ids) {
   rdf::TermView term;
   QR_RETURN_IF_ERROR(rdf::DecodeTermView(encoded, &term));
   std::optional<TermId> stored;
-  if (dictionary_ != nullptr && ids == &ids_) {
+  if (dictionary_ != nullptr && searches) {
     searched_.kind = term.kind;
     searched_.value = term.value;
     searched_.datatype = term.datatype;

@@ -37,6 +37,8 @@ class GatheredTerms {
   // `carried` the dictionary is not searched, so a term may have another id as well, and the
   // results may be compared only with other carried ones.
   Status InternAll(std::span<const std::string_view> encoded, bool carried, std::span<TermId> ids);
+  // This works like InternAll without `carried`, for terms that the dictionary is known to lack.
+  Status InternForeign(std::span<const std::string_view> encoded, std::span<TermId> ids);
   StatusOr<rdf::Term> Lookup(TermId id) const;
   Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const;
   StatusOr<uint32_t> BucketOfSubject(TermId id) const;
@@ -54,8 +56,12 @@ class GatheredTerms {
     std::vector<TermId> ids;
   };
 
+  // With `searches`, a term that *known lacks is sought in the dictionary.
+  Status InternIn(Ids* known, bool searches, std::span<const std::string_view> encoded,
+                  std::span<TermId> ids);
   // Returns the id of a stored term that *ids lacks.
-  StatusOr<TermId> InternNew(std::string_view encoded, const Hash128& fingerprint, Ids* ids);
+  StatusOr<TermId> InternNew(std::string_view encoded, const Hash128& fingerprint, bool searches,
+                             Ids* ids);
   // Gives a gathered id to a term that *ids lacks.
   StatusOr<TermId> Add(rdf::TermKind kind, std::string_view encoded, const Hash128& fingerprint,
                        bool assumed, Ids* ids);

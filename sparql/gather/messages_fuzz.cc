@@ -19,8 +19,8 @@ void CheckFragmentMessages(std::string_view bytes) {
   for (const Status& status :
        {fragment.status(), DecodeFragmentRequest(bytes).status(),
         DecodeFragmentReply(bytes).status(), RowPage::Decode(bytes, 2).status(),
-        DecodeStepRequest(bytes).status(), DecodeStepReply(bytes).status(),
-        DecodePagesRequest(bytes).status()}) {
+        RowPage::DecodeWithIds(bytes, 2).status(), DecodeStepRequest(bytes).status(),
+        DecodeStepReply(bytes).status(), DecodePagesRequest(bytes).status()}) {
     QR_CHECK(status.ok() || absl::IsDataLoss(status)) << ToString(status);
   }
   if (!fragment.ok()) return;

@@ -193,6 +193,8 @@ MemoryShards::OpenSite& MemoryShards::Open(const Site& site) {
       std::make_shared<ReplicaView>(SaltedView(quads, salt), 1, salt, quads, /*by_column=*/true);
   open.reader =
       std::make_unique<ShardReader>(open.view, random_.Next(), layout_.rows_per_answer, version);
+  open.dictionary = {{.incarnation = sites_.size(), .next_sequence = store::kMadeUpIdBit},
+                     std::make_shared<TermTranslations>()};
   return open;
 }
 
@@ -216,8 +218,9 @@ Task<void> MemoryShards::ServeSite(Site site, std::string question, Done done) {
       AskSite({.node = node, .join = number}, request, std::move(fetched));
     };
     join = {site.join, std::make_shared<JoinSite>(&executor_, Open(site).view, layout_.partitioner,
-                                                  site.node, fetch)};
+                                                  site.node, fetch, Open(site).dictionary)};
   }
+  if (IsPagesRequest(question)) asked_texts_ += DecodePagesRequest(question).value().ids.size();
   const std::shared_ptr<JoinSite> server = join.site;
   StatusOr<std::string> answer;
   for (int times = Fails() ? 2 : 1; times > 0; --times) {

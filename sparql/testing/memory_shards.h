@@ -35,6 +35,8 @@ struct ShardLayout {
   Partitioner partitioner;
   // So many other nodes can serve as sites, each for any shard. With zero there are no sites.
   size_t nodes = 0;
+  // If this is false, sites send each other texts, as they do before an upgrade is finalized.
+  bool exchanges_ids = true;
 };
 
 class MemoryShards : public ShardSource, public std::enable_shared_from_this<MemoryShards> {
@@ -53,6 +55,7 @@ class MemoryShards : public ShardSource, public std::enable_shared_from_this<Mem
   std::optional<Hash128> VersionOf(size_t shard) const override { return shards_[shard].version; }
   void Ask(size_t shard, std::string question, Done done) override;
   std::vector<uint64_t> ChooseNodes(const std::vector<size_t>& shards, bool evenly) override;
+  bool SitesExchangeIds() const override { return layout_.exchanges_ids; }
   uint64_t BeginJoin() override { return ++joins_; }
   void AskSite(const Site& site, const std::string& question, Done done) override;
   std::shared_ptr<const store::ReadView> UnionOfLocalViews(
@@ -79,6 +82,8 @@ class MemoryShards : public ShardSource, public std::enable_shared_from_this<Mem
   const GatherCounts& counts() const { return counts_; }
   uint64_t failovers() const { return failovers_; }
   uint64_t questions() const { return questions_; }
+  // Returns how many ids all requests for texts have named.
+  uint64_t asked_texts() const { return asked_texts_; }
   // The site that gets the question or the fetch with this number, counted from now, loses all
   // that it holds.
   void FailSiteAt(uint64_t number) { failing_question_ = questions_ + number; }
@@ -100,6 +105,7 @@ class MemoryShards : public ShardSource, public std::enable_shared_from_this<Mem
   struct OpenSite {
     std::shared_ptr<const store::ReadView> view;
     std::unique_ptr<ShardReader> reader;
+    SiteDictionary dictionary;
   };
   struct OpenJoin {
     uint64_t number = 0;
@@ -124,7 +130,7 @@ class MemoryShards : public ShardSource, public std::enable_shared_from_this<Mem
   uint64_t failovers_ = 0;
   // A query meets no more failovers than it must survive.
   uint64_t failovers_max_ = UINT64_MAX;
-  uint64_t joins_ = 0, questions_ = 0, failing_question_ = 0;
+  uint64_t joins_ = 0, questions_ = 0, failing_question_ = 0, asked_texts_ = 0;
   QueryLimits site_limits_;
   std::map<std::vector<size_t>, OpenSite> sites_;
   std::map<uint64_t, OpenJoin> joins_by_node_;

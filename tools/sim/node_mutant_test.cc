@@ -288,6 +288,78 @@ TEST(NodeMutantTest, StreamedStepDeliversEachSliceOnce) {
   EXPECT_NE(WithPlantedBug("slice-read-twice", PathsCountedInSlices), kRight);
 }
 
+// Joins links with the values of their targets, changes the ids of the targets, and joins again.
+// Each shard has one replica, so the four nodes must exchange rows.
+class RepeatedJoin {
+ public:
+  // Each node has so many rows that they travel as ids.
+  static constexpr int kLinks = 8000;
+
+  static std::string AfterRestart() {
+    RepeatedJoin join;
+    // The crash loses the newest ids, and the replay of several groups gives them in another order.
+    join.cluster_.process(NodeId{3}).Crash();
+    join.cluster_.process(NodeId{3}).Start();
+    EXPECT_TRUE(join.cluster_.WaitUntilSettled());
+    return join.Count();
+  }
+
+  static std::string AfterErasure() {
+    RepeatedJoin join;
+    EXPECT_EQ(join.cluster_.Update(kReader, "DELETE WHERE { ?b <urn:q> ?y }")->status, 200);
+    join.cluster_.Ask(kReader, "POST", "/compact", "erase=true");
+    const auto state = [&join] {
+      return nlohmann::json::parse(join.cluster_.Ask(kReader, "GET", "/compact").body)["state"];
+    };
+    for (int look = 0; look < 600 && state() == "running"; ++look)
+      join.cluster_.world().RunFor(milliseconds(100));
+    EXPECT_EQ(state(), "done");
+    join.Insert(ValueOfTarget);
+    return join.Count();
+  }
+
+ private:
+  static constexpr NodeId kReader{1};
+
+  RepeatedJoin() : cluster_(/*seed=*/1, {.shards = 8, .replicas = 1}) {
+    EXPECT_TRUE(cluster_.WaitUntilSettled());
+    const http::Request force{.method = "PUT", .path = "/settings/query-joins", .body = "owner"};
+    EXPECT_EQ(cluster_.Call(kReader, force)->status, 200);
+    Insert([](int i) {
+      return StrCat("<urn:a", i, "> <urn:v> ", i, " ; <urn:p> <urn:b", i, "> . ", ValueOfTarget(i));
+    });
+    EXPECT_EQ(Count(), StrCat("n\r\n", kLinks, "\r\n"));
+  }
+
+  static std::string ValueOfTarget(int i) { return StrCat("<urn:b", i, "> <urn:q> ", i, " . "); }
+
+  void Insert(std::string (*triples_of)(int)) {
+    for (int i = 0; i < kLinks;) {
+      std::string update = "INSERT DATA { ";
+      for (const int end = i + kLinks / 10; i < end; ++i) update += triples_of(i);
+      EXPECT_EQ(cluster_.Update(kReader, update + "}")->status, 200);
+    }
+  }
+
+  std::string Count() {
+    const http::Request count = SimCluster::QueryRequest(
+        "SELECT (COUNT(*) AS ?n) { ?a <urn:v> ?x ; <urn:p> ?b . ?b <urn:q> ?y FILTER(?x - ?y = 0) "
+        "}",
+        "", "text/csv");
+    return cluster_.Call(kReader, count).value_or(http::Response()).body;
+  }
+
+  ElasticCluster cluster_;
+};
+
+TEST(NodeMutantTest, TranslatedIdsEndWithARestartOrAnErasure) {
+  constexpr std::string_view kRight = "n\r\n8000\r\n";
+  EXPECT_EQ(RepeatedJoin::AfterRestart(), kRight);
+  EXPECT_NE(WithPlantedBug("translation-survives-restart", RepeatedJoin::AfterRestart), kRight);
+  EXPECT_EQ(RepeatedJoin::AfterErasure(), kRight);
+  EXPECT_NE(WithPlantedBug("erased-term-cached", RepeatedJoin::AfterErasure), kRight);
+}
+
 TEST(NodeMutantTest, DistributedJoinCountsEachRowOnce) {
   constexpr std::string_view kRight = "n\r\n29\r\n";
   EXPECT_EQ(PathsCountedBesideADeadNode(), kRight);

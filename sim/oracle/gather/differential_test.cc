@@ -132,7 +132,8 @@ class GatherCase {
         .fails_one_in = random_.OneIn(2) ? uint64_t{15} : 0,
         .seed = seed,
         .partitioner = ExamplePartitioner(seed % kPartitionerKinds),
-        .nodes = seed % 4};
+        .nodes = seed % 4,
+        .exchanges_ids = seed % 5 != 0};
     shards_ = std::make_shared<sparql::MemoryShards>(quads, layout);
     options_ = shards_->Options(random_.OneIn(3) ? disk_.SpillAtOnce() : sparql::QueryLimits());
     shards_->LimitSites(options_.limits);
