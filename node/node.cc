@@ -36,6 +36,7 @@
 #include "node/placement/plan_redaction.h"
 #include "node/shutdown.h"
 #include "node/txn/changes.h"
+#include "sparql/distributed/star_estimates.h"
 #include "sparql/entailment/ontology_cache.h"
 #include "sparql/exec/memory_pool.h"
 #include "sparql/exec/spill_space.h"
@@ -326,6 +327,7 @@ Status Node::MakeResources() {
                 .fragment_cache = std::make_shared<sparql::FragmentCache>(),
                 .served_fragments = [this] { return remote_shards_->service().running_fragments(); }};
   resources_.plan_memories = std::make_shared<sparql::PlanMemories>();
+  resources_.estimates = std::make_shared<sparql::EstimateCache>();
   resources_.observe_operators = OperatorObserverOf(metrics_);
   resources_.ontologies = std::make_shared<sparql::OntologySource>(sparql::OntologySource{.cache = std::make_shared<sparql::OntologyCache>()});
   return OkStatus();

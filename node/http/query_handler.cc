@@ -128,7 +128,6 @@ void QueryHandler::Answer(sparql::Query&& query, sparql::ProtocolRequest&& reque
   run.reading = std::move(reading);
   if (relay_ != nullptr && relay_->Takes(query, run, writer))
     return node_.tasks.Spawn(relay_->Serve(std::move(query), std::move(run), std::move(writer)));
-  if (relay_ != nullptr) relay_->BreakTiesIfRelayed(writer, &query);
   node_.tasks.Spawn(node_.queries.Serve(std::move(query), std::move(run), std::move(writer)));
 }
 

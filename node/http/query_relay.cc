@@ -4,16 +4,16 @@
 #include <memory>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "node/auth/access.h"
 #include "node/base/errors.h"
 #include "node/http/cors.h"
 #include "node/query/read_set.h"
-#include "sparql/algebra/search_vocabulary.h"
 #include "sparql/distributed/gathered_query.h"
 #include "sparql/federation/federation.h"
-#include "sparql/fragment/demand.h"
 #include "sparql/planner/query_traits.h"
 #include "sparql/protocol/errors.h"
 #include "sparql/protocol/vendor_errors.h"
@@ -26,17 +26,49 @@ struct OfferedRequest : http::RequestScope {
   http::Request request;
 };
 
+// This spares most requests their copy, before they are parsed.
+bool MayBePage(const http::Request& request) {
+  for (const std::string* const text : {&request.query, &request.body}) {
+    const std::string lower = absl::AsciiStrToLower(Absl(*text));
+    if (absl::StrContains(lower, "limit") || absl::StrContains(lower, "offset")) return true;
+  }
+  return false;
+}
+
+// Returns the key of a page whose rows depend on the node that runs it, and otherwise zero. Each
+// node has its own ids, and so its own order of rows.
+uint64_t PagingKeyOf(const sparql::Query& query) {
+  if (query.pattern == nullptr || query.form == sparql::QueryForm::kAsk) return 0;
+  // A query for a single row is far more often a test than a first page.
+  if (query.pattern->limit == 1 && query.pattern->offset == 0) return 0;
+  const sparql::QueryTraits traits = sparql::TraitsOfQuery(*query.pattern, query.dataset);
+  return traits.pins_plan ? traits.paging_key : 0;
+}
+
 }  // namespace
 
-void QueryRelay::Offer(const http::Request& request, http::ResponseWriter& writer) const {
+std::vector<NodeId> QueryRelay::Candidates() const {
+  if (!node_.shards.holders_of_all().empty()) return node_.shards.holders_of_all();
+  std::vector<NodeId> nodes;
+  for (const auto& [node, row] : node_.shards.directory().nodes) {
+    if (!row.decommissioning) nodes.push_back(node);
+  }
+  return nodes;
+}
+
+bool QueryRelay::HasOtherHolder() const {
   const std::vector<NodeId>& holders = node_.shards.holders_of_all();
+  return !holders.empty() && std::ranges::count(holders, node_.self) == 0;
+}
+
+void QueryRelay::Offer(const http::Request& request, http::ResponseWriter& writer) const {
   // The relay would give the head of a stream the length of its missing body.
   if (request.method == "HEAD") return;
-  if (holders.empty() || std::ranges::count(holders, node_.self) > 0 ||
-      request.body.size() > kBodyBytesMax ||
+  if (node_.shards.directory().nodes.size() < 2 || request.body.size() > kBodyBytesMax ||
       node_.system.formats() < replica::kWireVersionRelayedQueries ||
       http::Find(request.headers, "content-type").starts_with("application/sparql-update"))
     return;
+  if (!HasOtherHolder() && !MayBePage(request)) return;
   LiveSettings& settings = node_.settings;
   if (!settings.Switch("query-relay") || !settings.Switch("query-pushdown") ||
       settings.Value("query-joins").front() != "auto")
@@ -56,25 +88,17 @@ bool QueryRelay::Takes(const sparql::Query& query, const QueryRequest& run,
     return false;
   // Each node counts a user's queries by itself.
   if (node_.access.LimitsOf(run.by).queries != 0) return false;
+  if (PagingKeyOf(query) != 0) return true;
   // A stream from the shards survives the death of a replica, and a copy takes fewer messages.
-  return !sparql::IsStreamed(query) && SelectivePatternsOf(query, PatternsReadBy(query)).empty();
-}
-
-void QueryRelay::BreakTiesIfRelayed(http::ResponseWriter& writer, sparql::Query* query) const {
-  if (std::dynamic_pointer_cast<Received>(writer.notes().scope) == nullptr) return;
-  // A search breaks its own ties, and further sort keys would keep the LIMIT from reaching it.
-  if (query->pattern == nullptr || sparql::MaySearch(*query->pattern)) return;
-  if (sparql::BreakTies(node_.shards.map().partitioner(), query)) sparql::SortByAllVariables(query);
+  return HasOtherHolder() && !sparql::IsStreamed(query) &&
+         SelectivePatternsOf(query, PatternsReadBy(query)).empty();
 }
 
 Task<void> QueryRelay::Serve(sparql::Query query, QueryRequest run, http::ResponseWriter writer) {
   const auto offered = std::static_pointer_cast<OfferedRequest>(writer.notes().scope);
   if (QR_MUTANT("relay-without-rights")) offered->request.by = nullptr;
-  // Each holder has its own ids, and so its own order of rows. All pages go to the same one.
-  const uint64_t key = query.pattern == nullptr
-                           ? 0
-                           : sparql::TraitsOfQuery(*query.pattern, query.dataset).paging_key;
-  if (const auto holder = remote_shards_.ChooseHealthy(node_.shards.holders_of_all(), key)) {
+  const auto holder = remote_shards_.ChooseHealthy(Candidates(), PagingKeyOf(query));
+  if (holder && *holder != node_.self) {
     Queries::Forward forward = [&](const std::atomic<bool>& cancelled) {
       http::Headers common = CommonHeaders(offered->request, node_.settings.Now().cors_origins);
       return sender_.ForwardQuery(*holder, offered->request, run.deadline, cancelled,

@@ -83,22 +83,30 @@ TEST_F(QueryRelayTest, AllPagesOfAQueryGoToOneHolder) {
   EXPECT_EQ(holders_of_any, (std::set<std::string>{"1", "2", "3"}));
 }
 
-TEST_F(QueryRelayTest, AHolderBreaksTiesAsTheFirstNodeWould) {
-  // The replicas must have applied the commit before they serve stale reads.
-  cluster_.world().RunFor(seconds(1));
-  const std::string join = "SELECT ?s ?v { ?s <urn:next> ?t . ?t <urn:v> ?v } ";
-  for (const char* slice :
-       {"ORDER BY (?v > 50) LIMIT 10", "ORDER BY (?v > 50) LIMIT 10 OFFSET 10", "LIMIT 2000"}) {
-    const uint64_t before = Relayed();
-    const auto ask = [&](const char* parameters) {
-      return cluster_
-          .Call(kWithoutShards, SimCluster::QueryRequest(join + slice, parameters, "text/csv"))
-          ->body;
-    };
-    const std::string relayed = ask("");
-    // A stale read is never relayed.
-    EXPECT_EQ(relayed, ask("consistency=local")) << slice;
-    EXPECT_EQ(Relayed(), before + 1);
+// With three shards, three nodes hold all of them. With one replica of each, no node does.
+TEST(PagesTest, FitTogetherThroughAllNodesInTurn) {
+  for (const uint32_t replicas : {3, 1}) {
+    ElasticCluster cluster{1,
+                           {.nodes = 4, .shards = 3, .replicas = replicas},
+                           [](NodeId, NodeOptions* options) { options->relays_queries = true; }};
+    ASSERT_TRUE(cluster.WaitUntilSettled());
+    std::string data;
+    for (int i = 1; i <= 120; ++i)
+      StrAppend(&data, "<urn:s", i, "> <urn:up> <urn:s", i / 3, ">; <urn:v> ", i % 2, ".");
+    ASSERT_EQ(cluster.Update(NodeId{1}, StrCat("INSERT DATA { ", data, " }"))->status, 200);
+    for (const char* const text :
+         {"SELECT ?s { ?s <urn:up> ?t }", "SELECT ?s { ?s <urn:up> ?t; <urn:v> ?v }",
+          "SELECT ?s { ?s <urn:v> ?v } ORDER BY ?v", "SELECT ?s { ?s <urn:up>+ <urn:s0> }",
+          "SELECT ?s { ?s <urn:v> ?v OPTIONAL { ?t <urn:up> ?s; <urn:v> 7 } }",
+          "SELECT ?s (COUNT(*) AS ?n) { ?s ?p ?o } GROUP BY ?s"}) {
+      std::set<std::string> rows;
+      for (uint64_t page = 0; page < 8; ++page) {
+        std::istringstream lines(
+            cluster.Select(NodeId{1 + page % 4}, StrCat(text, " LIMIT 15 OFFSET ", 15 * page)));
+        for (std::string line; std::getline(lines, line);) rows.insert(line);
+      }
+      EXPECT_EQ(rows.size(), 120) << replicas << " replicas: " << text;
+    }
   }
 }
 

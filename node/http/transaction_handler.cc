@@ -12,7 +12,6 @@
 #include "node/http/blazegraph.h"
 #include "node/http/cors.h"
 #include "node/http/dataset_routing.h"
-#include "node/http/query_relay.h"
 #include "node/http/rdf4j.h"
 #include "node/http/rdf4j_transactions.h"
 #include "node/http/transaction_requests.h"
@@ -66,7 +65,7 @@ void TransactionHandler::ServeRelayedQuery(http::Request request, http::Response
   if (path == nullptr || is_stopping_ || node_.draining.on() || node_.shards.has_left())
     serves = Unavailable("this node cannot serve it");
   if (!serves.ok()) return RespondError(writer, serves, AcceptOf(request));
-  writer.notes().scope = std::make_shared<QueryRelay::Received>();
+  writer.notes().scope = std::make_shared<http::RequestScope>();
   dispatcher_.Serve(*path, std::move(request), std::move(writer));
 }
 

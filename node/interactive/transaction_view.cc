@@ -151,6 +151,11 @@ class OwnWritesView : public store::RowScanView {
 
 DatasetView InTransaction(DatasetView snapshot, OwnWrites writes,
                           std::shared_ptr<sparql::RecordedScans> scans) {
+  // Fragments would not see the transaction's own writes.
+  sparql::LayeredShards::Recorder recorder;
+  if (writes->empty() && scans != nullptr)
+    recorder = [scans](txn::ReadPattern read) { scans->Add(std::move(read)); };
+  snapshot.allows_fragments = snapshot.allows_fragments && recorder != nullptr;
   sparql::LayeredShards::Layer layer = [writes = std::move(writes),
                                         scans = std::move(scans)](ViewPtr view) {
     if (!writes->empty()) view = std::make_shared<OwnWritesView>(view, writes);
@@ -160,11 +165,10 @@ DatasetView InTransaction(DatasetView snapshot, OwnWrites writes,
   if (snapshot.shards == nullptr) {
     snapshot.view = layer(std::make_shared<AssumingView>(std::move(snapshot.view)));
   } else {
-    snapshot.shards =
-        std::make_shared<sparql::LayeredShards>(std::move(snapshot.shards), std::move(layer));
+    snapshot.shards = std::make_shared<sparql::LayeredShards>(
+        std::move(snapshot.shards), std::move(layer), std::move(recorder));
   }
   snapshot.exact = false;
-  snapshot.allows_fragments = false;
   return snapshot;
 }
 

@@ -50,7 +50,7 @@ const std::set<std::string>& Quiet() {
   return names;
 }
 
-// In the elastic variant, node 1 gathers quads, and the fourth founder gives up its vote.
+// In the elastic variant, node 1 gathers quads and runs fragments, and the fourth founder gives up its vote.
 bool IsQuiet(const std::string& name) {
   // The load uses none of the features for applications, and neither keys, erasures, shapes nor logins.
   for (const char* feature : {"diff", "dropped_dataset_", "feed_", "interactive_", "live_", "saga", "trigger_", "erasures_", "graphs_expired_", "key_sweep_",
@@ -58,7 +58,9 @@ bool IsQuiet(const std::string& name) {
                               "update_violations_"}) {
     if (name.starts_with(StrCat("quadraft_", feature))) return true;
   }
-  const bool moves_if_elastic = name.starts_with("quadraft_gather") || name == "quadraft_raft_membership_changes_total";
+  const bool of_fragments = name.starts_with("quadraft_fragment_") && name.ends_with("_total") && name.find("restarts") == std::string::npos &&
+                            name.find("evictions") == std::string::npos;
+  const bool moves_if_elastic = name.starts_with("quadraft_gather") || of_fragments || name == "quadraft_raft_membership_changes_total";
   return Quiet().contains(name) && !(TestIsElastic() && moves_if_elastic);
 }
 

@@ -117,7 +117,7 @@ TEST_F(ElasticTest, NodeWithoutShardsFollowsPathsAndEvaluatesUpdates) {
   EXPECT_EQ(cluster_.Select(kEmptyNode, "SELECT (COUNT(*) AS ?n) { <urn:s40> <urn:next>+ ?o }"),
             "60\n");
   const std::string metrics = cluster_.Ask(kEmptyNode, "GET", "/metrics").body;
-  for (const char* name : {"gather_rounds", "gathered_bytes", "gathered_quads"}) {
+  for (const char* name : {"gather_rounds", "gathered_bytes", "fragment_rows"}) {
     EXPECT_NE(metrics.find(StrCat("\nquadraft_", name, "_total ")), std::string::npos) << name;
     EXPECT_EQ(metrics.find(StrCat("\nquadraft_", name, "_total 0\n")), std::string::npos) << name;
   }

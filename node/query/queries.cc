@@ -16,6 +16,7 @@
 #include "sparql/exec/context.h"
 #include "sparql/federation/federation.h"
 #include "sparql/protocol/vendor_errors.h"
+#include "sparql/planner/query_traits.h"
 #include "store/read/dataset_view.h"
 
 namespace quadraft::node {
@@ -238,6 +239,9 @@ Task<Status> Queries::Answer(sparql::Query& query, bool lookup, Answering& a) {
   });
   CountRead(a.request.freshness.consistency);
   a.limits = Limits(a.request, a.running);
+  // The eager paths give rows another order, so a test takes them for all pages or for none.
+  if (resources_.eager_fast_paths && query.pattern != nullptr && query.pattern->kind == sparql::PatternKind::kSlice)
+    a.limits.fast_paths.eager = (sparql::TraitsOfQuery(*query.pattern, query.dataset).paging_key & 2) != 0;
   a.step->progress = a.running.progress;
   a.step->cancelled = a.running.cancelled;
   size_t piece_bytes = Answering::kPieceBytes;

@@ -35,6 +35,7 @@ void QueryResources::ConfigureFragments(sparql::GatherOptions* options) const {
   const auto* const joins = std::ranges::find(sparql::kJoinStrategyNames, rules->Value("query-joins").front());
   if (joins != std::end(sparql::kJoinStrategyNames))
     options->joins = static_cast<sparql::JoinStrategy>(joins - sparql::kJoinStrategyNames);
+  options->estimates = estimates;
   if (fragment_cache == nullptr) return;
   const size_t cache_bytes = rules->Number("fragment-cache-mb") << 20;
   fragment_cache->SetBytesMax(cache_bytes);

@@ -16,6 +16,7 @@
 #include "sparql/engine.h"
 
 namespace quadraft::sparql {
+class EstimateCache;
 struct GatherOptions;
 class PlanMemories;
 }  // namespace quadraft::sparql
@@ -46,6 +47,8 @@ struct QueryResources {
   std::shared_ptr<const search::IndexCatalog> indexes;
   // This has the node's cache of ontologies, and no version. It may be null.
   std::shared_ptr<const sparql::OntologySource> ontologies;
+  // What shards have recently estimated for this node's plans. It may be null.
+  std::shared_ptr<sparql::EstimateCache> estimates;
 
   // For one that begins now.
   sparql::QueryLimits Limits(Env& env, MonotonicTime deadline) const;

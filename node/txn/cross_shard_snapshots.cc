@@ -289,8 +289,10 @@ DatasetView CrossShardSnapshots::ContentOf(ShardViews views, Timestamp at) const
   }
   DatasetView content = Described(sum, at);
   // Unlike `at`, this timestamp stays the same while nothing is written.
-  content.view =
-      std::make_shared<store::UnionView>(std::move(parts), sum.written, shards_.partitioner());
+  const std::optional<Hash128> version = parts.size() > 1 ? sum.Version() : std::nullopt;
+  content.view = remote_.service().estimates().Remembering(
+      std::make_shared<store::UnionView>(std::move(parts), sum.written, shards_.partitioner()),
+      version);
   return content;
 }
 

@@ -71,7 +71,7 @@ class RemoteShards::Source : public sparql::ShardSource {
     candidates.reserve(shards.size());
     for (const size_t shard : shards)
       candidates.push_back(evenly ? HealthyReplicasOf(shard) : NearestReplicasOf(shard));
-    const auto backlog = [this](NodeId node) { return remote_.BacklogOf(node); };
+    const auto backlog = [this](NodeId node) { return pinned_ ? 0 : remote_.BacklogOf(node); };
     if (evenly) {
       SpreadOverNodes(&candidates);
     } else {
@@ -86,6 +86,7 @@ class RemoteShards::Source : public sparql::ShardSource {
   }
 
   bool SitesExchangeIds() const override { return exchanges_ids_; }
+  void PinReplicas() override { pinned_ = true; }
   void ForgetFailedSites() override { reading_->failed_sites.clear(); }
   uint64_t BeginJoin() override { return ++reading_->joins; }
 
@@ -109,9 +110,13 @@ class RemoteShards::Source : public sparql::ShardSource {
       const std::vector<size_t>& shards) override {
     std::vector<RangePart> parts;
     parts.reserve(shards.size());
-    for (const size_t shard : shards)
+    std::optional<Hash128> version = Hash128();
+    for (const size_t shard : shards) {
       parts.push_back({.view = local_[shard].view, .buckets = AddresseeOf(shard).buckets});
-    return ViewOfRange(std::move(parts), {0, kShardBucketCount}, partitioner());
+      version = sparql::AddVersion(version, VersionOf(shard));
+    }
+    return remote_.service().estimates().Remembering(
+        ViewOfRange(std::move(parts), {0, kShardBucketCount}, partitioner()), version);
   }
 
  private:
@@ -131,6 +136,7 @@ class RemoteShards::Source : public sparql::ShardSource {
     const NodeId first = nodes.front();
     if (first == reading_->NodeFor(reading_->refs[shard].id)) return {first};
     remote_.KeepNearest(&nodes);
+    if (pinned_) std::ranges::sort(nodes);
     return nodes;
   }
 
@@ -140,6 +146,7 @@ class RemoteShards::Source : public sparql::ShardSource {
   const std::vector<ShardView> local_;
   const Timestamp written_;
   const bool exchanges_ids_;
+  bool pinned_ = false;
 };
 
 std::shared_ptr<sparql::ShardSource> RemoteShards::SourceOf(RemoteReadPtr reading,

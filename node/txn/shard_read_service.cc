@@ -341,6 +341,7 @@ ShardReadService::OpenShardPtr ShardReadService::NewSite(NodeId from, const prot
   }
   ShardView all{.view =
                     ViewOfRange(std::move(parts), {0, kShardBucketCount}, shards_.partitioner())};
+  all.view = estimates_->Remembering(std::move(all.view), version);
   auto site = std::make_shared<OpenShard>(env_, std::move(all), random_.Next(), version);
   if (read.join() == 0) return site;
   proto::ShardRead pages;

@@ -21,6 +21,7 @@
 #include "node/base/rpc.h"
 #include "node/txn/remote_reads.h"
 #include "node/txn/shard_views.h"
+#include "node/txn/view_estimates.h"
 #include "sparql/engine.h"
 #include "sparql/gather/shard_source.h"
 
@@ -67,6 +68,9 @@ class ShardReadService {
 
   // Ends the fragments that are running.
   ~ShardReadService();
+
+  // All views of this node over several of its shards share these.
+  ViewEstimates& estimates() const { return *estimates_; }
 
   // Sets what gives each fragment its share of this node's memory, disk and threads.
   void LimitFragments(std::function<sparql::QueryLimits()> limits) { limits_ = std::move(limits); }
@@ -126,6 +130,7 @@ class ShardReadService {
   const ReadSignatures& signatures_;
   Random& random_;
   const std::shared_ptr<sparql::TermTranslations> translations_;
+  const std::shared_ptr<ViewEstimates> estimates_ = std::make_shared<ViewEstimates>();
   RemoteReads<OpenShards> readings_;
   std::function<sparql::QueryLimits()> limits_;
   PageFetcher fetch_pages_;

@@ -14,6 +14,7 @@
 #include "node/query/system_graph_name.h"
 #include "node/update/clear_update.h"
 #include "node/update/dot_writes.h"
+#include "node/update/planned_update.h"
 #include "node/update/prepared_commit.h"
 #include "node/update/stored_names.h"
 #include "node/update/update_text.h"
@@ -369,13 +370,16 @@ Task<StatusOr<Evaluated>> UpdateEvaluation::Evaluate(ChangePtr change, DatasetVi
   }
   sparql::QueryLimits limits = Limits(deadline);
   if (dataset.rights != nullptr) Narrow(dataset.rights->limits, env_.clock(), &limits);
-  DatasetWork<Evaluated> evaluate = [change = std::move(change), prefix, needed](
-                                        const DatasetView& content,
-                                        const sparql::QueryLimits& allowed) {
+  DatasetWork<Evaluated> evaluate = [change, prefix, needed](const DatasetView& content,
+                                                             const sparql::QueryLimits& allowed) {
     return EvaluateChange(*change, content, prefix, allowed, needed);
   };
-  StatusOr<Evaluated> done = co_await RunOverDataset<Evaluated>(
-      env_, resources_.metrics, std::move(dataset), std::move(limits), std::move(evaluate));
+  Task<StatusOr<Evaluated>> evaluation =
+      HasPlannedWhere(*change, dataset)
+          ? EvaluatePlanned(env_, resources_, change, std::move(dataset), prefix, std::move(limits))
+          : RunOverDataset<Evaluated>(env_, resources_.metrics, std::move(dataset),
+                                      std::move(limits), std::move(evaluate));
+  StatusOr<Evaluated> done = co_await std::move(evaluation);
   // DeadlineExceeded would say that the outcome is unknown, and nothing was proposed.
   if (const std::optional<uint64_t> shard = sparql::AwaitedShardOf(done.status()))
     co_return Unavailable("nothing was done: shard ", *shard, " did not answer in time");

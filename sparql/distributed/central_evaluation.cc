@@ -27,6 +27,16 @@ Status CentralEvaluation::Open(const Pattern& pattern, const std::vector<std::st
   return OkStatus();
 }
 
+Status CentralEvaluation::OpenIn(const GatherRun& run, const Pattern& pattern,
+                                 const std::vector<std::string>& variables, const Dataset& dataset,
+                                 const std::vector<Var>& columns) {
+  columns_ = columns.size();
+  missed_ = run.missed;
+  QR_ASSIGN_OR_RETURN(solutions_,
+                      Solutions::Open(pattern, variables, dataset, run.view, limits_, columns));
+  return OkStatus();
+}
+
 StatusOr<std::unique_ptr<StepOutput>> CentralEvaluation::Partition(const RowRouting& routing,
                                                                    size_t page_bytes,
                                                                    uint64_t bytes_max) {
@@ -48,6 +58,7 @@ Status CentralEvaluation::FillTable(StageTable* table, ReportedOperator* report)
   QR_ASSIGN_OR_RETURN(const auto output, Partition({}, kBufferedPageBytes, kNeverPauses));
   if (limits_.measure) solutions_->Describe(report);
   solutions_ = nullptr;
+  if (missed_ && missed_()) return OkStatus();
   PageCursor cursor{
       .source = {.rows = output->rows().front()},
       .add_page = [&](std::string_view page) { return table->AddPage(page, terms_); }};

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "sparql/distributed/remote_time.h"
 #include "sparql/exec/explain.h"
 
 namespace quadraft::sparql {
@@ -54,7 +53,6 @@ class ExplainedQuery : public GatheredQuery, public std::enable_shared_from_this
                           .own_time = time_,
                           .estimated = options_.limits.estimate_only};
     query_->Describe(&root);
-    if (root.expected_time) *root.expected_time += TimeOfEstimatedPlan(root);
     if (learned_time_) root.expected_time = learned_time_;
     for (const ReportedOperator& child : root.children)
       root.own_time -= std::min(root.own_time, child.time);

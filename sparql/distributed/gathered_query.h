@@ -6,8 +6,8 @@
 //     ... run->NextPiece(64 << 10) ...               // On a worker.
 //   } while (!run->done());
 //
-// A query that only lists single patterns streams (simple_patterns.h). Any other has the shards
-// run its fragments first (pushdown.h). If the rest of it still reads quads, that runs in rounds
+// A query that only lists single patterns streams (simple_patterns.h). Any other runs the steps
+// of its plan first (distributed_run.h). If the rest of it still reads quads, that runs in rounds
 // (sparql/gather/gatherer.h), and its answer waits in memory and in the spill space until a run
 // counts.
 #ifndef QUADRAFT_SPARQL_DISTRIBUTED_GATHERED_QUERY_H_

@@ -7,6 +7,7 @@
 #include "core/base/sim_points.h"
 #include "sparql/algebra/clone.h"
 #include "sparql/algebra/print.h"
+#include "sparql/algebra/walk.h"
 #include "sparql/distributed/central_evaluation.h"
 #include "sparql/distributed/join_report.h"
 #include "sparql/distributed/step_inputs.h"
@@ -22,7 +23,7 @@ constexpr size_t kJoinPageBytesMin = 1u << 10;
 constexpr size_t kEagerJoinPageBytes = 24;
 // A step with so many times the rows of all inputs is given up, since a central join moves each
 // input only once. Estimates of few rows are too uncertain for that.
-constexpr double kStepGrowthMax = 4, kUncheckedStepRows = 65'536;
+constexpr double kStepGrowthMax = 4, kUncheckedStepRows = 65'536, kCentralRowBytes = 48;
 // A request must fit into one message between nodes, even with several uploaded tables.
 constexpr size_t kStepRequestBytesMax = 32u << 20;
 // A site's slice has at most these bytes, and this part of the query's memory.
@@ -76,15 +77,15 @@ JoinAttempt::JoinAttempt(const JoinTask& task, const std::vector<uint64_t>& node
     owners_.push_back({i == 0 ? 0 : FirstBucketOf(*options_.shards, task.shards[i]), site->second});
   }
   const QueryLimits& limits = task.budget->limits();
+  const size_t sites = std::max<size_t>(1, sites_.size());
   page_bytes_ = limits.fast_paths.eager
                     ? kEagerJoinPageBytes
-                    : std::clamp(limits.memory_bytes_max / kOpenPagesShare / sites_.size(),
+                    : std::clamp(limits.memory_bytes_max / kOpenPagesShare / sites,
                                  kJoinPageBytesMin, kFragmentPageBytesMax);
   slice_bytes_ =
       std::clamp(limits.memory_bytes_max / kSliceShare, kFirstSliceBytes, kSliceBytesMax);
   eager_ = limits.fast_paths.eager || SIM_MAYBE("small-join-distributed");
   sequences_.resize(sites_.size());
-  if (MergeableOrderOf(task.query) == nullptr) passive_ = PassiveVariables(task.query);
   report_ = {.name = "distributed join",
              .details = StrCat("on ", sites_.size(), sites_.size() == 1 ? " node" : " nodes")};
 }
@@ -95,20 +96,35 @@ void JoinAttempt::Stop(State state, std::string_view why) {
 }
 
 Status JoinAttempt::Advance(const std::vector<ShardMessage>& replies, GatherCounts* counts) {
+  if (state_ == State::kWaits) state_ = State::kRunning;
   Status status = Continue(replies, counts);
   // Under skew, or with rows that multiply, the asking node may need less room than a site.
   if (absl::IsResourceExhausted(status))
     Stop(State::kDeclined, Message(std::exchange(status, OkStatus())));
+  if (state_ == State::kRunning) ShowProgress();
+  if (state_ == State::kRunning || state_ == State::kWaits || !has_used_sites_) return status;
   if (options_.limits.estimate_only) {
     MarkAsEstimated(&report_);
-  } else if (state_ == State::kRunning) {
-    ShowProgress();
-  } else if (!results_.empty()) {
+  } else {
     ++(state_ == State::kFinished ? counts->joins : counts->failed_joins);
     for (size_t step = 0; step < runs_.size(); ++step)
       ReportSites(runs_[step].sites, step, &report_);
   }
+  std::erase_if(report_.children, [](const ReportedOperator& line) { return line.name.empty(); });
   return status;
+}
+
+void JoinAttempt::AddResult(StepResult result) {
+  results_.push_back(std::move(result));
+  runs_.emplace_back();
+  report_.children.emplace_back();
+}
+
+Status JoinAttempt::MeasureSkew() const {
+  for (const StepResult& result : results_) {
+    if (result.table != nullptr) QR_RETURN_IF_ERROR(result.table->MeasureSkew());
+  }
+  return OkStatus();
 }
 
 void JoinAttempt::ShowProgress() const {
@@ -116,6 +132,7 @@ void JoinAttempt::ShowProgress() const {
   if (progress == nullptr) return;
   uint64_t done = 0, expected = 0;
   for (size_t step = 0; step < plan_.steps.size(); ++step) {
+    if (!plan_.steps[step].needs_sites()) continue;
     const uint64_t rows = step < runs_.size() ? report_.children[step].rows : 0;
     const bool ended = step < active_ && !HasMore(step);
     done += rows;
@@ -201,8 +218,10 @@ Status JoinAttempt::ContinueCollecting(GatherCounts* counts) {
 }
 
 void JoinAttempt::Replan() {
-  plan_ = PlanDistributedJoin(task_.query, {options_.shards->partitioner(), sites_.size(),
-                                            options_.joins, results_, eager_});
+  plan_ = task_.plan != nullptr
+              ? task_.plan(sites_.size(), results_)
+              : PlanDistributedJoin(task_.query, {options_.shards->partitioner(), sites_.size(),
+                                                  options_.joins, results_, eager_});
 }
 
 // The next step fetches its other inputs again for each slice.
@@ -225,21 +244,23 @@ std::shared_ptr<StageTable> JoinAttempt::NewTable(size_t step) const {
                                       StrCat("of step ", step + 1));
 }
 
-void JoinAttempt::CompareWithCentralJoin() {
-  if (plan_.cost >= plan_.central_cost) state_ = State::kDeclined;
-  // There is no limit if a central join would not fit.
-  if (plan_.central_cost < static_cast<double>(task_.budget->limits().memory_bytes_max))
-    step_rows_max_ =
-        WholeEstimate(std::max(kUncheckedStepRows, kStepGrowthMax * task_.ExpectedRows()));
+// There is no limit if a central join would not fit.
+void JoinAttempt::LimitSteps() {
+  const double rows = plan_.input_rows + task_.ExpectedRows();
+  if (rows * kCentralRowBytes < static_cast<double>(task_.budget->limits().memory_bytes_max))
+    step_rows_max_ = WholeEstimate(std::max(kUncheckedStepRows, kStepGrowthMax * rows));
 }
 
 Status JoinAttempt::BeginStep(GatherCounts* counts) {
   QR_RETURN_IF_ERROR(task_.budget->CheckInterrupted());
   Replan();
   const size_t number = results_.size();
-  if (number == 0 && options_.joins == JoinStrategy::kByCost) CompareWithCentralJoin();
   if (number == plan_.steps.size()) state_ = State::kFinished;
+  if (plan_.is_provisional || (number < plan_.steps.size() && !next_step().needs_sites()))
+    state_ = State::kWaits;
   if (state_ != State::kRunning) return OkStatus();
+  has_used_sites_ = true;
+  if (options_.joins == JoinStrategy::kByCost) LimitSteps();
 
   const JoinStep& step = plan_.steps[number];
   ReportedOperator& line =
@@ -277,6 +298,15 @@ Status JoinAttempt::BeginStep(GatherCounts* counts) {
 // A column can get tickets only in the first step that has it, since that one reads its quads.
 void JoinAttempt::ChooseLateColumns(size_t number) {
   const JoinStep& step = plan_.steps[number];
+  if (MergeableOrderOf(task_.query) != nullptr) return;
+  VarSet passive = PassiveVariables(task_.query);
+  // The planner sorts the rows of a page by all of their variables.
+  for (const JoinStep& other : plan_.steps) {
+    AnyPattern(*other.pattern, [&passive](const Pattern& part) {
+      for (const OrderKey& key : part.order) std::erase(passive, key.expression->variable);
+      return false;
+    });
+  }
   for (size_t column = 0; column < step.columns.size(); ++column) {
     const Var variable = step.columns[column];
     const auto has = [variable](const JoinStep& other) {
@@ -286,7 +316,7 @@ void JoinAttempt::ChooseLateColumns(size_t number) {
       return other.kind == JoinStep::Kind::kCollect && has(other);
     };
     const auto last = std::ranges::find_if(plan_.steps, collects);
-    if (!Contains(passive_, variable) || &*std::ranges::find_if(plan_.steps, has) != &step ||
+    if (!Contains(passive, variable) || &*std::ranges::find_if(plan_.steps, has) != &step ||
         last == plan_.steps.end() ||
         (!eager_ && last->expected.rows > kLateTextShareMax * step.expected.rows))
       continue;

@@ -1,4 +1,5 @@
-// Runs the steps of a distributed join (join_plan.h) on one choice of sites.
+// Runs the steps of a plan (join_plan.h) on one choice of sites. It leaves the steps that need no
+// sites to its caller.
 //
 //   attempt.Advance({});
 //   while (attempt.state() == kRunning)
@@ -12,6 +13,7 @@
 #ifndef QUADRAFT_SPARQL_DISTRIBUTED_JOIN_ATTEMPT_H_
 #define QUADRAFT_SPARQL_DISTRIBUTED_JOIN_ATTEMPT_H_
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -39,6 +41,8 @@ struct JoinTask {
   Query query;
   // These ascending shards can have rows for the query's unfilled stages.
   std::vector<size_t> shards;
+  // If this is null, the attempt plans without estimates, and so runs all steps itself.
+  std::function<JoinPlan(size_t sites, std::span<const StepResult> finished)> plan;
 };
 
 class JoinAttempt {
@@ -48,8 +52,10 @@ class JoinAttempt {
     kFinished,
     // A site has failed, and another attempt may succeed.
     kLost,
-    // A central join is cheaper, or the sites have reached a limit.
+    // The sites have reached a limit.
     kDeclined,
+    // The plan is provisional, or the caller must run the next step and add its result.
+    kWaits,
   };
 
   // `nodes` has the node for each shard of the task, and `join` is from ShardSource::BeginJoin.
@@ -59,12 +65,20 @@ class JoinAttempt {
   Status Advance(const std::vector<ShardMessage>& replies, GatherCounts* counts);
   std::vector<ShardMessage> TakeQuestions() { return std::exchange(questions_, {}); }
   State state() const { return state_; }
+  // These two are valid until the next call of Advance.
+  const JoinPlan& plan() const { return plan_; }
+  const JoinStep& next_step() const { return plan_.steps[results_.size()]; }
+  void AddResult(StepResult result);
+  bool has_used_sites() const { return has_used_sites_; }
+  bool is_eager() const { return eager_; }
+  // Calls StageTable::MeasureSkew for all tables.
+  Status MeasureSkew() const;
 
   // Replaces the pattern and the variables of the residual query. The attempt must have finished.
   void TakeResidual(Query* query);
   // If this is not null, the answer is its merge, and the residual query must not run.
   std::unique_ptr<SortedRuns> TakeSortedRuns() { return std::move(sorted_); }
-  // Returns the attempt's lines in a plan. It has no children if no step has begun.
+  // Returns the attempt's lines in a plan, which has a child for each step at the sites.
   const ReportedOperator& report() const { return report_; }
 
  private:
@@ -99,7 +113,7 @@ class JoinAttempt {
   Status Pull(size_t step, GatherCounts* counts);
 
   void Replan();
-  void CompareWithCentralJoin();
+  void LimitSteps();
   uint64_t RepeatedBytes(size_t step) const;
   bool PaysToStream(size_t step) const;
   Status BeginStep(GatherCounts* counts);
@@ -124,9 +138,9 @@ class JoinAttempt {
   uint64_t slice_bytes_ = 0, step_rows_max_ = UINT64_MAX;
   // Tests set this, so that a few rows stream, are grouped early, and leave their texts behind.
   bool eager_ = false;
-  VarSet passive_;
 
   State state_ = State::kRunning;
+  bool has_used_sites_ = false;
   JoinPlan plan_;
   // These have one element for each step that has begun.
   std::vector<StepResult> results_;

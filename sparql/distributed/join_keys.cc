@@ -86,13 +86,27 @@ Status JoinKeys::List(const KeySource& source, bool routed, uint32_t family,
   return OkStatus();
 }
 
-StatusOr<FragmentTargets> JoinKeys::Attach(const StageRun& run, KeyChoice choice,
-                                           Fragment* fragment) const {
-  FragmentTargets targets = TargetsOf(shards_, *run.stage);
+StatusOr<bool> JoinKeys::EqualOnlyThemselves(const KeySource& source) const {
+  bool all = true;
+  QR_RETURN_IF_ERROR(ForEach(source, /*once=*/false, [&all](TermId, std::string_view encoded) {
+    rdf::TermView term;
+    QR_RETURN_IF_ERROR(rdf::DecodeTermView(encoded, &term));
+    const bool is_string = term.is_literal() && term.language.empty() &&
+                           (term.datatype.empty() || term.datatype == rdf::kXsdString);
+    all = all && (term.is_iri() || term.is_blank() || is_string);
+    return OkStatus();
+  }));
+  return all;
+}
+
+StatusOr<FragmentTargets> JoinKeys::AttachTo(const Stage& stage, const std::vector<Var>& columns,
+                                             const KeySources& keys, KeyChoice choice,
+                                             Fragment* fragment) const {
+  FragmentTargets targets = TargetsOf(shards_, stage);
   if (choice.listed) {
-    const Var variable = run.columns()[*choice.listed];
-    const Status listed = List(run.keys.at(variable), run.stage->center == variable,
-                               run.stage->family.value_or(0), &targets);
+    const Var variable = columns[*choice.listed];
+    const Status listed =
+        List(keys.at(variable), stage.center == variable, stage.family.value_or(0), &targets);
     if (absl::IsResourceExhausted(listed)) {
       choice.filtered.push_back(*choice.listed);
     } else {
@@ -101,7 +115,7 @@ StatusOr<FragmentTargets> JoinKeys::Attach(const StageRun& run, KeyChoice choice
     }
   }
   for (const size_t column : choice.filtered) {
-    const KeySource& source = run.keys.at(run.columns()[column]);
+    const KeySource& source = keys.at(columns[column]);
     KeyFilter& filter = fragment->filters.emplace_back(
         KeyFilter::ForKeys(column, static_cast<size_t>(source.count)));
     QR_RETURN_IF_ERROR(ForEach(source, /*once=*/false, [&filter](TermId, std::string_view encoded) {
@@ -110,20 +124,6 @@ StatusOr<FragmentTargets> JoinKeys::Attach(const StageRun& run, KeyChoice choice
     }));
   }
   return targets;
-}
-
-std::string KeysText(const StageRun& run, const KeyChoice& choice,
-                     const std::vector<std::string>& variables) {
-  if (run.stage->subjects && run.stage->subjects->empty()) return ", sent to no shard";
-  std::string text = run.stage->links.empty() ? "" : ", rows that link to other shards";
-  const auto add = [&](std::string_view form, size_t column) {
-    const Var variable = run.columns()[column];
-    StrAppend(&text, ", ", form, " of ?", variables[variable.index], " (about ",
-              static_cast<uint64_t>(run.keys.at(variable).count), ")");
-  };
-  if (choice.listed) add("keys", *choice.listed);
-  for (const size_t column : choice.filtered) add("Bloom filter", column);
-  return text;
 }
 
 }  // namespace quadraft::sparql

@@ -1,4 +1,4 @@
-// Plans the steps of a distributed join (docs/adr/0031-distributed-joins.md).
+// Plans the steps of a query over remote shards (docs/adr/0066-ids-on-the-wire.md#one-planner).
 //
 // The planner is a pure function of the query and of the results of the finished steps. The caller
 // runs the first unfinished step and plans again. The finished steps come out as before, because
@@ -6,6 +6,8 @@
 #ifndef QUADRAFT_SPARQL_DISTRIBUTED_JOIN_PLAN_H_
 #define QUADRAFT_SPARQL_DISTRIBUTED_JOIN_PLAN_H_
 
+#include <functional>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <span>
@@ -13,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "sparql/distributed/key_sources.h"
 #include "sparql/distributed/stage_table.h"
 #include "sparql/fragment/demand.h"
 #include "sparql/fragment/page_order.h"
@@ -68,7 +71,18 @@ struct JoinStep {
     kShuffle,
     // Each site evaluates the pattern, and the asking node fetches the rows into a table.
     kCollect,
+    // The asking node runs the following kinds into a table. The first has each shard evaluate the
+    // pattern as a fragment, which reads no other step.
+    kFetch,
+    // It evaluates the pattern over its tables.
+    kEvaluate,
+    // It has the shards find the edges of a path, level by level (closure_rounds.h).
+    kClosure,
+    // It evaluates the pattern over gathered quads.
+    kGather,
   };
+
+  bool needs_sites() const { return kind <= Kind::kCollect; }
 
   Kind kind = Kind::kShuffle;
   OwnedPattern pattern;
@@ -77,16 +91,28 @@ struct JoinStep {
   StageEstimate expected;
   // The sites apply a final GROUP BY, DISTINCT or ORDER BY to the output, and so need all of it.
   bool is_read_whole = false;
-  // Only a step of the kind kCollect has these. The first two are as in Stage.
+  // These two are as in Stage.
   std::optional<uint64_t> enough_rows;
   bool distinct_rows = false;
   // If there are any, each site's rows are sorted, and their merge is the query's answer.
   std::vector<MergeKey> sorted_by;
+
+  // These restrict a fragment, a closure or a gathered pattern.
+  KeySources keys;
+  // A fragment has so many rows without its keys, and a closure so many edges.
+  double rows_without_keys = 0;
+  // A fragment with more rows than this is given up, and its result has no table.
+  double rows_max = std::numeric_limits<double>::infinity();
+  // If this is set, the table of a fragment gets its first different values, and this second
+  // column.
+  std::optional<Var> position;
+  // A closure begins at the subject of its path.
+  bool forward = true;
 };
 
 struct StepResult {
   double rows = 0, bytes = 0;
-  // Only a step of the kind kCollect has this.
+  // This is null if the rows lie at the sites.
   std::shared_ptr<StageTable> table;
 };
 
@@ -95,8 +121,14 @@ struct JoinPlan {
   // The asking node evaluates this when all steps have finished.
   OwnedPattern residual;
   std::vector<std::string> variables;
-  // These are the costs of the steps, and of filling the tables on the asking node instead.
-  double cost = 0, central_cost = 0;
+  // This is the cost of the steps (row_mover.h). The second number is no longer computed.
+  double cost = 0, central_cost = std::numeric_limits<double>::infinity();
+  // The stars have so many rows, the operators touch so many, and the sites join or move so many.
+  double input_rows = 0, touched_rows = 0, site_rows = 0;
+  // These are the summaries of the stars that have become several fragments.
+  std::vector<std::string> split_stars;
+  // The caller sets this if no step may run before it has planned again.
+  bool is_provisional = false;
 };
 
 struct JoinSetting {
@@ -106,9 +138,16 @@ struct JoinSetting {
   std::span<const StepResult> finished;
   // With this (FastPaths), rows are grouped early even if they are few.
   bool eager = false;
+  // This returns the size of a star, with a column for each variable in scope, if it is known. If
+  // it is null, the plan has only steps that need sites.
+  std::function<std::optional<StageEstimate>(const Pattern&)> estimate;
+  // The asking node fetches an operand with at most so many rows.
+  double fetched_rows_max = 0;
+  // The results of the finished steps are only estimates.
+  bool pretends = false;
 };
 
-// `query` is a residual query that reads no quads, with a PlannedTable for each unfilled stage.
+// `query` is in star form (star_form.h). It may have PlannedTables in the place of its stars.
 JoinPlan PlanDistributedJoin(const Query& query, const JoinSetting& setting);
 
 // Returns the ORDER BY of a query whose answer may be a merge of sorted rows, and otherwise null.
@@ -117,6 +156,7 @@ Pattern* MergeableOrderOf(const Query& query);
 // If one operand of a sorted and limited join has all sort keys, this returns a copy of the join
 // with only that operand's first rows. All other solutions sort after the copy's, so it has the
 // answer if it reaches the limit. Returns null if that is unlikely.
+// third_party/released/stages implements it.
 OwnedPattern WithLeadingRows(const LimitedInput& limited, bool eager);
 
 }  // namespace quadraft::sparql

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_split.h"
 #include "gtest/gtest.h"
+#include "sparql/distributed/star_estimates.h"
 #include "sparql/parser/parser.h"
 #include "sparql/planner/plan_memory.h"
 #include "sparql/testing/memory_shards.h"
@@ -80,7 +81,7 @@ TEST_F(DistributedJoinTest, CostsChooseHowRowsMove) {
   Load(kItems);
   Check(kCount, "to the owners of ?y", kItems);
   Check("SELECT (COUNT(*) AS ?n) { ?x :tag ?t . ?y :tag ?t }", "hashed by ?t", 2 * kItems);
-  Check("SELECT ?a (COUNT(*) AS ?n) { ?x :kind/:area ?a } GROUP BY ?a", "broadcast of step 1", 500);
+  Check("SELECT ?a (COUNT(*) AS ?n) { ?x :kind/:area ?a } GROUP BY ?a", "broadcast of step 2", 500);
   Check("SELECT * { ?x :next ?y . ?y :tag ?t } ORDER BY ?t ?x LIMIT 5", "limit 5(", kItems);
   Check("SELECT (COUNT(?t) AS ?n) { ?x :next ?y OPTIONAL { ?y :tag ?t } }", "optional(", kItems);
   Check("SELECT (COUNT(DISTINCT ?t) AS ?n) { ?x :next/:tag ?t }", "hashed by ?t", 2 * kItems);
@@ -136,19 +137,56 @@ TEST_F(DistributedJoinTest, StepsStreamWithinTheMemoryOfTheSites) {
 
 TEST_F(DistributedJoinTest, LimitEndsTheStepsBeforeIt) {
   Load(kItems);
-  EXPECT_EQ(Rows("SELECT * { ?x :next ?y . ?y :tag ?t } LIMIT 1000").size(), 1002u);
+  options_.joins = JoinStrategy::kOwner;
+  EXPECT_EQ(Rows("SELECT * { { SELECT * { ?x :next ?y . ?y :tag ?t } LIMIT 1000 } }").size(),
+            1002u);
   EXPECT_EQ(shards_->counts().joins, 1u);
   EXPECT_LT(shards_->counts().rows, kItems / 4);
 }
 
-TEST_F(DistributedJoinTest, AskGathersOnlyIfFragmentsAreLargeAndWhileThatIsCheap) {
+TEST_F(DistributedJoinTest, AskAndLimitRunGrowingSlicesOfALargeJoin) {
   Load(2 * kItems);
-  Check("ASK { :n1 :next ?y . ?y :tag ?t }", "over tables of fragments", 2);
-  Check("ASK { ?x :next ?y . ?y :tag ?t }", "in rounds, after", 0);
-  const auto plan =
-      Ask("ASK { ?x :next ?y ; :kind ?k . ?y :tag ?t FILTER(STRSTARTS(STR(?k), STR(?t))) }",
-          ExplainForm::kText);
-  EXPECT_NE(plan.value().find("over tables of fragments, after"), std::string::npos) << *plan;
+  Check("ASK { :n1 :next ?y . ?y :tag ?t }", "keys of ?y", 2);
+  Check("ASK { ?x :next ?y . ?y :tag ?t }", "first subjects", 100);
+  Check("SELECT * { ?x :next ?y . ?y :tag ?t } LIMIT 100", "first subjects", 1000);
+  EXPECT_EQ(shards_->counts().joins, 0u);
+  // The slices find nothing, so the whole join follows.
+  Check("ASK { ?x :next ?y ; :kind ?k . ?y :tag ?t FILTER(STRSTARTS(STR(?k), STR(?t))) }",
+        "distributed join", 3 * kItems);
+}
+
+TEST_F(DistributedJoinTest, EqualityPassesKeysOnlyIfNoOtherTermIsEqual) {
+  Load(kItems);
+  Check("SELECT * { :n8 :tag ?t . ?y :tag ?u FILTER(?t = ?u) }", "keys of ?u", 3);
+  Check("SELECT * { :n8 :tag ?t OPTIONAL { ?y :tag ?u FILTER(?u = ?t) } }", "keys of ?u", 3);
+  Check("SELECT (COUNT(*) AS ?n) { ?x :tag ?t . ?y :tag ?u FILTER(?t = ?u) }", "broadcast",
+        6 * kItems);
+
+  const auto number = [](const char* name, const char* text, std::string_view type) {
+    return rdf::Quad{
+        rdf::Term::Iri(name), rdf::Term::Iri("urn:v"), rdf::Term::Literal(text, type), {}};
+  };
+  shards_ = std::make_shared<MemoryShards>(
+      std::vector{number("urn:a", "1", rdf::kXsdInteger), number("urn:b", "1.0", rdf::kXsdDecimal)},
+      ShardLayout{.local = 0});
+  options_ = shards_->Options();
+  EXPECT_EQ(Ask("SELECT (COUNT(*) AS ?n) { :a :v ?v . ?y :v ?w FILTER(?v = ?w) }").value(),
+            "n\r\n2\r\n");
+}
+
+// The planner takes each subject to have a few objects.
+TEST_F(DistributedJoinTest, FragmentThatIsFarTooLargeStaysAtTheSites) {
+  std::vector<rdf::Quad> quads;
+  for (uint64_t i = 0; i < 4 * kItems; ++i) {
+    const rdf::Term member = rdf::Term::Iri(StrCat("urn:n", i));
+    quads.push_back({rdf::Term::Iri("urn:hub"), rdf::Term::Iri("urn:has"), member, {}});
+    quads.push_back({member, rdf::Term::Iri("urn:kind"), rdf::Term::Iri("urn:k"), {}});
+  }
+  shards_ = std::make_shared<MemoryShards>(
+      quads, ShardLayout{.local = 0, .rows_per_answer = 4000, .nodes = 2});
+  options_ = shards_->Options();
+  Check("SELECT (COUNT(*) AS ?n) { :hub :has ?x . ?x :kind :k }", "given up", 7 * kItems);
+  EXPECT_EQ(shards_->counts().joins, 2u);
 }
 
 // Each page has another plan, and successive joins run on other sites.
@@ -164,12 +202,42 @@ TEST_F(DistributedJoinTest, PagesFitTogether) {
   for (const auto& [text, size] : queries) {
     std::set<std::string> seen;
     for (size_t page = 0; page < 5; ++page) {
-      options_.joins = page % 2 == 0 ? JoinStrategy::kHash : JoinStrategy::kCentral;
+      // A forced strategy has no slices, and so gives unsorted rows another order.
+      const JoinStrategy other = size > 1000 ? JoinStrategy::kByCost : JoinStrategy::kHash;
+      options_.joins = page % 2 == 0 ? other : JoinStrategy::kCentral;
       for (const std::string& row : Rows(StrCat(text, " LIMIT ", size, " OFFSET ", page * size)))
         seen.insert(row);
     }
     // The header and the end of the last line count too.
     EXPECT_EQ(seen.size(), std::min(kRows, 5 * size) + 2) << text;
+  }
+}
+
+// The first pages come from slices, and the later ones from the whole join.
+TEST_F(DistributedJoinTest, UnsortedPagesOfAnySizeHaveOneOrder) {
+  Load(kItems / 4);
+  for (const std::string_view text :
+       {"SELECT ?x ?z { ?x :tag ?t ; :next ?y . ?z :tag ?t }",
+        "SELECT DISTINCT ?t { ?x :next ?y . ?y :tag ?t }",
+        "SELECT * { ?x :kind :k7 ; :next ?y OPTIONAL { ?y :tag ?t } }",
+        "SELECT ?y { :n1 (:next|^:next|:tag|^:tag)+ ?y }"}) {
+    const auto page = [&](const std::string& slice) {
+      const std::string answer = Ask(StrCat(text, slice)).value();
+      return answer.substr(answer.find('\n') + 1);
+    };
+    std::string pages;
+    uint64_t offset = 0;
+    for (const uint64_t size : {3, 10, 40, 150, 600, 2000}) {
+      pages += page(StrCat(" LIMIT ", size, " OFFSET ", offset));
+      offset += size;
+    }
+    EXPECT_TRUE(pages == page(StrCat(" LIMIT ", offset))) << text;
+    pages += page(StrCat(" OFFSET ", offset));
+    std::vector<std::string> rows = absl::StrSplit(pages, '\n'),
+                             all = absl::StrSplit(page(""), '\n');
+    std::ranges::sort(rows);
+    std::ranges::sort(all);
+    EXPECT_TRUE(rows == all) << text;
   }
 }
 
@@ -187,12 +255,12 @@ TEST_F(DistributedJoinTest, TextsOfTheAnswerAreFetchedLast) {
 
 TEST_F(DistributedJoinTest, FirstRowsOfTheSortedOperandAreTriedFirst) {
   Load(kItems);
-  Check("SELECT ?x ?t { ?x :next ?y . ?y :tag ?t } ORDER BY ?x LIMIT 10", "step 2 limit", 1000);
+  Check("SELECT ?x ?t { ?x :next ?y . ?y :tag ?t } ORDER BY ?x LIMIT 10", "keys of ?y", 1000);
   // The filter rejects all leading rows, so the whole join follows.
   Check(
       "SELECT ?x ?t { ?x :next ?y . ?y :tag ?t FILTER(CONCAT(STR(?x), STR(?t)) > 'urn:n5') } "
       "ORDER BY ?x LIMIT 10",
-      "step 5", kItems);
+      "distributed join", kItems);
 }
 
 TEST_F(DistributedJoinTest, RowsAreGroupedBeforeTheyMove) {
@@ -312,9 +380,11 @@ TEST_F(DistributedJoinTest, SubqueriesSupplyTheKeysThatTheyComputeOrSelect) {
 
 TEST_F(DistributedJoinTest, OneRequestServesAllShardsOfANode) {
   Load(600);
-  Rows("SELECT ?k (COUNT(*) AS ?n) { ?x :kind ?k } GROUP BY ?k");
-  EXPECT_EQ(shards_->questions(), 6u);
-  EXPECT_EQ(shards_->counts().units, 12u);
+  options_.estimates = std::make_shared<EstimateCache>();
+  for (int i = 0; i < 2; ++i) Rows("SELECT ?k (COUNT(*) AS ?n) { ?x :kind ?k } GROUP BY ?k");
+  // One shard has given an estimate, once.
+  EXPECT_EQ(shards_->questions(), 1u + 2 * 6);
+  EXPECT_EQ(shards_->counts().units, 2u * 12);
   Check("SELECT * { ?x :kind :k7 ; :next ?y . ?y :tag ?t }", "together with", 24);
 }
 

@@ -35,6 +35,7 @@ VarSet PassiveVariables(const Query& query) {
     if (part.kind == PatternKind::kDistinct || part.kind == PatternKind::kGroup) {
       for (const Var variable : InScope(*part.children[0])) ++uses[variable];
     }
+    if (part.kind == PatternKind::kBasic) staged = Union(staged, InScope(part));
     if (const PlannedTable* const table = PlannedTable::Of(part)) {
       const VarSet columns = InScope(part);
       staged = Union(staged, columns);

@@ -30,7 +30,8 @@ class MovedRowsTest : public testing::Test {
     return quads_.size();
   }
 
-  void Load(const ShardLayout& layout) {
+  void Load(ShardLayout layout) {
+    layout.estimates_values = true;
     shards_ = std::make_shared<MemoryShards>(quads_, layout);
     options_ = shards_->Options();
     if (whole_ == nullptr) whole_ = MemoryView::Of(quads_);
@@ -68,9 +69,10 @@ class MovedRowsTest : public testing::Test {
           std::max<uint64_t>(rows, std::stoull(plan_.substr(plan_.find(kRows, at) + kRows.size())));
     return rows;
   }
-  // Without a frontier, each round is followed by a run.
+  // Without a frontier or a closure, each round is followed by a run.
   uint64_t Runs() const {
     constexpr std::string_view kLabel = ", runs ";
+    if (PlanHas(" closure [")) return 1;
     return PlanHas(kLabel) ? std::stoull(plan_.substr(plan_.find(kLabel) + kLabel.size()))
                            : rounds_ + 1;
   }
@@ -121,7 +123,7 @@ TEST_F(MovedRowsTest, CycleThroughAHubIsJoinedAtOnce) {
   EXPECT_TRUE(PlanHas("leapfrog join")) << plan_;
 }
 
-TEST_F(MovedRowsTest, StarOutsideACycleIsSplitWhileItRuns) {
+TEST_F(MovedRowsTest, StarOutsideACycleIsSplit) {
   const uint64_t edges = AddSkewedGraph(10);
   for (int i = 0; i < 5000; ++i) {
     Add(i, "kind", i % 7);
@@ -143,12 +145,11 @@ TEST_F(MovedRowsTest, StarOfSingleValuesStaysJoined) {
     Add(i, "right", i + 2);
   }
   Load({.shards = 1, .local = 0, .rows_per_answer = 6000});
-  // The first star is sampled before it runs, and the second one after three pages.
   for (const char* const text :
        {"SELECT (COUNT(*) AS ?n) { ?a :left ?b ; :right ?c . ?b :left ?c }",
         "SELECT (COUNT(?c) AS ?n) { ?a :left ?b ; :right ?c . ?b :left ?d }"}) {
     Check(text, uint64_t{3} * kNodes);
-    EXPECT_TRUE(PlanHas("sampled star") && !PlanHas("split star")) << plan_;
+    EXPECT_FALSE(PlanHas("split star")) << plan_;
   }
   Check("SELECT * { :n5 :left ?a . ?a :left ?b ; :right ?c . ?b :left ?c }", 4);
   EXPECT_FALSE(PlanHas(" star")) << plan_;
@@ -202,29 +203,32 @@ TEST_F(MovedRowsTest, ClosureThatStopsEarlyIsNotFetchedWhole) {
   Check("ASK { :n0 :next+ :n3 }", 3000);
 }
 
-TEST_F(MovedRowsTest, PathStageIsFetchedBeforeItsOnlyRun) {
+TEST_F(MovedRowsTest, ClosureBeginsAtItsKeysOrItsConstant) {
   for (int i = 2; i < 40'000; ++i) Add(i, "up", i / 2);
   for (int i = 0; i < 20; ++i) Add(20'000 + 997 * i, "kind", 7);
   for (int i = 0; i < 6000; ++i) Add(i, "rank", 8);
   Load({});
-  // The second run is that of the residual query. Half of the tree lies below :n2.
+  // Half of the tree lies below :n2.
   for (const char* const where : {"?x :kind :n7 ; :up+ ?y", "?x :kind :n7 ; :up* ?y",
                                   "?x :kind :n7 ; :up* :n2", "?x :kind :n7 MINUS { ?x :up+ :n2 }",
                                   ":n30000 :up+ ?x . ?x :rank ?r", "?x :up+ :n999 ; :rank ?r"}) {
     Check(StrCat("SELECT * { ", where, " }"), 300);
-    EXPECT_EQ(Runs(), 2u) << where << "\n" << plan_;
+    EXPECT_EQ(Runs(), 1u) << where << "\n" << plan_;
   }
+  // These keys include all of their ancestors.
+  Check("SELECT (COUNT(*) AS ?n) { ?x :rank :n8 ; :up+ ?y }", 12'000);
+  EXPECT_EQ(rounds_, 1u) << plan_;
   // From so many keys, the whole predicate comes in one round.
-  Check("SELECT (COUNT(*) AS ?n) { ?x :rank :n8 ; :up+ ?y }", 46'000);
-  EXPECT_TRUE(PlanHas("rounds 1, runs 2")) << plan_;
+  Check("SELECT (COUNT(*) AS ?n) { ?x :up ?y . ?y :up+ ?z }", 80'000);
+  EXPECT_EQ(rounds_, 1u) << plan_;
 }
 
-TEST_F(MovedRowsTest, PathToAConstantGivesUpKeysThatReachTooMuch) {
+TEST_F(MovedRowsTest, ClosureAscendsFromItsConstantIfItsKeysWouldDescend) {
   for (int i = 2; i < 60'000; ++i) Add(i / 2, "down", i);
   for (const int member : {1, 2, 3}) Add(member, "kind", 7);
   Load({});
   Check("SELECT * { ?x :kind :n7 ; :down+ :n50000 }", 4000);
-  EXPECT_EQ(Runs(), 2u) << plan_;
+  EXPECT_EQ(Runs(), 1u) << plan_;
 }
 
 }  // namespace

@@ -68,7 +68,7 @@ class PushdownTest : public testing::Test {
 };
 
 TEST_F(PushdownTest, ShardsJoinTheSubjectsThatLieTogether) {
-  constexpr int kTeams = 40, kMembers = 25;
+  constexpr int kTeams = 400, kMembers = 25;
   const auto member = [](int team, int number) {
     return Name(StrCat("team", team, ":", number % kMembers));
   };
@@ -82,14 +82,15 @@ TEST_F(PushdownTest, ShardsJoinTheSubjectsThatLieTogether) {
   }
   const auto rows_moved = [&](std::string_view partitioner) {
     shards_ = std::make_shared<MemoryShards>(
-        quads, ShardLayout{.local = 0, .partitioner = *Partitioner::Parse(partitioner)});
+        quads,
+        ShardLayout{.local = 0, .partitioner = *Partitioner::Parse(partitioner), .nodes = 4});
     options_ = shards_->Options();
     EXPECT_EQ(CountRows("SELECT ?a { ?a :knows ?b ; :desk ?d . ?b :desk ?d }"), 2 * kTeams)
         << partitioner;
     return moved_.rows;
   };
-  EXPECT_GE(rows_moved("hash"), 1000u);
-  EXPECT_LE(rows_moved("prefix:0"), 120u);
+  EXPECT_GE(rows_moved("hash"), 7500u);
+  EXPECT_LE(rows_moved("prefix:0"), 1200u);
 }
 
 TEST_F(PushdownTest, StarGoesOnlyToTheShardsOfItsFamily) {
@@ -174,7 +175,7 @@ TEST_F(PushdownTest, ExistsWithUnreadObjectsIsGathered) {
 }
 
 TEST_F(PushdownTest, ManyKeysForAnObjectTravelAsABloomFilter) {
-  Load(4000, {.shards = 8, .local = 0});
+  Load(4000, {.shards = 8, .local = 0, .estimates_values = true});
   const char* const text = "SELECT ?j { ?i :kind :kind0 . ?j :parent ?i }";
   EXPECT_EQ(CountRows(text), 799);
   const std::string plan = Ask(
@@ -200,7 +201,8 @@ TEST_F(PushdownTest, ExplainNamesAndRunsTheMethodOfTheQuery) {
             "  fragment [", 3},
            {"SELECT * { ?i :price ?p } ORDER BY ?p", "over tables of fragments", "  fragment [",
             100},
-           {"SELECT * { :item9 :parent+ ?j }", "in rounds", "path", 4}}) {
+           {"SELECT * { :item9 :parent+ ?j }", "over tables of fragments", "closure [?j]", 4},
+           {"SELECT * { :item9 (:parent/:parent)+ ?j }", "in rounds", "path", 2}}) {
     SCOPED_TRACE(query);
     options_.limits.estimate_only = false;
     EXPECT_EQ(CountRows(query), rows);

@@ -4,9 +4,8 @@
 #include <vector>
 
 #include "core/base/mutant.h"
-#include "sparql/distributed/pushdown.h"
+#include "sparql/distributed/distributed_run.h"
 #include "sparql/exec/procedure_runner.h"
-#include "sparql/fragment/stages.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -26,21 +25,9 @@ struct Progress {
 struct Question {
   std::shared_ptr<Query> query;
   std::shared_ptr<Gatherer> gatherer;
-  std::shared_ptr<Pushdown> pushdown;
+  std::shared_ptr<DistributedRun> steps;
   RowsPtr rows;
 };
-
-// Sites sort only for a projection right above ORDER BY. A second one keeps the rows a table.
-void CutIntoFragments(Question* question) {
-  const GatherOptions& options = question->gatherer->options();
-  Query query = std::move(*question->query);
-  query.pattern = NewProjection(std::move(query.pattern), query.projection);
-  Stage root;
-  if (options.pushes) root = CutIntoStages(options.shards->partitioner(), &query);
-  question->gatherer->FollowClosuresOf(*query.pattern);
-  question->pushdown = std::make_shared<Pushdown>(std::move(query), std::move(root),
-                                                  question->gatherer, /*explains=*/false);
-}
 
 Task<StatusOr<RowsPtr>> Answer(Query query, GatherOptions options,
                                std::shared_ptr<ExecContext> context) {
@@ -48,15 +35,21 @@ Task<StatusOr<RowsPtr>> Answer(Query query, GatherOptions options,
   question->query = std::make_shared<Query>(std::move(query));
   question->gatherer = std::make_shared<Gatherer>(std::move(options));
   QR_CO_RETURN_IF_ERROR(co_await RunRemoteProcedures(question->query, question->gatherer));
-  Closure cut = [question] { CutIntoFragments(question.get()); };
-  co_await RunOffloaded(*question->gatherer->options().executor, std::move(cut));
-  QR_CO_RETURN_IF_ERROR(co_await question->pushdown->Run());
+  question->steps = std::make_shared<DistributedRun>(question->gatherer);
+  Closure plan = [question] {
+    Query& whole = *question->query;
+    // Sites sort only for a projection right above ORDER BY. A second one keeps the rows a table.
+    whole.pattern = NewProjection(std::move(whole.pattern), whole.projection);
+    question->steps->Begin(std::move(whole));
+  };
+  co_await RunOffloaded(*question->gatherer->options().executor, std::move(plan));
+  QR_CO_RETURN_IF_ERROR(co_await question->steps->Run());
   Gatherer::Work select = [question, context](const GatherRun& run) -> Status {
-    std::shared_ptr<const store::ReadView> view = question->pushdown->ViewWithoutQuads();
+    std::shared_ptr<const store::ReadView> view = question->steps->ViewWithoutQuads();
     question->rows = nullptr;
     QR_ASSIGN_OR_RETURN(question->rows,
-                        SelectRows(question->pushdown->residual(), view ? view : run.view,
-                                   run.limits, /*same_ids=*/false, context));
+                        SelectRows(question->steps->residual(), view ? view : run.view, run.limits,
+                                   /*same_ids=*/false, context));
     return OkStatus();
   };
   QR_CO_RETURN_IF_ERROR(co_await question->gatherer->Evaluate(std::move(select)));

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sparql/algebra/clone.h"
+#include "sparql/algebra/walk.h"
 #include "sparql/fragment/locality.h"
 
 namespace quadraft::sparql {
@@ -11,8 +12,34 @@ namespace {
 
 // This is about what a cell with a new IRI takes in a page.
 constexpr double kMovedCellBytes = 12;
-// A request and its plan take a site as long as 500 such cells, and a fetch as long as 100.
-constexpr double kSiteRequestBytes = 6000, kFetchBytes = 1200;
+// A request and its plan take a site as long as 4,000 such cells, and a fetch as long as 400.
+constexpr double kSiteRequestBytes = 48'000, kFetchBytes = 4800;
+// If the partitioner keeps linked subjects together, this share of the links leaves its site.
+constexpr double kOutwardLinkShare = 0.25;
+// A closure is expected to take so many rounds, and so is a pattern that gathers.
+constexpr double kExpectedRounds = 5;
+// These nanoseconds are typical of nodes on one local network.
+constexpr double kQueryNs = 300'000, kCostByteNs = 4, kTouchedRowNs = 10, kPredictedNsMax = 1e18;
+// A fragment is given up if it has this many times the rows that the asking node would have
+// fetched. It is then taken to have so many times the rows that have come.
+constexpr double kFetchExcessMax = 8, kGivenUpGrowth = 4;
+
+bool HasTable(const Pattern& pattern) {
+  return AnyPattern(pattern, [](const Pattern& part) { return part.table != nullptr; });
+}
+
+// Returns the share of all pairs of rows that the most selective equality keeps.
+std::optional<double> ShareOfEqualities(const Operands& operands) {
+  std::optional<double> share;
+  for (const auto& [a, b] : operands.equalities) {
+    if (!Contains(InScope(*operands.left.pattern), a) ||
+        !Contains(InScope(*operands.right.pattern), b))
+      continue;
+    const double values = std::max(operands.left.DistinctOf(a), operands.right.DistinctOf(b));
+    share = std::min(share.value_or(1), 1 / values);
+  }
+  return share;
+}
 
 // Returns the share of a relation's rows that are expected to have a partner.
 double MatchedShare(const Relation& relation, const Relation& partner, const VarSet& keys) {
@@ -41,20 +68,70 @@ double Relation::BytesOf(const VarSet& variables) const {
   return std::max(measured_bytes, rows * static_cast<double>(columns) * kMovedCellBytes);
 }
 
+bool Operands::IsProduct() const { return Keys().empty() && !ShareOfEqualities(*this); }
+
 double Operands::JoinedRows() const {
   // The bound keeps the costs of many cross products finite.
   constexpr double kRowsMax = 1e18;
   const VarSet keys = Keys();
-  return std::min(kRowsMax,
-                  left.rows * right.rows / std::max(left.GroupsBy(keys), right.GroupsBy(keys)));
+  const double share = std::min(ShareOfEqualities(*this).value_or(1),
+                                1 / std::max(left.GroupsBy(keys), right.GroupsBy(keys)));
+  return std::min(kRowsMax, left.rows * right.rows * share);
 }
 
 double RowMover::StepCost() const { return sites() * (kSiteRequestBytes + sites() * kFetchBytes); }
 
+bool RowMover::SendsKeys() const {
+  return setting_.estimate != nullptr && (setting_.strategy == JoinStrategy::kByCost ||
+                                          setting_.strategy == JoinStrategy::kCentral);
+}
+
+bool RowMover::HasRun() const {
+  return !setting_.pretends && plan_->steps.size() <= setting_.finished.size();
+}
+
+Duration RowMover::TimeOf(const JoinPlan& plan, size_t sites) {
+  // The sites work at the same time.
+  const double work = kCostByteNs * plan.cost + kTouchedRowNs * plan.touched_rows;
+  const double time = kQueryNs + work / static_cast<double>(std::max<size_t>(1, sites));
+  return Duration(static_cast<int64_t>(std::min(kPredictedNsMax, time)));
+}
+
+// A fragment needs no sites, fails over shard by shard, and may come from the cache.
+bool RowMover::IsFetched(const Relation& relation) const {
+  return setting_.estimate != nullptr && !HasTable(*relation.pattern);
+}
+
+// Returns how many rows the asking node would receive.
+double RowMover::CollectedRows(const Relation& relation, const Demand& demand) const {
+  const bool has_keys = IsFetched(relation) && !relation.needs_keys;
+  const double rows = relation.rows * (has_keys ? ShareOfKeys(relation.keys) : 1);
+  if (demand.duplicates) return rows;
+  double groups = sites();
+  for (const Var variable : Intersection(InScope(*relation.pattern), demand.variables)) {
+    const auto keys = relation.keys.find(variable);
+    groups *= relation.DistinctOf(variable) *
+              (has_keys && keys != relation.keys.end() ? keys->second.share : 1);
+  }
+  return std::min(rows, groups);
+}
+
+double RowMover::CostToCollect(const Relation& relation, const Demand& demand) const {
+  if (relation.central) return 0;
+  const double share = CollectedRows(relation, demand) / std::max(1.0, relation.rows);
+  return kCentralWeight * relation.BytesOf(demand.variables) * share +
+         (IsFetched(relation) ? sites() * kSiteRequestBytes : StepCost());
+}
+
 // Two evaluations on the asking node would draw the same random numbers and blank nodes.
+bool RowMover::RunsBeforeResidual(const Pattern& pattern) {
+  const auto is_service = [](const Pattern& part) { return part.kind == PatternKind::kService; };
+  return IsDeterministic(pattern) && !ReadsQuads(pattern) && !AnyPattern(pattern, is_service);
+}
+
 bool RowMover::CanMove(const Relation& relation, const Demand& demand) {
   return !relation.central || (relation.BytesOf(demand.variables) <= kUploadedBytesMax &&
-                               IsDeterministic(*relation.pattern));
+                               RunsBeforeResidual(*relation.pattern));
 }
 
 RowMover::Choice RowMover::Choose(const Operands& operands, bool may_restrict) const {
@@ -68,11 +145,19 @@ RowMover::Choice RowMover::Choose(const Operands& operands, bool may_restrict) c
                right_bytes = right.BytesOf(operands.of_right.variables);
   const bool left_moves = CanMove(left, operands.of_left),
              right_moves = CanMove(right, operands.of_right);
-  Choice best{.kind = Kind::kCollect};
-  if (!left.central) best.cost += kCentralWeight * left_bytes + StepCost();
-  if (!right.central) best.cost += kCentralWeight * right_bytes + StepCost();
+  Choice best{
+      .kind = Kind::kCollect,
+      .cost = CostToCollect(left, operands.of_left) + CostToCollect(right, operands.of_right)};
+  if (setting_.strategy == JoinStrategy::kCentral) return best;
+  // The result of a join at the sites takes a step of its own, even if few of its rows are needed.
+  double result_cost = setting_.estimate == nullptr ? 0 : StepCost();
+  if (operands.is_answer) {
+    result_cost += kCentralWeight * operands.JoinedRows() * (left_bytes + right_bytes) /
+                   std::max(1.0, left.rows + right.rows);
+  }
   bool forced = false;
   const auto offer = [&](JoinStrategy strategy, Choice choice) {
+    choice.cost += result_cost;
     const bool wanted =
         strategy == setting_.strategy || setting_.strategy == JoinStrategy::kNeverCentral;
     if (wanted == forced ? choice.cost >= best.cost : forced) return;
@@ -85,8 +170,10 @@ RowMover::Choice RowMover::Choose(const Operands& operands, bool may_restrict) c
     const double bytes = of_right ? right_bytes : left_bytes;
     if (fixed.central || !(of_right ? right_moves : left_moves)) continue;
     if (fixed.placement.Groups(keys)) {
+      const bool stays = fixed.placement.family && setting_.partitioner.groups_subjects();
+      const double share = stays ? kOutwardLinkShare : 1;
       offer(fixed.placement.family ? JoinStrategy::kOwner : JoinStrategy::kHash,
-            {Kind::kMove, of_right, fixed.placement, bytes + StepCost()});
+            {Kind::kMove, of_right, fixed.placement, bytes * share + StepCost()});
     }
     if (operands.outer && !of_right) continue;
     // A broadcast reads a hashed output whole. So the choice can change once its size is known.
@@ -115,8 +202,6 @@ Relation* RowMover::ShuffledFirst(const Operands& operands) const {
 
 // The loop ends, because each side is hashed at most once, and any other move aligns the two.
 void RowMover::Align(const Operands& operands) {
-  if (!operands.outer) DiscountKeys(operands.Keys(), operands.right, &operands.left);
-  DiscountKeys(operands.Keys(), operands.left, &operands.right);
   for (bool may_restrict = true;;) {
     const Choice choice = Choose(operands, may_restrict);
     Relation* const moved = choice.moves_right ? &operands.right : &operands.left;
@@ -129,8 +214,7 @@ void RowMover::Align(const Operands& operands) {
         if (!choice.moves_right) moved->placement = operands.right.placement;
         return;
       case Choice::Kind::kCollect:
-        Collect(&operands.left, operands.of_left);
-        return Collect(&operands.right, operands.of_right);
+        return CollectBoth(operands);
       case Choice::Kind::kRestrictRight:
         if (IsStepOutput(*moved)) {
           RestrictRight(operands);
@@ -142,6 +226,21 @@ void RowMover::Align(const Operands& operands) {
         Move(moved, demand, choice.to);
     }
   }
+}
+
+// The values of the side that comes first restrict the other.
+void RowMover::CollectBoth(const Operands& operands) {
+  const bool swaps = !operands.outer && operands.right.rows < operands.left.rows;
+  Relation& first = swaps ? operands.right : operands.left;
+  Relation& second = swaps ? operands.left : operands.right;
+  Collect(&first, swaps ? operands.of_right : operands.of_left);
+  if (SendsKeys() && !second.central && !second.needs_keys) {
+    KeySources keys = KeysFor(KeysOfTables(*first.pattern), Certain(*second.pattern));
+    for (auto& [variable, source] : keys)
+      source.share = std::min(1.0, std::max(1.0, source.count) / second.DistinctOf(variable));
+    NarrowKeys(keys, &second.keys);
+  }
+  Collect(&second, swaps ? operands.of_left : operands.of_right);
 }
 
 // The left side of an outer operator cannot be broadcast, but its keys can. Each comes once, so the
@@ -164,28 +263,67 @@ OwnedPattern RowMover::Broadcast(const Relation& output) {
   return whole;
 }
 
-// A central join would send the partner's keys to the fragment, and so fetch fewer of its rows.
-void RowMover::DiscountKeys(const VarSet& keys, const Relation& partner, Relation* fragment) {
-  const double saved =
-      std::exchange(fragment->central_cost, 0) * (1 - MatchedShare(*fragment, partner, keys));
-  plan_->central_cost -=
-      std::max(0.0, saved - kCentralWeight * kMovedCellBytes * partner.GroupsBy(keys));
-}
-
 void RowMover::Move(Relation* relation, const Demand& demand, const RowPlacement& to) {
   AddStep(relation->central ? JoinStep::Kind::kUpload : JoinStep::Kind::kShuffle, relation, demand,
           to);
 }
 
 void RowMover::Collect(Relation* relation, const Demand& demand) {
-  if (!relation->central) AddStep(JoinStep::Kind::kCollect, relation, demand, {});
+  if (relation->central) return;
+  AddStep(IsFetched(*relation) ? JoinStep::Kind::kFetch : JoinStep::Kind::kCollect, relation,
+          demand, {});
 }
 
-// A central join would have to sort these rows, which takes about as long as moving them.
+bool RowMover::CollectIfSmall(Relation* relation, const Demand& demand) {
+  if (relation->central || !SendsKeys()) return relation->central;
+  const double rows = CollectedRows(*relation, demand);
+  const bool has_sites = setting_.strategy != JoinStrategy::kCentral;
+  if (has_sites && !relation->needs_keys && rows > setting_.fetched_rows_max) return false;
+  if (!has_sites || !IsFetched(*relation)) {
+    Collect(relation, demand);
+    return true;
+  }
+  Relation fetched{ClonePattern(*relation->pattern), false, relation->placement, relation->rows,
+                   relation->distinct};
+  fetched.keys = relation->keys;
+  fetched.needs_keys = relation->needs_keys;
+  Collect(&fetched, demand);
+  plan_->steps.back().rows_max = kFetchExcessMax * std::max(rows, setting_.fetched_rows_max);
+  if (!HasRun() || setting_.finished[plan_->steps.size() - 1].table != nullptr) {
+    *relation = std::move(fetched);
+    return true;
+  }
+  // Estimates miss skew. The rows stay at the sites, which can join them with the keys' table.
+  const bool counts_keys = std::exchange(relation->needs_keys, false);
+  relation->rows = kGivenUpGrowth * fetched.rows / ShareOfKeys(relation->keys);
+  for (const auto& [variable, source] : relation->keys) {
+    if (counts_keys) relation->distinct[variable] = source.count / source.share;
+  }
+  return false;
+}
+
+void RowMover::Evaluate(Relation* relation, const Demand& demand) {
+  if (relation->pattern->table == nullptr && RunsBeforeResidual(*relation->pattern))
+    AddStep(JoinStep::Kind::kEvaluate, relation, demand, {});
+}
+
+void RowMover::FetchFirstValues(Relation* star, Var variable, Var position, uint64_t count) {
+  star->pattern = NewPattern(
+      PatternKind::kSlice,
+      NewPattern(PatternKind::kDistinct, NewProjection(std::move(star->pattern), {variable})));
+  star->pattern->limit = count;
+  star->rows = static_cast<double>(count);
+  star->distinct.clear();
+  AddOwnStep({.kind = JoinStep::Kind::kFetch,
+              .columns = {variable},
+              .enough_rows = count,
+              .position = position},
+             star);
+}
+
 void RowMover::CollectSorted(Relation* relation, const Demand& demand, const Pattern& order) {
-  plan_->central_cost += kCentralWeight * relation->BytesOf(demand.variables);
   relation->pattern = SortedLike(std::move(relation->pattern), &order);
-  Collect(relation, demand);
+  AddStep(JoinStep::Kind::kCollect, relation, demand, {});
   JoinStep& step = plan_->steps.back();
   for (const OrderKey& key : order.order) {
     const auto column = std::ranges::find(step.columns, key.expression->variable);
@@ -197,47 +335,87 @@ void RowMover::Regroup(Relation* relation, const Demand& demand, const VarSet& k
                        double collected_share) {
   const double bytes = relation->BytesOf(demand.variables);
   const bool pays = setting_.strategy != JoinStrategy::kByCost ||
-                    bytes + StepCost() < kCentralWeight * bytes * (1 - collected_share);
-  if (keys.empty() || !pays) return Collect(relation, demand);
+                    bytes + 2 * StepCost() + kCentralWeight * bytes * collected_share <
+                        CostToCollect(*relation, demand);
+  if (relation->central) return;
+  if (keys.empty() || !pays || relation->needs_keys || setting_.strategy == JoinStrategy::kCentral)
+    return Collect(relation, demand);
   Move(relation, demand, {.keys = keys});
 }
 
 void RowMover::AddStep(JoinStep::Kind kind, Relation* relation, const Demand& demand,
                        const RowPlacement& to) {
-  const VarSet scope = InScope(*relation->pattern), certain = Certain(*relation->pattern);
+  const VarSet scope = InScope(*relation->pattern);
   VarSet columns = Union(Intersection(scope, demand.variables), to.keys);
+  const bool needs_one_row = columns.empty() && !demand.duplicates;
   // Rows that may go to disk need a column.
   if (columns.empty() && !scope.empty()) columns = {scope.front()};
+  const double share = relation->needs_keys ? ShareOfKeys(relation->keys) : 1;
+  JoinStep step{.kind = kind, .columns = columns, .placement = to};
+  if (kind == JoinStep::Kind::kFetch) {
+    step.rows_without_keys = relation->rows / share;
+    relation->rows = CollectedRows(*relation, demand);
+    step.keys = KeysFor(std::move(relation->keys), columns);
+  }
   if (!demand.duplicates)
     relation->rows = std::min(relation->rows, sites() * relation->GroupsBy(columns));
-  const bool collects = kind == JoinStep::Kind::kCollect;
-  plan_->cost +=
-      (kind == JoinStep::Kind::kShuffle ? 1 : kCentralWeight) * relation->BytesOf(columns) +
-      StepCost();
+  const PatternKind top = relation->pattern->kind;
+  const bool is_whole = columns == scope;
+  // A shard plans for the first rows of a LIMIT only if that is at the top.
+  if (top != PatternKind::kSlice || !is_whole)
+    relation->pattern = NewProjection(std::move(relation->pattern), columns);
+  if (needs_one_row) {
+    relation->pattern = NewPattern(PatternKind::kSlice, std::move(relation->pattern));
+    relation->pattern->limit = 1;
+    relation->rows = std::min(relation->rows, sites());
+    if (kind == JoinStep::Kind::kFetch) step.enough_rows = 1;
+  } else if (!demand.duplicates &&
+             !(is_whole && (top == PatternKind::kDistinct || top == PatternKind::kBasic))) {
+    relation->pattern = NewPattern(PatternKind::kDistinct, std::move(relation->pattern));
+  }
+  AddOwnStep(std::move(step), relation);
+}
+
+void RowMover::AddOwnStep(JoinStep step, Relation* relation) {
+  using enum JoinStep::Kind;
+  const double bytes = relation->BytesOf(step.columns);
+  const double request = sites() * kSiteRequestBytes;
+  if (step.kind == kShuffle) plan_->site_rows += relation->rows;
+  if (step.kind == kShuffle) plan_->cost += bytes + StepCost();
+  if (step.kind == kUpload || step.kind == kCollect)
+    plan_->cost += kCentralWeight * bytes + StepCost();
+  if (step.kind == kFetch) plan_->cost += kCentralWeight * bytes + request;
+  if (step.kind >= kClosure) plan_->cost += kCentralWeight * bytes + kExpectedRounds * request;
+  for (const auto& [variable, source] : step.keys)
+    plan_->cost += kCentralWeight * kMovedCellBytes * source.count;
 
   const auto table = std::make_shared<PlannedTable>();
+  const VarSet certain = Certain(*relation->pattern);
+  VarSet columns = step.columns;
+  if (step.position) columns.push_back(*step.position);
   table->step = plan_->steps.size();
   table->expected.rows = relation->rows;
   for (const Var column : columns) {
     table->expected.distinct.push_back(relation->DistinctOf(column));
-    table->bound.push_back(Contains(certain, column));
+    table->bound.push_back(Contains(certain, column) || column == step.position);
   }
-  const bool is_distinct = relation->pattern->kind == PatternKind::kDistinct && columns == scope;
-  OwnedPattern pattern = NewProjection(std::move(relation->pattern), columns);
-  if (!demand.duplicates && !is_distinct)
-    pattern = NewPattern(PatternKind::kDistinct, std::move(pattern));
-  plan_->steps.push_back({kind, std::move(pattern), columns, to, table->expected});
-
-  relation->pattern = NewPattern(PatternKind::kValues);
-  relation->pattern->value_variables = std::move(columns);
+  relation->central = step.kind >= kCollect;
+  relation->placement = step.placement;
+  relation->keys.clear();
+  relation->needs_keys = false;
+  step.expected = table->expected;
+  step.pattern = std::exchange(relation->pattern, NewPattern(PatternKind::kValues));
+  plan_->steps.push_back(std::move(step));
+  relation->pattern->value_variables = columns;
   relation->pattern->table = table;
-  relation->central = collects;
-  relation->placement = to;
   if (table->step >= setting_.finished.size()) return;
   const StepResult& result = setting_.finished[table->step];
   relation->rows = result.rows;
   relation->measured_bytes = result.bytes;
-  if (collects) relation->pattern->table = result.table;
+  if (result.table == nullptr) return;
+  relation->pattern->table = result.table;
+  for (size_t i = 0; i < columns.size(); ++i)
+    relation->distinct[columns[i]] = result.table->DistinctValues(i);
 }
 
 OwnedPattern JoinPatterns(OwnedPattern a, OwnedPattern b) {

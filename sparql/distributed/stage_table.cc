@@ -8,6 +8,7 @@
 #include <span>
 
 #include "core/base/hash.h"
+#include "sparql/algebra/print.h"
 #include "sparql/exec/explain_picture.h"
 
 namespace quadraft::sparql {
@@ -192,10 +193,18 @@ double StageTable::DistinctValues(size_t column) const {
   return std::min(ExpectedRows(), pretended_ ? pretended_->distinct[column] : sampled);
 }
 
+ReportedOperator StageTable::Report() const {
+  ReportedOperator line{.rows = rows_, .estimated = pretended_.has_value()};
+  Describe(&line);
+  line.details.erase(0, 1);
+  return line;
+}
+
 void StageTable::Describe(ReportedOperator* report) const {
   report->name = name_;
   StrAppend(&report->details, " ", details_);
   report->children = units_;
+  if (planned_rows_) report->expected_rows = WholeEstimate(*planned_rows_);
 }
 
 }  // namespace quadraft::sparql

@@ -1,5 +1,4 @@
-// The rows of one stage of a query (sparql/fragment/stages.h), as ids. They spill when memory is
-// short.
+// The rows of one step of a distributed plan, as ids. They spill when memory is short.
 #ifndef QUADRAFT_SPARQL_DISTRIBUTED_STAGE_TABLE_H_
 #define QUADRAFT_SPARQL_DISTRIBUTED_STAGE_TABLE_H_
 
@@ -44,7 +43,15 @@ class StageTable : public SolutionTable {
   // Makes an empty table stand for these rows, in a plan that will not run.
   void Pretend(StageEstimate estimate) { pretended_ = std::move(estimate); }
 
+  // Makes EXPLAIN show these as the expected rows.
+  void Expect(double rows) { planned_rows_ = rows; }
+  // These two add to the table's line in EXPLAIN.
+  void AddDetails(std::string_view text) { details_ += text; }
+  void AddLine(ReportedOperator line) { units_.push_back(std::move(line)); }
+
   uint64_t rows() const { return rows_; }
+  // Returns the line of a table that no operator reads.
+  ReportedOperator Report() const;
 
   double ExpectedRows() const override;
   double DistinctValues(size_t column) const override;
@@ -77,12 +84,14 @@ class StageTable : public SolutionTable {
   Status StoreBatch();
 
   ExecContext* const budget_;
-  const std::string name_, details_;
+  const std::string name_;
+  std::string details_;
   std::vector<Column> columns_;
   uint64_t rows_ = 0;
   // All batches but the last are full. Reading one may fill the store's cache.
   mutable PageStore batches_;
   std::optional<StageEstimate> pretended_;
+  std::optional<double> planned_rows_;
   std::vector<ReportedOperator> units_;
 };
 

@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "sparql/distributed/pushdown.h"
 #include "sparql/distributed/solution_writer.h"
+#include "sparql/distributed/stage_table.h"
 #include "sparql/fragment/summary.h"
 #include "sparql/gather/gathered_data.h"
 
@@ -174,6 +174,17 @@ class StreamedFragment : public GatheredQuery,
 };
 
 }  // namespace
+
+Fragment TakeFragment(const Query& query, const GatherOptions& options, Stage* stage) {
+  Fragment fragment{.variables = query.variables,
+                    .dataset = query.dataset,
+                    .grants = options.grants,
+                    .pattern = std::move(stage->pattern),
+                    .columns = stage->slot->value_variables,
+                    .now = options.limits.now};
+  if (!stage->links.empty()) fragment.links = {stage->links};
+  return fragment;
+}
 
 bool StreamsFromFragment(const Query& residual, const Stage& root) {
   if (root.kind != Stage::Kind::kFragment || !SolutionWriter::CanWrite(residual)) return false;

@@ -6,6 +6,7 @@
 
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "sparql/algebra/clone.h"
 #include "sparql/exec/solutions.h"
 #include "sparql/fragment/fragment_limits.h"
 #include "sparql/fragment/outward_links.h"
@@ -21,6 +22,9 @@ namespace {
 using ReplyKind = FragmentReply::Kind;
 
 constexpr double kEstimateMax = 1e15;
+// A shard follows its edges while a level has at most so many nodes, and up to so many edges. A
+// wide level gains little from a saved round trip, and a later request may repeat the same edges.
+constexpr size_t kFollowedNodesMax = 256, kFollowedEdgesMax = 4096;
 
 // Returns the share of the first rows of a projection that link to other shards.
 StatusOr<double> OutwardShare(const Fragment& fragment, size_t part,
@@ -81,19 +85,12 @@ class FragmentServer::Run {
 
   Status Open(std::shared_ptr<const store::ReadView> view, std::string_view keys,
               const QueryLimits& limits) {
-    if (fragment_.key_column) {
-      QR_ASSIGN_OR_RETURN(std::vector<rdf::Term> terms, DecodeKeys(keys));
-      JoinWithKeys(fragment_.columns[*fragment_.key_column], std::move(terms), &fragment_.pattern);
-    }
-    QR_ASSIGN_OR_RETURN(solutions_,
-                        Solutions::Open(*fragment_.pattern, fragment_.variables, fragment_.dataset,
-                                        std::move(view), limits, fragment_.columns));
-    if (!fragment_.links.empty())
-      outward_.emplace(solutions_->context().view(), fragment_.columns, fragment_.links.front());
-    batches_.emplace(solutions_.get());
-    encoder_ =
-        std::make_unique<RowEncoder>(&solutions_->context(), &batch_, fragment_.columns.size());
-    return OkStatus();
+    view_ = std::move(view);
+    limits_ = limits;
+    follows_ = fragment_.follows_edges;
+    if (!fragment_.key_column) return Start({});
+    QR_ASSIGN_OR_RETURN(std::vector<rdf::Term> terms, DecodeKeys(keys));
+    return Start(std::move(terms));
   }
 
   StatusOr<FragmentReply> NextPage(uint64_t rows_max) {
@@ -110,6 +107,41 @@ class FragmentServer::Run {
   }
 
  private:
+  Status Start(std::vector<rdf::Term> keys) {
+    encoder_ = nullptr;
+    batches_.reset();
+    solutions_ = nullptr;
+    pattern_ = follows_ ? ClonePattern(*fragment_.pattern) : std::move(fragment_.pattern);
+    if (fragment_.key_column)
+      JoinWithKeys(fragment_.columns[*fragment_.key_column], std::move(keys), &pattern_);
+    QR_ASSIGN_OR_RETURN(solutions_,
+                        Solutions::Open(*pattern_, fragment_.variables, fragment_.dataset, view_,
+                                        limits_, fragment_.columns));
+    if (!fragment_.links.empty())
+      outward_.emplace(solutions_->context().view(), fragment_.columns, fragment_.links.front());
+    batches_.emplace(solutions_.get());
+    encoder_ =
+        std::make_unique<RowEncoder>(&solutions_->context(), &batch_, fragment_.columns.size());
+    return OkStatus();
+  }
+
+  // Notes the ends of the batch's edges. After the last batch, it begins the next level at them.
+  Status FollowEdges() {
+    for (size_t row = 0; row < batch_.rows && follows_; ++row) {
+      reached_.Add(batch_.columns[0][row]);
+      const TermId end = batch_.columns[1][row];
+      if (reached_.Add(end).second) level_.push_back(end);
+      follows_ = ++edges_ <= kFollowedEdgesMax && level_.size() <= kFollowedNodesMax;
+    }
+    if (!ended_ || level_.empty()) return OkStatus();
+    std::vector<rdf::Term> keys;
+    for (const TermId node : std::exchange(level_, {})) {
+      QR_ASSIGN_OR_RETURN(keys.emplace_back(), solutions_->Lookup(node));
+    }
+    ended_ = false;
+    return Start(std::move(keys));
+  }
+
   // A cell takes at least one byte, so this reads no more rows ahead than one page can have.
   Status NextBatch(uint64_t rows_max) {
     const uint64_t page_rows = page_bytes_ / std::max<size_t>(1, fragment_.columns.size());
@@ -119,7 +151,7 @@ class FragmentServer::Run {
     if (outward_) QR_RETURN_IF_ERROR(outward_->Filter(&batch_));
     for (const KeyFilter& filter : fragment_.filters) QR_RETURN_IF_ERROR(Apply(filter));
     encoder_->Reset();
-    return OkStatus();
+    return follows_ ? FollowEdges() : OkStatus();
   }
 
   Status Apply(const KeyFilter& filter) {
@@ -140,6 +172,10 @@ class FragmentServer::Run {
 
   Fragment fragment_;
   const size_t page_bytes_;
+  std::shared_ptr<const store::ReadView> view_;
+  QueryLimits limits_;
+  // This is the fragment's pattern, joined with the keys.
+  OwnedPattern pattern_;
   std::unique_ptr<Solutions> solutions_;
   std::optional<WideBatches> batches_;
   std::optional<OutwardLinks> outward_;
@@ -147,6 +183,12 @@ class FragmentServer::Run {
   size_t next_row_ = 0;
   bool ended_ = false;
   std::unique_ptr<RowEncoder> encoder_;
+
+  // These serve Fragment::follows_edges.
+  bool follows_ = false;
+  Numbering<TermId> reached_;
+  std::vector<TermId> level_;
+  size_t edges_ = 0;
 };
 
 FragmentServer::FragmentServer(ViewFor view_for, uint64_t id, std::optional<Hash128> version)

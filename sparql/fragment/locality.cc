@@ -6,6 +6,7 @@
 #include "sparql/algebra/search_pattern.h"
 #include "sparql/algebra/walk.h"
 #include "sparql/functions/registry.h"
+#include "sparql/planner/planner.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -132,6 +133,20 @@ bool AddListedSubjects(const Partitioner& partitioner, const Pattern& pattern,
   });
 }
 
+// Returns true if several triples have an object that nothing else reads. A fragment would list all
+// combinations of their values, while a test for each outer row stops at the first one.
+bool ListsUnreadObjects(const Pattern& pattern, const VarSet& outer) {
+  const auto is_unread = [&](const TriplePattern& triple) {
+    const Var* const object = std::get_if<Var>(&triple.object);
+    const auto reads = [&](const TriplePattern& other) {
+      return other.subject == triple.object || other.object == triple.object;
+    };
+    return object != nullptr && !Contains(outer, *object) &&
+           std::ranges::count_if(pattern.triples, reads) == 1;
+  };
+  return std::ranges::count_if(pattern.triples, is_unread) > 1;
+}
+
 }  // namespace
 
 Center CenterOf(const Partitioner& partitioner, const Pattern& pattern) {
@@ -198,6 +213,12 @@ std::optional<std::vector<rdf::Term>> ListedSubjects(const Partitioner& partitio
   std::vector<rdf::Term> subjects;
   if (!AddListedSubjects(partitioner, pattern, &subjects)) return std::nullopt;
   return subjects;
+}
+
+bool RunsAsSemiJoin(const Expression& conjunct, const VarSet& outer) {
+  const Expression& test = conjunct.kind == ExpressionKind::kNot ? *conjunct.args[0] : conjunct;
+  return IsDeterministic(conjunct) && Planner::IsSemiJoin(conjunct, outer) &&
+         !ListsUnreadObjects(*test.pattern, outer);
 }
 
 bool ReadsQuads(const Pattern& pattern) {

@@ -44,6 +44,10 @@ bool RunsAtShard(const Partitioner& partitioner, const Expression& expression,
 std::optional<std::vector<rdf::Term>> ListedSubjects(const Partitioner& partitioner,
                                                      const Pattern& pattern);
 
+// Returns true if a conjunct is an EXISTS whose pattern can run on its own, and be joined with rows
+// that have the `outer` variables.
+bool RunsAsSemiJoin(const Expression& conjunct, const std::vector<Var>& outer);
+
 // Returns true if evaluating the pattern may scan quads or list graphs.
 bool ReadsQuads(const Pattern& pattern);
 

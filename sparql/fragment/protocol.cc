@@ -81,6 +81,8 @@ std::string EncodeFragment(const Fragment& fragment) {
   }
   PutVarint(&out, fragment.links.size());
   for (const std::vector<Var>& links : fragment.links) PutVariables(&out, links);
+  // Nodes before wire version 17 refuse this field.
+  if (fragment.follows_edges) PutVarint(&out, 1);
   return out;
 }
 
@@ -102,6 +104,10 @@ StatusOr<Fragment> DecodeFragment(std::string_view bytes) {
     return filter;
   });
   fragment.links = in.List([&] { return GetVariables(&in, fragment.variables.size()); });
+  if (!in.ended()) {
+    fragment.follows_edges = in.Flag();
+    in.Require(fragment.follows_edges && fragment.columns.size() == 2 && fragment.key_column == 0);
+  }
   if (!in.ended()) return DataLoss("a fragment of ", bytes.size(), " bytes is malformed");
   return fragment;
 }

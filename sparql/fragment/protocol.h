@@ -39,6 +39,9 @@ struct Fragment {
   std::vector<std::vector<Var>> links;
   // The value of NOW. It is encoded only if the pattern calls that.
   WallTime now;
+  // The rows are edges from the keys in the first of two columns. The shard goes on from the ends
+  // of its edges while those are few, and sends all edges of each node that it goes on from.
+  bool follows_edges = false;
 };
 
 inline constexpr size_t kFragmentPageBytesMax = 256u << 10;

@@ -1,11 +1,11 @@
-// Cuts the fragments out of a query. What remains, the RESIDUAL query, has a table in the place of
-// each, and runs on the asking node once the tables are filled.
+// A STAGE describes a fragment of a query, and says which shards must run it. The RESIDUAL query
+// has a table in the place of the fragment, and runs on the asking node once its tables are filled.
 //
-//   Stage root = CutIntoStages(partitioner, &query);
+// A fragment that is given KEYS for a variable may leave out its solutions with other values there,
+// because the residual query would discard them.
 //
-// The stages form a tree, which says whose values may restrict whom. A stage that is given KEYS for
-// a variable may leave out its solutions with other values there, because the residual query would
-// discard them. No data is read here; sparql/distributed orders the stages and runs them.
+// Only the released classes in third_party/released/stages build trees of stages, and that folder
+// implements CutIntoStages and CutStar.
 #ifndef QUADRAFT_SPARQL_FRAGMENT_STAGES_H_
 #define QUADRAFT_SPARQL_FRAGMENT_STAGES_H_
 
@@ -21,8 +21,7 @@ namespace quadraft::sparql {
 
 // A query with more patterns, triples and steps of paths than this has no fragments.
 inline constexpr size_t kCutQueryPartsMax = 400;
-// A join below ASK, or below a LIMIT of at most so many rows and without ORDER BY, is not cut.
-// Fragments would compute all of it, while gathering stops early.
+// A query with a LIMIT of at most so many rows is expected to stop early.
 inline constexpr uint64_t kEarlyStopRowsMax = 1000;
 
 struct Stage {
@@ -59,7 +58,7 @@ struct Stage {
   std::optional<uint32_t> family;
   // If there are any, a shard sends only the rows in which one of them is no subject of its own.
   // Such a stage is the first child of a join. That is the first child of a union, whose second
-  // child is the fragment that finds the other solutions (local_joins.h).
+  // child is the fragment that finds the other solutions (ADR 0029).
   VarSet links;
   // Any so many rows are enough for the query. With `distinct_rows`, they must all differ.
   std::optional<uint64_t> enough_rows;
@@ -82,6 +81,9 @@ Stage CutIntoStages(const Partitioner& partitioner, Query* query, bool gathers_f
 // Moves a star into a fragment, and leaves its slot, which has those of `columns` that it binds.
 Stage CutStar(const Partitioner& partitioner, Pattern* star, VarSet columns,
               bool counts_duplicates);
+
+// Returns a stage without a pattern and a slot, which names the shards of a fragment.
+Stage StageOf(const Partitioner& partitioner, const Pattern& fragment);
 
 // Joins a stage's pattern with keys for one of the variables that it takes.
 void JoinWithKeys(Var variable, std::vector<rdf::Term> keys, OwnedPattern* pattern);

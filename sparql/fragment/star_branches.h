@@ -12,6 +12,7 @@
 #include <optional>
 #include <vector>
 
+#include "sparql/fragment/demand.h"
 #include "sparql/fragment/protocol.h"
 #include "sparql/fragment/stages.h"
 
@@ -33,7 +34,15 @@ struct StarBranches {
   OwnedExpression condition;
 };
 
-// `pattern` is the pattern of the stage. Returns nullopt unless its star can be split.
+// Returns nullopt unless the pattern is a star that can be split.
+std::optional<StarBranches> BranchesOfStar(const Partitioner& partitioner, const Pattern& whole,
+                                           const Demand& demand);
+// Joins a part of a star with *join. Either may be null.
+void JoinInto(OwnedPattern pattern, OwnedPattern* join);
+
+// third_party/released/stages implements the functions below.
+
+// `pattern` is the pattern of the stage.
 std::optional<StarBranches> BranchesOf(const Partitioner& partitioner, const Stage& stage,
                                        const Pattern& pattern);
 

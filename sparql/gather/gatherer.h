@@ -67,7 +67,7 @@ class Gatherer {
   // Returns what counts the memory and the spill space of the read, for buffers of the caller.
   std::shared_ptr<ExecContext> budget() const;
 
-  // Fragments share these with the runs (sparql/distributed/pushdown.h).
+  // Fragments share these with the runs (sparql/distributed/distributed_run.h).
   ShardLink& link() { return link_; }
   GatheredData& data() { return *data_; }
 

@@ -23,6 +23,7 @@
 
 namespace quadraft::sparql {
 
+class EstimateCache;
 class FragmentCache;
 
 // What a read has taken from other nodes since its last report.
@@ -68,12 +69,15 @@ struct GatherOptions {
   // This may be null.
   std::shared_ptr<FragmentCache> cache;
   JoinStrategy joins = JoinStrategy::kByCost;
-  // If this is false, even a join below ASK or a small LIMIT is cut into fragments.
+  // Callers of the released CutIntoStages pass this on. The planner ignores it.
   bool gathers_first_rows = true;
-  // The stages of a query learn here, if this is set. The memory in `limits` should then be null.
+  // The estimates of a query learn here, if this is set. The memory in `limits` should then be
+  // null.
   std::shared_ptr<PlanMemory> plan_memory;
   // If this is false, some replica is too old to search, and a search gathers its predicates.
   bool searches_at_shards = true;
+  // This may be null.
+  std::shared_ptr<EstimateCache> estimates;
 };
 
 // A question to a shard, or its page.

@@ -82,8 +82,12 @@ class ShardSource {
   virtual std::vector<uint64_t> ChooseNodes(const std::vector<size_t>& shards, bool evenly) {
     return std::vector<uint64_t>(shards.size());
   }
-  // Returns true if all sites can exchange ids in place of terms. Any thread may call it.
+  // Returns true if all sites can exchange ids in place of terms, and can follow their own edges
+  // (Fragment::follows_edges). Any thread may call it.
   virtual bool SitesExchangeIds() const { return false; }
+  // Makes ChooseNodes disregard the load of the nodes, so that the pages of one answer come from
+  // the same replicas. Call it before ChooseNodes.
+  virtual void PinReplicas() {}
   // Lets ChooseNodes choose the nodes again that have failed AskSite.
   virtual void ForgetFailedSites() {}
   // Returns a higher number at each call. A site forgets a join when it learns of a later one.

@@ -127,13 +127,15 @@ MemoryShards::MemoryShards(const std::vector<rdf::Quad>& quads, const ShardLayou
   for (size_t i = 0; i < layout.shards; ++i) {
     if (layout.nodes > 0) shards_[i].quads = parts[i];
     if (i < layout.local) {
-      shards_[i].local = std::make_shared<ReplicaView>(shared, layout.local, "", parts[i]);
+      shards_[i].local = std::make_shared<ReplicaView>(shared, layout.local, "", parts[i],
+                                                       layout.estimates_values);
       continue;
     }
     for (int replica = 0; replica < (layout.fails_one_in == 0 ? 1 : 2); ++replica) {
       const std::string salt = StrCat("#", i, ".", replica);
-      shards_[i].replicas.push_back(std::make_shared<ReplicaView>(
-          SaltedView(parts[i], salt), 1, salt, parts[i], layout.nodes > 0));
+      shards_[i].replicas.push_back(
+          std::make_shared<ReplicaView>(SaltedView(parts[i], salt), 1, salt, parts[i],
+                                        layout.nodes > 0 || layout.estimates_values));
     }
   }
 }

@@ -37,6 +37,8 @@ struct ShardLayout {
   size_t nodes = 0;
   // If this is false, sites send each other texts, as they do before an upgrade is finalized.
   bool exchanges_ids = true;
+  // Shards estimate their different values as a real store does. With sites, they always do.
+  bool estimates_values = false;
 };
 
 class MemoryShards : public ShardSource, public std::enable_shared_from_this<MemoryShards> {

@@ -72,7 +72,8 @@ void ScanRecorder::Record(const std::array<TermId, 4>& ids) const {
 }
 
 void RecordedScans::Add(txn::ReadPattern scan) {
-  if (unknown_ || !fingerprints_.insert(PatternFingerprint(scan)).second) return;
+  if (unknown_ || MatchesNoQuad(scan) || !fingerprints_.insert(PatternFingerprint(scan)).second)
+    return;
   scans_.push_back(std::move(scan));
   unknown_ = scans_.size() > kReadPatternsMax;
 }

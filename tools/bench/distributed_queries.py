@@ -35,9 +35,9 @@ def check_bytes(cluster: Cluster, options: argparse.Namespace) -> None:
             moved, answers = {}, []
             for pushdown in ("false", "true"):
                 cluster.text(ASKED_NODE, "PUT", "/settings/query-pushdown", pushdown)
-                before = moved_bytes(cluster, ASKED_NODE)
+                before = moved_bytes(cluster)
                 answers.append(sorted(cluster.select(ASKED_NODE, query)))
-                moved[pushdown] = moved_bytes(cluster, ASKED_NODE) - before
+                moved[pushdown] = moved_bytes(cluster) - before
             say(
                 f"bytes: {name} over {STAR_QUADS * part.stop:,} quads moves {moved['true']:,.0f} "
                 f"bytes, and {moved['false']:,.0f} without fragments"

@@ -116,6 +116,26 @@ constexpr std::string_view kClosures[] = {
     ":s# (:p0|:p1)+ ?b .",  "?b (:p#|:p2)* :s# .",         "?b :p#+ ?c .",
     ":s# (:p#/^:p#)+ ?c .", ":s# (:p#?/:p#*/^:p2?)+ ?b .", "?b (!(:p#|^:p#))+ :s# .",
 };
+// These run as repeated steps. The term :nowhere is in no quad, and :none names no graph.
+constexpr std::string_view kRepeatedSteps[] = {
+    ":s# (:p0|^:p1)* ?b .",
+    "?b :p#+ :s# .",
+    "VALUES ?b { :s# :s2 :nowhere 1 } ?b :p#* ?c .",
+    "VALUES ?c { :s# :nowhere } ?b (:p0|:p1)* ?c .",
+    "?a :p# ?b . ?b (:p0|:p1|:p2)+ ?b .",
+    "?a :p# ?b . ?b (:p0|:p2)* :s# .",
+    ":s# (:p0|:p1)+ :s# . ?b :p# ?c .",
+    "GRAPH :g# { :s# (:p0|:p1)* ?b }",
+    "{ GRAPH :none { :nowhere :p#* ?b } } UNION { :nowhere :p#* ?b }",
+    "?a ?q ?b GRAPH :g# { ?b (^:p#|:p2)* ?c }",
+};
+constexpr std::string_view kEqualities[] = {
+    "?a :p# ?b . ?x :p# ?c FILTER(?b = ?c)",
+    ":s# ?q ?b . ?c :p# ?w FILTER(?c = ?b && isIRI(?w))",
+    "?a :p# ?b OPTIONAL { ?x :p# ?c FILTER(?c = ?b) }",
+    "?a :p# ?b FILTER NOT EXISTS { ?x :p# ?c FILTER(?b = ?c) }",
+    "?a :p# ?b . ?x :p# ?c . ?w :p# ?d FILTER(sameTerm(?b, ?c) && ?c = ?d)",
+};
 
 class GatherCase {
  public:
@@ -133,7 +153,8 @@ class GatherCase {
         .seed = seed,
         .partitioner = ExamplePartitioner(seed % kPartitionerKinds),
         .nodes = seed % 4,
-        .exchanges_ids = seed % 5 != 0};
+        .exchanges_ids = seed % 5 != 0,
+        .estimates_values = seed % 3 == 0};
     shards_ = std::make_shared<sparql::MemoryShards>(quads, layout);
     options_ = shards_->Options(random_.OneIn(3) ? disk_.SpillAtOnce() : sparql::QueryLimits());
     shards_->LimitSites(options_.limits);
@@ -313,7 +334,8 @@ TEST(GatherDifferentialTest, ExistsAndSubqueriesInEveryPlace) {
 }
 
 // The plans must show that the strategy, whose line in a plan is `line`, has really run.
-void JudgeStrategy(std::span<const std::string_view> patterns, std::string_view line) {
+void JudgeStrategy(std::span<const std::string_view> patterns, std::string_view line,
+                   std::span<const std::string_view> forms = kQueryForms) {
   constexpr uint64_t kDatasets = 60, kQueries = 20;
   uint64_t judged = 0, used = 0;
   for (uint64_t seed = 1; seed <= kDatasets && !testing::Test::HasFailure(); ++seed) {
@@ -321,7 +343,7 @@ void JudgeStrategy(std::span<const std::string_view> patterns, std::string_view 
     GatherCase one(seed, 50);
     one.ForceStrategies();
     for (uint64_t i = 0; i < kQueries; ++i) {
-      const std::string text = one.QueryAround(patterns);
+      const std::string text = one.QueryAround(patterns, forms);
       const std::optional<size_t> rows = one.JudgeQuery(text);
       judged += rows.has_value();
       used += rows > 0u && one.PlanHas(text, line);
@@ -336,6 +358,21 @@ void JudgeStrategy(std::span<const std::string_view> patterns, std::string_view 
 TEST(GatherDifferentialTest, SplitStarsInEveryPlace) { JudgeStrategy(kStars, "split star"); }
 
 TEST(GatherDifferentialTest, FrontiersInEveryPlace) { JudgeStrategy(kClosures, "frontier"); }
+
+TEST(GatherDifferentialTest, RepeatedStepsInEveryPlace) {
+  JudgeStrategy(kRepeatedSteps, "closure");
+}
+
+TEST(GatherDifferentialTest, EqualitiesInEveryPlace) {
+  JudgeStrategy(kEqualities, " of ?c (about");
+}
+
+TEST(GatherDifferentialTest, SlicesInEveryPlace) {
+  constexpr std::string_view kLimits[] = {"ASK { @ }", "SELECT * { @ } LIMIT 3 OFFSET #",
+                                          "SELECT DISTINCT ?b { @ } LIMIT 2",
+                                          "SELECT ?a ?c { @ } OFFSET 2#"};
+  JudgeStrategy(kStars, "first subjects", kLimits);
+}
 
 // QUADRAFT_ANSWERS_QUERIES=10000 makes the run long, as in sim/answers.
 uint64_t WantedQueries() {

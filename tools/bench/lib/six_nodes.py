@@ -8,10 +8,10 @@ KINDS = 20
 STAR = "?item <urn:kind> ?kind ; <urn:price> ?price"
 
 
-def moved_bytes(cluster: Cluster, node: int) -> float:
-    """Returns what the node's queries have sent to other nodes and got from them."""
+def moved_bytes(cluster: Cluster) -> float:
+    """Returns what queries have sent to other nodes and got from them, wherever they have run."""
     names = ("quadraft_gathered_bytes_total", "quadraft_gather_sent_bytes_total")
-    return sum(cluster.metric(node, name) for name in names)
+    return sum(cluster.metric(node, name) for name in names for node in cluster.nodes())
 
 
 def found_without_moves(cluster: Cluster, *flags: str) -> None:

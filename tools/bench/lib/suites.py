@@ -43,7 +43,7 @@ def measure(cluster: Cluster, query: str, seconds: float, timeout: float = 0) ->
     """
     path = f"/sparql?timeout={math.ceil(timeout * 1000)}"
     for warming in (True, False):
-        moved, runs = moved_bytes(cluster, ASKED_NODE), 0
+        moved, runs = moved_bytes(cluster), 0
         begun, before = time.monotonic(), cpu_seconds(cluster.pids())
         while runs == 0 or (not warming and time.monotonic() < begun + seconds):
             with cluster.request(ASKED_NODE, "POST", path, query, QUERY_HEADERS) as answer:
@@ -57,5 +57,5 @@ def measure(cluster: Cluster, query: str, seconds: float, timeout: float = 0) ->
         used = [after - before[pid] for pid, after in cpu_seconds(before).items()]
         if time.monotonic() > begun + 1:
             break
-    moved = moved_bytes(cluster, ASKED_NODE) - moved
+    moved = moved_bytes(cluster) - moved
     return Cost(1000 * sum(used) / runs, moved / runs / 1000, max(used) / sum(used))
