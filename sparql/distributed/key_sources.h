@@ -43,7 +43,7 @@ struct KeyChoice {
 // Returns the keys that the tables in a pattern supply for its solutions.
 KeySources KeysOfTables(const Pattern& pattern);
 KeySources KeysFor(KeySources keys, const VarSet& variables);
-// Of two sources for a variable, the smaller one is kept.
+// Adds `more` to `keys`, and keeps the smaller source where both have one for a variable.
 void NarrowKeys(const KeySources& more, KeySources* keys);
 double ShareOfKeys(const KeySources& keys);
 
