@@ -11,6 +11,8 @@ namespace {
 
 // How often an idle log reads the clock, to find files that have become too old.
 constexpr Duration kIdlePollInterval = seconds(600);
+// A server that takes longer does not delay the shutdown, and the files have its records.
+constexpr Duration kLastCopiesTimeout = seconds(2);
 constexpr uint64_t kSliceBytes = 1u << 20;  // Read in one go by a worker.
 constexpr int64_t kDayUs = int64_t{24} * 3600 * 1'000'000;
 
@@ -103,7 +105,10 @@ void AuditLog::Write(const audit::Record& record) {
 }
 
 Task<void> AuditLog::Flush(MonotonicTime deadline) {
+  flushed_ = true;
   const Status durable = co_await WaitDurable(entries_queued_, deadline);
+  deadline = std::min(deadline, env_.clock().Now() + kLastCopiesTimeout);
+  for (const auto& sink : sinks_) co_await sink->Flush(deadline);
   if (durable.ok()) co_return;
   env_.Log(LogLevel::kError,
            StrCat("the node ends, and ", entries_queued_ - entries_durable_ + missing_.requests,
@@ -293,6 +298,7 @@ Task<void> AuditLog::SignHeads() {
   }
   while (true) {
     co_await Sleep(env_.executor(), options_.head_interval);
+    if (flushed_) co_return;
     co_await SignHead();
   }
 }

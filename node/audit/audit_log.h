@@ -120,8 +120,8 @@ class AuditLog {
   Task<Status> Record(audit::Record record, MonotonicTime deadline);
   // Records a request that was refused. It never waits, even with `must`.
   void Write(const audit::Record& record);
-  // Returns when everything written so far is durable, or at the deadline. The node calls it when
-  // it shuts down.
+  // Returns when everything written so far is durable and its copies have been sent, or at the
+  // deadline. The node calls it when it shuts down, so the log signs no further head.
   Task<void> Flush(MonotonicTime deadline);
 
   bool must() const { return options_.must; }
@@ -186,6 +186,7 @@ class AuditLog {
   // Both count from the start of the node.
   uint64_t entries_queued_ = 0, entries_durable_ = 0;
   bool open_ = false;
+  bool flushed_ = false;
   // The JSON members of the record about a repair after a crash, until that record is written.
   std::string mended_;
   Missing missing_;

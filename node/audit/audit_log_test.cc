@@ -413,5 +413,17 @@ TEST_F(TamperTest, ALogThatWasRemovedIsNotForgotten) {
   ExpectBroken("the end was cut off");
 }
 
+// The process could end between the write of such a head and the sending of its copy.
+TEST_F(AuditLogTest, SignsNoHeadAfterFlush) {
+  Start();
+  WriteMany(3, milliseconds(10));
+  program()->tasks.Spawn(log().Flush(program()->env.clock().Now() + seconds(1)));
+  world.RunFor(seconds(1));
+  const std::string flushed = Text();
+  world.RunFor(3 * kAuditHeadInterval);
+  EXPECT_EQ(Users().size(), 3u);
+  EXPECT_EQ(Text(), flushed);
+}
+
 }  // namespace
 }  // namespace quadraft::node

@@ -13,6 +13,7 @@ namespace {
 
 constexpr Duration kIdlePollInterval = seconds(60);
 constexpr Duration kSettled = seconds(1);
+constexpr Duration kFlushPollInterval = milliseconds(5);
 
 class SyslogSink : public AuditSink {
  public:
@@ -41,6 +42,11 @@ class SyslogSink : public AuditSink {
     std::string line;
   };
 
+  // The operating system still sends what it has taken after the process has ended.
+  bool HasUnsent() const override {
+    return !lines_.empty() || (stream_ != nullptr && stream_->unsent_bytes() > 0);
+  }
+
   // Syslog has no answers. A record counts as delivered when the system has taken it, and the
   // connection did not break soon after.
   void NoteTaken(std::deque<Written>* written, uint64_t taken) {
@@ -64,6 +70,7 @@ class SyslogSink : public AuditSink {
                          .on_drain = [this] { changed_.Notify(); }});
     std::deque<Written> written;
     uint64_t bytes = 0;
+    stream_ = stream.get();
     while (!closed) {
       const uint64_t seen = changed_.count();
       NoteTaken(&written, bytes - stream->unsent_bytes());
@@ -77,6 +84,7 @@ class SyslogSink : public AuditSink {
       const Duration poll_interval = written.empty() ? kIdlePollInterval : kSettled;
       co_await changed_.After(seen, env_.clock().Now() + poll_interval);
     }
+    stream_ = nullptr;
     if (written.empty()) co_return OkStatus();
     for (; !written.empty(); written.pop_back()) GiveBack(std::move(written.back().line));
     if (why.ok()) why = Unavailable("the server closed the connection");
@@ -85,6 +93,8 @@ class SyslogSink : public AuditSink {
 
   const std::string address_, host_;
   const size_t bytes_max_;
+  // The open connection, if there is one.
+  const Stream* stream_ = nullptr;
 };
 
 class WebhookSink : public AuditSink {
@@ -149,6 +159,11 @@ void AuditSink::Offer(std::string_view line) {
   waiting_bytes_ += line.size();
   lines_.emplace_back(line);
   changed_.Notify();
+}
+
+Task<void> AuditSink::Flush(MonotonicTime deadline) {
+  while (HasUnsent() && !in_trouble_ && env_.clock().Now() < deadline)
+    co_await Sleep(env_.executor(), kFlushPollInterval);
 }
 
 Task<void> AuditSink::WaitForLines() {

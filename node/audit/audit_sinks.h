@@ -46,6 +46,9 @@ class AuditSink {
   void Offer(std::string_view line);
   // Delivers the queued lines, and never returns.
   virtual Task<void> Run() = 0;
+  // Returns when every queued line has left this process, when an attempt has failed, or at the
+  // deadline.
+  Task<void> Flush(MonotonicTime deadline);
 
   // Returns only the server's address, because the rest of a URL may be a secret.
   const std::string& name() const { return name_; }
@@ -55,6 +58,9 @@ class AuditSink {
 
  protected:
   AuditSink(Env& env, std::string name) : env_(env), changed_(env), name_(std::move(name)) {}
+
+  // Returns true if the end of this process would lose a line.
+  virtual bool HasUnsent() const { return waiting_ > 0; }
 
   Task<void> WaitForLines();
   // Takes the next line, which must exist. It counts as waiting until it is noted as delivered or

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -81,6 +82,7 @@ struct AuditSinkTest : testing::Test {
                       node->sink = make(env);
                       node->tasks.Spawn(node->sink->Run());
                       sink = node->sink.get();
+                      this->env = &env;
                       return node;
                     })
         .Start();
@@ -128,6 +130,7 @@ struct AuditSinkTest : testing::Test {
   sim::World world{1};
   Server::Received received;
   AuditSink* sink = nullptr;
+  Env* env = nullptr;
   audit::ChainEnd end;
   std::vector<std::string> lines;
 };
@@ -160,6 +163,46 @@ TEST_F(AuditSinkTest, SyslogWaitsForAServerThatIsAway) {
   EXPECT_EQ(Arrived().size(), 210u);
   EXPECT_EQ(sink->stats().delivered, 210u);
   EXPECT_EQ(sink->stats().lost, 0u);
+}
+
+class AuditSinkFlushTest : public AuditSinkTest {
+ protected:
+  // Returns how long the flush took.
+  Duration Flush() {
+    std::optional<Duration> took;
+    auto flush = [&]() -> Task<void> {
+      const MonotonicTime start = env->clock().Now();
+      co_await sink->Flush(start + seconds(10));
+      took = env->clock().Now() - start;
+    };
+    static_cast<Node*>(world.process(kNode).program())->tasks.Spawn(flush());
+    while (!took) world.RunFor(milliseconds(1));
+    return *took;
+  }
+};
+
+TEST_F(AuditSinkFlushTest, WaitsUntilWebhookHasAllRecords) {
+  StartWebhook();
+  Offer(1200);
+  EXPECT_LT(Flush(), seconds(1));
+  EXPECT_EQ(Arrived().size(), 1200u);
+}
+
+TEST_F(AuditSinkFlushTest, WaitsUntilSyslogRecordsHaveLeft) {
+  StartSyslog();
+  Offer(10);
+  EXPECT_LT(Flush(), seconds(1));
+  static_cast<Node*>(world.process(kNode).program())->tasks.DestroyAll();
+  world.RunFor(seconds(1));
+  EXPECT_EQ(Arrived().size(), 10u);
+}
+
+TEST_F(AuditSinkFlushTest, DoesNotWaitForUnreachableServer) {
+  StartSyslog();
+  world.process(kServer).Crash();
+  Offer(10);
+  world.RunFor(seconds(30));
+  EXPECT_EQ(Flush(), Duration(0));
 }
 
 TEST_F(AuditSinkTest, WhatWaitsHasABound) {

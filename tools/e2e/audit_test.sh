@@ -93,7 +93,8 @@ key=$(sed -n 's/^signed: .* key \([0-9a-f]*\);.*/\1/p' "$folder/verified")
 audit verify --key "$key" --heads "$folder/heads" >/dev/null || fail "audit verify --key '$key' --heads: $(cat "$folder/heads" "$folder/verified")"
 
 # The copy is the log, line by line.
-audit export | grep -c . >"$folder/count"
+last=$(audit export | tail -n 1)
+for _ in $(seq 100); do grep -qF -- "$last" "$folder/copies" && break; sleep 0.1; done # The server may still be writing.
 grep -q '<[0-9]*>1 .*"user":"rita"' "$folder/copies" || fail "no copies: $(cat "$folder/copies")"
 audit export | while IFS= read -r line; do grep -qF -- "$line" "$folder/copies" || fail "syslog lacks $line"; done
 
