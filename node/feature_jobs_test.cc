@@ -87,6 +87,8 @@ TEST(FeatureJobs, EveryJobShowsItsErrorAndPassesToTheNextLeader) {
   }
   OperationsCluster elastic({.nodes = 3, .shards = 2});
   FailJobsWith(elastic, Unavailable("broken"));
+  const std::string keys = R"({"kind": "key", "predicates": ["urn:id"]})";
+  ASSERT_TRUE(Says(PrivacyBed(&elastic).Ask("PUT", "/indexes/ids", keys), 201));
   ASSERT_TRUE(Says(PrivacyBed(&elastic).Ask("POST", "/partitioner/change", "predicate:2"), 200));
   failed.merge(FailUnderTwoLeaders(elastic));
   EXPECT_EQ(failed, registered);

@@ -145,6 +145,8 @@ constexpr Planted kPlanted[] = {
     {"count-with-duplicates",
      "COUNT(DISTINCT) and its like count every row (an aggregate that forgets its DISTINCT)",
      "sparql"},
+    {"cover-reads-shard-twice", "a shard that joins the fragment of a site is also asked on its own", "elastic", "",
+     "//sparql/distributed:planted_bugs_test"},
     {"damage-cut-back",
      "damage in what was synced is taken for a torn end and cut back (NuRaft#185; Protocol-"
      "Aware Recovery, FAST 2018)",
@@ -737,6 +739,7 @@ constexpr Planted kPlanted[] = {
 #include "core/base/inference_mutants.inc"
 #include "core/base/interactive_mutants.inc"
 #include "core/base/internal_mutants.inc"
+#include "core/base/key_index_mutants.inc"
 #include "core/base/knowledge_mutants.inc"
 #include "core/base/ledger_mutants.inc"
 #include "core/base/merge_mutants.inc"

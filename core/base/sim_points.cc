@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::string_view kMaybeNames[] = {
     "backup-without-hold",     // A backup places no hold, so that it may find versions gone.
+    "cleared-entries-stay",    // A CLEAR leaves the entries of key indexes behind, as a large one does.
     "compress-small-entries",  // From 16 bytes on.
     "decision-awaits-others",  // A commit waits, so that others share its entry.
     "declares-without-pause",  // A leader declares its shard quiet just after a write.
@@ -132,6 +133,7 @@ constexpr std::string_view kSometimesNames[] = {
     "read-without-timestamp",
     "pattern-planned",
     "confirmation-missed",
+    "read-by-key-index",
     "read-by-quiet-mark",
     "read-of-copied-quads",
     "shard-declared-quiet",

@@ -41,7 +41,7 @@ bool IndexDefinition::Covers(std::string_view predicate) const {
 }
 
 std::string_view NameOf(IndexKind kind) {
-  return std::array{"text", "geo", "vector"}[static_cast<size_t>(kind)];
+  return std::array{"text", "geo", "vector", "key"}[static_cast<size_t>(kind)];
 }
 std::string_view NameOf(Analyzer analyzer) {
   return std::array{"words", "keyword", "stems"}[static_cast<size_t>(analyzer)];
@@ -72,7 +72,7 @@ StatusOr<IndexDefinition> DecodeDefinition(std::string_view bytes) {
   std::string_view name;
   const bool whole = GetFixed(&bytes, &format) && format == kDefinitionFormat &&
                      GetLengthPrefixed(&bytes, &name) &&
-                     GetEnum(&bytes, IndexKind::kVector, &read.kind) &&
+                     GetEnum(&bytes, IndexKind::kKey, &read.kind) &&
                      GetPredicates(&bytes, &read.predicates) &&
                      GetEnum(&bytes, Analyzer::kStems, &read.analyzer) &&
                      GetFlag(&bytes, &read.fold_accents) && GetFixed(&bytes, &read.mean_length) &&

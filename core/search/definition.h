@@ -25,7 +25,8 @@ inline constexpr uint32_t kDimensionsMax = 4096;
 // A search of predicates without a text index assumes that a literal has so many words on average.
 inline constexpr double kDefaultMeanLength = 10;
 
-enum class IndexKind : uint8_t { kText, kGeo, kVector };
+// A key index serves no search. It has no companions, and is in no IndexCatalog.
+enum class IndexKind : uint8_t { kText, kGeo, kVector, kKey };
 enum class Analyzer : uint8_t { kWords, kKeyword, kStems };
 enum class Metric : uint8_t { kCosine, kDot, kEuclidean };
 

@@ -67,6 +67,9 @@ constexpr StateKind kRows[] = {
     Record("index/named/", kUnaffected, kExactMoment, kDataset, kAdministrator),
     Record("index/of/", kUnaffected, kExactMoment, kDataset, kAdministrator),
     Record("index/last", kUnaffected, kExactMoment, kCluster, kNoTerms),
+    // A restored cluster builds its key indexes again, and needs these to find the old entries.
+    Record("index/keys/", kUnaffected, kExactMoment, kCluster, kAdministrator),
+    Graph("keys/{index/keys/}", kCluster, kNoTerms),
 
     Record("shapes/enforced", kRights, kExactMoment, kCluster, kNoTerms),
     // A digest has a timestamp of one cluster. RemovalsOfUnportable keeps those without one.

@@ -15,21 +15,8 @@ namespace {
 
 // The wall clock may step, so the node looks at its holds at least this often.
 constexpr Duration kCursorHoldReview = seconds(600);
-// node/backup/cluster_restore.cc writes this record when a restore into a running cluster ends.
-constexpr std::string_view kLastRestoreRecord = "placement/restored";
 
 }  // namespace
-
-uint64_t EpochOf(const txn::RecordTable& records) {
-  if (QR_MUTANT("cursor-survives-recovery")) return 1;
-  std::string bytes;
-  for (const std::string_view name :
-       {kClusterRecord, kRecoveryRecord, kRestoringRecord, kLastRestoreRecord, kRestoredAtRecord}) {
-    const std::string* const value = records.Find(name);
-    PutLengthPrefixed(&bytes, value == nullptr ? std::string_view() : *value);
-  }
-  return std::max<uint64_t>(Fingerprint64(bytes), 1);
-}
 
 CursorHolds::~CursorHolds() {
   if (timer_at_) context_.env.executor().Cancel(timer_);

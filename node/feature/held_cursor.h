@@ -16,13 +16,9 @@
 #include <span>
 
 #include "node/feature/context.h"
+#include "node/query/epoch.h"
 
 namespace quadraft::node {
-
-// Returns a hash of the cluster's id, its last recovery and its last restore, which is never zero.
-// A timestamp means nothing in another epoch. The result can change while a caller waits for a
-// timestamp, so a new cursor needs the same epoch before and after that wait.
-uint64_t EpochOf(const txn::RecordTable& records);
 
 // The replicas keep the versions from `at` on, until `feed-hold` after `renewed`.
 struct HeldCursor {

@@ -60,7 +60,12 @@ constexpr Schema kSchemas[] = {
      "`evicted` those whose shapes they no longer keep. If `approximate` is true, an unlisted "
      "shape may cost more than the last listed one.",
      "nodes:integer missing:MissingNode[] approximate:boolean total:ShapeCounts "
-     "evicted:ShapeCounts shapes:QueryShape[]"},
+     "evicted:ShapeCounts shapes:QueryShape[] predicates?:PredicateCost[]"},
+    {"PredicateCost",
+     "The sum of the listed shapes that have a predicate. `lookups` counts the calls whose only "
+     "constant is its object. `key_index` says that some dataset has such an index, or that one "
+     "would pay.",
+     "predicate:string counts:ShapeCounts lookups:integer key_index?:'exists'|'advised'"},
     {"QueryShape",
      "A query without its variable names and varying constants, with its counts from `nodes` "
      "nodes. The optional members are absent if the node that was asked for them did not send "

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "node/auth/access.h"
@@ -28,9 +27,11 @@ struct OfferedRequest : http::RequestScope {
 
 // This spares most requests their copy, before they are parsed.
 bool MayBePage(const http::Request& request) {
+  const auto lower = [](char c) { return absl::ascii_tolower(static_cast<unsigned char>(c)); };
   for (const std::string* const text : {&request.query, &request.body}) {
-    const std::string lower = absl::AsciiStrToLower(Absl(*text));
-    if (absl::StrContains(lower, "limit") || absl::StrContains(lower, "offset")) return true;
+    for (const std::string_view keyword : {"limit", "offset"}) {
+      if (!std::ranges::search(*text, keyword, {}, lower).empty()) return true;
+    }
   }
   return false;
 }

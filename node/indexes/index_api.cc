@@ -43,7 +43,7 @@ HttpAnswer VerifyIndex(const Call& call) {
 // clang-format off
 constexpr Path kIndexPaths[] = {
     Spec("/indexes", auth::kSee,
-         "Lists the text, spatial and vector indexes for a caller who may query or operate.",
+         "Lists the text, spatial, vector and key indexes for a caller who may query or operate.",
          {OnGet(ListIndexes).With("figures.index").Tolerates("dry-run.change")
               .Returns("Indexes 400 403")})
         .AlsoNeeds({auth::kReadData | auth::kOperate, "read or operate"}),
@@ -86,15 +86,16 @@ constexpr openapi::Response kIndexResponses[] = {
 constexpr openapi::Schema kIndexSchemas[] = {
     {"NewIndex",
      "The definition of an index, with only the options of its kind. Without predicates it covers "
-     "all. A vector index needs `dimensions`, and a missing `mean_length` is measured.",
-     "name?:string kind:'text'|'geo'|'vector' predicates?:string[] "
+     "all. A key index needs `predicates`, a vector index needs `dimensions`, and a missing "
+     "`mean_length` is measured.",
+     "name?:string kind:'text'|'geo'|'vector'|'key' predicates?:string[] "
      "analyzer?:'words'|'keyword'|'stems' fold_accents?:boolean mean_length?:number "
      "relations?:boolean dimensions?:integer metric?:'cosine'|'dot'|'euclidean'"},
     {"Index",
      "An index. Only a caller who may read all graphs or operate the cluster sees `progress`, "
-     "which "
-     "runs from 0 to 1, `bytes` and `nodes`. They cover the nodes that are not in `unknown`.",
-     "name:string kind:'text'|'geo'|'vector' predicates:string[] "
+     "which runs from 0 to 1, `bytes` and `nodes`. They cover the nodes that are not in `unknown`. "
+     "A key index has only `progress`.",
+     "name:string kind:'text'|'geo'|'vector'|'key' predicates:string[] "
      "analyzer?:'words'|'keyword'|'stems' fold_accents?:boolean mean_length?:number "
      "relations?:boolean dimensions?:integer metric?:'cosine'|'dot'|'euclidean' progress?:number "
      "bytes?:integer nodes?:IndexOnNode[] unknown?:UnknownNode[]"},
@@ -108,8 +109,10 @@ constexpr openapi::Schema kIndexSchemas[] = {
      "name:string sound:boolean nodes:IndexVerdict[] unknown:UnknownNode[]"},
     {"IndexVerdict",
      "How many stored companions a node has compared, and how many of them it is rebuilding. "
-     "`unchecked_rows` counts the stored rows that had no companion.",
-     "node:integer companions:integer damaged:integer unchecked_rows:integer problems:string[]"},
+     "`unchecked_rows` counts the stored rows that had no companion. For a key index, one node "
+     "compares the entries of all shards, and `stale_entries` counts those whose quads are gone.",
+     "node:integer companions:integer damaged:integer unchecked_rows:integer problems:string[] "
+     "stale_entries?:integer"},
     {"IndexInProgress", "An index that a node is building.", "name:string progress:number"},
 };
 

@@ -76,11 +76,16 @@ double IndexProgress(const proto::IndexFigures& figures) {
          kIndexProgressSteps;
 }
 
-std::string IndexListJson(std::span<const StoredIndex> indexes, const IndexReplies* figures) {
+std::string IndexListJson(std::span<const StoredIndex> indexes, const IndexReplies* figures,
+                          const std::function<double(uint64_t number)>& key_progress) {
   IndexPage list = IndexPage::array();
   for (const StoredIndex& index : indexes) {
     IndexPage page = IndexDefinitionJson(index.definition);
-    if (figures != nullptr) AddIndexFigures(index.number, *figures, &page);
+    if (index.definition.kind == search::IndexKind::kKey) {
+      if (key_progress) page["progress"] = key_progress(index.number);
+    } else if (figures != nullptr) {
+      AddIndexFigures(index.number, *figures, &page);
+    }
     list.push_back(std::move(page));
   }
   return IndexPageText(list);
@@ -111,6 +116,7 @@ std::string IndexVerificationJson(std::string_view name, const IndexReplies& ver
                      {"damaged", found.damaged()},
                      {"unchecked_rows", found.unchecked_rows()},
                      {"problems", problems}});
+    if (found.stale_entries() > 0) nodes.back()["stale_entries"] = found.stale_entries();
   }
   return IndexPageText({{"name", name},
                         {"sound", sound},
@@ -122,6 +128,15 @@ DryRunReport DryRunOfIndexCreation(const search::IndexDefinition& definition, bo
   if (exists)
     return {.effects = {StrCat("Nothing changes, because ", definition.name, " exists already.")}};
   DryRunReport run;
+  if (definition.kind == search::IndexKind::kKey) {
+    const std::string predicates = IndexedPredicatesText(definition);
+    run.effects.push_back(StrCat("An elastic cluster builds the key index ", definition.name,
+                                 " in the background. A look-up of an object of ", predicates,
+                                 " then asks only the shards that have it."));
+    run.warnings.push_back(StrCat("Each update that writes ", predicates,
+                                  " becomes a transaction with a further shard."));
+    return run;
+  }
   run.effects.push_back(StrCat("Searches of ", IndexedPredicatesText(definition), " follow the ",
                                NameOf(definition.kind), " index ", definition.name, " at once."));
   run.effects.emplace_back("Each node builds the index of its data in the background.");
@@ -136,6 +151,11 @@ DryRunReport DryRunOfIndexDrop(std::string_view name, const search::IndexDefinit
   DryRunReport run;
   run.effects.push_back(StrCat("Each node deletes the index ", name, ". No quad is deleted."));
   if (dropped == nullptr) return run;
+  if (dropped->kind == search::IndexKind::kKey) {
+    run.warnings.push_back(StrCat("A look-up of an object of ", IndexedPredicatesText(*dropped),
+                                  " then asks all shards, and has the same answer."));
+    return run;
+  }
   run.warnings.push_back(StrCat("Searches of ", IndexedPredicatesText(*dropped),
                                 " then scan the data and use the default options, so they are "
                                 "slower and may have other answers."));

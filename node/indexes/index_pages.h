@@ -2,6 +2,7 @@
 #ifndef QUADRAFT_NODE_INDEXES_INDEX_PAGES_H_
 #define QUADRAFT_NODE_INDEXES_INDEX_PAGES_H_
 
+#include <functional>
 #include <map>
 #include <span>
 #include <string>
@@ -21,7 +22,9 @@ using IndexReplies = std::map<NodeId, IndexReply>;
 double IndexProgress(const proto::IndexFigures& figures);
 
 // `figures` has the answers to FIGURES, or is null if the page is to have only the definitions.
-std::string IndexListJson(std::span<const StoredIndex> indexes, const IndexReplies* figures);
+// `key_progress` stands in for it for key indexes.
+std::string IndexListJson(std::span<const StoredIndex> indexes, const IndexReplies* figures,
+                          const std::function<double(uint64_t number)>& key_progress = nullptr);
 // `followed` has the answers to FOLLOW.
 std::string IndexChangeJson(const search::IndexDefinition& definition,
                             const IndexReplies& followed);

@@ -139,7 +139,9 @@ Status ReadIndexOptions(const nlohmann::json& object, IndexRequest* request) {
   IndexDefinition& index = request->definition;
   if (index.kind == IndexKind::kText) return ReadTextIndexOptions(object, request);
   if (index.kind == IndexKind::kGeo) return ReadIndexFlag(object, "relations", &index.relations);
-  return ReadVectorIndexOptions(object, &index);
+  if (index.kind == IndexKind::kVector) return ReadVectorIndexOptions(object, &index);
+  if (!index.predicates.empty()) return OkStatus();
+  return InvalidArgument("a key index needs predicates, because it slows all updates of them");
 }
 
 }  // namespace
@@ -179,7 +181,7 @@ StatusOr<IndexRequest> ParseIndexRequest(std::string_view name, std::string_view
       named != nullptr && *named != index.name) {
     return InvalidArgument("the body has another name than the path, which says ", name);
   }
-  QR_RETURN_IF_ERROR(ReadIndexWord(object, "kind", IndexKind::kVector, &index.kind));
+  QR_RETURN_IF_ERROR(ReadIndexWord(object, "kind", IndexKind::kKey, &index.kind));
   QR_RETURN_IF_ERROR(CheckIndexFields(object, index.kind));
   QR_RETURN_IF_ERROR(ReadIndexPredicates(object, &index.predicates));
   QR_RETURN_IF_ERROR(ReadIndexOptions(object, &request));
@@ -202,6 +204,8 @@ nlohmann::ordered_json IndexDefinitionJson(const IndexDefinition& definition) {
     case IndexKind::kVector:
       out["dimensions"] = definition.dimensions;
       out["metric"] = NameOf(definition.metric);
+      break;
+    case IndexKind::kKey:
       break;
   }
   return out;

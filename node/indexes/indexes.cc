@@ -31,6 +31,10 @@ IndexesRequest IndexesRequestOf(IndexesRequest::Kind kind, std::string name = {}
   return request;
 }
 
+bool IsKeyIndex(const StoredIndex& index) {
+  return index.definition.kind == search::IndexKind::kKey;
+}
+
 std::shared_ptr<const search::IndexCatalog> CatalogOfIndexes(const std::vector<StoredIndex>& all) {
   if (all.empty()) return nullptr;
   std::map<std::string, search::IndexCatalog> catalogs;
@@ -46,7 +50,8 @@ std::shared_ptr<const search::IndexCatalog> CatalogOfIndexes(const std::vector<S
 
 }  // namespace
 
-Indexes::Indexes(const FeatureContext& context) : context_(context), local_(context) {
+Indexes::Indexes(const FeatureContext& context)
+    : context_(context), local_(context), keys_(context) {
   ServeMembers<IndexesRequest>(
       context.rpc, context.tasks, context.replicas, context.self, RpcMethod::kIndexes,
       [this](NodeId, IndexesRequest request) { return Answer(std::move(request)); });
@@ -68,8 +73,10 @@ void Indexes::Follow() {
                      StrCat("this program cannot read the definition of the index ", name,
                             " and ignores it; `quadraft index drop ", name, "` removes it"));
   }
-  if (stored.in_all_datasets() == in_use_) return;
-  in_use_ = stored.in_all_datasets();
+  std::vector<StoredIndex> searched = stored.in_all_datasets();
+  std::erase_if(searched, IsKeyIndex);
+  if (searched == in_use_) return;
+  in_use_ = std::move(searched);
   QueryResources& resources = context_.resources;
   resources.indexes = CatalogOfIndexes(in_use_);
   // What was learned or cached belongs to the old catalog. The next query gives the cache its size
@@ -157,12 +164,17 @@ Task<StatusOr<std::string>> Indexes::List(PrincipalPtr by, bool with_figures) {
   QR_CO_ASSIGN_OR_RETURN(
       const IndexReplies figures,
       co_await Survey(IndexesRequestOf(IndexesRequest::FIGURES), kIndexFiguresTimeout, nullptr));
-  co_return IndexListJson(stored.indexes(), &figures);
+  co_return IndexListJson(stored.indexes(), &figures,
+                          [this](uint64_t number) { return keys_.ProgressOf(number); });
 }
 
 StatusOr<std::optional<search::IndexDefinition>> Indexes::CheckCreation(
     const IndexRecords& stored, const IndexRequest& request) const {
   QR_RETURN_IF_ERROR(CheckApplicationFormats(context_.system.formats(), "indexes"));
+  if (request.definition.kind == search::IndexKind::kKey) {
+    QR_RETURN_IF_ERROR(
+        CheckApplicationFormats(context_.system.formats(), "key indexes", kFormatsWithKeyIndexes));
+  }
   const StoredIndex* const old = stored.Find(request.definition.name);
   if (old != nullptr && request.IsFulfilledBy(old->definition)) return old->definition;
   QR_RETURN_IF_ERROR(CheckNotRestoring(context_.records()));
@@ -212,6 +224,12 @@ Task<StatusOr<std::string>> Indexes::Verify(std::string name, std::function<bool
                                             PrincipalPtr by) {
   QR_CO_ASSIGN_OR_RETURN(const IndexRecords stored, co_await Read(context_.leader_timeout, by));
   QR_CO_RETURN_IF_ERROR(stored.CheckExists(name));
+  if (const StoredIndex* const index = stored.Find(name); index != nullptr && IsKeyIndex(*index)) {
+    proto::IndexesReply reply;
+    QR_CO_ASSIGN_OR_RETURN(*reply.mutable_verification(),
+                           co_await keys_.Verify(index->number, std::move(wanted)));
+    co_return IndexVerificationJson(name, {{context_.self, reply}});
+  }
   QR_CO_ASSIGN_OR_RETURN(
       const IndexReplies verified,
       co_await Survey(

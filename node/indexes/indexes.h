@@ -1,4 +1,4 @@
-// The service for search indexes (docs/indexes.md). It keeps the node's catalog equal to the
+// The service for indexes (docs/indexes.md). It keeps the node's catalog equal to the
 // cluster's records, and serves the operator's commands for the whole cluster.
 //
 // The catalog changes in the same step in which the node applies the record. A query takes it after
@@ -17,6 +17,7 @@
 #include "node/indexes/index_pages.h"
 #include "node/indexes/index_records.h"
 #include "node/indexes/index_request.h"
+#include "node/indexes/key_builder.h"
 #include "node/indexes/local_indexes.h"
 
 namespace quadraft::node {
@@ -80,8 +81,10 @@ class Indexes : public Service {
 
   const FeatureContext& context_;
   LocalIndexes local_;
+  KeyBuilder keys_;
   // The records from which `in_use_` was made. They count as none until the upgrade is finalized.
   txn::RecordSummary followed_;
+  // These are the search indexes.
   std::vector<StoredIndex> in_use_;
   size_t surveys_ = 0;
 };

@@ -20,6 +20,7 @@
 #include "node/base/metrics.h"
 #include "node/query/admission_queue.h"
 #include "node/query/dataset_work.h"
+#include "node/query/key_indexes.h"
 #include "node/query/query_resources.h"
 #include "node/query/remote.h"
 #include "node/query/slow_queries.h"
@@ -167,7 +168,10 @@ class Queries {
   // result is only good for that query.
   Task<StatusOr<DatasetView>> ReadFor(PrincipalPtr by, Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup,
                                       std::vector<txn::ReadPattern> read_set, bool opens_all, bool only_view,
-                                      const sparql::Query* query = nullptr, std::vector<txn::ReadPattern> selective = {});
+                                      const sparql::Query* query = nullptr, std::vector<txn::ReadPattern> selective = {},
+                                      KeyLookupsAt key_lookups = nullptr);
+  // Returns null unless the query may use key indexes. It must outlive the result.
+  KeyLookupsAt KeyLookupsOf(const sparql::Query& query, const QueryRequest& request);
   // These consume `query`, except AnswerServices, which replaces its SERVICE patterns by their results.
   Task<Status> Answer(sparql::Query& query, bool lookup, Answering& answering);
   // Takes a snapshot and makes the first piece, whose error is in the step.
@@ -187,6 +191,7 @@ class Queries {
 
   Env& env_;
   ReadSnapshots& snapshots_;
+  KeyIndexes key_indexes_{snapshots_.shards()};
   Remote& remote_;
   Metrics& metrics_;
   QueryResources resources_;

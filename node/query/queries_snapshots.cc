@@ -6,6 +6,7 @@
 #include "core/rdf/dataset_graph.h"
 #include "node/auth/graph_use.h"
 #include "node/query/inference.h"
+#include "node/query/key_lookups.h"
 #include "node/query/query_answering.h"
 #include "node/query/read_set.h"
 #include "sparql/exec/context.h"
@@ -81,7 +82,8 @@ Task<StatusOr<DatasetView>> Queries::ReadFor(PrincipalPtr by, Freshness freshnes
                                              std::shared_ptr<Wakeup> wakeup,
                                              std::vector<txn::ReadPattern> read_set, bool opens_all,
                                              bool only_view, const sparql::Query* query,
-                                             std::vector<txn::ReadPattern> selective) {
+                                             std::vector<txn::ReadPattern> selective,
+                                             KeyLookupsAt key_lookups) {
   const auto request = [&](std::vector<txn::ReadPattern> patterns) {
     return ReadRequest{.read_set = std::move(patterns),
                        .freshness = freshness,
@@ -95,6 +97,7 @@ Task<StatusOr<DatasetView>> Queries::ReadFor(PrincipalPtr by, Freshness freshnes
   const bool local = freshness.consistency == sparql::Consistency::kLocal;
   ReadRequest read = request(std::move(read_set));
   read.selective = std::move(selective);
+  read.key_lookups = std::move(key_lookups);
   auto snapshot = co_await snapshots_.Take(std::move(read));
   if (absl::IsCancelled(snapshot.status())) QR_CO_RETURN_IF_ERROR(sparql::CheckInterrupted(limits));
   Access& access = *resources_.access;
@@ -145,7 +148,23 @@ Task<StatusOr<DatasetView>> Queries::SnapshotFor(const sparql::Query& query, boo
   if (opens_all || a.request.explain) patterns.clear();
   return ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(read_set),
                  opens_all, !opens_all && !infers, &query,
-                 SelectivePatternsOf(query, std::move(patterns)));
+                 SelectivePatternsOf(query, std::move(patterns)), KeyLookupsOf(query, a.request));
+}
+
+KeyLookupsAt Queries::KeyLookupsOf(const sparql::Query& query, const QueryRequest& request) {
+  if (key_indexes_.InUse() == nullptr) return nullptr;
+  return [this, &query, by = request.by, explains = request.explain](Timestamp at) {
+    Access& access = *resources_.access;
+    KeyLookups lookups;
+    lookups.hides_misses = by != nullptr && !access.RightsOf(*by)->graphs.Everywhere(auth::kRead);
+    const std::shared_ptr<const KeyBuilds>& builds = key_indexes_.InUse();
+    const StatusOr<std::string> dataset = access.DatasetIdOf(by);
+    // A plan names the shards that were asked, and so would show that a hidden quad has the key.
+    if (builds != nullptr && dataset.ok() && !(explains && lookups.hides_misses))
+      lookups.keys = KeysToLocate(query, *builds, *dataset, at);
+    if (!lookups.keys.empty() && !explains) lookups.selective = PatternsToCopy(query, lookups.keys);
+    return lookups;
+  };
 }
 
 void Queries::NoteSnapshot(const sparql::Query& query, const DatasetView& content, bool plans,

@@ -1,7 +1,12 @@
 #include "node/query/shapes_json.h"
 
+#include <algorithm>
+#include <map>
+
 #include "core/base/bytes.h"
 #include "node/base/json_text.h"
+#include "node/query/key_indexes.h"
+#include "sparql/workload/predicate_costs.h"
 
 namespace quadraft::node {
 namespace {
@@ -40,9 +45,39 @@ Json SurveyedNodesJson(const sparql::ShapeReport& report) {
   return {{"nodes", report.nodes}, {"missing", missing}};
 }
 
+// Returns about the least number of nodes that together hold all shards.
+size_t CoverNodesOf(const Shards& shards) {
+  std::map<NodeId, size_t> held;
+  size_t most = 1;
+  for (const placement::ShardRow& row : shards.directory().shards) {
+    for (const NodeId voter : row.voters) most = std::max(most, ++held[voter]);
+  }
+  return (shards.directory().shards.size() + most - 1) / most;
+}
+
+Json PredicateCostsJson(const sparql::ShapeReport& report, bool reads_all, const Shards* shards) {
+  const auto builds = shards == nullptr ? nullptr : KeyIndexes(*shards).InUse();
+  const size_t cover_nodes = shards == nullptr ? 1 : CoverNodesOf(*shards);
+  return JsonList(sparql::CostsByPredicate(report), [&](const sparql::PredicateCost& cost) {
+    Json out = {{"predicate", cost.iri}, {"lookups", cost.lookups.calls}};
+    out["counts"] = ShapeCountsJson(cost.counts, reads_all);
+    const auto covers = [iri = rdf::Term::Iri(cost.iri)](const KeyBuild& build) {
+      return build.Covers(iri);
+    };
+    if (builds != nullptr && std::ranges::any_of(*builds, covers)) {
+      out["key_index"] = "exists";
+    } else if (reads_all && sparql::KeyIndexWouldPay(cost, report.total, cover_nodes)) {
+      // The advice follows from the numbers of rows.
+      out["key_index"] = "advised";
+    }
+    return out;
+  });
+}
+
 }  // namespace
 
-std::string ShapeReportJson(const sparql::ShapeReport& report, bool reads_all) {
+std::string ShapeReportJson(const sparql::ShapeReport& report, bool reads_all,
+                            const Shards* shards) {
   Json page = SurveyedNodesJson(report);
   page["approximate"] = report.approximate;
   page["total"] = ShapeCountsJson(report.total, reads_all);
@@ -59,6 +94,7 @@ std::string ShapeReportJson(const sparql::ShapeReport& report, bool reads_all) {
     out["truncated"] = row.shape->truncated;
     return out;
   });
+  page["predicates"] = PredicateCostsJson(report, reads_all, shards);
   return JsonText(page);
 }
 

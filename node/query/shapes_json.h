@@ -8,8 +8,12 @@
 
 namespace quadraft::node {
 
+class Shards;
+
 // The counters that reveal something about the data appear only if the user `reads_all` graphs.
-std::string ShapeReportJson(const sparql::ShapeReport& report, bool reads_all);
+// Without `shards`, the page says nothing about key indexes.
+std::string ShapeReportJson(const sparql::ShapeReport& report, bool reads_all,
+                            const Shards* shards = nullptr);
 // This has only the number of nodes that answered, and the list of those that did not.
 std::string ShapeResetJson(const sparql::ShapeReport& report);
 

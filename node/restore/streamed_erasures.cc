@@ -7,6 +7,7 @@
 
 #include "core/rdf/internal_graph.h"
 #include "core/txn/write_set_builder.h"
+#include "node/txn/key_entries.h"
 
 namespace quadraft::node {
 
@@ -21,17 +22,19 @@ bool StreamedErasures::IsHeldBack(const rdf::Term& term) const {
 
 StatusOr<std::string> StreamedErasures::Divide(std::string_view writes, bool held) const {
   QR_ASSIGN_OR_RETURN(const txn::WriteSetParts parts, txn::ParseWriteSet(writes));
-  std::vector<bool> holds;
+  // The entries of key indexes are many, and have no term that an erasure could concern.
+  std::vector<bool> holds, has_entries;
   holds.reserve(parts.terms.size());
   for (const std::string_view encoded : parts.terms) {
     QR_ASSIGN_OR_RETURN(const rdf::Term term, rdf::DecodeTerm(encoded));
     holds.push_back(IsHeldBack(term));
+    has_entries.push_back(IsGraphOfKeyBuild(term));
   }
   txn::WriteSetBuilder chosen;
   for (const bool inserts : {false, true}) {
     for (txn::WriteSetParts::Numbers quad : inserts ? parts.inserts : parts.deletes) {
       const auto is_held = [&holds](uint32_t number) -> bool { return holds[number]; };
-      if (std::ranges::any_of(quad, is_held) != held) continue;
+      if ((!has_entries[quad.back()] && std::ranges::any_of(quad, is_held)) != held) continue;
       for (uint32_t& number : quad) number = chosen.AddEncodedTerm(parts.terms[number]);
       if (inserts) {
         chosen.Insert(quad);

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "core/rdf/internal_graph.h"
 #include "core/txn/write_set.h"
 #include "store/read/term_id.h"
 
@@ -39,6 +40,7 @@ StatusOr<bool> IsAllChanges(std::string_view write_set, const store::ReadView& v
   absl::flat_hash_set<Hash128> seen;
   for (const bool deletes : {true, false}) {
     for (const rdf::Quad& quad : deletes ? writes.deletes : writes.inserts) {
+      if (rdf::IsInternalGraph(quad.graph)) continue;  // No response counts it.
       QR_ASSIGN_OR_RETURN(const bool there, lookup.IsThere(quad));
       if (there != deletes || !seen.insert(rdf::QuadFingerprint(quad)).second) return false;
     }

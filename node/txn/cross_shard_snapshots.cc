@@ -10,14 +10,13 @@
 #include "node/txn/awaited_shard.h"
 #include "node/txn/changes.h"
 #include "node/txn/marks.h"
-#include "sparql/update/view_of_quads.h"
 #include "store/index/union_view.h"
 
 namespace quadraft::node {
 namespace {
 
 DatasetView Described(const ShardSummary& sum, Timestamp at) {
-  return {.digest = sum.exact ? sum.digest : Fingerprint(StrCat("moment ", at)),
+  return {.digest = sum.exact ? sum.digest : DigestOfMoment(at),
           .quads = sum.quads,
           .exact = sum.exact,
           .sessions = sum.sessions,
@@ -125,8 +124,18 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeWanted(Wanted wanted,
     }
     const Timestamp start = past ? HistoryStartIn(shards_.system().state().records()) : at;
     if (at < start) co_return HistoryGone(at, start);
+    std::shared_ptr<const KeyLocations> located;
+    // Older records might still have an index that the updates up to `at` no longer write.
+    if (const auto lookups_at = std::exchange(wanted.key_lookups, nullptr);
+        lookups_at != nullptr &&
+        (oracle_.HasAppliedAsOf(at) || QR_MUTANT("dropped-key-index-used"))) {
+      KeyLookups lookups = lookups_at(at);
+      located = co_await LocateKeys(lookups, at, deadline);
+      if (located != nullptr && !lookups.selective.empty())
+        wanted.selective = std::move(lookups.selective);
+    }
     if (const auto selective = std::exchange(wanted.selective, {}); !selective.empty()) {
-      std::optional<ReadSnapshot> copy = co_await TakeCopy(selective, at, deadline);
+      std::optional<ReadSnapshot> copy = co_await TakeCopy(selective, located.get(), at, deadline);
       if (copy) co_return *std::move(copy);
     }
     const MonotonicTime until = std::min(deadline, env_.clock().Now() + kAttemptTimeout);
@@ -144,7 +153,8 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeWanted(Wanted wanted,
     }
     Status failed = views.status();
     if (views.ok()) {
-      const RemoteShards::ReadOptions options{.past = past.has_value(), .stale = wanted.stale};
+      const RemoteShards::ReadOptions options{
+          .past = past.has_value(), .stale = wanted.stale, .located = std::move(located)};
       auto taken = co_await WithRemote(*std::move(views), asked.remote, at, reads,
                                        opens_all || asks_all, options);
       if (taken.ok()) co_return taken;
@@ -173,25 +183,6 @@ Task<StatusOr<ShardViews>> CrossShardSnapshots::LocalViews(
   return TakeShardViews(env_, shards_, transactions_, std::move(shards), at, std::move(locks),
                         deadline,
                         [this, at](GroupId group) { return transactions_.QuietIndex(group, at); });
-}
-
-Task<std::optional<ReadSnapshot>> CrossShardSnapshots::TakeCopy(
-    const std::vector<txn::ReadPattern>& selective, Timestamp at, MonotonicTime deadline) {
-  if (!oracle_.has_marks() || SIM_MAYBE("few-quads-not-copied")) co_return std::nullopt;
-  Asked asked = ShardsOf(selective);
-  if (asked.remote.empty()) co_return std::nullopt;
-  asked.TreatAllAsRemote(shards_);
-  // The other half of the time is left for the ordinary way, which tries every replica.
-  const Duration timeout = std::min(kAttemptTimeout, (deadline - env_.clock().Now()) / 2);
-  const auto quads = co_await remote_.CopyQuads(asked.remote, selective, at, timeout);
-  if (!quads) co_return std::nullopt;
-  auto view = sparql::ViewOfQuads(*quads, at);
-  if (!view.ok()) co_return std::nullopt;
-  SIM_SOMETIMES(true, "read-of-copied-quads");
-  ReadSnapshot snapshot{.at = at,
-                        .dataset = Described({.quads = quads->size(), .exact = false}, at)};
-  snapshot.dataset.view = *std::move(view);
-  co_return snapshot;
 }
 
 // In an elastic cluster each read needs a timestamp, since only the oracle's refusal keeps the lost

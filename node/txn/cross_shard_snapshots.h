@@ -25,6 +25,7 @@
 #include "core/txn/write_set.h"
 #include "node/shard/content_tag.h"
 #include "node/shard/shards.h"
+#include "node/txn/key_entries.h"
 #include "node/txn/oracle.h"
 #include "node/txn/partial_commits.h"
 #include "node/txn/remote_shards.h"
@@ -36,6 +37,9 @@ struct ReadSnapshot {
   Timestamp at;
   DatasetView dataset;
 };
+
+// Returns what stands in for the digest of a snapshot whose content is not known as a whole.
+inline Hash128 DigestOfMoment(Timestamp at) { return Fingerprint(StrCat("moment ", at)); }
 
 class CrossShardSnapshots {
  public:
@@ -67,12 +71,14 @@ class CrossShardSnapshots {
 
   // Every quad that the caller reads must match one of `reads`, and {{}} matches all. The quads of
   // other subjects may be of any age. Returns Unavailable if some shard could not be read in time.
-  // `opens_all` and `selective` are those of ReadRequest.
+  // The last three arguments are those of ReadRequest.
   Task<StatusOr<ReadSnapshot>> Take(std::vector<txn::ReadPattern> reads, MonotonicTime deadline,
                                     bool opens_all = false,
-                                    std::vector<txn::ReadPattern> selective = {}) {
-    return TakeWanted({.stale = false, .selective = std::move(selective)}, std::move(reads),
-                      deadline, opens_all);
+                                    std::vector<txn::ReadPattern> selective = {},
+                                    KeyLookupsAt key_lookups = nullptr) {
+    return TakeWanted(
+        {.stale = false, .selective = std::move(selective), .key_lookups = std::move(key_lookups)},
+        std::move(reads), deadline, opens_all);
   }
   // Like Take, at the timestamp `past` if that is set. Returns InvalidArgument if the cluster has
   // not reached it, and HistoryGone (changes.h) if its versions are gone.
@@ -134,6 +140,7 @@ class CrossShardSnapshots {
     // The reader has taken `past` from `recent_`, and takes a new timestamp if it fails.
     bool stale;
     std::vector<txn::ReadPattern> selective;
+    KeyLookupsAt key_lookups = nullptr;
   };
 
   // The shards that a reader looks at.
@@ -152,10 +159,15 @@ class CrossShardSnapshots {
   Task<StatusOr<ShardViews>> LocalViews(std::vector<ShardRef> shards, Timestamp at,
                                         std::shared_ptr<const txn::Footprint> locks,
                                         MonotonicTime deadline);
-  // Returns a snapshot that has only the quads of `selective`, or nullopt if there are too many, if
-  // all their shards are local, or if anything fails.
+  // These three are in selective_snapshots.cc. The first returns a snapshot that has only the quads
+  // of `selective`, or nullopt if there are too many, if all their shards are local, or if anything
+  // fails. The second returns null in the same cases.
   Task<std::optional<ReadSnapshot>> TakeCopy(const std::vector<txn::ReadPattern>& selective,
-                                             Timestamp at, MonotonicTime deadline);
+                                             const KeyLocations* located, Timestamp at,
+                                             MonotonicTime deadline);
+  Task<std::shared_ptr<const KeyLocations>> LocateKeys(const KeyLookups& lookups, Timestamp at,
+                                                       MonotonicTime deadline);
+  Duration CopyTimeout(MonotonicTime deadline) const;
   // These four are in stale_snapshots.cc.
   std::optional<ReadSnapshot> ReuseWhole(const std::vector<txn::ReadPattern>& reads, Duration bound,
                                          Timestamp after);

@@ -66,6 +66,8 @@ struct ReadRequest {
   // Unless this is empty, the reader looks at no quad outside these patterns, and expects few. If
   // some lie on other nodes, the snapshot may then be a copy of just those quads.
   std::vector<txn::ReadPattern> selective;
+  // If this is set, a linearizable snapshot may ask key indexes which shards the reader needs.
+  KeyLookupsAt key_lookups = nullptr;
 };
 
 class ReadSnapshots {
@@ -102,6 +104,7 @@ class ReadSnapshots {
 
   // Returns false if a caller need not compute the read set, and may pass an empty one.
   bool uses_read_set() const { return shards_.stamped() || shards_.awaits_directory(); }
+  const Shards& shards() const { return shards_; }
   size_t shard_count() const { return shards_.size(); }
   bool has_families() const { return shards_.partitioner().has_families(); }
   // Tells the placer which shards a query reads together.

@@ -23,6 +23,13 @@ namespace quadraft::node {
 
 struct ReadMoment;
 
+// What key indexes have said at the timestamp of a snapshot.
+struct KeyLocations {
+  // The buckets are those of the partitioner of this generation.
+  uint64_t generation = 0;
+  sparql::LocatedKeys buckets;
+};
+
 class RemoteShards {
  public:
   // The time that a replica gets for the first attempt of a request. It doubles with each timeout,
@@ -69,6 +76,7 @@ class RemoteShards {
     bool stale = false;
     // A reading without a timestamp reports here what it has seen.
     std::shared_ptr<ReadMoment> moment = nullptr;
+    std::shared_ptr<const KeyLocations> located = nullptr;
   };
   static void SetOptions(RemoteRead& reading, ReadOptions options);
   // Returns the highest timestamp that the replicas of some shard have refused as too old.

@@ -34,6 +34,11 @@ class RemoteShards::Source : public sparql::ShardSource {
                                firsts.begin()) -
            1;
   }
+  const sparql::LocatedKeys* located_keys() const override {
+    const KeyLocations* const located = reading_->options.located.get();
+    const bool fits = located != nullptr && located->generation == partitioner().generation();
+    return fits ? &located->buckets : nullptr;
+  }
   std::shared_ptr<const store::ReadView> LocalView(size_t shard) const override {
     return local_[shard].view;
   }

@@ -10,6 +10,7 @@
 #include "core/txn/stamp.h"
 #include "core/txn/write_set.h"
 #include "node/shard/quad_lookup.h"
+#include "node/txn/key_entries.h"
 #include "store/read/term_id.h"
 
 namespace quadraft::node {
@@ -67,6 +68,7 @@ ShardLeader::LeadPtr ShardLeader::Current() {
   if (thawed != nullptr && thawed->open.empty()) {
     std::swap(lead_->recent, thawed->recent);
     std::swap(lead_->grants, thawed->grants);
+    lead_->fenced_at = thawed->fenced_at;
   }
   return lead_;
 }
@@ -140,7 +142,8 @@ txn::Participant::Step ShardLeader::Handle(Lead& lead, const txn::ShardRequest& 
     lead.schema.OnPrepare(claim);
     const bool is_outdated =
         !request.prepare->writes.empty() &&
-        !lead.schema.Admits(claim, lead.machine, shard_.state().transactions());
+        (request.id.snapshot < lead.fenced_at ||
+         !lead.schema.Admits(claim, lead.machine, shard_.state().transactions()));
     if (is_outdated || !AdmitsSession(lead, request.prepare->session) ||
         lead.starvation_guard.ConflictsWithReservation(locks, env_.clock().Now(), &request.id)) {
       lead.machine.GiveUp(request.id);  // It may have latched while it waited for a grant.
@@ -238,12 +241,12 @@ Task<StatusOr<ShardLeader::Since>> ShardLeader::Begin(MonotonicTime deadline) {
   }
   const LeadPtr lead = Current();
   if (lead == nullptr) co_return NotLeading();
-  co_return Since{lead->term, lead->recent.position(), lead->serial};
+  co_return Since{lead->term, lead->recent.position(), lead->serial, lead->fenced_at};
 }
 
 bool ShardLeader::Holds(const Since& since, const txn::Footprint& locks, bool gives_way) {
   const LeadPtr lead = Current();
-  return lead != nullptr && lead->serial == since.lead &&
+  return lead != nullptr && lead->serial == since.lead && lead->fenced_at == since.fenced_at &&
          !lead->recent.TouchSince(locks, since.position) && IsFree(locks, gives_way);
 }
 
@@ -287,6 +290,7 @@ Task<StatusOr<ShardLeader::Written>> ShardLeader::Write(
                                 " updates of this shard are under way; retry later");
   }
   const txn::Participant::Ticket ticket = lead->machine.Latch(locks);
+  const Timestamp fenced_at = lead->fenced_at;
   // After a read or a declaration the leader needs a timestamp too, and asks for both at once.
   AskForGrant(lead);
   // A node that gets no timestamp hands the shard over, and the update must then go to the next
@@ -303,7 +307,8 @@ Task<StatusOr<ShardLeader::Written>> ShardLeader::Write(
     const uint64_t seen = shard_.changed().count();
     // The refusal that a session keeps has no claim, because it writes nothing.
     admitted = (session != nullptr && session->code != 0) ||
-               lead->schema.Admits(claim, lead->machine, shard_.state().transactions());
+               (lead->fenced_at == fenced_at &&
+                lead->schema.Admits(claim, lead->machine, shard_.state().transactions()));
     if (!admitted) break;
     at = lead->machine.Stamp(shard_.state().transactions(), ticket, *grant);
     if (at) break;
@@ -316,7 +321,8 @@ Task<StatusOr<ShardLeader::Written>> ShardLeader::Write(
     lead->machine.Ended(ticket);
     shard_.changed().Notify();
     if (is_released) co_return Unavailable("nothing was done: the session is not enrolled here");
-    if (!admitted) co_return Unavailable("nothing was done: the shapes were changed meanwhile");
+    if (!admitted)
+      co_return Unavailable("nothing was done: the shapes or indexes were changed meanwhile");
     co_return Unavailable("nothing was done: no timestamp could be had for the update");
   }
   const uint64_t number = NumberProposal(*lead, ticket);
@@ -406,6 +412,8 @@ ShardLeader::Proposal ShardLeader::BeginProposal(Lead& lead, const txn::Transact
       proposal.written = prepare->locks;
       lead.in_flight.Hold(kCommitBit | proposal.number, prepare->locks);
       lead.schema.OnCommit(ClaimOf(*prepare), decide->timestamp);
+      if (WritesKeyFence(*prepare->locks))
+        lead.fenced_at = std::max(lead.fenced_at, decide->timestamp);
     }
     proposal.at = decide->timestamp;
   } else if (prepare != nullptr) {

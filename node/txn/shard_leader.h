@@ -106,6 +106,7 @@ class ShardLeader {
     uint64_t position = 0;
     // A thaw begins a new leadership in the same term.
     uint64_t lead = 0;
+    Timestamp fenced_at = {};
   };
   Task<StatusOr<Since>> Begin(MonotonicTime deadline);
   // Returns true if nothing that `locks` reads has changed since `since`, and no other operation is
@@ -161,6 +162,9 @@ class ShardLeader {
     txn::RecentWrites recent;
     StarvationGuard starvation_guard;
     SchemaGuard schema;
+    // The last commit of the KeyFence (key_entries.h). Writes that were evaluated before it are
+    // refused. For an earlier leadership's fence, `recent` does that.
+    Timestamp fenced_at;
     EnrolmentTable enrolments;
     // This node has applied all records that were committed when the leadership began. Nothing is
     // written before, because the machine gets no grant.

@@ -38,7 +38,7 @@ ClosingIndex ClosingIndexOf(const Shard& shard, Timestamp at, const QuietIndexOf
 Task<StatusOr<ShardView>> ViewOnceApplied(Env& env, const Shards& shards, Shard& shard,
                                           ClosingIndex closing,
                                           std::shared_ptr<const txn::Footprint> locks, Timestamp at,
-                                          MonotonicTime deadline) {
+                                          MonotonicTime deadline, bool with_internal) {
   const LogIndex index = closing.index;
   // The leader may be holding the commit back, or may not know that this replica lags.
   if (shard.holds_data() && !shard.HasCommitted(index))
@@ -54,7 +54,9 @@ Task<StatusOr<ShardView>> ViewOnceApplied(Env& env, const Shards& shards, Shard&
     if (applied && !awaited) {
       shard.CountRead();
       if (latest) co_return ShardView::Latest(state);
-      co_return ShardView::At(state, at);
+      if (!with_internal) co_return ShardView::At(state, at);
+      QR_CO_ASSIGN_OR_RETURN(auto whole, state.WholeViewAt(at));
+      co_return ShardView{.view = std::move(whole)};
     }
     SIM_SOMETIMES(true, "read-waits-for-transaction");
     if (latest || env.clock().Now() >= deadline) {
@@ -108,7 +110,8 @@ ShardView ShardView::Latest(const store::GraphState& state) {
 Task<StatusOr<ShardViews>> TakeShardViews(Env& env, Shards& shards, Transactions& transactions,
                                           std::vector<ShardRef> asked, Timestamp at,
                                           std::shared_ptr<const txn::Footprint> locks,
-                                          MonotonicTime deadline, QuietIndexOf quiet) {
+                                          MonotonicTime deadline, QuietIndexOf quiet,
+                                          bool with_internal) {
   ShardViews views;
   // Each index belongs to the log of one group. Its replica can be read even once it is frozen.
   std::vector<std::pair<Shard*, ClosingIndex>> replicas;
@@ -129,9 +132,9 @@ Task<StatusOr<ShardViews>> TakeShardViews(Env& env, Shards& shards, Transactions
     auto awaited = locks;
     if (closing.known && QR_MUTANT("complete-despite-prepared"))
       awaited = std::make_shared<txn::Footprint>();
-    QR_CO_ASSIGN_OR_RETURN(
-        views[asked[i].id],
-        co_await ViewOnceApplied(env, shards, *shard, closing, std::move(awaited), at, deadline));
+    QR_CO_ASSIGN_OR_RETURN(views[asked[i].id], co_await ViewOnceApplied(
+                                                   env, shards, *shard, closing, std::move(awaited),
+                                                   at, deadline, with_internal));
   }
   co_return views;
 }

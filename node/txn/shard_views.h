@@ -58,11 +58,13 @@ using QuietIndexOf = std::function<LogIndex(GroupId)>;
 // replica with a mark does not ask its leader either.
 //
 // At timestamp zero it reads the latest state of one shard, and returns Unavailable instead of
-// waiting for a transaction, since new ones might keep coming.
+// waiting for a transaction, since new ones might keep coming. At any other, the views also show
+// internal quads if `with_internal` is true.
 Task<StatusOr<ShardViews>> TakeShardViews(Env& env, Shards& shards, Transactions& transactions,
                                           std::vector<ShardRef> asked, Timestamp at,
                                           std::shared_ptr<const txn::Footprint> locks,
-                                          MonotonicTime deadline, QuietIndexOf quiet = nullptr);
+                                          MonotonicTime deadline, QuietIndexOf quiet = nullptr,
+                                          bool with_internal = false);
 
 }  // namespace quadraft::node
 

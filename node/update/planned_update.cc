@@ -36,19 +36,20 @@ sparql::Query QueryOfWhere(const sparql::UpdateOperation& operation) {
 
 // Returns a copy of the change whose first operation has the residual query as its WHERE part.
 Change WithResidual(const Change& change, const sparql::Query& residual) {
-  Change copy{.request = change.request,
-              .clear = change.clear,
-              .update = {.triple_terms = change.update.triple_terms},
-              .fetched = change.fetched,
-              .guards_internal_graphs = change.guards_internal_graphs};
-  for (const sparql::UpdateOperation& one : change.update.operations) {
+  // These bindings stop compiling when a field is added.
+  const auto& [request, clear, update, fetched, optimistic, guards, mergeable, exempt, any_size] =
+      change;
+  Change copy{request,   clear,      {.triple_terms = update.triple_terms},
+              fetched,   optimistic, guards,
+              mergeable, exempt,     any_size};
+  for (const auto& [kind, quads, deletes, inserts, variables, where, dataset, silent, target,
+                    source, destination, entailment] : update.operations) {
     const bool is_first = copy.update.operations.empty();
-    const sparql::Pattern* const where = is_first ? residual.pattern.get() : one.where.get();
-    copy.update.operations.push_back({one.kind, one.quads, one.deletes, one.inserts,
-                                      is_first ? residual.variables : one.variables,
-                                      where == nullptr ? nullptr : sparql::ClonePattern(*where),
-                                      one.dataset, one.silent, one.target, one.source,
-                                      one.destination, one.entailment});
+    const sparql::Pattern* const pattern = is_first ? residual.pattern.get() : where.get();
+    copy.update.operations.push_back({kind, quads, deletes, inserts,
+                                      is_first ? residual.variables : variables,
+                                      pattern == nullptr ? nullptr : sparql::ClonePattern(*pattern),
+                                      dataset, silent, target, source, destination, entailment});
   }
   return copy;
 }

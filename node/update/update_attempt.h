@@ -80,6 +80,9 @@ struct PendingUpdate {
     std::vector<std::string> changed;
   } shapes = {};
 
+  // The key indexes that this node knew before the attempt began, or null (key_stage.h).
+  std::shared_ptr<const KeyBuilds> key_builds = nullptr;
+
   // If this is set, the update must restart as this request, because the settings that it follows
   // are not those that its sender knew.
   std::shared_ptr<const proto::MutationRequest> restated = nullptr;

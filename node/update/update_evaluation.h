@@ -21,6 +21,7 @@
 #include "node/query/remote.h"
 #include "node/shard/content_tag.h"
 #include "node/shard/shards.h"
+#include "node/txn/key_entries.h"
 #include "node/txn/schema_guard.h"
 #include "node/update/origin.h"
 #include "sparql/engine.h"
@@ -47,6 +48,8 @@ struct Evaluated {
   // ShapeChecks::Apply sets these two. The schema is null if the update has needed none.
   SchemaClaim claim = {};
   std::shared_ptr<const sparql::shacl::Schema> schema = nullptr;
+  // Unless this is null, the parts of the transaction also get the entries of these key indexes.
+  std::shared_ptr<const KeyBuilds> key_builds = nullptr;
   // The caller of CountChangesOnShards copies this from the Change.
   bool clears_any_size = false;
 };

@@ -112,6 +112,7 @@ StatusOr<UpdateGroup> EvaluateGroup(const Evaluated& first, const std::vector<Gr
     QR_RETURN_IF_ERROR(group.Add(*one));
   }
   UpdateGroup taken = group.Take();
+  if (!QR_MUTANT("group-skips-key-index")) taken.together.key_builds = first.key_builds;
   size_t changes = 0;
   for (const auto& counts : taken.counts) changes += counts.inserted + counts.deleted;
   QR_CHECK(undoing != Undoing::kEndsGroup || changes <= written.size() ||

@@ -116,15 +116,28 @@ TouchedParts PartsWithCounts(const Evaluated& evaluated, const ShardMap& shards,
       part = &writes[shards.Of(quad)];
     last = &quad;
   };
-  for (const rdf::Quad& quad : evaluated.effect.writes.deletes) {
-    move_to(quad);
-    part->Delete(part->AddTerms(quad));
+  const auto delete_everywhere = [&](const rdf::Quad& fence) {
+    for (size_t i = 0; i < shards.size(); ++i) writes[i].Delete(writes[i].AddTerms(fence));
+  };
+  const txn::WriteSet& own = evaluated.effect.writes;
+  const txn::WriteSet entries =
+      evaluated.key_builds == nullptr ? txn::WriteSet() : EntryWritesOf(*evaluated.key_builds, own);
+  for (const txn::WriteSet* const set : {&own, &entries}) {
+    for (const rdf::Quad& quad : set->deletes) {
+      if (quad.graph.is_literal() && quad == KeyFence()) {
+        delete_everywhere(quad);
+        continue;
+      }
+      move_to(quad);
+      part->Delete(part->AddTerms(quad));
+    }
   }
-  for (size_t i = 0; evaluated.claim.changes && i < shards.size(); ++i)
-    writes[i].Delete(writes[i].AddTerms(SchemaFence()));
-  for (const rdf::Quad& quad : evaluated.effect.writes.inserts) {
-    move_to(quad);
-    part->Insert(part->AddTerms(quad));
+  if (evaluated.claim.changes) delete_everywhere(SchemaFence());
+  for (const txn::WriteSet* const set : {&own, &entries}) {
+    for (const rdf::Quad& quad : set->inserts) {
+      move_to(quad);
+      part->Insert(part->AddTerms(quad));
+    }
   }
   for (size_t i = 0; evaluated.clear && i < shards.size(); ++i) writes.try_emplace(i);
   for (const auto& [i, written] : writes) {

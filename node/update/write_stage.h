@@ -15,6 +15,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "core/base/task.h"
@@ -45,6 +46,8 @@ struct StagedWrite {
   // The stages whose Finish is due, and what they keep for the response until then.
   std::vector<WriteStage*> unfinished = {};
   std::optional<proto::MutationResponse> extras = std::nullopt;
+  // The builds of key indexes in which the update leaves entries behind.
+  std::vector<std::string> stale_key_builds = {};
 };
 
 class WriteStage {

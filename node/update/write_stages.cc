@@ -10,6 +10,7 @@
 #include "node/auth/graph_use.h"
 #include "node/auth/readable_graphs.h"
 #include "node/update/dot_writes.h"
+#include "node/update/key_stage.h"
 #include "node/update/prepared_commit.h"
 #include "node/update/shape_checks.h"
 #include "node/update/stored_names.h"
@@ -144,8 +145,11 @@ Status CheckRoomFor(const txn::WriteSet& writes, const Mutations::Parts& parts) 
 std::vector<std::shared_ptr<WriteStage>> MakeWriteStages(const Mutations::Parts& parts,
                                                          DotWrites& dots,
                                                          std::shared_ptr<WriteStage> shapes) {
-  return {std::make_shared<StoredNamesStage>(parts), std::make_shared<DotsStage>(dots),
-          std::make_shared<UsedGraphsStage>(), std::move(shapes),
+  return {std::make_shared<StoredNamesStage>(parts),
+          std::make_shared<DotsStage>(dots),
+          std::make_shared<UsedGraphsStage>(),
+          std::move(shapes),
+          NewKeyStage(parts),
           std::make_shared<RoomStage>(parts)};
 }
 

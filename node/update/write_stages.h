@@ -4,7 +4,8 @@
 //   2. dots           They turn the writes to mergeable graphs into what is really written.
 //   3. used graphs    The audit log must not count what a validation reads as the user's doing.
 //   4. shapes         They judge the final writes.
-//   5. room           The disk refuses only what would otherwise be committed now.
+//   5. keys           They follow the final writes, which no later stage encodes again.
+//   6. room           The disk refuses only what would otherwise be committed now.
 #ifndef QUADRAFT_NODE_UPDATE_WRITE_STAGES_H_
 #define QUADRAFT_NODE_UPDATE_WRITE_STAGES_H_
 

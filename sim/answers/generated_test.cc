@@ -25,7 +25,10 @@ uint64_t NumberFromEnvironment(const char* name, uint64_t otherwise) {
   const char* const text = std::getenv(name);
   return text != nullptr ? std::strtoull(text, nullptr, 10) : otherwise;
 }
-uint64_t WantedQueries() { return NumberFromEnvironment("QUADRAFT_ANSWERS_QUERIES", 600); }
+constexpr uint64_t kBriefQueries = 600;
+uint64_t WantedQueries() {
+  return NumberFromEnvironment("QUADRAFT_ANSWERS_QUERIES", kBriefQueries);
+}
 uint64_t FirstSeed() { return NumberFromEnvironment("QUADRAFT_ANSWERS_SEED", 1); }
 
 bool HasPath(const std::string& text) {
@@ -40,6 +43,7 @@ class GeneratedTest : public testing::Test {
  protected:
   static constexpr int kQueriesPerDataset = 48, kQueriesPerUpdate = 6;
   static constexpr int kFailuresMax = 5;
+  static constexpr uint64_t kSubjects = 6;
 
   // How many requests of a kind were judged right, and how many of those had rows or an effect.
   struct Tally {
@@ -112,6 +116,21 @@ class GeneratedTest : public testing::Test {
     if (request.user != 0) Count("updates by a user with hidden graphs", *changed);
   }
 
+  void Erase(Trial& trial, const std::string& iri) {
+    const StatusOr<bool> changed = trial.Erase(iri);
+    if (IsRight(changed.status(), {.text = "erase " + iri})) Count("erasures", *changed);
+  }
+
+  // The third predicate of the generator stays without an index.
+  static void IndexKeys(Trial& trial) {
+    const auto created =
+        trial.Call({.method = "PUT",
+                    .path = "/indexes/keys",
+                    .body = R"({"kind": "key", "predicates": ["urn:q:p0", "urn:q:p1"]})"});
+    ASSERT_TRUE(created.ok() && created->status / 100 == 2);
+    trial.cluster().Rest();
+  }
+
   void RunSmall(Trial& trial, uint64_t queries, bool faults) {
     while (tallies_["queries"].right < queries && failures_ < kFailuresMax) {
       Random random(FirstSeed() + datasets_++, faults ? "answers/faults" : "answers");
@@ -131,6 +150,7 @@ class GeneratedTest : public testing::Test {
         update.dry_run = dry_run;
         if (random.OneIn(4)) update.node = NodeId{};
         Change(trial, update);
+        if (faults && random.OneIn(4)) Erase(trial, StrCat("urn:q:s", random.Below(kSubjects)));
       }
     }
   }
@@ -236,7 +256,15 @@ TEST_F(GeneratedTest, SmallDatasets) {
 
 TEST_F(GeneratedTest, SmallDatasetsWhileNodesCrashAndShardsMove) {
   Trial trial({.seed = FirstSeed(), .faults = true, .cuts = true});
-  RunSmall(trial, WantedQueries() / 10, /*faults=*/true);
+  const bool is_long = WantedQueries() > kBriefQueries;
+  RunSmall(trial, WantedQueries() / (is_long ? 1 : 10), /*faults=*/true);
+  Report(trial, /*brief=*/!is_long);
+}
+
+TEST_F(GeneratedTest, SmallDatasetsWithKeyIndexWhileShardsSplitAndMerge) {
+  Trial trial({.seed = FirstSeed(), .cuts = true});
+  IndexKeys(trial);
+  RunSmall(trial, WantedQueries() / 2, /*faults=*/false);
   Report(trial, /*brief=*/true);
 }
 

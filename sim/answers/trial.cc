@@ -4,6 +4,7 @@
 #include <array>
 #include <iterator>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <utility>
 
 #include "absl/strings/escaping.h"
@@ -250,13 +251,37 @@ StatusOr<bool> Trial::Update(const Request& request) {
   return changed;
 }
 
-Status Trial::ReadBack(const oracle::Dataset& expected) {
+StatusOr<bool> Trial::Erase(const std::string& iri) {
+  QR_RETURN_IF_ERROR(
+      BodyOf(Call({.method = "POST", .path = "/erasures", .body = "subject=" + iri})).status());
+  // Another compaction may be running, or a member may be down.
+  Call({.method = "POST", .path = "/compact", .query = "erase=true"}).IgnoreError();
+  QR_ASSIGN_OR_RETURN(const std::vector<rdf::Quad> stored, StoredQuads());
+  const std::set<rdf::Quad> left(stored.begin(), stored.end());
+  oracle::Dataset expected = data_;
+  for (const rdf::Quad& quad : data_.Quads()) {
+    std::string line;
+    rdf::AppendNQuad(&line, quad);
+    const bool names_iri = line.find(StrCat("<", iri, ">")) != std::string::npos;
+    if (names_iri || (line.find("_:") != std::string::npos && !left.contains(quad)))
+      expected.Erase(quad);
+  }
+  const bool changed = expected != data_;
+  QR_RETURN_IF_ERROR(ReadBack(expected));
+  return changed;
+}
+
+StatusOr<std::vector<rdf::Quad>> Trial::StoredQuads() {
   QR_ASSIGN_OR_RETURN(const std::string body,
                       BodyOf(Call({.method = "GET",
                                    .path = "/store",
                                    .query = "all",
                                    .headers = {{"accept", "application/n-quads"}}})));
-  QR_ASSIGN_OR_RETURN(const std::vector<rdf::Quad> quads, QuadsIn(body));
+  return QuadsIn(body);
+}
+
+Status Trial::ReadBack(const oracle::Dataset& expected) {
+  QR_ASSIGN_OR_RETURN(const std::vector<rdf::Quad> quads, StoredQuads());
   data_ = oracle::Dataset(quads);
   derived_.clear();
   if (quads.size() == expected.size() && oracle::SameData(data_, expected)) return OkStatus();

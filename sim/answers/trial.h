@@ -55,6 +55,9 @@ class Trial {
   StatusOr<size_t> Query(const Request& request);
   // Returns whether the dataset has changed. It checks the status, the counts and the new dataset.
   StatusOr<bool> Update(const Request& request);
+  // Erases an IRI and starts the compaction that removes its term. The oracle does not know which
+  // blank nodes belong to the IRI, so any of their quads may go too. Returns whether a quad went.
+  StatusOr<bool> Erase(const std::string& iri);
   // These two are for a caller with its own judge. The answer of a SELECT is in JSON.
   StatusOr<std::string> Answer(const Request& request);
   std::vector<rdf::Quad> QuadsVisibleTo(size_t user) const;
@@ -69,6 +72,7 @@ class Trial {
   StatusOr<http::Response> Post(const Request& request, std::string type, std::string accept);
   // Returns the quads that the query is about: those that the user sees, and what they entail.
   StatusOr<const oracle::Dataset*> DataFor(const Request& request, const sparql::Query& query);
+  StatusOr<std::vector<rdf::Quad>> StoredQuads();
   // Checks that the cluster has the expected quads, and adopts its labels of blank nodes.
   Status ReadBack(const oracle::Dataset& expected);
 

@@ -38,6 +38,7 @@ constexpr FeatureRow kFeatureRows[] = {
     {"with.prefixes", "1: stored prefixes change, and queries and updates rely on them"},
     {"with.summaries", "1: clients read the VoID summary and the service description"},
     {"with.batched", "1: updates run in batches, and some are removed on the way"},
+    {"with.keys", "1: key indexes come and go, and clients look their keys up"},
     {"with.encryption", ""},
     {"with.elastic", ""},
 };

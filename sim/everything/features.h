@@ -40,6 +40,7 @@ enum Feature : uint8_t {
   kPrefixes,
   kSummaries,
   kBatchedUpdates,
+  kKeys,
   // The settings of every cluster scenario turn these on.
   kEncryption,
   kElastic,

@@ -144,6 +144,7 @@ Task<void> Workload::Operate(Client& client) {
   if (Has(kDatasets) && client.index() == 0 && metadata_.now().datasets.size() == 1 &&
       !random.OneIn(4))
     return ChangeDataset(client);
+  if (Has(kKeys) && random.OneIn(6)) return UseKeys(client);
   uint64_t total = 0;
   for (const Row& row : kOperations) total += row.weight;
   // A feature that is turned off changes only the operations that had drawn it, which helps to
@@ -162,6 +163,7 @@ Task<void> Workload::FinalReads(Client& client) {
   if (Has(kLedger)) checks.push_back(&Workload::ReadLedger);
   if (Has(kAudit)) checks.push_back(&Workload::CheckAuditLog);
   if (Has(kSagas)) checks.push_back(&Workload::CheckOrders);
+  if (Has(kKeys)) checks.push_back(&Workload::CheckKeyIndexes);
   if (Has(kPurge)) checks.push_back(&Workload::CheckLastErasure);
   checks.push_back(&Workload::CheckDatasets);
   for (const auto check : checks) {

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -146,6 +147,10 @@ class Workload : public ClientWorkload {
   Task<void> ChangeEntailment(Client& client);
   Task<void> QueryInstancesAt(Client& client, Caller caller, size_t node);
   Task<void> ChangeIndex(Client& client);
+  // These three are in keys.cc.
+  Task<void> UseKeys(Client& client);
+  Task<void> ChangeKeyIndex(Client& client, std::string dataset, bool drops);
+  Task<Status> CheckKeyIndexes(Client& client);
   Task<void> ChangeNamedFeed(Client& client);
   Task<void> FoundAsLastRelease(Client& client);
   Task<void> Finalize(Client& client);
@@ -192,6 +197,8 @@ class Workload : public ClientWorkload {
   Keepsakes kept_;
   // CheckHistory adds the recovery.
   mutable Features succeeded_;
+  // A client has asked for a key index in each of these.
+  std::set<std::string> keyed_datasets_;
   std::map<int, Memory> memories_;
   // The `Authorization` by the name of the token. The admin's has the empty name.
   std::map<std::string, std::string> logins_;

@@ -1,6 +1,7 @@
 #include "sparql/distributed/explained_query.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "sparql/exec/explain.h"
@@ -10,6 +11,17 @@ namespace {
 
 // A worker makes about this much of the answer before it lets other work have its turn.
 constexpr size_t kDiscardedPieceBytes = 64u << 10;
+
+ReportedOperator LineOfKeyIndex(const ShardSource& source, bool estimated) {
+  ReportedOperator line{.name = "key index", .estimated = estimated};
+  std::set<size_t> shards;
+  for (const auto& [key, buckets] : *source.located_keys()) {
+    line.rows = line.expected_rows += buckets.size();
+    for (const uint32_t bucket : buckets) shards.insert(source.ShardOfBucket(bucket));
+  }
+  line.details = StrCat("keys ", source.located_keys()->size(), ", shards ", shards.size());
+  return line;
+}
 
 class ExplainedQuery : public GatheredQuery, public std::enable_shared_from_this<ExplainedQuery> {
  public:
@@ -52,6 +64,8 @@ class ExplainedQuery : public GatheredQuery, public std::enable_shared_from_this
                           .time = time_,
                           .own_time = time_,
                           .estimated = options_.limits.estimate_only};
+    if (options_.shards->located_keys() != nullptr)
+      root.children.push_back(LineOfKeyIndex(*options_.shards, root.estimated));
     query_->Describe(&root);
     if (learned_time_) root.expected_time = learned_time_;
     for (const ReportedOperator& child : root.children)

@@ -388,5 +388,39 @@ TEST_F(DistributedJoinTest, OneRequestServesAllShardsOfANode) {
   Check("SELECT * { ?x :kind :k7 ; :next ?y . ?y :tag ?t }", "together with", 24);
 }
 
+TEST(LargeJoin, SearchesEachDictionaryOnceForEachTermAndThenHardlyAtAll) {
+  constexpr int kSubjects = 6000, kLinks = 5, kSites = 2;
+  const auto node = [](int number) { return rdf::Term::Iri(StrCat("urn:n", number)); };
+  std::vector<rdf::Quad> quads;
+  for (int i = 0; i < kSubjects; ++i) {
+    const rdf::Term value = rdf::Term::Literal(StrCat(i % 90), rdf::kXsdInteger);
+    quads.push_back({node(i), rdf::Term::Iri("urn:v"), value, {}});
+    for (int j = 1; j <= kLinks; ++j) {
+      const rdf::Term target = node((i * 7919 + j * j * 4001) % kSubjects);
+      quads.push_back({node(i), rdf::Term::Iri("urn:e"), target, {}});
+    }
+  }
+  const auto shards =
+      std::make_shared<MemoryShards>(quads, ShardLayout{.shards = 12, .local = 0, .nodes = kSites});
+  const auto finds_of_run = [&shards] {
+    const uint64_t before = shards->site_finds();
+    Query query = ParseQuery(
+                      "PREFIX : <urn:> SELECT (COUNT(*) AS ?n) { ?s :v ?a ; :e ?x . ?x :v ?b "
+                      "FILTER(?a < ?b) }",
+                      {})
+                      .value();
+    const std::string plan =
+        shards->Answer(std::move(query), shards->Options(), ResultFormat::kJson, ExplainForm::kText)
+            .value();
+    EXPECT_NE(plan.find("distributed join"), std::string::npos) << plan;
+    EXPECT_EQ(plan.find("given up"), std::string::npos) << plan;
+    return shards->site_finds() - before;
+  };
+  const uint64_t cold = finds_of_run();
+  EXPECT_GT(cold, uint64_t{kSubjects} / 2);
+  EXPECT_LE(cold, uint64_t{kSubjects} * kSites);
+  EXPECT_LT(finds_of_run(), 1000u);
+}
+
 }  // namespace
 }  // namespace quadraft::sparql

@@ -48,6 +48,13 @@ TEST_F(PlannerBugsTest, ClosureEndsOnlyWhenItsFrontierIsEmpty) {
   EXPECT_NE(Ask(kBelow), "n\r\n62\r\n");
 }
 
+TEST_F(PlannerBugsTest, CoverReadsEachShardOnce) {
+  constexpr std::string_view kEdges = "SELECT (COUNT(*) AS ?n) { ?x :up ?y }";
+  EXPECT_EQ(Ask(kEdges), "n\r\n4094\r\n");
+  SetActiveMutants({"cover-reads-shard-twice"});
+  EXPECT_NE(Ask(kEdges), "n\r\n4094\r\n");
+}
+
 // The guest's questions show whether the plan has used the estimates of another user.
 TEST_F(PlannerBugsTest, CachedEstimatesRevealNoHiddenGraph) {
   const auto questions_of_guest = [this](bool after_owner) {

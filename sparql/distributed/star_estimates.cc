@@ -79,6 +79,12 @@ const StageEstimate& StarEstimates::Keep(const Hash128& key, const Pattern& star
 }
 
 std::optional<StageEstimate> StarEstimates::Of(const Pattern& star, bool asks) {
+  if (const ShardSource& shards = *options_.shards; shards.located_keys() != nullptr) {
+    if (const auto buckets = LocatedBucketsOf(shards, StageOf(shards.partitioner(), star))) {
+      const double subjects = std::max(1.0, static_cast<double>(buckets->size()));
+      return StageEstimate{subjects, std::vector<double>(InScope(star).size(), subjects)};
+    }
+  }
   const Hash128 key = KeyOf(star);
   if (const auto known = known_.find(key); known != known_.end()) return known->second.estimate;
   if (!asks || std::ranges::count(open_, key, &OpenStar::key) > 0) return std::nullopt;

@@ -113,6 +113,9 @@ bool AddListedValues(const Pattern& pattern, Var variable, std::vector<rdf::Term
     return true;
   }
   if (pattern.children.empty() || pattern.kind == PatternKind::kUnion) return false;
+  if ((pattern.kind == PatternKind::kProject && !std::ranges::count(pattern.variables, variable)) ||
+      (pattern.kind == PatternKind::kGroup && !std::ranges::count(pattern.group_keys, variable)))
+    return false;
   return AddListedValues(*pattern.children[0], variable, values) ||
          (pattern.kind == PatternKind::kJoin &&
           AddListedValues(*pattern.children[1], variable, values));
@@ -131,6 +134,55 @@ bool AddListedSubjects(const Partitioner& partitioner, const Pattern& pattern,
   return std::ranges::all_of(pattern.children, [&](const auto& child) {
     return AddListedSubjects(partitioner, *child, subjects);
   });
+}
+
+using Buckets = std::optional<std::vector<uint32_t>>;
+
+// Returns the buckets of all objects that a triple can have, according to one of the `scopes`.
+Buckets BucketsOfTriple(const TriplePattern& triple, const std::vector<const Pattern*>& scopes,
+                        LocateKey locate) {
+  const auto* const predicate = std::get_if<rdf::Term>(&triple.predicate);
+  if (predicate == nullptr || triple.path != nullptr || !triple.terms.empty()) return std::nullopt;
+  std::vector<rdf::Term> objects;
+  const Var* const variable = std::get_if<Var>(&triple.object);
+  const auto lists = [&](const Pattern* scope) {
+    return AddListedValues(*scope, *variable, &objects);
+  };
+  if (variable == nullptr) objects.push_back(std::get<rdf::Term>(triple.object));
+  if (variable != nullptr && !std::ranges::any_of(scopes, lists)) return std::nullopt;
+  std::vector<uint32_t> buckets;
+  for (const rdf::Term& object : objects) {
+    const std::vector<uint32_t>* const located = locate(*predicate, object);
+    if (located == nullptr) return std::nullopt;
+    buckets.insert(buckets.end(), located->begin(), located->end());
+  }
+  return buckets;
+}
+
+// `scopes` are the patterns around `part` whose listed values restrict its variables.
+Buckets BucketsOfPart(const Pattern& part, std::vector<const Pattern*> scopes, LocateKey locate) {
+  // A subquery may use the name of an outer variable for another one.
+  if (part.kind == PatternKind::kProject || part.kind == PatternKind::kGroup) scopes.clear();
+  scopes.push_back(&part);
+  Buckets fewest;
+  if (part.kind == PatternKind::kUnion) {
+    fewest.emplace();
+    for (const auto& branch : part.children) {
+      const Buckets more = BucketsOfPart(*branch, scopes, locate);
+      if (!more) return std::nullopt;
+      fewest->insert(fewest->end(), more->begin(), more->end());
+    }
+    return fewest;
+  }
+  const auto consider = [&fewest](Buckets other) {
+    if (other && (!fewest || other->size() < fewest->size())) fewest = std::move(other);
+  };
+  for (const TriplePattern& triple : part.triples)
+    consider(BucketsOfTriple(triple, scopes, locate));
+  // A solution needs no match of the second child of OPTIONAL or MINUS.
+  if (!part.children.empty()) consider(BucketsOfPart(*part.children[0], scopes, locate));
+  if (part.kind == PatternKind::kJoin) consider(BucketsOfPart(*part.children[1], scopes, locate));
+  return fewest;
 }
 
 // Returns true if several triples have an object that nothing else reads. A fragment would list all
@@ -213,6 +265,10 @@ std::optional<std::vector<rdf::Term>> ListedSubjects(const Partitioner& partitio
   std::vector<rdf::Term> subjects;
   if (!AddListedSubjects(partitioner, pattern, &subjects)) return std::nullopt;
   return subjects;
+}
+
+std::optional<std::vector<uint32_t>> BucketsOfStar(const Pattern& star, LocateKey locate) {
+  return BucketsOfPart(star, {}, locate);
 }
 
 bool RunsAsSemiJoin(const Expression& conjunct, const VarSet& outer) {

@@ -7,6 +7,7 @@
 #ifndef QUADRAFT_SPARQL_FRAGMENT_LOCALITY_H_
 #define QUADRAFT_SPARQL_FRAGMENT_LOCALITY_H_
 
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -30,6 +31,12 @@ struct StarCenter {
 // Returns nullopt unless the pattern is a star.
 std::optional<StarCenter> CenterOf(const Partitioner& partitioner, const Pattern& pattern);
 bool IsDistributive(const Partitioner& partitioner, const Pattern& pattern);
+
+// Returns the buckets that can have quads with a predicate and an object, or null if unknown.
+using LocateKey =
+    const std::function<const std::vector<uint32_t>*(const rdf::Term&, const rdf::Term&)>&;
+// Returns the bucket of each subject that may have solutions, if every solution needs such a key.
+std::optional<std::vector<uint32_t>> BucketsOfStar(const Pattern& star, LocateKey locate);
 
 // Returns true if the pattern reads no quads, and has the same few solutions on every node.
 bool IsConstant(const Pattern& pattern);

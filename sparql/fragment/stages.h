@@ -56,6 +56,8 @@ struct Stage {
   std::optional<std::vector<rdf::Term>> subjects;
   // If this is set, only the shards of this family of predicates are asked.
   std::optional<uint32_t> family;
+  // If this is set, each solution of the fragment comes from solutions of this star.
+  const Pattern* star = nullptr;
   // If there are any, a shard sends only the rows in which one of them is no subject of its own.
   // Such a stage is the first child of a join. That is the first child of a union, whose second
   // child is the fragment that finds the other solutions (ADR 0029).

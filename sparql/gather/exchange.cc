@@ -6,6 +6,7 @@
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "sparql/fragment/fragment_limits.h"
+#include "sparql/fragment/locality.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -23,8 +24,22 @@ Status Spool(std::string page, Exchange::Unit* unit) {
 
 }  // namespace
 
+std::optional<std::vector<uint32_t>> LocatedBucketsOf(const ShardSource& shards,
+                                                      const Stage& stage) {
+  const LocatedKeys* const located = shards.located_keys();
+  if (located == nullptr || stage.star == nullptr || stage.subjects) return std::nullopt;
+  return BucketsOfStar(*stage.star, [located](const rdf::Term& predicate, const rdf::Term& object) {
+    const auto found = located->find({predicate, object});
+    return found == located->end() ? nullptr : &found->second;
+  });
+}
+
 FragmentTargets TargetsOf(const ShardSource& shards, const Stage& stage) {
   FragmentTargets targets;
+  if (const auto buckets = LocatedBucketsOf(shards, stage)) {
+    for (const uint32_t bucket : *buckets) targets[shards.ShardOfBucket(bucket)] = nullptr;
+    return targets;
+  }
   const auto add = [&](const std::optional<rdf::Term>& subject) {
     for (const size_t shard : shards.ShardsOf(subject, stage.family)) targets[shard] = nullptr;
   };
@@ -55,7 +70,7 @@ Exchange::Exchange(const GatherOptions& options, ExecContext* budget, const Frag
               std::make_shared<ShardSource::Site>(ShardSource::Site{node, {first->shard}});
         first->site->shards.push_back(shard);
         first->unit.further_shards.push_back(options_.shards->IdOf(shard));
-        continue;
+        if (!QR_MUTANT("cover-reads-shard-twice")) continue;
       }
       pending_.push_back({.shard = shard, .remote = remote, .keys = keys});
       first = &pending_.back();

@@ -47,6 +47,7 @@ class LayeredShards final : public ShardSource {
   uint64_t IdOf(size_t shard) const override { return base_->IdOf(shard); }
   const Partitioner& partitioner() const override { return base_->partitioner(); }
   size_t ShardOfBucket(uint32_t bucket) const override { return base_->ShardOfBucket(bucket); }
+  const LocatedKeys* located_keys() const override { return base_->located_keys(); }
   ViewPtr LocalView(size_t shard) const override { return base_->LocalView(shard); }
   std::optional<Hash128> VersionOf(size_t shard) const override { return base_->VersionOf(shard); }
   void Ask(size_t shard, std::string question, Done done) override {

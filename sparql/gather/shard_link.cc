@@ -46,8 +46,16 @@ std::optional<uint64_t> AwaitedShardOf(const Status& status) {
 }
 
 std::vector<size_t> ShardsOfSelection(const ShardSource& shards, const QuadSelection& selection) {
-  return shards.ShardsOf(selection.terms[kSubjectAt],
-                         shards.partitioner().FamilyIfKnown(selection.terms[kPredicateAt]));
+  const auto& [subject, predicate, object, graph] = selection.terms;
+  if (const LocatedKeys* const located = shards.located_keys();
+      located != nullptr && !subject && predicate && object) {
+    if (const auto found = located->find({*predicate, *object}); found != located->end()) {
+      std::set<size_t> owners;
+      for (const uint32_t bucket : found->second) owners.insert(shards.ShardOfBucket(bucket));
+      return {owners.begin(), owners.end()};
+    }
+  }
+  return shards.ShardsOf(subject, shards.partitioner().FamilyIfKnown(predicate));
 }
 
 // The questions of one call of Ask. Their callbacks share it, because they may come after an error.

@@ -3,9 +3,11 @@
 #ifndef QUADRAFT_SPARQL_GATHER_SHARD_SOURCE_H_
 #define QUADRAFT_SPARQL_GATHER_SHARD_SOURCE_H_
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -17,6 +19,10 @@
 #include "store/read/read_view.h"
 
 namespace quadraft::sparql {
+
+// What key indexes have said about the constants of a query. For a predicate and an object, this
+// has the bucket of each quad with both, and perhaps further buckets.
+using LocatedKeys = std::map<std::pair<rdf::Term, rdf::Term>, std::vector<uint32_t>>;
 
 // Shards are numbered from zero, in the order of their buckets. The const methods may be called
 // from any thread, and their results never change.
@@ -40,6 +46,9 @@ class ShardSource {
     return ShardsOverlapping(partitioner().BucketsOf(subject, family),
                              [this](uint32_t bucket) { return ShardOfBucket(bucket); });
   }
+
+  // Returns null if no key index was asked.
+  virtual const LocatedKeys* located_keys() const { return nullptr; }
 
   // Returns the view of a shard that this node reads itself, or null for any other shard. All these
   // views share one dictionary, which may learn terms at any time.

@@ -75,6 +75,8 @@ class ReplicaView : public store::RowScanView {
     for (const rdf::Quad& quad : own) own_.emplace(id_of(quad.subject), id_of(quad.predicate));
   }
 
+  void CountFindsIn(uint64_t* finds) { finds_ = finds; }
+
   bool has_column_scans() const override { return by_column_; }
   std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override {
     return parts_ == 1 ? base()->Scan(spec) : std::make_unique<OwnRowsScan>(*base(), spec, &own_);
@@ -84,6 +86,7 @@ class ReplicaView : public store::RowScanView {
     return PatternOfScan(spec)[kSubjectAt] != store::kNoTerm ? rows : rows / parts_;
   }
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override {
+    if (finds_ != nullptr) ++*finds_;
     return base()->Find(Salted(term, salt_));
   }
   StatusOr<rdf::Term> Lookup(TermId id) const override {
@@ -108,6 +111,7 @@ class ReplicaView : public store::RowScanView {
   const std::string salt_;
   const bool by_column_;
   SubjectsAndPredicates own_;
+  uint64_t* finds_ = nullptr;
 };
 
 }  // namespace
@@ -191,8 +195,10 @@ MemoryShards::OpenSite& MemoryShards::Open(const Site& site) {
     version = AddVersion(version, shards_[shard].version);
   }
   const std::string salt = StrCat("#", sites_.size());
-  open.view =
+  const auto view =
       std::make_shared<ReplicaView>(SaltedView(quads, salt), 1, salt, quads, /*by_column=*/true);
+  view->CountFindsIn(&site_finds_);
+  open.view = view;
   open.reader =
       std::make_unique<ShardReader>(open.view, random_.Next(), layout_.rows_per_answer, version);
   open.dictionary = {{.incarnation = sites_.size(), .next_sequence = store::kMadeUpIdBit},

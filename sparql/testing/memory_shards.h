@@ -86,6 +86,8 @@ class MemoryShards : public ShardSource, public std::enable_shared_from_this<Mem
   uint64_t questions() const { return questions_; }
   // Returns how many ids all requests for texts have named.
   uint64_t asked_texts() const { return asked_texts_; }
+  // Returns how often the sites have searched their dictionaries for a text.
+  uint64_t site_finds() const { return site_finds_; }
   // The site that gets the question or the fetch with this number, counted from now, loses all
   // that it holds.
   void FailSiteAt(uint64_t number) { failing_question_ = questions_ + number; }
@@ -132,7 +134,7 @@ class MemoryShards : public ShardSource, public std::enable_shared_from_this<Mem
   uint64_t failovers_ = 0;
   // A query meets no more failovers than it must survive.
   uint64_t failovers_max_ = UINT64_MAX;
-  uint64_t joins_ = 0, questions_ = 0, failing_question_ = 0, asked_texts_ = 0;
+  uint64_t joins_ = 0, questions_ = 0, failing_question_ = 0, asked_texts_ = 0, site_finds_ = 0;
   QueryLimits site_limits_;
   std::map<std::vector<size_t>, OpenSite> sites_;
   std::map<uint64_t, OpenJoin> joins_by_node_;

@@ -14,12 +14,13 @@ the means. The run goes on, and ends with the exit code 1.
 
 import argparse
 import contextlib
+import json
 import re
 import statistics
 import time
 import typing
 
-from harness import CONNECTION_ERRORS, Arguments, Cluster, Failure, await_quiet, require, run_checks, say
+from harness import CONNECTION_ERRORS, QUERY_HEADERS, Arguments, Cluster, Failure, await_quiet, require, run_checks, say
 from lib.six_nodes import ASKED_NODE, found_without_moves
 from lib.suites import QUIET_SECONDS_MAX, Cost, generate, measure, queries_of
 from peers.answers import difference
@@ -71,6 +72,8 @@ def summarize(title: str, rows: list[Comparison]) -> None:
         f"{title}: {mean:.2f} ms against {alone:.2f} on one node by geometric mean "
         f"({mean / alone:.1f} times); {megabytes:.1f} MB moved in all"
     )
+    first = statistics.geometric_mean(row.six.first_milliseconds / row.one.first_milliseconds for row in rows)
+    say(f"  first runs: {first:.1f} times by geometric mean")
     # The second group also has the queries that are slow only on the cluster.
     groups = {
         "one node": [row for row in rows if row.one.milliseconds >= LONG_QUERY_MS],
@@ -88,6 +91,21 @@ def summarize(title: str, rows: list[Comparison]) -> None:
                 f"at worst {uneven.six.busiest_share:.2f} ({uneven.name})"
             )
         say(line)
+
+
+def report_predictions(suite: str, queries: dict[str, str], six: Cluster) -> None:
+    """Compares the time that EXPLAIN expects with that of the same run."""
+    six.text(ASKED_NODE, "PUT", "/settings/query-pushdown", "true")
+    factors = []
+    for query in queries.values():
+        answer = six.attempt(ASKED_NODE, "POST", "/sparql?explain=json", query, QUERY_HEADERS | {"Accept": "*/*"})
+        plan = json.loads(answer.text) if answer.status == 200 else {}
+        if plan.get("expected_seconds") and plan["ms"]:
+            ratio = 1000 * plan["expected_seconds"] / plan["ms"]
+            factors.append(max(ratio, 1 / ratio))
+    if factors:
+        say(f"{suite}: the predicted times of {len(factors)} queries are off by a factor of "
+            f"{statistics.median(factors):.1f} by the median, and at worst {max(factors):.1f}")
 
 
 def compare(
@@ -140,7 +158,9 @@ def run_suite(options: argparse.Namespace, suite: str, one: Cluster, six: Cluste
     for cluster in (one, six):
         cluster.load(data)
     await_quiet(one.pids() + six.pids(), options.settle)
-    return compare(options, suite, queries, one, six)
+    failures = compare(options, suite, queries, one, six)
+    report_predictions(suite, queries, six)
+    return failures
 
 
 def regular_expression(text: str) -> re.Pattern[str]:

@@ -2,7 +2,8 @@
 """Counts the instructions of fixed operations with Callgrind.
 
 They are one write, one point read and ten queries with one shard, one transaction over two shards
-and four queries on a node that holds no shard, and three small requests on six nodes.
+and four queries on a node that holds no shard, and three small requests on six nodes. These also run
+one join with each strategy, and `auto` must stay within 1.3 times the best.
 
     bazel test //tools/bench:instructions_test                 compares with instructions.txt
     bazel run //tools/bench:instructions_test -- --rewrite     records the present figures
@@ -27,6 +28,7 @@ PROGRAM = "tools/bench/measured-operations"
 QUERIES = "tools/bench/peers/sp2bench.txt"
 RECORDED = "tools/bench/instructions.txt"
 CHANGE_MAX = 0.05
+AUTO_OVER_BEST_MAX = 1.3
 # jemalloc gives pages back as real time passes, which would make the counts depend on the load.
 ALLOCATOR_OPTIONS = "dirty_decay_ms:-1,muzzy_decay_ms:-1"
 HEADING = """\
@@ -76,13 +78,13 @@ def read_recorded() -> dict[str, dict[str, int]]:
 def compare(counts: dict[str, int], recorded: dict[str, int]) -> list[str]:
     """Prints both figures of each operation, and returns what is wrong."""
     problems = [f"{name} was not measured" for name in recorded if name not in counts]
-    print(f"{'operation':12}{'recorded':>14}{'now':>14}{'change':>9}")
+    print(f"{'operation':15}{'recorded':>14}{'now':>14}{'change':>9}")
     for name, now in counts.items():
         if name not in recorded:
             problems.append(f"{name} has no recorded figure")
             continue
         change = now / recorded[name] - 1
-        print(f"{name:12}{recorded[name]:14,}{now:14,}{change:+9.1%}")
+        print(f"{name:15}{recorded[name]:14,}{now:14,}{change:+9.1%}")
         if abs(change) > CHANGE_MAX:
             problems.append(f"the instructions of {name} differ from their record by {change:+.1%}")
     return problems
@@ -105,6 +107,9 @@ def main() -> int:
     if own not in recorded:
         print(f"UNAVAILABLE: {RECORDED} has no figures for {own}")
     problems = compare(counts, recorded.get(own, counts))
+    best = min(figure for name, figure in counts.items() if name.startswith("join-"))
+    if counts["join-auto"] > AUTO_OVER_BEST_MAX * best:
+        problems.append(f"join-auto takes {counts['join-auto'] / best:.2f} times the best strategy")
     for problem in problems:
         print(f"FAILED: {problem}.")
     if problems:

@@ -3,6 +3,7 @@
 
 quota   times a join on three and on twelve nodes, each of which may use the same share of a core
 budget  runs a join on six nodes whose inputs exceed the memory and the spill space of one
+large   compares the processor time of a join over scattered links on three nodes with that on one
 """
 
 import argparse
@@ -13,18 +14,23 @@ import time
 
 from harness import QUERY_HEADERS, Arguments, Cluster, await_quiet, limit_processor, require, run_checks, say
 from lib.six_nodes import ASKED_NODE, found_without_moves
+from lib.suites import generate
 
 KINDS = 50
-QUIET_SECONDS_MAX = 30
+QUIET_SECONDS_MAX, LARGE_QUIET_SECONDS_MAX = 30, 120
 BY_SUBJECT = "SELECT ?k (COUNT(*) AS ?n) { ?x <urn:next> ?y . ?y <urn:kind> ?k } GROUP BY ?k"
 BY_OBJECT = "SELECT (COUNT(*) AS ?n) { ?x <urn:tag> ?t . ?y <urn:tag> ?t FILTER(?x != ?y) }"
+CITATIONS = """PREFIX : <http://localhost/scattered/schema#>
+SELECT (COUNT(*) AS ?n) { ?s :year ?a ; :cites ?w . ?w :year ?b FILTER(?a < ?b) }"""
 JOINS = {"on a subject": BY_SUBJECT, "on an object": BY_OBJECT}
 
 
 def parse_options() -> argparse.Namespace:
     parser = Arguments(__doc__, rounds=3)
-    parser.add("checks", nargs="+", choices=["quota", "budget"])
+    parser.add("checks", nargs="+", choices=["quota", "budget", "large"])
     parser.add("--quadraft", default="bazel-bin/tools/quadraft")
+    parser.add("--generate", default="bazel-bin/tools/bench/generate")
+    parser.add("--triples", type=int, default=16_000_000, help="for `large`")
     parser.add("--pairs", type=int, default=500_000, help="each has six triples")
     parser.add("--budget-mb", type=int, default=32, help="of memory, and of spill space")
     parser.add("--cores", type=float, default=0.125, help="the quota of each node")
@@ -97,10 +103,28 @@ def exceed_budget(options: argparse.Namespace) -> None:
             say(f"budget: a join {name} takes {times[name]:.2f} s, and as a central join gets 422")
 
 
+def join_large_data(options: argparse.Namespace) -> None:
+    with contextlib.ExitStack() as stack:
+        one, three = Cluster(stack, options.quadraft), Cluster(stack, options.quadraft)
+        data = one.folder / "scattered.nt"
+        generate(options, "scattered", "--out", str(data))
+        one.found(1)
+        three.found(3, "--shards", "3", "--replicas", "1", "--fragment-cache-mb", "0")
+        three.text(ASKED_NODE, "POST", "/balance/pause")
+        for cluster in one, three:
+            cluster.load(data)
+        await_quiet(one.pids() + three.pids(), LARGE_QUIET_SECONDS_MAX)
+        answers = []
+        for run in range(options.rounds + 1):
+            alone, together = (it.cost(lambda: answers.append(it.select(ASKED_NODE, CITATIONS))) for it in (one, three))
+            say(f"large, run {run + 1}: {together:.2f} s on three nodes against {alone:.2f} ({together / alone:.1f})")
+        require(all(answer == answers[0] for answer in answers), f"the answers differ: {answers}")
+
+
 def main() -> None:
     options = parse_options()
     for check in options.checks:
-        {"quota": compare_sizes, "budget": exceed_budget}[check](options)
+        {"quota": compare_sizes, "budget": exceed_budget, "large": join_large_data}[check](options)
 
 
 if __name__ == "__main__":

@@ -178,13 +178,48 @@ void CountSmallRequests() {
         [&](NodeId asked, int i) { update(asked, StrCat("<urn:n", i, "> <urn:p> 1")); });
 }
 
+// With the cache of fragments, the counted pass would send no work to the shards.
+void UseNoFragmentCache(NodeId id, node::NodeOptions* options) {
+  UseProductionOptions(id, options);
+  options->settings["fragment-cache-mb"] = {{"0"}, "--fragment-cache-mb"};
+}
+
+// Counts a join over scattered links on six nodes, with each value of `query-joins`.
+void CountJoinStrategies() {
+  constexpr int kSubjects = 6000, kLinks = 5;
+  constexpr NodeId kAsked{1};
+  node::ElasticCluster cluster(kSeed, {.nodes = 6, .shards = 12}, UseNoFragmentCache);
+  QR_CHECK(cluster.WaitUntilSettled());
+  std::string data = "PREFIX : <urn:> INSERT DATA { ";
+  for (int i = 0; i < kSubjects; ++i) {
+    StrAppend(&data, ":n", i, " :v ", i % 90);
+    for (int j = 1; j <= kLinks; ++j)
+      StrAppend(&data, " ; :e :n", (i * 7919 + j * j * 4001) % kSubjects);
+    data += " . ";
+  }
+  QR_CHECK(cluster.Update(kAsked, data + "}").value().status == 200) << "the data was not loaded";
+  cluster.world().RunFor(seconds(10));
+  std::string first_answer;
+  for (const char* const strategy : {"auto", "central", "owner", "hash", "broadcast"}) {
+    const http::Request set{.method = "PUT", .path = "/settings/query-joins", .body = strategy};
+    QR_CHECK(cluster.Call(kAsked, set).value().status == 200);
+    // The first runs fill the caches of translations and estimates.
+    for (const bool counted : {false, false, true}) {
+      if (counted) BeginCounting();
+      const std::string answer = cluster.Select(kAsked,
+                                                "PREFIX : <urn:> SELECT (COUNT(*) AS ?n) { ?s :v "
+                                                "?a ; :e ?x . ?x :v ?b FILTER(?a < ?b) }");
+      if (counted) EndCounting(StrCat("join-", strategy), 1);
+      if (first_answer.empty()) first_answer = answer;
+      QR_CHECK(answer == first_answer) << strategy << ": " << answer;
+    }
+    CALLGRIND_STOP_INSTRUMENTATION;
+  }
+}
+
 void CountOverRemoteShards(const QueryFile& file) {
-  const auto configure = [](NodeId id, node::NodeOptions* options) {
-    UseProductionOptions(id, options);
-    // With this cache, the counted pass would send no work to the shards.
-    options->settings["fragment-cache-mb"] = {{"0"}, "--fragment-cache-mb"};
-  };
-  node::ElasticCluster cluster(kSeed, {.nodes = 4, .shards = 3, .empty_node = kGateway}, configure);
+  node::ElasticCluster cluster(kSeed, {.nodes = 4, .shards = 3, .empty_node = kGateway},
+                               UseNoFragmentCache);
   QR_CHECK(cluster.WaitUntilSettled());
   cluster.world().RunFor(seconds(5));
   CountTransactions(cluster);
@@ -205,5 +240,6 @@ int main(int argc, char** argv) {
   quadraft::bench::CountLocalQueries(queries);
   quadraft::bench::CountOverRemoteShards(queries);
   quadraft::bench::CountSmallRequests();
+  quadraft::bench::CountJoinStrategies();
   return 0;
 }

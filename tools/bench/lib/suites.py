@@ -19,6 +19,8 @@ class Cost(typing.NamedTuple):
     kilobytes: float
     # The share of the processor time that the busiest node used.
     busiest_share: float = 1.0
+    # The processor time of the first run, which finds the caches empty of this query.
+    first_milliseconds: float = 0.0
 
 
 def generate(options: argparse.Namespace, suite: str, *flags: str) -> str:
@@ -55,7 +57,9 @@ def measure(cluster: Cluster, query: str, seconds: float, timeout: float = 0) ->
                     shutil.copyfileobj(answer, file)
             runs += 1
         used = [after - before[pid] for pid, after in cpu_seconds(before).items()]
+        if warming:
+            first = 1000 * sum(used)
         if time.monotonic() > begun + 1:
             break
     moved = moved_bytes(cluster) - moved
-    return Cost(1000 * sum(used) / runs, moved / runs / 1000, max(used) / sum(used))
+    return Cost(1000 * sum(used) / runs, moved / runs / 1000, max(used) / sum(used), first)

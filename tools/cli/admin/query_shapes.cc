@@ -49,6 +49,31 @@ std::vector<std::string> ShapeCells(const json& shape) {
           length("joins")};
 }
 
+void PrintPredicateCosts(const json& predicates) {
+  if (predicates.empty()) return;
+  std::vector<std::vector<std::string>> rows = {
+      {"CALLS", "LOOKUPS", "TOTAL_MS", "MOVED", "KEY_INDEX", "PREDICATE"}};
+  std::string advice;
+  for (const json& predicate : predicates) {
+    const json counts = CountsAt(predicate, "counts");
+    const std::string iri = StrCat("<", TextAt(predicate, "predicate"), ">");
+    const std::string index =
+        predicate.contains("key_index") ? TextAt(predicate, "key_index") : "-";
+    rows.push_back(
+        {TextAt(counts, "calls"), TextAt(predicate, "lookups"),
+         MicrosecondsAsMs(NumberAt(counts, "time_us")),
+         counts.contains("moved_bytes") ? SizeText(NumberAt(counts, "moved_bytes")) : "-", index,
+         iri});
+    if (index != "advised") continue;
+    StrAppend(&advice, "Look-ups by ", Printable(iri),
+              " ask many nodes for few rows. If its objects are keys, give it an index with "
+              "`quadraft index create NAME --key --predicate IRI`.\n");
+  }
+  std::cout << "\n";
+  PrintTable(std::cout, rows);
+  std::cout << advice;
+}
+
 // The texts follow the table, because most of them are longer than a line.
 void PrintQueryShapes(const json& report) {
   std::vector<std::vector<std::string>> rows = {{"ID", "CALLS", "ERRORS", "TOTAL_MS", "MEAN_MS",
@@ -73,6 +98,7 @@ void PrintQueryShapes(const json& report) {
   }
   if (TextAt(report, "approximate") == "true")
     std::cout << "The ranking is approximate: an unlisted shape may cost more than the last one.\n";
+  PrintPredicateCosts(ArrayAt(report, "predicates"));
 }
 
 // Prints one line for each reason, since a large cluster may lack hundreds of nodes.

@@ -38,6 +38,7 @@ Task<StatusOr<http::Request>> IndexCreationRequest(ClusterClient& client,
   const uint64_t timeout_s = std::min(options.common.timeout_s, kIndexTimeoutSecondsMax);
   nlohmann::json body;
   body["kind"] = options.text ? "text" : (options.geo ? "geo" : "vector");
+  if (options.key) body["kind"] = "key";
   for (const std::string& word : options.predicates) {
     QR_CO_ASSIGN_OR_RETURN(
         const std::string iri,
@@ -72,7 +73,8 @@ Task<StatusOr<PlacementClient::Progress>> LookAtIndex(PlacementClient& client,
   });
   if (found == list.end()) co_return FailedPrecondition("the index was dropped meanwhile");
   build->index = *found;
-  PlacementClient::Progress progress{.done = true, .text = IndexProgressText(*found)};
+  PlacementClient::Progress progress{.done = !IsKeyIndexInProgress(*found),
+                                     .text = IndexProgressText(*found)};
   for (const nlohmann::json& node : ArrayAt(*found, "nodes")) {
     if (IsIndexBuilt(node)) build->built.insert(NumberAt(node, "node"));
     progress.done = progress.done && build->built.contains(NumberAt(node, "node"));
@@ -104,10 +106,13 @@ Task<int> CreateIndex(Env& env, ClusterClient& client, const IndexOptions& optio
   }
   if (!waited.ok()) co_return ComplainOfRead(waited);
   if (options.output == "json") co_return 0;
-  std::cout << "The index " << options.name
-            << (options.wait.no_wait ? " is in use; `quadraft index list` shows how far it is built"
-                                     : " is built")
-            << ".\n";
+  std::cout << "The index " << options.name;
+  if (options.wait.no_wait) {
+    std::cout << (options.key ? " exists" : " is in use")
+              << "; `quadraft index list` shows how far it is built.\n";
+  } else {
+    std::cout << " is built.\n";
+  }
   co_return 0;
 }
 

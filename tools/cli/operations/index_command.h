@@ -19,7 +19,7 @@ struct IndexOptions {
   std::string verb = "list";
   std::string name;
   // Exactly one of these three is set for `create`.
-  bool text = false, geo = false, vector = false;
+  bool text = false, geo = false, vector = false, key = false;
   // Each is an IRI or a prefixed name, as the user has written it.
   std::vector<std::string> predicates;
   // The following are empty, false or absent unless the user has given them.

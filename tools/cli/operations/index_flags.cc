@@ -20,16 +20,21 @@ void AddIndexDefinitionFlags(CLI::App* command, IndexOptions* options) {
       command->add_flag("--text", options->text, "Index the words of strings");
   CLI::Option* const geo = command->add_flag("--geo", options->geo, "Index geometries");
   CLI::Option* const vector = command->add_flag("--vector", options->vector, "Index vectors");
-  text->excludes(geo)->excludes(vector);
-  geo->excludes(vector);
+  CLI::Option* const key =
+      command->add_flag("--key", options->key,
+                        "Index which shards have each object, for look-ups in a large cluster");
+  text->excludes(geo)->excludes(vector)->excludes(key);
+  geo->excludes(vector)->excludes(key);
+  vector->excludes(key);
   const auto definition = {
       text,
       geo,
       vector,
+      key,
       command
           ->add_option("--predicate", options->predicates,
                        "An IRI, or a name with a stored or well-known prefix; may be repeated. "
-                       "Without it the index covers all predicates")
+                       "Without it a search index covers all predicates")
           ->allow_extra_args(false),
       command
           ->add_option("--analyzer", options->analyzer,
@@ -71,8 +76,10 @@ Status CheckIndexWords(const CLI::App& command, const IndexOptions& options) {
   }
   if (options.dry_run && !creates && options.verb != "drop")
     return InvalidArgument("only `index create` and `index drop` take --dry-run");
-  if (creates && !options.text && !options.geo && !options.vector)
-    return InvalidArgument("`index create` needs one of --text, --geo and --vector");
+  if (creates && !options.text && !options.geo && !options.vector && !options.key)
+    return InvalidArgument("`index create` needs one of --text, --geo and --vector, or else --key");
+  if (options.key && options.predicates.empty())
+    return InvalidArgument("a key index needs --predicate");
   if (options.vector && !options.dimensions)
     return InvalidArgument("a vector index needs --dimensions");
   if (const double length = options.mean_length.value_or(1);
@@ -95,7 +102,8 @@ int RunIndexWords(const CLI::App& command, const IndexOptions& options) {
 void AddIndexCommand(CLI::App* app, const AddCommonOptions& common, CommandRunners* runners) {
   const auto options = std::make_shared<IndexOptions>();
   CLI::App* const command = app->add_subcommand(
-      "index", "Manage the indexes for text, spatial and vector search (docs/indexes.md)");
+      "index",
+      "Manage the indexes for keys, and for text, spatial and vector search (docs/indexes.md)");
   common(command, &options->common);
   command
       ->add_option(

@@ -45,7 +45,13 @@ std::string IndexOptionsText(const nlohmann::json& index) {
 
 bool IsIndexBuilt(const nlohmann::json& object) { return RealAt(object, "progress", -1) >= 1; }
 
+bool IsKeyIndexInProgress(const nlohmann::json& index) {
+  return TextAt(index, "kind") == "key" && index.contains("progress") && !IsIndexBuilt(index);
+}
+
 std::string IndexProgressText(const nlohmann::json& index) {
+  if (IsKeyIndexInProgress(index))
+    return StrCat("building ", TextAt(index, "name"), ", ", IndexPercentText(index), "\n");
   std::string text;
   for (const nlohmann::json& node : ArrayAt(index, "nodes")) {
     if (IsIndexBuilt(node)) continue;
@@ -73,7 +79,10 @@ void PrintIndexes(const nlohmann::json& list) {
   }
   PrintTable(std::cout, rows);
   for (const nlohmann::json& index : list) std::cerr << IndexProgressText(index);
-  if (!list.empty()) ReportSilentIndexNodes(list.front(), "the figures leave it out");
+  const auto surveyed = std::find_if(list.begin(), list.end(), [](const nlohmann::json& index) {
+    return index.contains("unknown");
+  });
+  if (surveyed != list.end()) ReportSilentIndexNodes(*surveyed, "the figures leave it out");
 }
 
 void PrintIndexVerification(const nlohmann::json& page) {
@@ -87,6 +96,11 @@ void PrintIndexVerification(const nlohmann::json& page) {
   }
   PrintTable(std::cout, rows);
   for (const nlohmann::json& node : ArrayAt(page, "nodes")) {
+    if (node.contains("stale_entries")) {
+      std::cerr << "quadraft: " << TextAt(node, "stale_entries")
+                << " entries have outlived their quads; they change no answer, and a new build "
+                   "removes them\n";
+    }
     for (const nlohmann::json& problem : ArrayAt(node, "problems")) {
       if (!problem.is_string()) continue;
       std::cerr << "quadraft: node " << TextAt(node, "node") << ": " << problem.get<std::string>()

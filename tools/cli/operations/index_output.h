@@ -9,6 +9,7 @@ namespace quadraft::cli {
 
 // Returns true if `object` has the member "progress" with the value 1.
 bool IsIndexBuilt(const nlohmann::json& object);
+bool IsKeyIndexInProgress(const nlohmann::json& index);
 // Returns one line for each node that has not built the index yet.
 std::string IndexProgressText(const nlohmann::json& index);
 

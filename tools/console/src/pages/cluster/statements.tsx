@@ -6,7 +6,7 @@ import { useStoredPrefixes } from "../../api/prefixes";
 import type * as api from "../../api/types";
 import { ActionButton, changes, type Action } from "../../ui/action";
 import { bytes, count, duration } from "../../ui/format";
-import { shortenAll } from "../../ui/prefixes";
+import { shorten, shortenAll } from "../../ui/prefixes";
 import { PolledSection } from "./polled_section";
 import { QueryText } from "./queries";
 import { Cell, Row, Table } from "./table";
@@ -43,6 +43,23 @@ const reset: Action = {
   },
 };
 
+const predicateFigures = figures.filter(([title]) => ["Calls", "Total time", "Between nodes"].includes(title));
+const predicateColumns = [{ title: "Predicate" }, ...predicateFigures.map(([title]) => ({ title, number: true })), { title: "Key index" }];
+
+function Predicates({ costs }: { costs: api.PredicateCost[] }): JSX.Element {
+  return (
+    <Table label="Predicates of these statements" columns={predicateColumns}>
+      {costs.map(({ predicate, counts, key_index: index }) => (
+        <Row key={predicate}>
+          <Cell wide><code class="breaks" title={predicate}>{shorten(predicate)}</code></Cell>
+          {predicateFigures.map(([title, text]) => <Cell key={title} title={title} number>{text(counts)}</Cell>)}
+          <Cell title="Key index">{index === "advised" ? <span class="attention">would pay</span> : (index ?? "–")}</Cell>
+        </Row>
+      ))}
+    </Table>
+  );
+}
+
 export function Statements(): JSX.Element {
   useStoredPrefixes();
   const [order, setOrder] = useState("time");
@@ -72,6 +89,7 @@ export function Statements(): JSX.Element {
             Queries that differ only in variable names and constants count as one statement. The list has the first {rowsMax} of all datasets.
             {page.approximate && " It may omit a costlier one."}
           </p>
+          {page.predicates?.length ? <Predicates costs={page.predicates} /> : null}
         </>
       )}
     </>

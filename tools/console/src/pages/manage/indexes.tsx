@@ -16,7 +16,7 @@ import { iriIn } from "../explore/search";
 
 const everyMs = 3000;
 const dimensionsMax = 4096;
-const kinds: Record<IndexKind, string> = { text: "Text", geo: "Places", vector: "Vectors" };
+const kinds: Record<IndexKind, string> = { text: "Text", geo: "Places", vector: "Vectors", key: "Keys" };
 const columns = [{ title: "Name" }, { title: "Kind" }, { title: "Predicates" }, { title: "Built" }, { title: "Size", number: true }, { title: "Actions", hidden: true }];
 
 function pathOf(name: string): string {
@@ -37,6 +37,7 @@ function definitionIn(values: FormData): IndexDefinition {
   const common = { kind, predicates: textOf(values, "predicates").split(/\s+/).filter(Boolean).map(predicateIn) };
   if (kind === "text") return { ...common, analyzer: textOf(values, "analyzer") as IndexDefinition["analyzer"], fold_accents: values.has("fold_accents") };
   if (kind === "geo") return { ...common, relations: values.has("relations") };
+  if (kind === "key") return common;
   return { ...common, dimensions: Number(textOf(values, "dimensions")), metric: textOf(values, "metric") as IndexDefinition["metric"] };
 }
 
@@ -47,7 +48,7 @@ function Fields() {
     <div class="fields" onChange={changed}>
       <TextField name="name" label="Name" hint="Use letters, digits, - and _." required />
       <ChoiceField name="kind" label="Kind" value={kind} choices={Object.entries(kinds).map(([value, text]) => ({ value, text }))} />
-      <LinesField name="predicates" label="Predicates" value="" hint="Write one on each line, such as rdfs:label or a full IRI. Without any, the index covers all predicates." />
+      <LinesField name="predicates" label="Predicates" value="" hint={`Write one on each line, such as rdfs:label or a full IRI. ${kind === "key" ? "A look-up of their objects then asks only the shards that have them." : "Without any, the index covers all predicates."}`} />
       {kind === "text" && <ChoiceField name="analyzer" label="Analyzer" choices={choicesOf(["words", "stems", "keyword"])} hint="stems also finds other forms of a word, and keyword takes each whole text as one word." />}
       {kind === "text" && <CheckFields name="fold_accents" label="Options" choices={["Ignore accents"]} />}
       {kind === "geo" && <CheckFields name="relations" label="Options" choices={["Compute relations such as geo:sfWithin"]} />}
@@ -65,7 +66,8 @@ const create: Action = {
   run: async (values) => {
     const name = textOf(values, "name");
     const { status } = await send("PUT", pathOf(name), { body: JSON.stringify(definitionIn(values)) });
-    return status === 201 ? `The index ${name} was created. Searches can use it while it is built.` : `The index ${name} exists already.`;
+    if (status !== 201) return `The index ${name} exists already.`;
+    return `The index ${name} was created. ${textOf(values, "kind") === "key" ? "Queries use it once it is built." : "Searches can use it while it is built."}`;
   },
 };
 

@@ -1,0 +1,24 @@
+// The stage of an update that keeps key indexes (docs/adr/0067-key-indexes.md). An entry lies in
+// another shard than its quad, so the stage makes a transaction of each update that writes an
+// indexed predicate. PartsWithCounts then adds the entries, which keeps them out of all counts.
+#ifndef QUADRAFT_NODE_UPDATE_KEY_STAGE_H_
+#define QUADRAFT_NODE_UPDATE_KEY_STAGE_H_
+
+#include <cstddef>
+#include <memory>
+
+#include "node/update/mutations.h"
+#include "node/update/write_stage.h"
+
+namespace quadraft::node {
+
+// An update that empties graphs deletes up to so many entries itself. If there are more, they stay
+// until a new build has replaced the index.
+inline constexpr size_t kClearedEntriesMax = 65'536;
+
+// `parts` must outlive the stage.
+std::shared_ptr<WriteStage> NewKeyStage(const Mutations::Parts& parts);
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_UPDATE_KEY_STAGE_H_

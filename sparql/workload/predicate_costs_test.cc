@@ -1,0 +1,55 @@
+#include "sparql/workload/predicate_costs.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "sparql/parser/parser.h"
+
+namespace quadraft::sparql {
+namespace {
+
+ShapeReport::Row RowOf(const std::string& where, ShapeCounts counts) {
+  const Query query = ParseQuery("PREFIX : <urn:> SELECT * { " + where + " }").value();
+  return {.counts = counts, .shape = DescribeShape(query)};
+}
+
+TEST(PredicateCosts, ShapeCountsOnceForEachOfItsPredicates) {
+  const std::vector<PredicateCost> costs = CostsByPredicate(
+      {.rows = {RowOf("?s :knows ?o . ?o :knows/:name ?n", {.time_us = 5, .moved_bytes = 100}),
+                RowOf("?s :name ?n ; ?p ?o", {.time_us = 7, .moved_bytes = 10})}});
+  ASSERT_EQ(costs.size(), 2u);
+  EXPECT_EQ(costs[0].iri, "urn:name");
+  EXPECT_EQ(costs[0].counts, (ShapeCounts{.time_us = 12, .moved_bytes = 110}));
+  EXPECT_EQ(costs[1].iri, "urn:knows");
+  EXPECT_EQ(costs[1].counts, (ShapeCounts{.time_us = 5, .moved_bytes = 100}));
+}
+
+TEST(PredicateCosts, LookUpHasItsObjectAsTheOnlyConstant) {
+  const auto looked_up = [](const std::string& where) {
+    std::string iris;
+    for (const PredicateCost& cost : CostsByPredicate({.rows = {RowOf(where, {.calls = 1})}}))
+      iris += cost.lookups.calls > 0 ? cost.iri : "";
+    return iris;
+  };
+  EXPECT_EQ(looked_up("?s :id 'x' ; :name ?n ; a :Person"), "urn:id");
+  EXPECT_EQ(looked_up("?s :id 'x' ; :active true"), "");
+  EXPECT_EQ(looked_up(":a :id 'x'"), "");
+  EXPECT_EQ(looked_up("?s :id+ 'x'"), "");
+  EXPECT_EQ(looked_up("?s :id ?k"), "");
+}
+
+TEST(PredicateCosts, IndexPaysForFrequentSelectiveLookUpsOverManyNodes) {
+  const auto pays = [](ShapeCounts lookups, size_t cover_nodes) {
+    return KeyIndexWouldPay({.lookups = lookups}, {.time_us = 1000}, cover_nodes);
+  };
+  EXPECT_TRUE(pays({.calls = 100, .time_us = 50, .rows = 100}, 3));
+  EXPECT_FALSE(pays({.calls = 100, .time_us = 50, .rows = 100}, 2));
+  EXPECT_FALSE(pays({.calls = 99, .time_us = 50, .rows = 99}, 3));
+  EXPECT_FALSE(pays({.calls = 100, .time_us = 49, .rows = 100}, 3));
+  EXPECT_FALSE(pays({.calls = 100, .time_us = 50, .rows = 1000}, 3));
+}
+
+}  // namespace
+}  // namespace quadraft::sparql
