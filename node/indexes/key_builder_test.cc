@@ -67,6 +67,9 @@ TEST(KeyIndex, QueriesHaveTheSameAnswersAndReadFewerNodes) {
   };
   const Case cases[] = {
       {"?n { ?s :id 'k3' ; :name ?n }", "n3", 2},
+      {"* { ?s :id 'k1' ; :name ?n }", "urn:s1,n1", 2},
+      {"* { ?s :id 'k1' ; :name ?n } LIMIT 5", "urn:s1,n1", 2},
+      {"?n { ?s :id 'k1' ; :name ?n } ORDER BY ?n", "n1", 2},
       {"?s { ?s :id 'k3' } LIMIT 1", "urn:s3", 2},
       {"?g ?s { GRAPH ?g { ?s :id 'k3' } }", "urn:g,urn:t", 3},
       {"?n { ?s :id 'k3' OPTIONAL { ?s :name ?n } }", "n3", 2},

@@ -97,6 +97,7 @@ class DistributedPlanner {
   void PlanExists(Pattern* tested, const Demand& of_left, KeySources keys, Relation* left);
   Relation PlanFilteredJoin(OwnedPattern node, Demand demand, KeySources keys, JoinUse use);
   void PlanOperands(bool moves, OpenJoin* join);
+  bool SuppliesNothing(const Relation& relation, const OpenJoin& join) const;
   size_t NextOperand(const OpenJoin& join, const KeySources& keys) const;
   void SupplyOperands(size_t number, OpenJoin* join);
   void Supply(const VarSet& wanted, const Demand& demand, Relation* central, KeySources* keys);

@@ -66,7 +66,7 @@ std::vector<size_t> ShardsOfPattern(const ShardSource& shards, const Pattern& pa
     if (all.size() == shards.shard_count()) return false;
     const bool is_star = IsDistributive(shards.partitioner(), part);
     for (const auto& [shard, keys] :
-         TargetsOf(shards, is_star ? StageOf(shards.partitioner(), part) : Stage()))
+         TargetsOf(shards, is_star ? LocatedStageOf(shards, part) : Stage()))
       all.insert(shard);
     return false;
   });

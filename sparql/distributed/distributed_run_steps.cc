@@ -88,7 +88,7 @@ Status DistributedRun::BeginFetch(const JoinStep& step) {
     if (exact) keys[variable] = source;
   }
   const bool by_node = !nodes.empty() && std::ranges::count(nodes, 0) == 0;
-  const Stage stage = StageOf(shards.partitioner(), *step.pattern);
+  const Stage stage = LocatedStageOf(shards, *step.pattern);
   const KeyChoice choice =
       ChooseKeysToSend(step.columns, stage.center, step.rows_without_keys, keys,
                        by_node ? std::set(nodes.begin(), nodes.end()).size() : shards.shard_count(),

@@ -199,7 +199,7 @@ std::optional<Stage> TakeStreamedFragment(const GatherOptions& options, Query* q
   VarSet columns = Intersection(visible, DemandOfAnswer(*query).variables);
   // Rows that may go to disk need a column.
   if (columns.empty() && !visible.empty()) columns = {visible.front()};
-  Stage stage = StageOf(partitioner, *slot);
+  Stage stage = LocatedStageOf(*options.shards, *slot);
   stage.slot = slot;
   stage.pattern = NewProjection(std::make_unique<Pattern>(std::move(*slot)), columns);
   *slot = {.kind = PatternKind::kValues, .value_variables = std::move(columns)};

@@ -17,6 +17,9 @@ namespace {
 
 // An operand with at most so many rows comes next without estimates of the others.
 constexpr double kObviousRowsMax = 100;
+// An operand with more rows is fetched first only if its values leave at most this share of
+// another.
+constexpr double kAlwaysFetchedRowsMax = 256, kRestrictedShareMax = 0.5;
 
 // Appends the pairs of variables that a condition requires to be equal.
 void AddEqualities(const Expression& condition, std::vector<std::pair<Var, Var>>* pairs) {
@@ -209,9 +212,30 @@ void DistributedPlanner::PlanOperands(bool moves, OpenJoin* join) {
     if (moves && SplitStar(*operand, keys, join)) continue;
     Relation& relation = join->relations.emplace_back(
         PlanPattern(std::move(operand), join->demand, std::move(keys)));
-    if (moves && mover_.CollectIfSmall(&relation, join->demand))
+    if (moves && !SuppliesNothing(relation, *join) &&
+        mover_.CollectIfSmall(&relation, join->demand))
       SupplyOperands(join->relations.size() - 1, join);
   }
+}
+
+// Rows that restrict no other operand would only be sent back to the sites, and as texts. The mover
+// still collects them if that is cheapest.
+bool DistributedPlanner::SuppliesNothing(const Relation& relation, const OpenJoin& join) const {
+  const auto is_central = [](const Relation& one) { return one.central; };
+  if (setting_.strategy != JoinStrategy::kByCost || setting_.estimate == nullptr ||
+      relation.rows <= kAlwaysFetchedRowsMax || relation.needs_keys ||
+      join.relations.size() + join.waiting.size() == 1 ||
+      std::ranges::any_of(join.relations, is_central))
+    return false;
+  const Equalities equalities = EqualitiesIn(join.conditions);
+  KeySources keys = join.keys;
+  for (const Var variable : Certain(*relation.pattern))
+    keys.try_emplace(variable, KeySource{.count = relation.DistinctOf(variable)});
+  return std::ranges::all_of(join.waiting, [&](const OwnedPattern& operand) {
+    return FirstRows(*operand, WithEqualKeys(keys, equalities), /*guesses=*/false) >
+           kRestrictedShareMax *
+               FirstRows(*operand, WithEqualKeys(join.keys, equalities), /*guesses=*/false);
+  });
 }
 
 size_t DistributedPlanner::NextOperand(const OpenJoin& join, const KeySources& keys) const {

@@ -80,7 +80,7 @@ const StageEstimate& StarEstimates::Keep(const Hash128& key, const Pattern& star
 
 std::optional<StageEstimate> StarEstimates::Of(const Pattern& star, bool asks) {
   if (const ShardSource& shards = *options_.shards; shards.located_keys() != nullptr) {
-    if (const auto buckets = LocatedBucketsOf(shards, StageOf(shards.partitioner(), star))) {
+    if (const auto buckets = LocatedStageOf(shards, star).buckets) {
       const double subjects = std::max(1.0, static_cast<double>(buckets->size()));
       return StageEstimate{subjects, std::vector<double>(InScope(star).size(), subjects)};
     }

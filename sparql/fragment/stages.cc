@@ -13,7 +13,6 @@ Stage StageOf(const Partitioner& partitioner, const Pattern& fragment) {
     if (const std::optional<StarCenter> center = CenterOf(partitioner, *star)) {
       if (center->variable() != nullptr) stage.center = *center->variable();
       stage.family = center->family;
-      stage.star = star;
     }
     if (stage.family || star->children.size() != 1) return stage;
   }

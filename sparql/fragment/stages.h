@@ -56,8 +56,9 @@ struct Stage {
   std::optional<std::vector<rdf::Term>> subjects;
   // If this is set, only the shards of this family of predicates are asked.
   std::optional<uint32_t> family;
-  // If this is set, each solution of the fragment comes from solutions of this star.
-  const Pattern* star = nullptr;
+  // If this is set, key indexes have named a bucket for each subject that may have solutions, and
+  // only those shards are asked.
+  std::optional<std::vector<uint32_t>> buckets = std::nullopt;
   // If there are any, a shard sends only the rows in which one of them is no subject of its own.
   // Such a stage is the first child of a join. That is the first child of a union, whose second
   // child is the fragment that finds the other solutions (ADR 0029).

@@ -24,20 +24,23 @@ Status Spool(std::string page, Exchange::Unit* unit) {
 
 }  // namespace
 
-std::optional<std::vector<uint32_t>> LocatedBucketsOf(const ShardSource& shards,
-                                                      const Stage& stage) {
+Stage LocatedStageOf(const ShardSource& shards, const Pattern& fragment) {
+  Stage stage = StageOf(shards.partitioner(), fragment);
   const LocatedKeys* const located = shards.located_keys();
-  if (located == nullptr || stage.star == nullptr || stage.subjects) return std::nullopt;
-  return BucketsOfStar(*stage.star, [located](const rdf::Term& predicate, const rdf::Term& object) {
-    const auto found = located->find({predicate, object});
-    return found == located->end() ? nullptr : &found->second;
-  });
+  if (located == nullptr || !stage.family || stage.subjects) return stage;
+  // Only a star has a family, and only patterns with one child stand above it.
+  stage.buckets =
+      BucketsOfStar(fragment, [located](const rdf::Term& predicate, const rdf::Term& object) {
+        const auto found = located->find({predicate, object});
+        return found == located->end() ? nullptr : &found->second;
+      });
+  return stage;
 }
 
 FragmentTargets TargetsOf(const ShardSource& shards, const Stage& stage) {
   FragmentTargets targets;
-  if (const auto buckets = LocatedBucketsOf(shards, stage)) {
-    for (const uint32_t bucket : *buckets) targets[shards.ShardOfBucket(bucket)] = nullptr;
+  if (stage.buckets) {
+    for (const uint32_t bucket : *stage.buckets) targets[shards.ShardOfBucket(bucket)] = nullptr;
     return targets;
   }
   const auto add = [&](const std::optional<rdf::Term>& subject) {

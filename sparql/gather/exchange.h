@@ -33,9 +33,8 @@ namespace quadraft::sparql {
 // The shards that are to run a fragment, each with its page of keys or with null.
 using FragmentTargets = std::map<size_t, std::shared_ptr<const std::string>>;
 
-// Returns a bucket for each subject that may have solutions of a stage, if key indexes tell them.
-std::optional<std::vector<uint32_t>> LocatedBucketsOf(const ShardSource& shards,
-                                                      const Stage& stage);
+// Does what StageOf does, and adds the buckets that key indexes have located.
+Stage LocatedStageOf(const ShardSource& shards, const Pattern& fragment);
 // Returns the shards that can have solutions of a stage, without keys.
 FragmentTargets TargetsOf(const ShardSource& shards, const Stage& stage);
 

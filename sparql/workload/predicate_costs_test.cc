@@ -11,7 +11,7 @@ namespace quadraft::sparql {
 namespace {
 
 ShapeReport::Row RowOf(const std::string& where, ShapeCounts counts) {
-  const Query query = ParseQuery("PREFIX : <urn:> SELECT * { " + where + " }").value();
+  const Query query = ParseQuery("PREFIX : <urn:> SELECT * { " + where + " }", {}).value();
   return {.counts = counts, .shape = DescribeShape(query)};
 }
 

@@ -20,7 +20,7 @@ import statistics
 import time
 import typing
 
-from harness import CONNECTION_ERRORS, QUERY_HEADERS, Arguments, Cluster, Failure, await_quiet, require, run_checks, say
+from harness import CONNECTION_ERRORS, QUERY_HEADERS, Arguments, Cluster, Failure, Json, await_quiet, require, run_checks, say
 from lib.six_nodes import ASKED_NODE, found_without_moves
 from lib.suites import QUIET_SECONDS_MAX, Cost, generate, measure, queries_of
 from peers.answers import difference
@@ -93,19 +93,22 @@ def summarize(title: str, rows: list[Comparison]) -> None:
         say(line)
 
 
-def report_predictions(suite: str, queries: dict[str, str], six: Cluster) -> None:
-    """Compares the time that EXPLAIN expects with that of the same run."""
+def plan_of(six: Cluster, query: str, parameters: str = "") -> Json:
+    """Returns the root of the query's plan, or an empty object if the query fails."""
+    answer = six.attempt(ASKED_NODE, "POST", f"/sparql?explain=json{parameters}", query, QUERY_HEADERS | {"Accept": "*/*"})
+    return json.loads(answer.text) if answer.status == 200 else {}
+
+
+def report_predictions(suite: str, queries: dict[str, str], unseen: dict[str, Json], six: Cluster) -> None:
+    """Compares the time of a run with what was expected before the first run, and with what it expects itself."""
     six.text(ASKED_NODE, "PUT", "/settings/query-pushdown", "true")
-    factors = []
-    for query in queries.values():
-        answer = six.attempt(ASKED_NODE, "POST", "/sparql?explain=json", query, QUERY_HEADERS | {"Accept": "*/*"})
-        plan = json.loads(answer.text) if answer.status == 200 else {}
-        if plan.get("expected_seconds") and plan["ms"]:
-            ratio = 1000 * plan["expected_seconds"] / plan["ms"]
-            factors.append(max(ratio, 1 / ratio))
-    if factors:
-        say(f"{suite}: the predicted times of {len(factors)} queries are off by a factor of "
-            f"{statistics.median(factors):.1f} by the median, and at worst {max(factors):.1f}")
+    runs = {name: plan_of(six, query) for name, query in queries.items()}
+    for when, plans in ("before their first run", unseen), ("after earlier runs", runs):
+        ratios = [1000 * plan["expected_seconds"] / runs[name]["ms"]
+                  for name, plan in plans.items() if plan.get("expected_seconds") and runs[name].get("ms")]
+        if factors := [max(ratio, 1 / ratio) for ratio in ratios]:
+            say(f"  the predicted times of {len(factors)} queries {when} are off by a factor of "
+                f"{statistics.median(factors):.1f} by the median, and at worst {max(factors):.1f}")
 
 
 def compare(
@@ -158,8 +161,9 @@ def run_suite(options: argparse.Namespace, suite: str, one: Cluster, six: Cluste
     for cluster in (one, six):
         cluster.load(data)
     await_quiet(one.pids() + six.pids(), options.settle)
+    unseen = {name: plan_of(six, query, "&estimate=true") for name, query in queries.items()}
     failures = compare(options, suite, queries, one, six)
-    report_predictions(suite, queries, six)
+    report_predictions(suite, queries, unseen, six)
     return failures
 
 
