@@ -63,7 +63,8 @@ constexpr Schema kSchemas[] = {
      "evicted:ShapeCounts shapes:QueryShape[] predicates?:PredicateCost[]"},
     {"PredicateCost",
      "The sum of the listed shapes that have a predicate. `lookups` counts the calls whose only "
-     "constant is its object. `key_index` says that some dataset has such an index, or that one "
+     "constant is its object, and that return all matches. `key_index` says that some dataset has "
+     "such an index, or that one "
      "would pay.",
      "predicate:string counts:ShapeCounts lookups:integer key_index?:'exists'|'advised'"},
     {"QueryShape",

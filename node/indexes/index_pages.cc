@@ -76,13 +76,15 @@ double IndexProgress(const proto::IndexFigures& figures) {
          kIndexProgressSteps;
 }
 
-std::string IndexListJson(std::span<const StoredIndex> indexes, const IndexReplies* figures,
-                          const std::function<double(uint64_t number)>& key_progress) {
+std::string IndexListJson(
+    std::span<const StoredIndex> indexes, const IndexReplies* figures,
+    const std::function<std::optional<double>(uint64_t number)>& key_progress) {
   IndexPage list = IndexPage::array();
   for (const StoredIndex& index : indexes) {
     IndexPage page = IndexDefinitionJson(index.definition);
     if (index.definition.kind == search::IndexKind::kKey) {
-      if (key_progress) page["progress"] = key_progress(index.number);
+      if (key_progress) page["progress"] = key_progress(index.number).value_or(1);
+      if (key_progress && !key_progress(index.number)) page["unused"] = true;
     } else if (figures != nullptr) {
       AddIndexFigures(index.number, *figures, &page);
     }

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -22,9 +23,10 @@ using IndexReplies = std::map<NodeId, IndexReply>;
 double IndexProgress(const proto::IndexFigures& figures);
 
 // `figures` has the answers to FIGURES, or is null if the page is to have only the definitions.
-// `key_progress` stands in for it for key indexes.
-std::string IndexListJson(std::span<const StoredIndex> indexes, const IndexReplies* figures,
-                          const std::function<double(uint64_t number)>& key_progress = nullptr);
+// `key_progress` stands in for it for key indexes, and gives nullopt for an unused one.
+std::string IndexListJson(
+    std::span<const StoredIndex> indexes, const IndexReplies* figures,
+    const std::function<std::optional<double>(uint64_t number)>& key_progress = nullptr);
 // `followed` has the answers to FOLLOW.
 std::string IndexChangeJson(const search::IndexDefinition& definition,
                             const IndexReplies& followed);

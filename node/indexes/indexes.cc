@@ -179,6 +179,7 @@ StatusOr<std::optional<search::IndexDefinition>> Indexes::CheckCreation(
   if (old != nullptr && request.IsFulfilledBy(old->definition)) return old->definition;
   QR_RETURN_IF_ERROR(CheckNotRestoring(context_.records()));
   QR_RETURN_IF_ERROR(stored.CheckRoomFor(request.definition));
+  if (request.definition.kind == search::IndexKind::kKey) QR_RETURN_IF_ERROR(keys_.CheckCanBuild());
   if (context_.resources.check_room) QR_RETURN_IF_ERROR(context_.resources.check_room());
   return std::nullopt;
 }
@@ -212,8 +213,12 @@ Task<StatusOr<std::string>> Indexes::Drop(std::string name, bool dry_run, Princi
   if (const StoredIndex* const old = stored.Find(name); dry_run)
     co_return DryRunOfIndexDrop(name, old == nullptr ? nullptr : &old->definition).Json();
   RecordPlan drop = [&]() -> StatusOr<RecordChanges> {
-    QR_RETURN_IF_ERROR(IndexRecords(context_.records(), stored.dataset()).CheckExists(name));
-    return IndexRemoval(context_.records(), name, stored.dataset());
+    const IndexRecords present(context_.records(), stored.dataset());
+    QR_RETURN_IF_ERROR(present.CheckExists(name));
+    RecordChanges changes = IndexRemoval(context_.records(), name, stored.dataset());
+    if (const StoredIndex* const index = present.Find(name))
+      keys_.AddRetirement(index->number, &changes);
+    return changes;
   };
   QR_CO_RETURN_IF_ERROR(co_await ChangeRecords(context_, std::move(drop)));
   const IndexReplies followed = co_await AwaitFollowers();

@@ -40,8 +40,28 @@ KeyBuilder::KeyBuilder(const FeatureContext& context)
                     .step = [this](JobRun& run) { return Step(run); }});
 }
 
-double KeyBuilder::ProgressOf(uint64_t index_number) const {
-  if (!indexes_.are_kept()) return 1;
+Status KeyBuilder::CheckCanBuild() const {
+  for (const Shards::Part& part : context_.shards.all()) {
+    QR_RETURN_IF_ERROR(Annotate(context_.shards.CheckMajority(part.id),
+                                "nothing was done: a key index needs all shards"));
+  }
+  return OkStatus();
+}
+
+void KeyBuilder::AddRetirement(uint64_t index_number, RecordChanges* changes) const {
+  for (const auto& [id, build] : builds_.all()) {
+    if (build.ok() && build->index_number() == index_number) changes->push_back(Retiring(id));
+  }
+}
+
+txn::RecordChange KeyBuilder::Retiring(const std::string& id) const {
+  Record build = builds_.all().at(id).value();
+  build.set_state(Record::RETIRED);
+  return builds_.Replacing(id, build);
+}
+
+std::optional<double> KeyBuilder::ProgressOf(uint64_t index_number) const {
+  if (!indexes_.are_kept()) return std::nullopt;
   double progress = 0;
   for (const auto& [id, build] : builds_.all()) {
     if (!build.ok() || build->index_number() != index_number ||
@@ -142,11 +162,7 @@ Task<Status> KeyBuilder::Reconcile() {
       const std::string id = absl::BytesToHexString(context_.env.Secret(kBuildIdBytes));
       changes.push_back(builds_.Replacing(id, build));
     }
-    for (const std::string& id : differences.obsolete) {
-      Record build = *builds_.all().at(id);
-      build.set_state(Record::RETIRED);
-      changes.push_back(builds_.Replacing(id, build));
-    }
+    for (const std::string& id : differences.obsolete) changes.push_back(Retiring(id));
     return changes;
   };
   co_return co_await ChangeRecords(context_, std::move(plan));

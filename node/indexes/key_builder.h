@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,9 +24,16 @@ class KeyBuilder {
  public:
   explicit KeyBuilder(const FeatureContext& context);
 
-  // Returns how far the index with this number is built, from 0 to 1. A classic cluster has nothing
-  // to build, because each of its nodes holds all shards.
-  double ProgressOf(uint64_t index_number) const;
+  // Returns how far the index with this number is built, from 0 to 1. Returns nullopt in a classic
+  // cluster, which has nothing to build because each of its nodes holds all shards.
+  std::optional<double> ProgressOf(uint64_t index_number) const;
+
+  // Returns Unavailable if a shard is known to be lost. The build could not end, and would make the
+  // updates of other shards fail meanwhile.
+  Status CheckCanBuild() const;
+  // Adds the changes that stop updates from writing the entries of an index. A drop makes them
+  // itself, because the job may be waiting for a lost shard.
+  void AddRetirement(uint64_t index_number, RecordChanges* changes) const;
 
   // Compares the entries with the quads, and has the index built again if they differ. It gives up
   // soon after `wanted` has returned false.
@@ -45,6 +53,7 @@ class KeyBuilder {
   // Returns the id of the build that needs the next step, or the empty text.
   std::string NextBuild() const;
   bool HasWork() const;
+  txn::RecordChange Retiring(const std::string& id) const;
 
   Task<StatusOr<Duration>> Step(JobRun& run);
   Task<Status> Reconcile();

@@ -25,7 +25,8 @@ TEST(KeyIndex, LookUpAsksOnlyTheNodesOfTheKeyAndOfItsSubject) {
   EXPECT_EQ(bed.reads.size(), 2u);
   EXPECT_EQ(bed.Select("?s { ?s :id 'unknown' }"), "");
   EXPECT_EQ(bed.reads.size(), 1u);
-  for (const char* const text : {"?s { ?s :id 'k7' }", "?n { ?s :id 'k7' ; :name ?n }"}) {
+  for (const char* const text :
+       {"?s { ?s :id 'k7' }", "?s { ?s :id 'k7' } LIMIT 1", "?n { ?s :id 'k7' ; :name ?n }"}) {
     const std::string plan = bed.Query(text, "explain=text").body;
     EXPECT_NE(plan.find("key index keys 1, shards 1"), std::string::npos) << plan;
   }
@@ -159,6 +160,29 @@ TEST(KeyIndex, DropRemovesAllEntries) {
   EXPECT_EQ(bed.Missed(0, 5), 0);
 }
 
+TEST(KeyIndex, LostShardStopsOnlyItsOwnKeysAndADropFreesThemAtOnce) {
+  Bed bed;
+  bed.CreateAndAwait();
+  const std::string subject = bed.cluster.SubjectIn(0);
+  const auto refused_writes = [&] {
+    int refused = 0;
+    for (int i = 0; i < 30; ++i) refused += bed.client.Insert(StrCat(subject, " :id ", i)) != 200;
+    return refused;
+  };
+  bed.cluster.process(bed.cluster.directory().shards[4].voters.front()).Crash();
+  bed.cluster.world().RunFor(seconds(10));
+  const int refused = refused_writes();
+  EXPECT_GT(refused, 0);
+  EXPECT_LT(refused, 15);
+  const http::Response created =
+      bed.client.Ask("PUT", "/indexes/names", R"({"kind": "key", "predicates": ["urn:name"]})");
+  EXPECT_EQ(created.status, 503);
+  EXPECT_NE(created.body.find("needs all shards"), std::string::npos) << created.body;
+  bed.Must("DELETE", "/indexes/ids");
+  EXPECT_EQ(bed.Builds().at(0).state(), proto::KeyBuildRecord::RETIRED);
+  EXPECT_EQ(refused_writes(), 0);
+}
+
 TEST(KeyIndex, BuildUnderWritesSurvivesTheLossOfItsLeader) {
   Bed bed({.nodes = 6, .shards = 6, .replicas = 3});
   bed.Insert(Bed::People(0, 100));
@@ -268,7 +292,11 @@ TEST(KeyIndex, QueryStatisticsAdviseIt) {
   EXPECT_EQ(before[0]["key_index"], "advised");
   EXPECT_FALSE(before[1].contains("key_index"));
   bed.CreateAndAwait();
-  EXPECT_EQ(bed.Must("GET", "/queries/shapes")["predicates"][0]["key_index"], "exists");
+  bed.Must("DELETE", "/queries/shapes");
+  bed.Select("?s { ?s :id 'k1' }");
+  const nlohmann::json after = bed.Must("GET", "/queries/shapes")["predicates"].at(0);
+  EXPECT_EQ(after["key_index"], "exists");
+  EXPECT_GT(after["counts"]["moved_bytes"], 0);
 }
 
 TEST(KeyIndex, ClassicClusterKeepsOnlyTheDefinition) {
@@ -283,7 +311,7 @@ TEST(KeyIndex, ClassicClusterKeepsOnlyTheDefinition) {
   ASSERT_EQ(client.Insert(":a :id 1"), 200);
   cluster.world().RunFor(seconds(10));
   EXPECT_EQ(cluster.Select(NodeId{1}, "SELECT ?s { ?s <urn:id> 1 }"), "urn:a\n");
-  EXPECT_NE(client.Ask("GET", "/indexes").body.find("\"progress\":1"), std::string::npos);
+  EXPECT_NE(client.Ask("GET", "/indexes").body.find("\"unused\":true"), std::string::npos);
   for (const Shards::Part& part : cluster.node(NodeId{1})->shards().all())
     EXPECT_EQ(part.shard->state().internal_content().quads, 0u);
 }

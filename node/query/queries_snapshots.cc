@@ -171,6 +171,7 @@ void Queries::NoteSnapshot(const sparql::Query& query, const DatasetView& conten
                            Answering& a) {
   if (a.writer.notes().audited) a.writer.notes().read = GraphsReadBy(query, content.rights.get());
   a.at = content.at;
+  a.copied_bytes += content.copied_bytes;
   a.moment = content.moment;
   // A transaction's own writes must stay out of the node's caches.
   if (std::exchange(a.transaction, nullptr) != nullptr) return;

@@ -24,6 +24,7 @@ struct Queries::Answering {
   Duration queued{0};  // In the admission queue.
   // What the query has exchanged with remote shards. It is null if the query has read none.
   std::shared_ptr<sparql::ShapeCounts> moved = nullptr;
+  uint64_t copied_bytes = 0;
   Timestamp at = request.at;
   std::shared_ptr<const ReadMoment> moment = nullptr;
   std::shared_ptr<TransactionScope> transaction = nullptr;
@@ -35,6 +36,7 @@ struct Queries::Answering {
   sparql::ShapeCounts Counts(Duration took, bool failed) const {
     sparql::ShapeCounts counts = moved != nullptr ? *moved : sparql::ShapeCounts();
     counts.calls = 1;
+    counts.moved_bytes += copied_bytes;
     counts.errors = failed ? 1 : 0;
     counts.time_us = counts.max_time_us =
         static_cast<uint64_t>(took / std::chrono::microseconds(1));

@@ -88,11 +88,15 @@ Task<std::optional<ReadSnapshot>> CrossShardSnapshots::TakeCopy(
   auto view = sparql::ViewOfQuads(*quads, at);
   if (!view.ok()) co_return std::nullopt;
   SIM_SOMETIMES(true, "read-of-copied-quads");
-  co_return ReadSnapshot{.at = at,
-                         .dataset = {.view = *std::move(view),
-                                     .digest = DigestOfMoment(at),
-                                     .quads = quads->size(),
-                                     .exact = false}};
+  DatasetView copy{.view = *std::move(view),
+                   .digest = DigestOfMoment(at),
+                   .quads = quads->size(),
+                   .exact = false};
+  for (const auto& [subject, predicate, object, graph] : *quads) {
+    copy.copied_bytes +=
+        subject.value.size() + predicate.value.size() + object.value.size() + graph.value.size();
+  }
+  co_return ReadSnapshot{.at = at, .dataset = std::move(copy)};
 }
 
 }  // namespace quadraft::node

@@ -64,9 +64,9 @@ class ExplainedQuery : public GatheredQuery, public std::enable_shared_from_this
                           .time = time_,
                           .own_time = time_,
                           .estimated = options_.limits.estimate_only};
-    if (options_.shards->located_keys() != nullptr)
-      root.children.push_back(LineOfKeyIndex(*options_.shards, root.estimated));
     query_->Describe(&root);
+    if (options_.shards->located_keys() != nullptr)
+      root.children.insert(root.children.begin(), LineOfKeyIndex(*options_.shards, root.estimated));
     if (learned_time_) root.expected_time = learned_time_;
     for (const ReportedOperator& child : root.children)
       root.own_time -= std::min(root.own_time, child.time);

@@ -25,6 +25,14 @@ std::vector<std::string> IrisIn(std::string_view text) {
   return iris;
 }
 
+// The rows of ASK, LIMIT, DISTINCT and aggregates, which are subqueries in a shape, do not tell how
+// many quads have matched. No IRI has a space.
+bool ReturnsAllMatches(std::string_view text) {
+  const auto has = [text](std::string_view word) { return text.find(word) != text.npos; };
+  return !text.starts_with("ASK") && !has(" ASK ") && !has(" LIMIT ") && !has(" DISTINCT ") &&
+         text.find("SELECT ", text.find("{ ")) == text.npos;
+}
+
 // With further constants, the counts do not tell which of them has selected the rows.
 std::string LookedUpPredicateOf(const QueryShape& shape) {
   std::set<std::string> predicates;
@@ -32,7 +40,7 @@ std::string LookedUpPredicateOf(const QueryShape& shape) {
     if (subject == kConstant) return "";
     if (object == kConstant) predicates.insert(predicate);
   }
-  if (predicates.size() != 1 || shape.truncated) return "";
+  if (predicates.size() != 1 || shape.truncated || !ReturnsAllMatches(shape.text)) return "";
   const std::vector<std::string> iris = IrisIn(*predicates.begin());
   const bool is_plain = iris.size() == 1 && iris.front().size() + 2 == predicates.begin()->size();
   return is_plain ? iris.front() : "";

@@ -14,7 +14,8 @@ struct PredicateCost {
   std::string iri;
   // A shape counts in full for each of its predicates.
   ShapeCounts counts = {};
-  // These are the shapes whose only constant is an object of this predicate.
+  // These are the shapes whose only constant is an object of this predicate, and that return all
+  // of their matches.
   ShapeCounts lookups = {};
 };
 

@@ -40,6 +40,16 @@ TEST(PredicateCosts, LookUpHasItsObjectAsTheOnlyConstant) {
   EXPECT_EQ(looked_up("?s :id ?k"), "");
 }
 
+TEST(PredicateCosts, QueryThatHidesItsNumberOfMatchesIsNoLookUp) {
+  for (const std::string text :
+       {"ASK { ?s :id 1 }", "SELECT (COUNT(*) AS ?n) { ?s :id 1 }",
+        "SELECT ?s { ?s :id 1 } LIMIT 1", "SELECT DISTINCT ?n { ?s :id 1 ; :name ?n }"}) {
+    const QueryShape shape = DescribeShape(ParseQuery("PREFIX : <urn:> " + text, {}).value());
+    const auto costs = CostsByPredicate({.rows = {{.counts = {.calls = 1}, .shape = shape}}});
+    EXPECT_EQ(costs.at(0).lookups.calls, 0u) << shape.text;
+  }
+}
+
 TEST(PredicateCosts, IndexPaysForFrequentSelectiveLookUpsOverManyNodes) {
   const auto pays = [](ShapeCounts lookups, size_t cover_nodes) {
     return KeyIndexWouldPay({.lookups = lookups}, {.time_us = 1000}, cover_nodes);

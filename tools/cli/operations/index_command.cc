@@ -110,6 +110,8 @@ Task<int> CreateIndex(Env& env, ClusterClient& client, const IndexOptions& optio
   if (options.wait.no_wait) {
     std::cout << (options.key ? " exists" : " is in use")
               << "; `quadraft index list` shows how far it is built.\n";
+  } else if (build.index.contains("unused")) {
+    std::cout << " exists, but only an elastic cluster builds and uses it.\n";
   } else {
     std::cout << " is built.\n";
   }

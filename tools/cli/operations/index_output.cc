@@ -30,6 +30,7 @@ std::string IndexPredicatesText(const nlohmann::json& index) {
 }
 
 std::string IndexOptionsText(const nlohmann::json& index) {
+  if (index.contains("unused")) return "unused in a classic cluster";
   if (index.contains("dimensions"))
     return StrCat(TextAt(index, "dimensions"), " dimensions, ", TextAt(index, "metric"));
   if (!index.contains("analyzer")) return TextAt(index, "relations") == "true" ? "relations" : "-";
