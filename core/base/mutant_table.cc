@@ -465,7 +465,7 @@ constexpr Planted kPlanted[] = {
      "elastic"},
     {"range-read-twice",
      "what a dead replica has sent or counted is taken again from the next replica",
-     "elastic", "move"},
+     "elastic", "", "//sparql/distributed:planted_bugs_test"},
     {"read-before-applied",
      "a read is answered at its index although that is not applied yet (Raft thesis, section "
      "6.4, step 4)",

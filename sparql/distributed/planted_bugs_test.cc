@@ -55,6 +55,29 @@ TEST_F(PlannerBugsTest, CoverReadsEachShardOnce) {
   EXPECT_NE(Ask(kEdges), "n\r\n4094\r\n");
 }
 
+TEST(StreamBugsTest, NextReplicaRepeatsNoQuad) {
+  const auto listed_rows = [] {
+    std::vector<rdf::Quad> quads;
+    quads.reserve(2000);
+    for (int i = 0; i < 2000; ++i) {
+      const rdf::Term node = rdf::Term::Iri(StrCat("urn:n", i));
+      quads.push_back({node, rdf::Term::Iri("urn:p"), node, {}});
+    }
+    const auto shards = std::make_shared<MemoryShards>(
+        quads, ShardLayout{.local = 0, .rows_per_answer = 100, .fails_one_in = 5});
+    const std::string rows = shards
+                                 ->Answer(ParseQuery("SELECT * { ?s ?p ?o }", {}).value(),
+                                          shards->Options(), ResultFormat::kCsv)
+                                 .value();
+    EXPECT_GT(shards->failovers(), 0u);
+    return std::ranges::count(rows, '\n') - 1;
+  };
+  EXPECT_EQ(listed_rows(), 2000);
+  SetActiveMutants({"range-read-twice"});
+  EXPECT_GT(listed_rows(), 2000);
+  SetActiveMutants({});
+}
+
 // The guest's questions show whether the plan has used the estimates of another user.
 TEST_F(PlannerBugsTest, CachedEstimatesRevealNoHiddenGraph) {
   const auto questions_of_guest = [this](bool after_owner) {
