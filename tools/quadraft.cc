@@ -191,6 +191,7 @@ void AddQueries(CLI::App* app, quadraft::cli::QueriesOptions* options) {
       ->check(CLI::IsMember({"time", "calls", "errors", "rows", "moved", "spilled"}));
   queries->add_option("--limit", options->limit, "shapes: how many to show (default: 20)")->check(CLI::Range(1, 200));
   queries->add_flag("--reset", options->reset, "shapes: set the counts of all nodes to zero");
+  queries->add_flag("--predicates", options->predicates, "shapes: add the listed shapes up by predicate")->excludes("--reset");
   queries->add_option("--output,-o", options->output, "table or json")
       ->capture_default_str()->check(CLI::IsMember({"table", "json"}));
 }

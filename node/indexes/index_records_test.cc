@@ -55,7 +55,7 @@ TEST_F(IndexRecordsTest, WrongDefinitionsAreRefusedWithTheReason) {
   const std::pair<const char*, const char*> cases[] = {
       {"", "JSON object"},
       {"[]", "JSON object"},
-      {R"({"kind": "txt"})", R"("text", "geo" or "vector")"},
+      {R"({"kind": "txt"})", R"("text", "geo", "vector" or "key")"},
       {R"({"kind": "text", "name": "b"})", "another name"},
       {R"({"kind": "text", "predicate": "urn:p"})", "no field"},
       {R"({"kind": "text", "predicates": "urn:p"})", "array of IRIs"},

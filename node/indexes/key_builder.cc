@@ -110,11 +110,13 @@ KeyBuilder::Differences KeyBuilder::FindDifferences() const {
   return differences;
 }
 
-// Queries wait for a new build, whereas a retired one only takes space.
+// Queries wait for a new build, whereas a retired one only takes space. A record that cannot be
+// read may come from a later release, and stays as it is.
 std::string KeyBuilder::NextBuild() const {
   std::string retired;
   for (const auto& [id, build] : builds_.all()) {
-    if (!build.ok() || build->state() == Record::RETIRED) {
+    if (!build.ok()) continue;
+    if (build->state() == Record::RETIRED) {
       retired = id;
     } else if (build->state() != Record::READY) {
       return id;
@@ -137,7 +139,7 @@ Task<StatusOr<Duration>> KeyBuilder::Step(JobRun& run) {
   const std::string id = NextBuild();
   if (id.empty() || !run.goes_on()) co_return Duration(0);
   const StatusOr<Record> record = builds_.all().at(id);
-  if (!record.ok() || record->state() == Record::RETIRED) {
+  if (record->state() == Record::RETIRED) {
     QR_CO_RETURN_IF_ERROR(co_await Remove(id, run));
   } else if (record->state() == Record::ANNOUNCED) {
     QR_CO_RETURN_IF_ERROR(co_await Fence(PatternsOfKeys(*record)));
@@ -205,8 +207,8 @@ Task<Status> KeyBuilder::VisitEntriesOf(const KeyBuild& build, ChangesRequest re
     co_return true;
   };
   // Only a read of a single pattern uses an index.
-  for (txn::ReadPattern& pattern : PatternsOfKeys(build.record())) {
-    request.patterns.assign(1, std::move(pattern));
+  for (const txn::ReadPattern& pattern : PatternsOfKeys(build.record())) {
+    request.patterns.assign(1, pattern);
     QR_CO_RETURN_IF_ERROR((co_await quads_.VisitBatches(request, add)).status());
   }
   if (entries.empty()) co_return OkStatus();

@@ -118,6 +118,7 @@ int RunQueries(const QueriesOptions& options) {
     if (options.reset && ranks) return Complain(InvalidArgument("--reset clears all shapes, so it takes neither --sort nor --limit")), 2;
     return RunFlow(options.common, [&](Env& env) { return ShowQueryShapes(env, *endpoints, options); });
   }
+  if (options.predicates) return Complain(InvalidArgument("--predicates applies only to `quadraft queries shapes`")), 2;
   if (ranks || options.reset) return Complain(InvalidArgument("--sort, --limit and --reset apply only to `quadraft queries shapes`")), 2;
   if (options.all) return RunFlow(options.common, [&](Env& env) { return ListOfAllMembers(env, *endpoints, options); });
   if (options.verb == "list") return RunFlow(options.common, [&](Env& env) { return List(env, *endpoints, options); });

@@ -49,29 +49,28 @@ std::vector<std::string> ShapeCells(const json& shape) {
           length("joins")};
 }
 
-void PrintPredicateCosts(const json& predicates) {
-  if (predicates.empty()) return;
+void PrintPredicateCosts(const json& report) {
   std::vector<std::vector<std::string>> rows = {
       {"CALLS", "LOOKUPS", "TOTAL_MS", "MOVED", "KEY_INDEX", "PREDICATE"}};
-  std::string advice;
-  for (const json& predicate : predicates) {
+  for (const json& predicate : ArrayAt(report, "predicates")) {
     const json counts = CountsAt(predicate, "counts");
-    const std::string iri = StrCat("<", TextAt(predicate, "predicate"), ">");
-    const std::string index =
-        predicate.contains("key_index") ? TextAt(predicate, "key_index") : "-";
     rows.push_back(
         {TextAt(counts, "calls"), TextAt(predicate, "lookups"),
          MicrosecondsAsMs(NumberAt(counts, "time_us")),
-         counts.contains("moved_bytes") ? SizeText(NumberAt(counts, "moved_bytes")) : "-", index,
-         iri});
-    if (index != "advised") continue;
-    StrAppend(&advice, "Look-ups by ", Printable(iri),
-              " ask many nodes for few rows. If its objects are keys, give it an index with "
-              "`quadraft index create NAME --key --predicate IRI`.\n");
+         counts.contains("moved_bytes") ? SizeText(NumberAt(counts, "moved_bytes")) : "-",
+         predicate.contains("key_index") ? TextAt(predicate, "key_index") : "-",
+         StrCat("<", TextAt(predicate, "predicate"), ">")});
   }
-  std::cout << "\n";
   PrintTable(std::cout, rows);
-  std::cout << advice;
+}
+
+void AdviseKeyIndexes(const json& report) {
+  for (const json& predicate : ArrayAt(report, "predicates")) {
+    if (TextAt(predicate, "key_index") != "advised") continue;
+    std::cerr << "quadraft: look-ups by <" << Printable(TextAt(predicate, "predicate"))
+              << "> ask many nodes for few rows; `quadraft index create NAME --key --predicate "
+                 "IRI` would make them ask two\n";
+  }
 }
 
 // The texts follow the table, because most of them are longer than a line.
@@ -98,7 +97,6 @@ void PrintQueryShapes(const json& report) {
   }
   if (TextAt(report, "approximate") == "true")
     std::cout << "The ranking is approximate: an unlisted shape may cost more than the last one.\n";
-  PrintPredicateCosts(ArrayAt(report, "predicates"));
 }
 
 // Prints one line for each reason, since a large cluster may lack hundreds of nodes.
@@ -156,7 +154,8 @@ Task<int> ShowQueryShapes(Env& env, std::vector<std::string> endpoints,
     std::cout << "The counts of " << Quantity(NumberAt(*report, "nodes"), "node")
               << " were reset.\n";
   } else {
-    PrintQueryShapes(*report);
+    options.predicates ? PrintPredicateCosts(*report) : PrintQueryShapes(*report);
+    AdviseKeyIndexes(*report);
   }
   const json& missing = ArrayAt(*report, "missing");
   ComplainOfMissingNodes(missing);

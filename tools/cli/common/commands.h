@@ -105,6 +105,8 @@ struct QueriesOptions {
   std::string sort;
   uint64_t limit = 0;
   bool reset = false;
+  // The shapes are added up by predicate.
+  bool predicates = false;
   // One node is asked for the queries of all members.
   bool all = false;
   // This is the member on which the query to cancel runs, or 0 for the node of the endpoint.
