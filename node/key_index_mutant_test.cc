@@ -1,5 +1,6 @@
 // Kills the planted bugs of key indexes. Each schedule returns how many quads a look-up misses,
 // which must be none without the bug and some with it.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <functional>
@@ -169,6 +170,27 @@ TEST(KeyIndexMutants, LargeClearLeadsToNewBuildWithoutAGap) {
   }
   bed.AwaitBuilds(1);
   EXPECT_EQ(bed.Entries(), 5u);
+}
+
+TEST(KeyIndexMutants, LargeClearSucceedsAndWarnsIfNoNewBuildCanBeRequested) {
+  Bed bed;
+  bed.Insert(StrCat("GRAPH :g { ", Bed::People(0, 10), "}"));
+  bed.CreateAndAwait();
+  sim::SimNetwork& network = bed.cluster.world().network();
+  const uint64_t tap = network.AddTap([&](NodeId from, NodeId to, Channel channel, auto payload) {
+    if (!Bed::IsCall(channel, payload, RpcMethod::kRecords)) return;
+    network.Cut(from, to);
+    bed.cluster.world().After(Duration(0), [&network, from, to] { network.Heal(from, to); });
+  });
+  ResetSimPoints([](std::string_view point, int) { return point == "cleared-entries-stay"; });
+  EXPECT_EQ(bed.Update("DROP GRAPH :g")["deleted"], 20);
+  ResetSimPoints(nullptr);
+  network.RemoveTap(tap);
+  EXPECT_THAT(bed.cluster.process(bed.asked).log(),
+              testing::Contains(testing::HasSubstr("`quadraft index verify NAME` removes them")));
+  EXPECT_EQ(bed.Verify(), "0 compared, 0 missing, 10 stale");
+  bed.AwaitBuilds(1);
+  EXPECT_EQ(bed.Entries(), 0u);
 }
 
 TEST(KeyIndexMutants, VerifyFindsMissingEntriesAndRepairsThem) {

@@ -20,6 +20,7 @@
 
 #include "core/base/task.h"
 #include "node/cluster/record_cache.h"
+#include "node/cluster/record_changes.h"
 #include "node/feature/context.h"
 
 namespace quadraft::node {
@@ -27,16 +28,8 @@ namespace quadraft::node {
 // Like FeatureContext::Freshen, and also returns Unavailable while the cluster is being restored.
 Task<Status> FreshenWithData(const FeatureContext& context, std::string_view feature);
 
-using RecordChanges = std::vector<txn::RecordChange>;
-
-// Makes the changes that `plan` derives from the present records, all or none. If the condition of
-// one fails, this brings the records up to date and calls `plan` again. Nothing is written if that
-// fails, or if its changes would leave all records as they are.
-using RecordPlan = std::function<StatusOr<RecordChanges>()>;
+// These two are ChangeByPlan and PlanOfEdit with the deadline of a feature's step.
 Task<Status> ChangeRecords(const FeatureContext& context, RecordPlan plan);
-
-// Does the same for one record. `edit` gets its value, or nullopt if there is none.
-using RecordEdit = std::function<Status(std::optional<std::string>* value)>;
 Task<Status> ChangeRecord(const FeatureContext& context, std::string name, RecordEdit edit);
 
 // Writes or removes a record whatever its value is.

@@ -9,7 +9,7 @@
 
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
-#include "node/cluster/cluster_metadata.h"
+#include "node/cluster/record_changes.h"
 #include "node/query/key_indexes.h"
 #include "node/txn/changes.h"
 
@@ -82,14 +82,17 @@ class KeyStage final : public WriteStage {
     return write.update.key_builds == indexes_.InUse();
   }
 
-  // After a failure the entries stay until `index verify` finds them. They change no answer.
   Task<void> Finish(StagedWrite& write, StatusOr<proto::MutationResponse>* response) override {
     if (!response->ok()) co_return;
     const MonotonicTime deadline = parts_.env.clock().Now() + kMarkStaleTimeout;
     for (const std::string& id : write.stale_key_builds) {
-      Status marked = co_await MarkStale(id, deadline);
-      while (absl::IsAborted(marked) && (co_await parts_.shards.system().Freshen(deadline)).ok())
-        marked = co_await MarkStale(id, deadline);
+      const Status marked = co_await MarkStale(id, deadline);
+      if (marked.ok()) continue;
+      // The update has committed and the entries change no answer, so the client gets no error.
+      parts_.env.Log(LogLevel::kWarning,
+                     StrCat("a key index keeps the entries of emptied graphs, because no new "
+                            "build could be requested: ",
+                            Message(marked), "; `quadraft index verify NAME` removes them"));
     }
   }
 
@@ -118,17 +121,17 @@ class KeyStage final : public WriteStage {
     co_return entries;
   }
 
-  Task<Status> MarkStale(std::string id, MonotonicTime deadline) {
-    const txn::RecordTable& records = parts_.shards.system().state().records();
-    const std::string name = StrCat(kKeyBuildRecords, id);
-    const std::string* const value = records.Find(name);
-    if (value == nullptr) co_return OkStatus();
-    QR_CO_ASSIGN_OR_RETURN(proto::KeyBuildRecord record, DecodeKeyBuild(id, *value));
-    if (record.has_stale_entries()) co_return OkStatus();
-    record.set_has_stale_entries(true);
-    std::vector<txn::RecordChange> changes = {
-        {name, record.SerializeAsString(), records.FingerprintOf(name)}};
-    co_return co_await parts_.metadata->Change(std::move(changes), deadline);
+  Task<Status> MarkStale(const std::string& id, MonotonicTime deadline) {
+    RecordEdit mark = [id](std::optional<std::string>* value) -> Status {
+      if (!*value) return OkStatus();
+      QR_ASSIGN_OR_RETURN(proto::KeyBuildRecord record, DecodeKeyBuild(id, **value));
+      record.set_has_stale_entries(true);
+      *value = record.SerializeAsString();
+      return OkStatus();
+    };
+    Shard& system = parts_.shards.system();
+    RecordPlan plan = PlanOfEdit(system, StrCat(kKeyBuildRecords, id), std::move(mark));
+    return ChangeByPlan(*parts_.metadata, system, std::move(plan), deadline);
   }
 
   const Mutations::Parts& parts_;
