@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/cord.h"
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "node/cluster/record_changes.h"
@@ -51,14 +52,17 @@ class KeyStage final : public WriteStage {
   Task<StatusOr<Next>> Apply(StagedWrite& write) override {
     const KeyBuilds& builds = *write.update.key_builds;
     Evaluated& done = *write.result;
+    const auto is_written = [&done](const KeyBuild& build) { return MayWriteKeys(build, done); };
     if (write.update.route != UpdateRoute::kCrossShard) {
-      const auto is_written = [&done](const KeyBuild& build) { return MayWriteKeys(build, done); };
       const bool widens =
           std::ranges::any_of(builds, is_written) && !QR_MUTANT("object-index-lags");
       co_return widens ? Next::kWiden : Next::kProceed;
     }
     done.key_builds = write.update.key_builds;
-    if (!done.clear) co_return Next::kProceed;
+    if (!done.clear) {
+      if (std::ranges::any_of(builds, is_written)) NoteLostShard(write);
+      co_return Next::kProceed;
+    }
     for (const KeyBuild& build : builds) {
       if (!MayEmptyKeys(build, *done.clear)) continue;
       auto entries = co_await EntriesEmptiedBy(build, *done.clear, write.at);
@@ -83,6 +87,8 @@ class KeyStage final : public WriteStage {
   }
 
   Task<void> Finish(StagedWrite& write, StatusOr<proto::MutationResponse>* response) override {
+    if (absl::IsUnavailable(response->status()) && !write.lost_key_shard.ok())
+      *response = write.lost_key_shard;
     if (!response->ok()) co_return;
     const MonotonicTime deadline = parts_.env.clock().Now() + kMarkStaleTimeout;
     for (const std::string& id : write.stale_key_builds) {
@@ -97,6 +103,22 @@ class KeyStage final : public WriteStage {
   }
 
  private:
+  // The news of a loss may be out of date, so it only explains an attempt that has failed.
+  void NoteLostShard(StagedWrite& write) {
+    const Shards& shards = parts_.shards;
+    std::map<size_t, Status> lost;
+    for (size_t i = 0; i < shards.size(); ++i) {
+      Status majority = shards.CheckMajority(shards.part(i).id);
+      if (!majority.ok()) lost.emplace(i, std::move(majority));
+    }
+    const txn::WriteSet& writes = write.result->effect.writes;
+    for (const auto* const quads : {&writes.inserts, &writes.deletes}) {
+      write.lost_key_shard.Update(
+          CheckShardsOfEntries(*write.update.key_builds, *quads, shards.map(), lost));
+    }
+    if (!write.lost_key_shard.ok()) write.unfinished.push_back(this);
+  }
+
   // Returns nullopt if there are too many. The clear locks its graphs, so this read needs no lock.
   Task<StatusOr<std::optional<std::vector<rdf::Quad>>>> EntriesEmptiedBy(
       const KeyBuild& build, const txn::GraphClear& clear, Timestamp at) {
@@ -139,6 +161,27 @@ class KeyStage final : public WriteStage {
 };
 
 }  // namespace
+
+Status CheckShardsOfEntries(const KeyBuilds& builds, const std::vector<rdf::Quad>& quads,
+                            const ShardMap& shards, const std::map<size_t, Status>& errors) {
+  if (errors.empty()) return OkStatus();
+  for (const rdf::Quad& quad : quads) {
+    for (const KeyBuild& build : builds) {
+      if (!build.Covers(quad)) continue;
+      const auto found = errors.find(shards.Of(build.EntryOf(quad)));
+      if (found == errors.end()) continue;
+      const Status& error = found->second;
+      Status explained(error.code(), StrCat(Message(error),
+                                            "; the update needs that shard for the key index of <",
+                                            quad.predicate.value, ">, unless you drop that index"));
+      error.ForEachPayload([&explained](absl::string_view type, const absl::Cord& payload) {
+        explained.SetPayload(type, payload);
+      });
+      return explained;
+    }
+  }
+  return OkStatus();
+}
 
 std::shared_ptr<WriteStage> NewKeyStage(const Mutations::Parts& parts) {
   return std::make_shared<KeyStage>(parts);

@@ -48,6 +48,8 @@ struct StagedWrite {
   std::optional<proto::MutationResponse> extras = std::nullopt;
   // The builds of key indexes in which the update leaves entries behind.
   std::vector<std::string> stale_key_builds = {};
+  // This is an error if one of its entries lies in a shard that is known to be lost.
+  Status lost_key_shard = OkStatus();
 };
 
 class WriteStage {

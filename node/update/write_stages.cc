@@ -9,6 +9,7 @@
 #include "core/rdf/internal_graph.h"
 #include "node/auth/graph_use.h"
 #include "node/auth/readable_graphs.h"
+#include "node/query/key_indexes.h"
 #include "node/update/dot_writes.h"
 #include "node/update/key_stage.h"
 #include "node/update/prepared_commit.h"
@@ -130,7 +131,9 @@ Status CheckRoomOfShards(const std::vector<rdf::Quad>& inserts, const Mutations:
     if (const auto found = full.find(shards.map().Of(inserts[i])); found != full.end())
       return found->second;
   }
-  return OkStatus();
+  const std::shared_ptr<const KeyBuilds> builds = KeyIndexes(shards).InUse();
+  return builds == nullptr ? OkStatus()
+                           : CheckShardsOfEntries(*builds, inserts, shards.map(), full);
 }
 
 }  // namespace
