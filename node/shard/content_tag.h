@@ -73,7 +73,7 @@ struct DatasetView {
   bool allows_searches = true;
   // This is the exact digest of a local `view` before rights were applied. Only Queries sets it.
   std::optional<Hash128> version = std::nullopt;
-  // If `view` is a copy of a few remote quads, their terms have this size.
+  // The node has exchanged so many bytes with others to copy quads or the entries of key indexes.
   uint64_t copied_bytes = 0;
   static DatasetView Of(const store::GraphState& state) {
     return {state.LatestView(), state.content_digest(), state.quad_count()};

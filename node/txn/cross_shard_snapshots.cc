@@ -125,17 +125,8 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeWanted(Wanted wanted,
     const Timestamp start = past ? HistoryStartIn(shards_.system().state().records()) : at;
     if (at < start) co_return HistoryGone(at, start);
     std::shared_ptr<const KeyLocations> located;
-    // Older records might still have an index that the updates up to `at` no longer write.
-    if (const auto lookups_at = std::exchange(wanted.key_lookups, nullptr);
-        lookups_at != nullptr &&
-        (oracle_.HasAppliedAsOf(at) || QR_MUTANT("dropped-key-index-used"))) {
-      KeyLookups lookups = lookups_at(at);
-      located = co_await LocateKeys(lookups, at, deadline);
-      if (located != nullptr && !lookups.selective.empty())
-        wanted.selective = std::move(lookups.selective);
-    }
-    if (const auto selective = std::exchange(wanted.selective, {}); !selective.empty()) {
-      std::optional<ReadSnapshot> copy = co_await TakeCopy(selective, located.get(), at, deadline);
+    if (wanted.key_lookups != nullptr || !wanted.selective.empty()) {
+      std::optional<ReadSnapshot> copy = co_await LocateAndCopy(wanted, at, deadline, &located);
       if (copy) co_return *std::move(copy);
     }
     const MonotonicTime until = std::min(deadline, env_.clock().Now() + kAttemptTimeout);
@@ -157,6 +148,7 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeWanted(Wanted wanted,
           .past = past.has_value(), .stale = wanted.stale, .located = std::move(located)};
       auto taken = co_await WithRemote(*std::move(views), asked.remote, at, reads,
                                        opens_all || asks_all, options);
+      if (taken.ok()) taken->dataset.copied_bytes = wanted.copied_bytes;
       if (taken.ok()) co_return taken;
       failed = taken.status();
     }

@@ -141,6 +141,8 @@ class CrossShardSnapshots {
     bool stale;
     std::vector<txn::ReadPattern> selective;
     KeyLookupsAt key_lookups = nullptr;
+    // This becomes DatasetView::copied_bytes.
+    uint64_t copied_bytes = 0;
   };
 
   // The shards that a reader looks at.
@@ -159,14 +161,16 @@ class CrossShardSnapshots {
   Task<StatusOr<ShardViews>> LocalViews(std::vector<ShardRef> shards, Timestamp at,
                                         std::shared_ptr<const txn::Footprint> locks,
                                         MonotonicTime deadline);
-  // These three are in selective_snapshots.cc. The first returns a snapshot that has only the quads
-  // of `selective`, or nullopt if there are too many, if all their shards are local, or if anything
-  // fails. The second returns null in the same cases.
-  Task<std::optional<ReadSnapshot>> TakeCopy(const std::vector<txn::ReadPattern>& selective,
-                                             const KeyLocations* located, Timestamp at,
-                                             MonotonicTime deadline);
+  // These three are in selective_snapshots.cc. The first takes `key_lookups` and `selective` out
+  // of `wanted`, so that only one attempt pays for them. It returns a snapshot that has only the
+  // quads of `selective`, or nullopt if there are too many, if all their shards are local, or if
+  // anything fails. The second returns null in the same cases.
+  Task<std::optional<ReadSnapshot>> LocateAndCopy(Wanted& wanted, Timestamp at,
+                                                  MonotonicTime deadline,
+                                                  std::shared_ptr<const KeyLocations>* located);
   Task<std::shared_ptr<const KeyLocations>> LocateKeys(const KeyLookups& lookups, Timestamp at,
-                                                       MonotonicTime deadline);
+                                                       MonotonicTime deadline,
+                                                       uint64_t* copied_bytes);
   Duration CopyTimeout(MonotonicTime deadline) const;
   // These four are in stale_snapshots.cc.
   std::optional<ReadSnapshot> ReuseWhole(const std::vector<txn::ReadPattern>& reads, Duration bound,

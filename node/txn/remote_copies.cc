@@ -27,6 +27,7 @@ Status AppendCopiedQuads(const proto::ShardReadAnswer& answer, std::vector<rdf::
 struct RemoteShards::Copy {
   std::vector<rdf::Quad> quads;
   size_t nodes_left = 0;
+  uint64_t moved_bytes = 0;
   bool failed = false;
   // This ends with the last answer or with the first failure.
   TaskGroup outcome;
@@ -34,7 +35,7 @@ struct RemoteShards::Copy {
 
 Task<std::optional<std::vector<rdf::Quad>>> RemoteShards::CopyQuads(
     const std::vector<ShardRef>& shards, const std::vector<txn::ReadPattern>& patterns,
-    Timestamp at, Duration timeout) {
+    Timestamp at, Duration timeout, uint64_t* moved_bytes) {
   // Any number makes ReplicasToAsk prefer near nodes.
   const RemoteRead reading{.number = 1, .at = at};
   std::vector<std::vector<NodeId>> candidates;
@@ -66,6 +67,7 @@ Task<std::optional<std::vector<rdf::Quad>>> RemoteShards::CopyQuads(
     tasks_.Spawn(CopyFrom(node, std::move(read), timeout, copy));
   }
   co_await copy->outcome.Wait();
+  *moved_bytes += copy->moved_bytes;
   if (copy->failed) co_return std::nullopt;
   // The rows of an answer then have the same order whichever replicas have served it.
   std::ranges::sort(copy->quads);
@@ -74,7 +76,9 @@ Task<std::optional<std::vector<rdf::Quad>>> RemoteShards::CopyQuads(
 
 Task<void> RemoteShards::CopyFrom(NodeId node, proto::ShardRead read, Duration timeout,
                                   std::shared_ptr<Copy> copy) {
+  if (node != self_) copy->moved_bytes += read.ByteSizeLong();
   const Answer answer = co_await AskNode(node, std::move(read), timeout);
+  if (node != self_ && answer.ok()) copy->moved_bytes += answer->ByteSizeLong();
   if (absl::IsDeadlineExceeded(answer.status())) Avoid(node);
   if (copy->failed) co_return;
   copy->failed =

@@ -92,10 +92,11 @@ class RemoteShards {
 
   // Returns the quads of `shards` that match `patterns`, with one request to each node of a cover.
   // Returns nullopt if a node has too many (ShardReadService::kCopiedQuadsMax), or does not answer
-  // within `timeout`. It tries no other replica, and leaves nothing open.
+  // within `timeout`. It tries no other replica, and leaves nothing open. It adds the size of
+  // what it has exchanged with other nodes to *moved_bytes, even if it returns nullopt.
   Task<std::optional<std::vector<rdf::Quad>>> CopyQuads(
       const std::vector<ShardRef>& shards, const std::vector<txn::ReadPattern>& patterns,
-      Timestamp at, Duration timeout);
+      Timestamp at, Duration timeout, uint64_t* moved_bytes);
 
   // An older program evaluates some expressions differently, so the reader accepts only its quads
   // and never its rows. Until the upgrade is finalized, a reader therefore opens its shards first,

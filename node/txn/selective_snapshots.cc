@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "node/txn/cross_shard_snapshots.h"
 #include "sparql/update/view_of_quads.h"
@@ -40,7 +41,8 @@ Duration CrossShardSnapshots::CopyTimeout(MonotonicTime deadline) const {
 
 Task<std::shared_ptr<const KeyLocations>> CrossShardSnapshots::LocateKeys(const KeyLookups& lookups,
                                                                           Timestamp at,
-                                                                          MonotonicTime deadline) {
+                                                                          MonotonicTime deadline,
+                                                                          uint64_t* copied_bytes) {
   const auto is_local = [](const Shards::Part& part) { return part.shard->serves_own_reads(); };
   if (lookups.keys.empty() || std::ranges::all_of(shards_.all(), is_local)) co_return nullptr;
   const Partitioner partitioner = shards_.partitioner();
@@ -50,7 +52,7 @@ Task<std::shared_ptr<const KeyLocations>> CrossShardSnapshots::LocateKeys(const 
   Asked asked = ShardsOf(patterns);
   asked.TreatAllAsRemote(shards_);
   const auto entries =
-      co_await remote_.CopyQuads(asked.remote, patterns, at, CopyTimeout(deadline));
+      co_await remote_.CopyQuads(asked.remote, patterns, at, CopyTimeout(deadline), copied_bytes);
   if (!entries) co_return nullptr;
   const auto located = std::make_shared<KeyLocations>();
   located->generation = partitioner.generation();
@@ -69,12 +71,22 @@ Task<std::shared_ptr<const KeyLocations>> CrossShardSnapshots::LocateKeys(const 
   co_return located;
 }
 
-Task<std::optional<ReadSnapshot>> CrossShardSnapshots::TakeCopy(
-    const std::vector<txn::ReadPattern>& selective, const KeyLocations* located, Timestamp at,
-    MonotonicTime deadline) {
-  if (!oracle_.has_marks() || SIM_MAYBE("few-quads-not-copied")) co_return std::nullopt;
+Task<std::optional<ReadSnapshot>> CrossShardSnapshots::LocateAndCopy(
+    Wanted& wanted, Timestamp at, MonotonicTime deadline,
+    std::shared_ptr<const KeyLocations>* located) {
+  const KeyLookupsAt lookups_at = std::exchange(wanted.key_lookups, nullptr);
+  std::vector<txn::ReadPattern> selective = std::exchange(wanted.selective, {});
+  // Older records might still have an index that the updates up to `at` no longer write.
+  if (lookups_at != nullptr &&
+      (oracle_.HasAppliedAsOf(at) || QR_MUTANT("dropped-key-index-used"))) {
+    KeyLookups lookups = lookups_at(at);
+    *located = co_await LocateKeys(lookups, at, deadline, &wanted.copied_bytes);
+    if (*located != nullptr && !lookups.selective.empty()) selective = std::move(lookups.selective);
+  }
+  if (selective.empty() || !oracle_.has_marks() || SIM_MAYBE("few-quads-not-copied"))
+    co_return std::nullopt;
   Asked asked;
-  if (const auto positions = LocatedShards(selective, located, shards_)) {
+  if (const auto positions = LocatedShards(selective, located->get(), shards_)) {
     for (const size_t position : *positions) asked.remote.push_back(shards_.part(position).ref());
   } else {
     asked = ShardsOf(selective);
@@ -82,8 +94,10 @@ Task<std::optional<ReadSnapshot>> CrossShardSnapshots::TakeCopy(
     asked.TreatAllAsRemote(shards_);
   }
   std::optional<std::vector<rdf::Quad>> quads(std::in_place);
-  if (!asked.remote.empty())
-    quads = co_await remote_.CopyQuads(asked.remote, selective, at, CopyTimeout(deadline));
+  if (!asked.remote.empty()) {
+    quads = co_await remote_.CopyQuads(asked.remote, selective, at, CopyTimeout(deadline),
+                                       &wanted.copied_bytes);
+  }
   if (!quads) co_return std::nullopt;
   auto view = sparql::ViewOfQuads(*quads, at);
   if (!view.ok()) co_return std::nullopt;
@@ -91,11 +105,8 @@ Task<std::optional<ReadSnapshot>> CrossShardSnapshots::TakeCopy(
   DatasetView copy{.view = *std::move(view),
                    .digest = DigestOfMoment(at),
                    .quads = quads->size(),
-                   .exact = false};
-  for (const auto& [subject, predicate, object, graph] : *quads) {
-    copy.copied_bytes +=
-        subject.value.size() + predicate.value.size() + object.value.size() + graph.value.size();
-  }
+                   .exact = false,
+                   .copied_bytes = wanted.copied_bytes};
   co_return ReadSnapshot{.at = at, .dataset = std::move(copy)};
 }
 
