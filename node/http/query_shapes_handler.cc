@@ -37,7 +37,7 @@ HttpAnswer SurveyQueryShapes(const Call& call) {
   QR_CO_ASSIGN_OR_RETURN(const sparql::ShapeReport report,
                          co_await call.Get<ClusterShapes>().Survey(std::move(nodes), options));
   if (options.reset) co_return JsonTextResponse(ShapeResetJson(report));
-  co_return JsonTextResponse(ShapeReportJson(report, reads_all, &node.shards));
+  co_return JsonTextResponse(ShapeReportJsonWithKeys(report, reads_all, &node.shards));
 }
 
 }  // namespace quadraft::node

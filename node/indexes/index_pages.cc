@@ -76,17 +76,22 @@ double IndexProgress(const proto::IndexFigures& figures) {
          kIndexProgressSteps;
 }
 
-std::string IndexListJson(
+std::string IndexListJson(std::span<const StoredIndex> indexes, const IndexReplies* figures) {
+  return IndexListJsonWithKeys(indexes, figures, nullptr);
+}
+
+std::string IndexListJsonWithKeys(
     std::span<const StoredIndex> indexes, const IndexReplies* figures,
     const std::function<std::optional<double>(uint64_t number)>& key_progress) {
   IndexPage list = IndexPage::array();
   for (const StoredIndex& index : indexes) {
     IndexPage page = IndexDefinitionJson(index.definition);
-    if (index.definition.kind == search::IndexKind::kKey) {
-      if (key_progress) page["progress"] = key_progress(index.number).value_or(1);
-      if (key_progress && !key_progress(index.number)) page["unused"] = true;
-    } else if (figures != nullptr) {
-      AddIndexFigures(index.number, *figures, &page);
+    if (index.definition.kind != search::IndexKind::kKey) {
+      if (figures != nullptr) AddIndexFigures(index.number, *figures, &page);
+    } else if (key_progress) {
+      const std::optional<double> progress = key_progress(index.number);
+      page["progress"] = progress.value_or(1);
+      if (!progress) page["unused"] = true;
     }
     list.push_back(std::move(page));
   }

@@ -23,10 +23,11 @@ using IndexReplies = std::map<NodeId, IndexReply>;
 double IndexProgress(const proto::IndexFigures& figures);
 
 // `figures` has the answers to FIGURES, or is null if the page is to have only the definitions.
-// `key_progress` stands in for it for key indexes, and gives nullopt for an unused one.
-std::string IndexListJson(
+std::string IndexListJson(std::span<const StoredIndex> indexes, const IndexReplies* figures);
+// Also shows how far the key indexes are built. `key_progress` gives nullopt for an unused one.
+std::string IndexListJsonWithKeys(
     std::span<const StoredIndex> indexes, const IndexReplies* figures,
-    const std::function<std::optional<double>(uint64_t number)>& key_progress = nullptr);
+    const std::function<std::optional<double>(uint64_t number)>& key_progress);
 // `followed` has the answers to FOLLOW.
 std::string IndexChangeJson(const search::IndexDefinition& definition,
                             const IndexReplies& followed);

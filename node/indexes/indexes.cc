@@ -164,8 +164,8 @@ Task<StatusOr<std::string>> Indexes::List(PrincipalPtr by, bool with_figures) {
   QR_CO_ASSIGN_OR_RETURN(
       const IndexReplies figures,
       co_await Survey(IndexesRequestOf(IndexesRequest::FIGURES), kIndexFiguresTimeout, nullptr));
-  co_return IndexListJson(stored.indexes(), &figures,
-                          [this](uint64_t number) { return keys_.ProgressOf(number); });
+  co_return IndexListJsonWithKeys(stored.indexes(), &figures,
+                                  [this](uint64_t number) { return keys_.ProgressOf(number); });
 }
 
 StatusOr<std::optional<search::IndexDefinition>> Indexes::CheckCreation(

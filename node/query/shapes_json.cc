@@ -76,8 +76,12 @@ Json PredicateCostsJson(const sparql::ShapeReport& report, bool reads_all, const
 
 }  // namespace
 
-std::string ShapeReportJson(const sparql::ShapeReport& report, bool reads_all,
-                            const Shards* shards) {
+std::string ShapeReportJson(const sparql::ShapeReport& report, bool reads_all) {
+  return ShapeReportJsonWithKeys(report, reads_all, nullptr);
+}
+
+std::string ShapeReportJsonWithKeys(const sparql::ShapeReport& report, bool reads_all,
+                                    const Shards* shards) {
   Json page = SurveyedNodesJson(report);
   page["approximate"] = report.approximate;
   page["total"] = ShapeCountsJson(report.total, reads_all);

@@ -11,9 +11,10 @@ namespace quadraft::node {
 class Shards;
 
 // The counters that reveal something about the data appear only if the user `reads_all` graphs.
-// Without `shards`, the page says nothing about key indexes.
-std::string ShapeReportJson(const sparql::ShapeReport& report, bool reads_all,
-                            const Shards* shards = nullptr);
+std::string ShapeReportJson(const sparql::ShapeReport& report, bool reads_all);
+// Unless `shards` is null, this also says which predicates have a key index or should get one.
+std::string ShapeReportJsonWithKeys(const sparql::ShapeReport& report, bool reads_all,
+                                    const Shards* shards);
 // This has only the number of nodes that answered, and the list of those that did not.
 std::string ShapeResetJson(const sparql::ShapeReport& report);
 

@@ -172,9 +172,9 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeWanted(Wanted wanted,
 Task<StatusOr<ShardViews>> CrossShardSnapshots::LocalViews(
     std::vector<ShardRef> shards, Timestamp at, std::shared_ptr<const txn::Footprint> locks,
     MonotonicTime deadline) {
-  return TakeShardViews(env_, shards_, transactions_, std::move(shards), at, std::move(locks),
-                        deadline,
-                        [this, at](GroupId group) { return transactions_.QuietIndex(group, at); });
+  return TakeQuadViews(env_, shards_, transactions_, std::move(shards), at, std::move(locks),
+                       deadline,
+                       [this, at](GroupId group) { return transactions_.QuietIndex(group, at); });
 }
 
 // In an elastic cluster each read needs a timestamp, since only the oracle's refusal keeps the lost

@@ -71,11 +71,16 @@ class CrossShardSnapshots {
 
   // Every quad that the caller reads must match one of `reads`, and {{}} matches all. The quads of
   // other subjects may be of any age. Returns Unavailable if some shard could not be read in time.
-  // The last three arguments are those of ReadRequest.
+  // `opens_all` is that of ReadRequest.
   Task<StatusOr<ReadSnapshot>> Take(std::vector<txn::ReadPattern> reads, MonotonicTime deadline,
-                                    bool opens_all = false,
-                                    std::vector<txn::ReadPattern> selective = {},
-                                    KeyLookupsAt key_lookups = nullptr) {
+                                    bool opens_all = false) {
+    return TakeSelective(std::move(reads), deadline, opens_all, {}, nullptr);
+  }
+  // Like Take, with two further members of ReadRequest.
+  Task<StatusOr<ReadSnapshot>> TakeSelective(std::vector<txn::ReadPattern> reads,
+                                             MonotonicTime deadline, bool opens_all,
+                                             std::vector<txn::ReadPattern> selective,
+                                             KeyLookupsAt key_lookups) {
     return TakeWanted(
         {.stale = false, .selective = std::move(selective), .key_lookups = std::move(key_lookups)},
         std::move(reads), deadline, opens_all);

@@ -147,9 +147,9 @@ Task<StatusOr<ReadSnapshot>> ReadSnapshots::TakeStamped(ReadRequest& request) {
     std::optional<ReadSnapshot> latest = co_await cross_shard_->TakeOfOneShard(reads, until);
     if (latest) co_return *std::move(latest);
   }
-  co_return co_await cross_shard_->Take(std::move(reads), until, request.opens_all,
-                                        std::move(request.selective),
-                                        std::move(request.key_lookups));
+  co_return co_await cross_shard_->TakeSelective(std::move(reads), until, request.opens_all,
+                                                 std::move(request.selective),
+                                                 std::move(request.key_lookups));
 }
 
 Task<Status> ReadSnapshots::AwaitAccounts(ReadRequest request, Timestamp taken_at) {

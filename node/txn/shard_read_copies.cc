@@ -102,8 +102,8 @@ Task<Status> ShardReadService::CopyQuads(const proto::ShardRead& read,
   const bool with_internal = !patterns.empty() && patterns.front().graph.has_value();
   QR_CO_ASSIGN_OR_RETURN(
       ShardViews views,
-      co_await TakeShardViews(env_, shards_, transactions_, asked, Timestamp(read.timestamp()),
-                              locks, deadline, std::move(quiet), with_internal));
+      co_await TakeQuadViews(env_, shards_, transactions_, asked, Timestamp(read.timestamp()),
+                             locks, deadline, std::move(quiet), with_internal));
   for (size_t i = 0; i < asked.size(); ++i) parts[i].view = std::move(views[asked[i].id].view);
   const auto view = ViewOfRange(std::move(parts), {0, kShardBucketCount}, partitioner);
   co_return CopyMatches(*view, patterns, answer);

@@ -415,9 +415,9 @@ Task<StatusOr<ShardView>> ShardReadService::ViewFor(const proto::ShardRead& read
     const bool of_quads =
         read.kind() == proto::ShardRead::QUESTION || read.kind() == proto::ShardRead::OPEN;
     QuietIndexOf quiet = of_quads ? QuietIndexesOf(read) : nullptr;
-    QR_CO_ASSIGN_OR_RETURN(views, co_await TakeShardViews(env_, shards_, transactions_, asked,
-                                                          Timestamp(read.timestamp()), locks,
-                                                          deadline, std::move(quiet)));
+    QR_CO_ASSIGN_OR_RETURN(views, co_await TakeQuadViews(env_, shards_, transactions_, asked,
+                                                         Timestamp(read.timestamp()), locks,
+                                                         deadline, std::move(quiet)));
   }
   CountReadSubjects(shards_, read, buckets);
   if (parts.size() == 1 && parts.front().buckets == buckets)

@@ -110,8 +110,16 @@ ShardView ShardView::Latest(const store::GraphState& state) {
 Task<StatusOr<ShardViews>> TakeShardViews(Env& env, Shards& shards, Transactions& transactions,
                                           std::vector<ShardRef> asked, Timestamp at,
                                           std::shared_ptr<const txn::Footprint> locks,
-                                          MonotonicTime deadline, QuietIndexOf quiet,
-                                          bool with_internal) {
+                                          MonotonicTime deadline) {
+  return TakeQuadViews(env, shards, transactions, std::move(asked), at, std::move(locks), deadline,
+                       nullptr);
+}
+
+Task<StatusOr<ShardViews>> TakeQuadViews(Env& env, Shards& shards, Transactions& transactions,
+                                         std::vector<ShardRef> asked, Timestamp at,
+                                         std::shared_ptr<const txn::Footprint> locks,
+                                         MonotonicTime deadline, QuietIndexOf quiet,
+                                         bool with_internal) {
   ShardViews views;
   // Each index belongs to the log of one group. Its replica can be read even once it is frozen.
   std::vector<std::pair<Shard*, ClosingIndex>> replicas;

@@ -54,17 +54,23 @@ using QuietIndexOf = std::function<LogIndex(GroupId)>;
 // Unavailable if that takes too long, or if this node has no replica of one of the shards.
 //
 // A replica that has closed the timestamp before (Shard::closed) does not ask its leader. It still
-// waits for the prepared transactions. A caller that reads only quads passes `quiet`, and then a
-// replica with a mark does not ask its leader either.
+// waits for the prepared transactions.
 //
 // At timestamp zero it reads the latest state of one shard, and returns Unavailable instead of
-// waiting for a transaction, since new ones might keep coming. At any other, the views also show
-// internal quads if `with_internal` is true.
+// waiting for a transaction, since new ones might keep coming.
 Task<StatusOr<ShardViews>> TakeShardViews(Env& env, Shards& shards, Transactions& transactions,
                                           std::vector<ShardRef> asked, Timestamp at,
                                           std::shared_ptr<const txn::Footprint> locks,
-                                          MonotonicTime deadline, QuietIndexOf quiet = nullptr,
-                                          bool with_internal = false);
+                                          MonotonicTime deadline);
+
+// Like TakeShardViews, for a caller that reads only quads. A replica for which `quiet` has a mark
+// does not ask its leader either. At a timestamp other than zero, the views also show internal
+// quads if `with_internal` is true.
+Task<StatusOr<ShardViews>> TakeQuadViews(Env& env, Shards& shards, Transactions& transactions,
+                                         std::vector<ShardRef> asked, Timestamp at,
+                                         std::shared_ptr<const txn::Footprint> locks,
+                                         MonotonicTime deadline, QuietIndexOf quiet,
+                                         bool with_internal = false);
 
 }  // namespace quadraft::node
 
