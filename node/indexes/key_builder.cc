@@ -1,10 +1,9 @@
 #include "node/indexes/key_builder.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
-#include "absl/strings/escaping.h"
+#include "core/base/strings.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/indexes/index_records.h"
 #include "node/shard/restore_mark.h"
@@ -64,9 +63,7 @@ std::optional<double> KeyBuilder::ProgressOf(uint64_t index_number) const {
   if (!indexes_.are_kept()) return std::nullopt;
   double progress = 0;
   for (const auto& [id, build] : builds_.all()) {
-    if (!build.ok() || build->index_number() != index_number ||
-        build->layout() != indexes_.layout() || build->state() == Record::RETIRED)
-      continue;
+    if (!build.ok() || build->index_number() != index_number || !indexes_.IsLive(*build)) continue;
     progress = std::max(progress, static_cast<double>(build->next_bucket()) / kShardBucketCount);
   }
   return progress;
@@ -76,7 +73,7 @@ std::optional<double> KeyBuilder::ProgressOf(uint64_t index_number) const {
 KeyBuilder::Differences KeyBuilder::FindDifferences() const {
   Differences differences;
   const IndexRecords stored(context_.records());
-  std::set<std::string> kept;
+  std::set<std::string>& kept = differences.kept;
   for (const StoredIndex& index : stored.in_all_datasets()) {
     if (index.definition.kind != search::IndexKind::kKey || !indexes_.are_kept()) continue;
     Record wanted;
@@ -89,8 +86,7 @@ KeyBuilder::Differences KeyBuilder::FindDifferences() const {
     bool is_building = false;
     for (const auto& one : builds_.all()) {
       const StatusOr<Record>& build = one.second;
-      if (!build.ok() || build->index_number() != index.number ||
-          build->layout() != wanted.layout() || build->state() == Record::RETIRED)
+      if (!build.ok() || build->index_number() != index.number || !indexes_.IsLive(*build))
         continue;
       if (build->state() != Record::READY) {
         is_building = true;
@@ -146,7 +142,7 @@ Task<StatusOr<Duration>> KeyBuilder::Step(JobRun& run) {
     QR_CO_RETURN_IF_ERROR(co_await Edit(id, [](Record* build) {
       if (build->state() == Record::ANNOUNCED) build->set_state(Record::FILLING);
     }));
-  } else if (record->layout() == indexes_.layout()) {
+  } else if (indexes_.IsLive(*record)) {
     QR_CO_RETURN_IF_ERROR(
         co_await FillNextShard(KeyBuild(id, *record, context_.shards.partitioner()), run));
   }
@@ -161,7 +157,7 @@ Task<Status> KeyBuilder::Reconcile() {
     RecordChanges changes;
     for (Record& build : differences.missing) {
       build.set_secret(context_.env.Secret(kBuildSecretBytes));
-      const std::string id = absl::BytesToHexString(context_.env.Secret(kBuildIdBytes));
+      const std::string id = HexEncode(context_.env.Secret(kBuildIdBytes));
       changes.push_back(builds_.Replacing(id, build));
     }
     for (const std::string& id : differences.obsolete) changes.push_back(Retiring(id));
@@ -222,8 +218,13 @@ Task<Status> KeyBuilder::FillNextShard(KeyBuild build, JobRun& run) {
   const uint32_t end = context_.shards.OfBucket(first).buckets.end;
   ChangesRequest request{.from_nothing = true, .first_bucket = first, .end_bucket = end};
   QR_CO_ASSIGN_OR_RETURN(request.until, co_await quads_.Now());
+  txn::RecordSummary checked;
   EntryVisitor insert = [&](std::vector<rdf::Quad> entries) -> Task<Status> {
-    if (!run.goes_on() || std::ranges::count(FindDifferences().obsolete, build.id()) > 0)
+    // The drop of a dataset leaves the retirement to this job, so the definitions count too.
+    const txn::RecordSummary present = context_.records().SummaryOf(kIndexRecords);
+    const bool has_changed = std::exchange(checked, present) != present;
+    if (!run.goes_on() || !indexes_.IsLive(build.record()) ||
+        (has_changed && !FindDifferences().kept.contains(build.id())))
       co_return Aborted("the build is no longer wanted here");
     OptimisticCommit commit;
     commit.internal_writes.inserts = std::move(entries);

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -48,6 +49,8 @@ class KeyBuilder {
   struct Differences {
     std::vector<Record> missing;
     std::vector<std::string> obsolete;
+    // These builds are live, and their indexes need them.
+    std::set<std::string> kept;
   };
   Differences FindDifferences() const;
   // Returns the id of the build that needs the next step, or the empty text.

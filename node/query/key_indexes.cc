@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "node/cluster/cluster_metadata.h"
 #include "node/cluster/dataset_records.h"
 #include "node/query/epoch.h"
 
@@ -23,15 +24,21 @@ uint64_t KeyIndexes::layout() const {
   return Fingerprint64(StrCat(shards_.partitioner().generation()), epoch);
 }
 
+bool KeyIndexes::IsLive(const proto::KeyBuildRecord& build) const {
+  return build.state() != proto::KeyBuildRecord::RETIRED && are_kept() &&
+         build.layout() == layout();
+}
+
 const std::shared_ptr<const KeyBuilds>& KeyIndexes::InUse() {
   if (records_seen_ == records().summary() && shards_seen_ == shards_.generation()) return in_use_;
   records_seen_ = records().summary();
   shards_seen_ = shards_.generation();
+  const std::pair present(records().SummaryOf(kIndexRecords), are_kept() ? layout() : 0);
+  if (std::exchange(decoded_, present) == present) return in_use_;
   KeyBuilds builds;
   VisitRecords(records(), kKeyBuildRecords, [&](std::string_view id, const std::string& value) {
     StatusOr<proto::KeyBuildRecord> record = DecodeKeyBuild(id, value);
-    if (record.ok() && record->state() != proto::KeyBuildRecord::RETIRED && are_kept() &&
-        record->layout() == layout())
+    if (record.ok() && IsLive(*record))
       builds.emplace_back(std::string(id), *std::move(record), shards_.partitioner());
   });
   const auto is_same = [](const KeyBuild& a, const KeyBuild& b) {

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <memory>
 #include <string_view>
+#include <utility>
 
 #include "node/shard/shards.h"
 #include "node/txn/key_entries.h"
@@ -34,6 +35,8 @@ class KeyIndexes {
   // Returns a hash of all that makes entries wrong when it changes. A recovery or a restore may
   // lose some, and another partitioner gives the quads other buckets.
   uint64_t layout() const;
+  // Returns true if updates must write the entries of this build.
+  bool IsLive(const proto::KeyBuildRecord& build) const;
 
   // Returns null if there is no build. The pointer stays the same until a build is added, becomes
   // ready or is retired, and the other fields of its records may be older.
@@ -45,6 +48,8 @@ class KeyIndexes {
   const Shards& shards_;
   txn::RecordSummary records_seen_;
   uint64_t shards_seen_ = 0;
+  // `in_use_` follows from these records of indexes and this layout, which is zero unless are_kept.
+  std::pair<txn::RecordSummary, uint64_t> decoded_;
   std::shared_ptr<const KeyBuilds> in_use_;
 };
 

@@ -69,10 +69,10 @@ std::vector<KeyLookups::Key> KeysToLocate(const sparql::Query& query, const KeyB
   return keys;
 }
 
-std::vector<txn::ReadPattern> PatternsToCopy(const sparql::Query& query,
+std::vector<txn::ReadPattern> PatternsToCopy(const std::vector<txn::ReadPattern>& reads,
                                              const std::vector<KeyLookups::Key>& keys) {
   std::vector<txn::ReadPattern> patterns;
-  for (txn::ReadPattern& pattern : PatternsReadBy(query)) {
+  for (txn::ReadPattern pattern : reads) {
     const auto is_its_key = [&pattern](const KeyLookups::Key& key) {
       return pattern.predicate == key.predicate && pattern.object == key.object;
     };

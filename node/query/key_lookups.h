@@ -19,9 +19,9 @@ inline constexpr size_t kLocatedKeysMax = 64;
 std::vector<KeyLookups::Key> KeysToLocate(const sparql::Query& query, const KeyBuilds& builds,
                                           std::string_view dataset, Timestamp at);
 
-// Returns the patterns that the query reads, without their graphs, if each has a subject or one of
+// Returns the patterns that a query `reads`, without their graphs, if each has a subject or one of
 // the `keys`. The query can then run on a copy of their quads. Otherwise the result is empty.
-std::vector<txn::ReadPattern> PatternsToCopy(const sparql::Query& query,
+std::vector<txn::ReadPattern> PatternsToCopy(const std::vector<txn::ReadPattern>& reads,
                                              const std::vector<KeyLookups::Key>& keys);
 
 }  // namespace quadraft::node

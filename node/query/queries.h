@@ -170,8 +170,8 @@ class Queries {
                                       std::vector<txn::ReadPattern> read_set, bool opens_all, bool only_view,
                                       const sparql::Query* query = nullptr, std::vector<txn::ReadPattern> selective = {},
                                       KeyLookupsAt key_lookups = nullptr);
-  // Returns null unless the query may use key indexes. It must outlive the result.
-  KeyLookupsAt KeyLookupsOf(const sparql::Query& query, const QueryRequest& request);
+  // Returns null unless the query, which reads `patterns`, may use key indexes. It must outlive the result.
+  KeyLookupsAt KeyLookupsOf(const sparql::Query& query, const QueryRequest& request, const std::vector<txn::ReadPattern>& patterns);
   // These consume `query`, except AnswerServices, which replaces its SERVICE patterns by their results.
   Task<Status> Answer(sparql::Query& query, bool lookup, Answering& answering);
   // Takes a snapshot and makes the first piece, whose error is in the step.

@@ -144,16 +144,19 @@ Task<StatusOr<DatasetView>> Queries::SnapshotFor(const sparql::Query& query, boo
   std::vector<txn::ReadPattern> read_set = SubjectsOf(patterns, snapshots_.shard_count());
   if (!lookup) snapshots_.CountJoin(snapshots_.has_families() ? patterns : read_set);
   const bool infers = sparql::IsOnDemand(query.entailment);  // It needs the digest, too.
+  KeyLookupsAt key_lookups = KeyLookupsOf(query, a.request, patterns);
   // EXPLAIN shows what the query does if it finds many quads.
   if (opens_all || a.request.explain) patterns.clear();
   return ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(read_set),
                  opens_all, !opens_all && !infers, &query,
-                 SelectivePatternsOf(query, std::move(patterns)), KeyLookupsOf(query, a.request));
+                 SelectivePatternsOf(query, std::move(patterns)), std::move(key_lookups));
 }
 
-KeyLookupsAt Queries::KeyLookupsOf(const sparql::Query& query, const QueryRequest& request) {
-  if (key_indexes_.InUse() == nullptr) return nullptr;
-  return [this, &query, by = request.by, explains = request.explain](Timestamp at) {
+KeyLookupsAt Queries::KeyLookupsOf(const sparql::Query& query, const QueryRequest& request,
+                                   const std::vector<txn::ReadPattern>& patterns) {
+  const auto has_subject = [](const txn::ReadPattern& one) { return one.subject.has_value(); };
+  if (std::ranges::all_of(patterns, has_subject) || key_indexes_.InUse() == nullptr) return nullptr;
+  return [this, &query, patterns, by = request.by, explains = request.explain](Timestamp at) {
     Access& access = *resources_.access;
     KeyLookups lookups;
     lookups.hides_misses = by != nullptr && !access.RightsOf(*by)->graphs.Everywhere(auth::kRead);
@@ -162,7 +165,8 @@ KeyLookupsAt Queries::KeyLookupsOf(const sparql::Query& query, const QueryReques
     // A plan names the shards that were asked, and so would show that a hidden quad has the key.
     if (builds != nullptr && dataset.ok() && !(explains && lookups.hides_misses))
       lookups.keys = KeysToLocate(query, *builds, *dataset, at);
-    if (!lookups.keys.empty() && !explains) lookups.selective = PatternsToCopy(query, lookups.keys);
+    if (!lookups.keys.empty() && !explains)
+      lookups.selective = PatternsToCopy(patterns, lookups.keys);
     return lookups;
   };
 }

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "core/auth/secrets.h"
 #include "core/base/bytes.h"
 #include "core/base/mutant.h"
+#include "core/base/strings.h"
 #include "core/rdf/dataset_graph.h"
 #include "core/rdf/internal_graph.h"
 #include "core/txn/lock_hash.h"
@@ -33,7 +33,7 @@ std::string KeyedHashOf(std::string_view secret, std::initializer_list<const rdf
 rdf::Term SubjectOfEntries(std::string_view secret, const rdf::Term& predicate,
                            const rdf::Term& object) {
   const std::string hash = KeyedHashOf(secret, {&predicate, &object});
-  return rdf::Term::Blank("k" + absl::BytesToHexString(hash.substr(0, kKeyHashBytes)));
+  return rdf::Term::Blank("k" + HexEncode(hash.substr(0, kKeyHashBytes)));
 }
 
 }  // namespace

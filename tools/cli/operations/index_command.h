@@ -18,7 +18,7 @@ struct IndexOptions {
   // This is list, create, drop or verify.
   std::string verb = "list";
   std::string name;
-  // Exactly one of these three is set for `create`.
+  // Exactly one of these four is set for `create`.
   bool text = false, geo = false, vector = false, key = false;
   // Each is an IRI or a prefixed name, as the user has written it.
   std::vector<std::string> predicates;
