@@ -125,7 +125,8 @@ http::Request QueryShapesRequest(const QueriesOptions& options) {
   return request;
 }
 
-StatusOr<json> QueryShapesOf(const StatusOr<http::Response>& response) {
+StatusOr<json> QueryShapesOf(const StatusOr<http::Response>& response,
+                             const QueriesOptions& options) {
   QR_RETURN_IF_ERROR(response.status());
   // An older program takes "shapes" for the id of a query, which it can only cancel.
   if (response->status == 404 || response->status == 405) {
@@ -136,6 +137,11 @@ StatusOr<json> QueryShapesOf(const StatusOr<http::Response>& response) {
   QR_RETURN_IF_ERROR(ErrorOf(*response));
   json report = json::parse(response->body, nullptr, /*allow_exceptions=*/false);
   if (!report.contains("missing")) return DataLoss("the answer is not a report of query shapes");
+  if (options.predicates && !options.reset && !report.contains("predicates")) {
+    return InvalidArgument(
+        "the node runs a program that is too old to add up the costs by predicate: leave out "
+        "--predicates, or upgrade the nodes as docs/upgrading.md describes");
+  }
   return report;
 }
 
@@ -146,7 +152,7 @@ Task<int> ShowQueryShapes(Env& env, std::vector<std::string> endpoints,
   ClusterClient client(env, std::move(endpoints));
   http::Request request = QueryShapesRequest(options);
   const auto response = co_await client.Send(std::move(request), seconds(options.common.timeout_s));
-  const StatusOr<json> report = QueryShapesOf(response);
+  const StatusOr<json> report = QueryShapesOf(response, options);
   if (!report.ok()) co_return Complain(report.status());
   if (options.output == "json") {
     std::cout << report->dump(2) << "\n";
