@@ -55,7 +55,7 @@ constexpr Path kIndexPaths[] = {
               .Returns("IndexDropped 400 404 @commit")}),
     Spec("/indexes/NAME/verify", auth::kOperate,
          "Makes every node compare its part of an index with its data, and waits for the result.",
-         {OnPost(VerifyIndex).Tolerates("dry-run.change").Returns("IndexVerified 400 404")}),
+         {OnPost(VerifyIndex).Tolerates("dry-run.change").Returns("IndexVerified 400 404 412")}),
 };
 // clang-format on
 

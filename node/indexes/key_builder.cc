@@ -263,8 +263,11 @@ Task<Status> KeyBuilder::Edit(std::string id, std::function<void(Record*)> edit)
 
 Task<StatusOr<proto::IndexVerification>> KeyBuilder::Verify(uint64_t index_number,
                                                             std::function<bool()> wanted) {
-  proto::IndexVerification found;
-  if (!indexes_.are_kept()) co_return found;
+  if (!indexes_.are_kept()) {
+    co_return FailedPrecondition(
+        "nothing was compared: a classic cluster keeps only the definition of a key index; it is "
+        "built once the cluster is elastic");
+  }
   const std::shared_ptr<const KeyBuilds> builds = indexes_.InUse();
   const KeyBuild* build = nullptr;
   for (size_t i = 0; builds != nullptr && i < builds->size(); ++i) {
@@ -273,9 +276,11 @@ Task<StatusOr<proto::IndexVerification>> KeyBuilder::Verify(uint64_t index_numbe
       build = &(*builds)[i];
   }
   if (build == nullptr) {
-    found.add_problems("the index is still being built; `quadraft index list` shows how far");
-    co_return found;
+    co_return FailedPrecondition(
+        "nothing was compared: the index is still being built, and no query uses it yet; "
+        "`quadraft index list` shows how far it is");
   }
+  proto::IndexVerification found;
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await quads_.Now());
   uint64_t present = 0, all = 0;
   const auto counter = [&wanted](uint64_t* count) -> InternalQuads::Visitor {

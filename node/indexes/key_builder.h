@@ -37,7 +37,7 @@ class KeyBuilder {
   void AddRetirement(uint64_t index_number, RecordChanges* changes) const;
 
   // Compares the entries with the quads, and has the index built again if they differ. It gives up
-  // soon after `wanted` has returned false.
+  // soon after `wanted` has returned false. Returns FailedPrecondition if no build is ready.
   Task<StatusOr<proto::IndexVerification>> Verify(uint64_t index_number,
                                                   std::function<bool()> wanted);
 

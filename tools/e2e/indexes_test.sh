@@ -49,6 +49,11 @@ index_says 0 "keyword, mean length 1" list
 expect "the order" "$(index list | awk 'NR > 1 { print $1 }' | paste -sd' ')" "labels texts places embeddings"
 index_says 0 "agrees with the data" verify texts
 index_says 1 "there is no index none" verify none
+if [ -z "${elastic:-}" ]; then
+  index_says 0 "only an elastic cluster builds" create keys --key --predicate ex:id
+  index_says 1 "nothing was compared: a classic cluster" verify keys
+  index_says 0 "Dropped" drop keys
+fi
 
 # ---- A node is down
 stop_node 3 KILL
