@@ -2,6 +2,7 @@
 // them.
 #include <iterator>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -39,7 +40,7 @@ Text DrawLookup(Random& random) {
 Task<void> Workload::UseKeys(Client& client) {
   Random& random = client.random();
   const Outset start = DrawStart(random);
-  if (keyed_datasets_.insert(start.caller.dataset).second || random.OneIn(12))
+  if (key_indexes_.try_emplace(start.caller.dataset).second || random.OneIn(12))
     co_return co_await ChangeKeyIndex(client, start.caller.dataset, /*drops=*/false);
   if (random.OneIn(60)) co_return co_await ChangeKeyIndex(client, start.caller.dataset, true);
   co_await Query(client, start, DrawLookup(random), "", Timestamp());
@@ -47,30 +48,48 @@ Task<void> Workload::UseKeys(Client& client) {
 
 Task<void> Workload::ChangeKeyIndex(Client& client, std::string dataset, bool drops) {
   const std::string method = drops ? "DELETE" : "PUT", body(drops ? "" : kKeyIndex);
-  co_await AsAdmin(client, method, StrCat("/", dataset, "/indexes/keys"), body, Has(kUpgrade));
+  KeyIndexFate& fate = key_indexes_[dataset];
+  const int drops_ended = fate.drops_ended;
+  std::optional<std::string> id;
+  if (metadata_.now().datasets.contains(dataset)) id = metadata_.now().datasets.at(dataset).id;
+  if (drops) {
+    ++fate.drops_begun;
+    fate.exists_in.reset();
+  }
+  const Answer answer =
+      co_await AsAdmin(client, method, StrCat("/", dataset, "/indexes/keys"), body, Has(kUpgrade));
+  if (drops && answer.outcome != Outcome::kUnknown) ++fate.drops_ended;
+  // Every drop so far has ended before this creation began.
+  if (!drops && answer.ok() && id && fate.drops_begun == drops_ended) fate.exists_in = id;
 }
 
 Task<Status> Workload::CheckKeyIndexes(Client& client) {
   const auto datasets = metadata_.now().datasets;
-  for (const auto& dataset : datasets) {
-    const std::string path = StrCat("/", dataset.first, "/indexes/keys/verify");
+  for (const auto& [name, dataset] : datasets) {
+    const std::string path = StrCat("/", name, "/indexes/keys/verify");
     const MonotonicTime deadline = client.env().clock().Now() + kBuildTimeMax;
-    Answer verified = co_await AsAdmin(client, "POST", path, "", Has(kUpgrade));
+    // An index without a complete build gets 412 too.
+    Answer verified = co_await AsAdmin(client, "POST", path, "", /*may_await_upgrade=*/true);
     while (verified.body.find("still being built") != std::string::npos &&
            client.env().clock().Now() < deadline) {
       co_await Sleep(client.env().executor(), kRetryPause);
-      verified = co_await AsAdmin(client, "POST", path, "");
+      verified = co_await AsAdmin(client, "POST", path, "", /*may_await_upgrade=*/true);
     }
-    if (verified.status == 404) continue;
-    const auto page = nlohmann::json::parse(verified.body, nullptr, /*allow_exceptions=*/false);
-    if (!verified.ok() || !page.contains("nodes"))
-      co_return Internal("progress: a key index cannot be verified: ", verified.body);
-    // The verification also starts a repair, so another try would hide the damage.
-    if (page["nodes"][0]["damaged"] != 0)
-      Fail(Internal("answers: a key index lacks entries: ", verified.body));
-    if (page["sound"] != true) co_return Internal("progress: a key index is not built");
+    if (verified.status == 404) {
+      if (key_indexes_[name].exists_in == dataset.id)
+        Fail(Internal("durability: the key index of ", name, " has vanished: ", verified.body));
+      continue;
+    }
+    if (options_.cluster->elastic() || verified.body.find("classic cluster") == std::string::npos) {
+      const auto page = nlohmann::json::parse(verified.body, nullptr, /*allow_exceptions=*/false);
+      if (!verified.ok() || !page.contains("nodes"))
+        co_return Internal("progress: a key index cannot be verified: ", verified.body);
+      // The verification also starts a repair, so another try would hide the damage.
+      if (page["sound"] != true)
+        Fail(Internal("answers: a key index lacks entries: ", verified.body));
+    }
     succeeded_.set(kKeys);
-    const Caller admin{.dataset = dataset.first};
+    const Caller admin{.dataset = name};
     co_await Query(client, Begin(admin), DrawLookup(client.random()), "", Timestamp());
   }
   co_return OkStatus();

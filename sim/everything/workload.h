@@ -6,7 +6,6 @@
 #include <functional>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -61,6 +60,14 @@ class Workload : public ClientWorkload {
     Caller follower;
     std::string cursor;
     oracle::Dataset mirror;
+  };
+
+  // What the clients know about the key index of one dataset.
+  struct KeyIndexFate {
+    // A drop whose outcome is unknown never ends, because it may still take effect.
+    int drops_begun = 0, drops_ended = 0;
+    // The index must exist for as long as the dataset has this id.
+    std::optional<std::string> exists_in;
   };
 
   // workload.cc
@@ -197,8 +204,8 @@ class Workload : public ClientWorkload {
   Keepsakes kept_;
   // CheckHistory adds the recovery.
   mutable Features succeeded_;
-  // A client has asked for a key index in each of these.
-  std::set<std::string> keyed_datasets_;
+  // A client has asked for a key index in each of the datasets with these names.
+  std::map<std::string, KeyIndexFate> key_indexes_;
   std::map<int, Memory> memories_;
   // The `Authorization` by the name of the token. The admin's has the empty name.
   std::map<std::string, std::string> logins_;
