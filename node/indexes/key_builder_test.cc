@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "node/testing/feature_pairs.h"
 #include "node/testing/key_index_bed.h"
 
 namespace quadraft::node {
@@ -81,6 +82,7 @@ TEST(KeyIndex, QueriesHaveTheSameAnswersAndReadFewerNodes) {
       {"?s { ?s :id 7 }", "urn:seven", 2},
       {"?s { ?s :id <<( :a :b :c )>> }", "urn:triple", 2},
       {"?s { ?s :id 'shared' }", "urn:x urn:y", 3},
+      {"?n { :s1 :id 'k1' ; :name ?n }", "n1", 1},
       {"?s { ?s :id 07 }", "", 1},
       {"?s { { ?s :id 'k1' } UNION { ?s :id 'k2' } }", "urn:s1 urn:s2", 4},
       {"?n { { ?s :id 'k1' } UNION { GRAPH ?g { ?s :id 'k1' } } ?s :name ?n }", "n1", 2},
@@ -163,10 +165,17 @@ TEST(KeyIndex, DropRemovesAllEntries) {
 TEST(KeyIndex, LostShardStopsOnlyItsOwnKeysAndADropFreesThemAtOnce) {
   Bed bed;
   bed.CreateAndAwait();
-  const std::string subject = bed.cluster.SubjectIn(0);
+  const std::string subject = bed.cluster.SubjectIn(0), lost_subject = bed.cluster.SubjectIn(4);
+  int explained = 0;
   const auto refused_writes = [&] {
     int refused = 0;
-    for (int i = 0; i < 30; ++i) refused += bed.client.Insert(StrCat(subject, " :id ", i)) != 200;
+    for (int i = 0; i < 30; ++i) {
+      const http::Response response = bed.client.Update(InsertionOf(StrCat(subject, " :id ", i)));
+      refused += response.status != 200;
+      if (response.status != 503) continue;
+      ++explained;
+      EXPECT_TRUE(Says(response, 503, "needs that shard for the key index of <urn:id>"));
+    }
     return refused;
   };
   bed.cluster.process(bed.cluster.directory().shards[4].voters.front()).Crash();
@@ -174,6 +183,11 @@ TEST(KeyIndex, LostShardStopsOnlyItsOwnKeysAndADropFreesThemAtOnce) {
   const int refused = refused_writes();
   EXPECT_GT(refused, 0);
   EXPECT_LT(refused, 15);
+  // A forwarded attempt that the deadline cuts short gets 504 instead.
+  EXPECT_GT(explained, 0);
+  const http::Response own = bed.client.Update(InsertionOf(lost_subject + " :name 1"));
+  EXPECT_TRUE(Says(own, 503, "has lost the majority"));
+  EXPECT_FALSE(Says(own, 503, "key index"));
   const http::Response created =
       bed.client.Ask("PUT", "/indexes/names", R"({"kind": "key", "predicates": ["urn:name"]})");
   EXPECT_EQ(created.status, 503);
@@ -299,6 +313,25 @@ TEST(KeyIndex, QueryStatisticsAdviseIt) {
   EXPECT_GT(after["counts"]["moved_bytes"], 0);
 }
 
+TEST(KeyIndex, MovedBytesCountOnlyWhatOtherNodesAreAskedFor) {
+  Bed bed({.nodes = 4, .shards = 3, .replicas = 1});
+  const std::string local = bed.cluster.SubjectIn(0), remote = bed.cluster.SubjectIn(1);
+  const std::string large = StrCat(" :name '", std::string(2000, 'x'), "' . ");
+  bed.Insert(StrCat(local, large, remote, " :id 1 ; ", large));
+  bed.CreateAndAwait();
+  bed.client.node = bed.cluster.shard_leader(0);
+  const auto moved_by = [&bed](const std::string& where) -> uint64_t {
+    bed.Must("DELETE", "/queries/shapes");
+    EXPECT_EQ(bed.Query(StrCat("* { ", where, " }")).status, 200);
+    return bed.Must("GET", "/queries/shapes")["total"]["moved_bytes"];
+  };
+  EXPECT_GT(moved_by(StrCat(local, " :id ?k . ", remote, " :name ?n")), 2000u);
+  EXPECT_LT(moved_by(StrCat(local, " :name ?n . ", remote, " :id ?k")), 500u);
+  // Only the request for the entries moves here.
+  bed.client.node = bed.asked;
+  EXPECT_GT(moved_by("?s :id 'unknown'"), 0u);
+}
+
 TEST(KeyIndex, ClassicClusterKeepsOnlyTheDefinition) {
   ElasticCluster cluster(/*seed=*/1, {.nodes = 3, .shards = 3, .replicas = 0});
   ASSERT_TRUE(cluster.WaitForLeader());
@@ -312,6 +345,7 @@ TEST(KeyIndex, ClassicClusterKeepsOnlyTheDefinition) {
   cluster.world().RunFor(seconds(10));
   EXPECT_EQ(cluster.Select(NodeId{1}, "SELECT ?s { ?s <urn:id> 1 }"), "urn:a\n");
   EXPECT_NE(client.Ask("GET", "/indexes").body.find("\"unused\":true"), std::string::npos);
+  EXPECT_TRUE(Says(client.Ask("POST", "/indexes/ids/verify"), 412, "nothing was compared"));
   for (const Shards::Part& part : cluster.node(NodeId{1})->shards().all())
     EXPECT_EQ(part.shard->state().internal_content().quads, 0u);
 }
