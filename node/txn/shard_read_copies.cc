@@ -1,10 +1,12 @@
 // The part of ShardReadService that copies a few quads for a selective read.
+#include <algorithm>
 #include <array>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "core/base/sim_points.h"
+#include "core/rdf/internal_graph.h"
 #include "core/txn/read_patterns.h"
 #include "node/txn/range_view.h"
 #include "node/txn/shard_read_service.h"
@@ -98,8 +100,9 @@ Task<Status> ShardReadService::CopyQuads(const proto::ShardRead& read,
   locks->AddReads(patterns);
   const MonotonicTime deadline = env_.clock().Now() + kOpenTimeout;
   QuietIndexOf quiet = QuietIndexesOf(read);
-  // Only the entries of key indexes are copied with a graph.
-  const bool with_internal = !patterns.empty() && patterns.front().graph.has_value();
+  const bool with_internal = std::ranges::any_of(patterns, [](const txn::ReadPattern& pattern) {
+    return pattern.graph && rdf::IsInternalGraph(*pattern.graph);
+  });
   QR_CO_ASSIGN_OR_RETURN(
       ShardViews views,
       co_await TakeQuadViews(env_, shards_, transactions_, asked, Timestamp(read.timestamp()),
