@@ -12,6 +12,10 @@ class ViewEstimates::View : public store::ForwardingView {
        std::shared_ptr<ViewEstimates> cache)
       : ForwardingView(std::move(base)), version_(version), cache_(std::move(cache)) {}
 
+  Status FindAll(std::span<const std::string_view> encoded, std::span<TermId> ids) const override {
+    return base()->FindAll(encoded, ids);
+  }
+
   StatusOr<uint64_t> EstimateRows(const store::ScanSpec& spec) const override {
     const Key key = KeyOf(spec, /*distinct=*/false);
     if (const std::optional<uint64_t> known = cache_->Find(key)) return *known;

@@ -14,6 +14,8 @@ namespace {
 
 // The texts of one look-up are still in the processor's cache when they are copied.
 constexpr size_t kTextsPerLookup = 256;
+// The translations exceed the processor's caches, so those of later rows are fetched early.
+constexpr size_t kPrefetchedRows = 16;
 
 class ViewOfVersion : public store::ForwardingView {
  public:
@@ -22,10 +24,17 @@ class ViewOfVersion : public store::ForwardingView {
 
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override {
     QR_ASSIGN_OR_RETURN(const std::optional<TermId> id, base()->Find(term));
-    return id && store::IsDictionaryId(*id) && !version_.Covers(*id) ? std::nullopt : id;
+    return id && IsNewer(*id) ? std::nullopt : id;
+  }
+  Status FindAll(std::span<const std::string_view> encoded, std::span<TermId> ids) const override {
+    QR_RETURN_IF_ERROR(base()->FindAll(encoded, ids));
+    std::ranges::replace_if(ids, [this](TermId id) { return IsNewer(id); }, kNoTerm);
+    return OkStatus();
   }
 
  private:
+  bool IsNewer(TermId id) const { return store::IsDictionaryId(id) && !version_.Covers(id); }
+
   const store::DictionaryVersion version_;
 };
 
@@ -123,7 +132,11 @@ Status PageTranslator::Translate(const RowPage& page, std::span<const TermId> id
   for (size_t column = 0; column < columns_; ++column) {
     std::vector<TermId>& ids = batch->columns[column];
     ids.resize(page.rows());
-    for (size_t row = 0; row < ids.size(); ++row) ids[row] = translate(page.cell(row, column));
+    for (size_t row = 0; row < ids.size(); ++row) {
+      const TermId ahead = page.cell(std::min(row + kPrefetchedRows, ids.size() - 1), column);
+      if (known && store::IsDictionaryId(ahead)) known->Prefetch(ahead);
+      ids[row] = translate(page.cell(row, column));
+    }
   }
   known.reset();
   resolved_.resize(open_.size());

@@ -48,6 +48,9 @@ class TermTranslations {
     // `own` is the version of this node's dictionary that the caller's view has.
     Reader(const TermTranslations& cache, uint64_t peer, const store::DictionaryVersion& own);
 
+    void Prefetch(TermId id) const {
+      if (ids_ != nullptr) ids_->prefetch(id);
+    }
     // Returns an empty translation for an unknown id. The text lives as long as the reader.
     Translation Find(TermId id) const {
       if (ids_ == nullptr) return {};

@@ -234,6 +234,9 @@ void JoinIndex::Locate(const Batch& probe, const std::vector<size_t>& columns, s
     const uint64_t found = 0 - (present[bit / 64 & mask] >> bit % 64 & 1);
     out[row] = (HashStep(0, ids[row]) & found) | (absent & ~found);
   }
+  // A smaller table stays in the processor's caches.
+  constexpr size_t kPrefetchedRowsMin = 1u << 17;
+  if (next_.size() >= kPrefetchedRowsMin) Prefetch(*hashes);
 }
 
 size_t KeySet::BytesToGrow(size_t keys) const {

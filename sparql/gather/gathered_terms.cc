@@ -1,7 +1,6 @@
 #include "sparql/gather/gathered_terms.h"
 
 #include <algorithm>
-#include <array>
 #include <memory>
 #include <utility>
 
@@ -17,14 +16,8 @@ constexpr size_t kTermPageBytes = 8u << 10;
 constexpr size_t kIndexBytesPerTerm = 50;
 // The ids of the dictionary are remembered only while the query has this much memory to spare.
 constexpr size_t kSpareBytesMin = 1u << 20;
-// The cache misses of so many searches overlap.
-constexpr size_t kPrefetchedTerms = 32;
-
-store::IdTag TagOfKind(rdf::TermKind kind) {
-  if (kind == rdf::TermKind::kIri) return store::IdTag::kIri;
-  if (kind == rdf::TermKind::kBlank) return store::IdTag::kBlank;
-  return kind == rdf::TermKind::kTriple ? store::IdTag::kTriple : store::IdTag::kLiteral;
-}
+// The cache misses of so many searches overlap, here and in the dictionary.
+constexpr size_t kInternedTogether = 256;
 
 }  // namespace
 
@@ -41,13 +34,13 @@ StatusOr<TermId> GatheredTerms::Intern(const rdf::Term& term, bool assumed) {
   QR_ASSIGN_OR_RETURN(const std::optional<TermId> known, Find(term));
   if (known) return *known;
   const std::string encoded = rdf::EncodeTerm(term);
-  return Add(term.kind, encoded, Fingerprint(encoded), assumed, &ids_);
+  return Add(encoded, Fingerprint(encoded), assumed, &ids_);
 }
 
 StatusOr<TermId> GatheredTerms::InternEncoded(std::string_view encoded) {
-  const Hash128 fingerprint = Fingerprint(encoded);
-  if (const auto own = ids_.fingerprints.Find(fingerprint)) return ids_.ids[*own];
-  return InternNew(encoded, fingerprint, /*searches=*/true, &ids_);
+  TermId id;
+  QR_RETURN_IF_ERROR(InternAll({&encoded, 1}, /*carried=*/false, {&id, 1}));
+  return id;
 }
 
 Status GatheredTerms::InternAll(std::span<const std::string_view> encoded, bool carried,
@@ -62,42 +55,45 @@ Status GatheredTerms::InternForeign(std::span<const std::string_view> encoded,
 
 Status GatheredTerms::InternIn(Ids* known, bool searches, std::span<const std::string_view> encoded,
                                std::span<TermId> ids) {
-  std::array<Hash128, kPrefetchedTerms> fingerprints;
-  for (size_t first = 0; first < encoded.size(); first += kPrefetchedTerms) {
-    const size_t count = std::min(kPrefetchedTerms, encoded.size() - first);
-    for (size_t i = 0; i < count; ++i) {
-      fingerprints[i] = Fingerprint(encoded[first + i]);
-      known->fingerprints.PrefetchSlot(fingerprints[i]);
-    }
-    for (size_t i = 0; i < count; ++i) known->fingerprints.PrefetchKey(fingerprints[i]);
-    for (size_t i = 0; i < count; ++i) {
-      if (const auto own = known->fingerprints.Find(fingerprints[i])) {
-        ids[first + i] = known->ids[*own];
-      } else {
-        QR_ASSIGN_OR_RETURN(ids[first + i],
-                            InternNew(encoded[first + i], fingerprints[i], searches, known));
-      }
-    }
+  for (size_t first = 0; first < encoded.size(); first += kInternedTogether) {
+    const size_t count = std::min(kInternedTogether, encoded.size() - first);
+    QR_RETURN_IF_ERROR(
+        InternSome(known, searches, encoded.subspan(first, count), ids.subspan(first, count)));
   }
   return OkStatus();
 }
 
-StatusOr<TermId> GatheredTerms::InternNew(std::string_view encoded, const Hash128& fingerprint,
-                                          bool searches, Ids* ids) {
-  rdf::TermView term;
-  QR_RETURN_IF_ERROR(rdf::DecodeTermView(encoded, &term));
-  std::optional<TermId> stored;
-  if (dictionary_ != nullptr && searches) {
-    searched_.kind = term.kind;
-    searched_.value = term.value;
-    searched_.datatype = term.datatype;
-    searched_.language = term.language;
-    QR_ASSIGN_OR_RETURN(stored, dictionary_->Find(searched_));
+Status GatheredTerms::InternSome(Ids* known, bool searches,
+                                 std::span<const std::string_view> encoded, std::span<TermId> ids) {
+  fingerprints_.clear();
+  for (const std::string_view term : encoded)
+    known->fingerprints.PrefetchSlot(fingerprints_.emplace_back(Fingerprint(term)));
+  for (const Hash128& fingerprint : fingerprints_) known->fingerprints.PrefetchKey(fingerprint);
+  unknown_.clear();
+  for (size_t i = 0; i < encoded.size(); ++i) {
+    const auto own = known->fingerprints.Find(fingerprints_[i]);
+    ids[i] = own ? known->ids[*own] : kNoTerm;
+    if (own) continue;
+    rdf::TermView checked;
+    QR_RETURN_IF_ERROR(rdf::DecodeTermView(unknown_.emplace_back(encoded[i]), &checked));
   }
-  if (!stored) return Add(term.kind, encoded, fingerprint, /*assumed=*/false, ids);
-  // Many shards send the same term. If there is no room for its id, it is searched for again.
-  if (context_->HasRoomFor(kSpareBytesMin)) Remember(fingerprint, *stored, ids).IgnoreError();
-  return *stored;
+  stored_.assign(unknown_.size(), kNoTerm);
+  if (dictionary_ != nullptr && searches && !unknown_.empty())
+    QR_RETURN_IF_ERROR(dictionary_->FindAll(unknown_, stored_));
+  for (size_t i = 0, next = 0; next < stored_.size(); ++i) {
+    if (ids[i] != kNoTerm) continue;
+    ids[i] = stored_[next++];
+    // The term may have come earlier in `encoded`.
+    if (const auto own = known->fingerprints.Find(fingerprints_[i])) {
+      ids[i] = known->ids[*own];
+    } else if (ids[i] == kNoTerm) {
+      QR_ASSIGN_OR_RETURN(ids[i], Add(encoded[i], fingerprints_[i], /*assumed=*/false, known));
+    } else if (context_->HasRoomFor(kSpareBytesMin)) {
+      // Many shards send the same term. If there is no room for its id, it is searched for again.
+      Remember(fingerprints_[i], ids[i], known).IgnoreError();
+    }
+  }
+  return OkStatus();
 }
 
 Status GatheredTerms::Remember(const Hash128& fingerprint, TermId id, Ids* ids) {
@@ -109,8 +105,8 @@ Status GatheredTerms::Remember(const Hash128& fingerprint, TermId id, Ids* ids) 
   return OkStatus();
 }
 
-StatusOr<TermId> GatheredTerms::Add(rdf::TermKind kind, std::string_view encoded,
-                                    const Hash128& fingerprint, bool assumed, Ids* ids) {
+StatusOr<TermId> GatheredTerms::Add(std::string_view encoded, const Hash128& fingerprint,
+                                    bool assumed, Ids* ids) {
   if (!open_page_.empty() && open_page_.size() + encoded.size() > kTermPageBytes) {
     // The page is copied, so that its terms stay readable after an error.
     QR_ASSIGN_OR_RETURN(const uint32_t number, pages_->Add(open_page_));
@@ -118,7 +114,7 @@ StatusOr<TermId> GatheredTerms::Add(rdf::TermKind kind, std::string_view encoded
     open_page_.clear();
     if (open_page_.capacity() > 2 * kTermPageBytes) open_page_.shrink_to_fit();
   }
-  const TermId id = store::MakeGatheredId(TagOfKind(kind), assumed, places_.size());
+  const TermId id = store::MakeGatheredId(store::TagOfEncoded(encoded), assumed, places_.size());
   QR_RETURN_IF_ERROR(Remember(fingerprint, id, ids));
   places_.push_back(
       {static_cast<uint32_t>(page_numbers_.size()), static_cast<uint32_t>(open_page_.size())});

@@ -59,12 +59,11 @@ class GatheredTerms {
   // With `searches`, a term that *known lacks is sought in the dictionary.
   Status InternIn(Ids* known, bool searches, std::span<const std::string_view> encoded,
                   std::span<TermId> ids);
-  // Returns the id of a stored term that *ids lacks.
-  StatusOr<TermId> InternNew(std::string_view encoded, const Hash128& fingerprint, bool searches,
-                             Ids* ids);
+  Status InternSome(Ids* known, bool searches, std::span<const std::string_view> encoded,
+                    std::span<TermId> ids);
   // Gives a gathered id to a term that *ids lacks.
-  StatusOr<TermId> Add(rdf::TermKind kind, std::string_view encoded, const Hash128& fingerprint,
-                       bool assumed, Ids* ids);
+  StatusOr<TermId> Add(std::string_view encoded, const Hash128& fingerprint, bool assumed,
+                       Ids* ids);
   Status Remember(const Hash128& fingerprint, TermId id, Ids* ids);
   // Returns the encoded term of an id that is gathered or inline. It is valid until *holder changes
   // or a term or a page is added.
@@ -79,8 +78,11 @@ class GatheredTerms {
   std::vector<Place> places_;
   std::vector<uint32_t> page_numbers_;
   std::string open_page_;
-  // This keeps its buffers from one search of the dictionary to the next.
-  rdf::Term searched_;
+  // These keep their memory between calls of InternSome. They have the fingerprints of its terms,
+  // the terms that are new to this object, and the dictionary's ids of those.
+  std::vector<Hash128> fingerprints_;
+  std::vector<std::string_view> unknown_;
+  std::vector<TermId> stored_;
 };
 
 }  // namespace quadraft::sparql

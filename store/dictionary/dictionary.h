@@ -49,6 +49,8 @@ class Dictionary {
   // the terms that `used` lacks. A view keeps the marks from its beginning, so that it never loses a term that it has found.
   std::shared_ptr<const TermMarks> used_terms() const;
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term, const TermMarks* used) const;
+  // Implements ReadView::FindAll.
+  Status FindAll(std::span<const std::string_view> encoded, const TermMarks* used, std::span<TermId> ids) const;
   StatusOr<rdf::Term> Lookup(TermId id) const;  // DataLoss when it is not there.
 
   // These two are as in ReadView, where the second is called BucketOfSubject.
@@ -183,13 +185,6 @@ inline constexpr RunShape kDenseIndexShape{.permutations = 1, .filter_first = tr
 inline constexpr int kIndexedFingerprintBits = 40;
 inline Row DenseIndexRow(const Hash128& fingerprint, uint64_t sequence) {
   return {{fingerprint.high >> (64 - kIndexedFingerprintBits), sequence, 0, 0}, 1};
-}
-// Returns the tag of the id that the dictionary gives to an encoded term, which is not empty.
-inline IdTag TagOfEncoded(std::string_view bytes) {
-  const auto kind = static_cast<rdf::TermKind>(bytes.front() & 0x0f);
-  if (kind == rdf::TermKind::kIri) return IdTag::kIri;
-  if (kind == rdf::TermKind::kBlank) return IdTag::kBlank;
-  return kind == rdf::TermKind::kTriple ? IdTag::kTriple : IdTag::kLiteral;
 }
 inline constexpr int kSequenceBits = kIdValueBits - kBucketBits;
 uint64_t SequenceOf(TermId id);

@@ -1,7 +1,6 @@
 // The part of Dictionary that finds buckets. It caches them for whole blocks of terms.
 #include <algorithm>
 #include <array>
-#include <bit>
 #include <iterator>
 #include <map>
 #include <string>
@@ -20,8 +19,6 @@ constexpr std::string_view kPartitionerKey(&kPartitionerKind, 1);
 constexpr uint64_t kPartitionedBlock = uint64_t{1} << 63;
 // The bits between that one and the number of the block hold the generation.
 constexpr int kGenerationShift = 40;
-// BucketsOf remembers one block for so many of its ids.
-constexpr size_t kIdsPerRememberedBlock = 4;
 
 // A value that begins with this byte lists the plans of several generations (store/FORMAT.md).
 constexpr char kGenerationsFormat = 1;
@@ -156,22 +153,32 @@ StatusOr<std::shared_ptr<const Dictionary::BlockPlaces>> Dictionary::PlacesWith(
 Status Dictionary::BucketsOf(std::span<const TermId> ids, std::vector<uint32_t>* out) const {
   out->assign(ids.size(), kUnknownBucket);
   const uint64_t stored_end = recent_.stored_end();
-  // Each slot has the number and the places of a block, which spares most visits to the cache.
-  std::vector<std::pair<uint64_t, std::shared_ptr<const BlockPlaces>>> blocks(
-      std::bit_ceil(ids.size() / kIdsPerRememberedBlock));
-  for (size_t i = 0; i < ids.size(); ++i) {
-    const uint64_t sequence = SequenceOf(ids[i]);
-    if (!MayBeSubject(TagOf(ids[i])) || sequence >= stored_end) continue;
+  const auto is_stored_subject = [stored_end](TermId id) {
+    return MayBeSubject(TagOf(id)) && SequenceOf(id) < stored_end;
+  };
+  // The cache finds all blocks together, so that the misses of scattered ids overlap.
+  std::vector<std::pair<uint64_t, uint64_t>> names;
+  for (const TermId id : ids) {
+    const uint64_t number = BlockOf(SequenceOf(id));
+    if (layout_ == Layout::kDense && is_stored_subject(id) &&
+        (names.empty() || names.back().second != number))
+      names.emplace_back(buckets_owner_, number);
+  }
+  std::vector<std::shared_ptr<const void>> blocks(names.size());
+  cache().FindAll(names, blocks);
+  for (size_t i = 0, next = 0; i < ids.size(); ++i) {
+    if (!is_stored_subject(ids[i])) continue;
     if (layout_ == Layout::kBucketed) {
       QR_ASSIGN_OR_RETURN((*out)[i], BucketOf(ids[i]));
       continue;
     }
-    auto& [number, block] = blocks[BlockOf(sequence) & (blocks.size() - 1)];
-    if (block == nullptr || number != BlockOf(sequence) || SlotOf(sequence) >= block->count) {
-      QR_ASSIGN_OR_RETURN(block, PlacesWith(sequence, hashing_));
-      number = BlockOf(sequence);
+    const uint64_t sequence = SequenceOf(ids[i]);
+    if (names[next].second != BlockOf(sequence)) ++next;
+    const auto block = [&] { return static_cast<const BlockPlaces*>(blocks[next].get()); };
+    if (block() == nullptr || SlotOf(sequence) >= block()->count) {
+      QR_ASSIGN_OR_RETURN(blocks[next], PlacesWith(sequence, hashing_));
     }
-    (*out)[i] = block->places[SlotOf(sequence)].position;
+    (*out)[i] = block()->places[SlotOf(sequence)].position;
   }
   return OkStatus();
 }

@@ -25,6 +25,8 @@ namespace {
 template <typename T>
 using MostlyFew = absl::InlinedVector<T, 4>;
 
+// Fewer terms are sought one by one, which uses the cache of single terms and needs no snapshot.
+constexpr size_t kSoughtTogetherMin = 32;
 // The filters of the term so many places ahead are prefetched.
 constexpr size_t kFilteredAhead = 2;
 // The cache needs about this much for a term and its row of the index. If it is too small for all,
@@ -224,6 +226,28 @@ StatusOr<bool> Dictionary::Is(TermId id, std::string_view bytes) const {
   }
   QR_ASSIGN_OR_RETURN(const CachedTerms block, BlockWith(sequence, /*compact=*/true));
   return block.Has(SlotOf(sequence), bytes);
+}
+
+// A flush moves terms from memory into the runs, so memory comes first.
+Status Dictionary::FindAll(std::span<const std::string_view> encoded, const TermMarks* used,
+                           std::span<TermId> ids) const {
+  const bool together = encoded.size() >= kSoughtTogetherMin;
+  std::vector<SoughtTerm> terms;
+  terms.reserve(encoded.size());
+  for (const std::string_view bytes : encoded)
+    terms.push_back({options_.fingerprint(bytes), bytes});
+  if (together) {
+    recent_.FindAll(terms);
+    QR_RETURN_IF_ERROR(FindInRuns(terms, used));
+  }
+  for (size_t i = 0; const auto& [fingerprint, bytes, id] : terms) {
+    std::optional<TermId> found = id;
+    if (!together || (id == kNoTerm && blocks_from_ != 0)) {
+      QR_ASSIGN_OR_RETURN(found, FindEncoded(fingerprint, bytes, used));
+    }
+    ids[i++] = found.value_or(kNoTerm);
+  }
+  return OkStatus();
 }
 
 // Replaced runs are swept only after SetRuns, so a snapshot that is taken together with the runs

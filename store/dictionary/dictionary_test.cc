@@ -8,6 +8,7 @@
 
 #include "store/dictionary/term_block.h"
 #include "store/dictionary/term_cache.h"
+#include "store/dictionary/term_marks.h"
 #include "store/dictionary/term_search.h"
 #include "store/kv/keys.h"
 #include "store/testing/memory_env.h"
@@ -91,6 +92,29 @@ TEST_P(DictionaryTest, FindsTermsInAllBlocksOfTheIndex) {
   for (size_t i = 0; i < ids.size(); i += clashing() ? 17 : 1) {
     ASSERT_EQ(*dictionary->Find(term(i)), ids[i]);
     ASSERT_EQ(*dictionary->Find(term(ids.size() + i)), std::nullopt);
+  }
+}
+
+// The terms lie in the runs or in memory, are hidden by a sweep, or are unknown, and some come twice.
+TEST_P(DictionaryTest, FindAllAgreesWithFind) {
+  constexpr size_t kStored = 200, kRecent = 50, kUnknown = 50;
+  const auto term = [](size_t number) { return Term::Iri(StrCat("http://example/", number)); };
+  TermMarks used(kStored);
+  for (size_t i = 0; i < kStored + kRecent; ++i) {
+    const TermId id = Put(term(i));
+    if (i % 3 > 0) used.Mark(SequenceOf(id));
+    if (i + 1 == kStored) Flush();
+  }
+  Random random(1, "sought");
+  for (const size_t count : {0, 1, 10, 400}) {
+    std::vector<std::string> encoded(count);
+    for (std::string& bytes : encoded) bytes = rdf::EncodeTerm(term(random.Below(kStored + kRecent + kUnknown)));
+    for (const TermMarks* const marks : std::initializer_list<const TermMarks*>{nullptr, &used}) {
+      std::vector<TermId> ids(count, TermId(1));
+      ASSERT_EQ(dictionary->FindAll(std::vector<std::string_view>(encoded.begin(), encoded.end()), marks, ids), OkStatus());
+      for (size_t i = 0; i < count; ++i)
+        EXPECT_EQ(ids[i], dictionary->Find(*rdf::DecodeTerm(encoded[i]), marks)->value_or(kNoTerm)) << encoded[i];
+    }
   }
 }
 
@@ -322,6 +346,10 @@ TEST_P(DictionaryTest, TermsOfAnOlderFormatStay) {
       EXPECT_EQ(*writer->IdOf(term), ids[i]);
       EXPECT_EQ(*dictionary->Lookup(ids[i]), term);
     }
+    const std::string first = rdf::EncodeTerm(Term::Literal("an older term, 1"));
+    std::vector<TermId> found(100);
+    ASSERT_EQ(dictionary->FindAll(std::vector<std::string_view>(found.size(), first), nullptr, found), OkStatus());
+    EXPECT_EQ(found, std::vector(found.size(), ids[0]));
     const TermId fresh = Put(Term::Iri("http://new"));
     EXPECT_GE(fresh.value() & 0xffff, 32u);  // The next block.
     Flush();

@@ -43,6 +43,9 @@ class IndexView : public ReadView {
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override {
     return dictionary_->Find(term, used_terms_.get());
   }
+  Status FindAll(std::span<const std::string_view> encoded, std::span<TermId> ids) const override {
+    return dictionary_->FindAll(encoded, used_terms_.get(), ids);
+  }
   StatusOr<rdf::Term> Lookup(TermId id) const override { return dictionary_->Lookup(id); }
   Status LookupAll(std::span<const TermId> ids, EncodedTerms* out) const override;
   Status SummarizeAll(std::span<const TermId> ids, LiteralSummarizer summarize,

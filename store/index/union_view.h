@@ -43,6 +43,9 @@ class UnionView : public ReadView {
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override {
     return parts_[0].view->Find(term);
   }
+  Status FindAll(std::span<const std::string_view> encoded, std::span<TermId> ids) const override {
+    return parts_[0].view->FindAll(encoded, ids);
+  }
   StatusOr<rdf::Term> Lookup(TermId id) const override { return parts_[0].view->Lookup(id); }
   Status LookupAll(std::span<const TermId> ids, EncodedTerms* out) const override {
     return parts_[0].view->LookupAll(ids, out);

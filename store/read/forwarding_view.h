@@ -17,7 +17,8 @@ namespace quadraft::store {
 
 // Passes every call to its base. LookupAll and BucketOfSubject therefore do not go through Lookup,
 // and a wrapper that changes terms must override all three. It must also override SummarizeAll,
-// BucketsOfSubjects and ScanColumns if it gives another term to an id of its base.
+// BucketsOfSubjects and ScanColumns if it gives another term to an id of its base. Only FindAll is
+// not passed on but calls Find, because released wrappers override Find alone.
 class ForwardingView : public ReadView {
  public:
   explicit ForwardingView(std::shared_ptr<const ReadView> base) : base_(std::move(base)) {}

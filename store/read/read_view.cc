@@ -24,6 +24,15 @@ void EncodedTerms::Hold(std::shared_ptr<const void> owner, size_t bytes) {
   bytes_held_ += bytes;
 }
 
+Status ReadView::FindAll(std::span<const std::string_view> encoded, std::span<TermId> ids) const {
+  for (size_t i = 0; i < encoded.size(); ++i) {
+    QR_ASSIGN_OR_RETURN(const rdf::Term term, rdf::DecodeTerm(encoded[i]));
+    QR_ASSIGN_OR_RETURN(const std::optional<TermId> id, Find(term));
+    ids[i] = id.value_or(kNoTerm);
+  }
+  return OkStatus();
+}
+
 Status ReadView::LookupAll(std::span<const TermId> ids, EncodedTerms* out) const {
   out->Clear();
   for (const TermId id : ids) {

@@ -180,6 +180,9 @@ class ReadView {
 
   // The id of a term, when any quad of the node ever used it (or it is inline); nullopt otherwise.
   virtual StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const = 0;
+  // Sets each of `ids` to what Find returns for its term, or to kNoTerm. The terms are encoded
+  // (rdf::AppendTerm), and have no inline ids. A store finds hundreds together several times faster.
+  virtual Status FindAll(std::span<const std::string_view> encoded, std::span<TermId> ids) const;
   // DataLoss when `id` is not one of the dictionary's or an inline one.
   virtual StatusOr<rdf::Term> Lookup(TermId id) const = 0;
   // Replaces *out by the encoded terms of `ids`, or of their first ones if out->bytes_max is reached.

@@ -78,6 +78,13 @@ constexpr std::optional<TermId> InlineStringId(std::string_view text) {
 // The id of a term that needs no dictionary (inline literal or the default graph); nullopt when it
 // does need one.
 std::optional<TermId> InlineId(const rdf::Term& term);
+// Returns the tag of the id that the dictionary gives to an encoded term, which is not empty.
+inline IdTag TagOfEncoded(std::string_view bytes) {
+  const auto kind = static_cast<rdf::TermKind>(bytes.front() & 0x0f);
+  if (kind == rdf::TermKind::kIri) return IdTag::kIri;
+  if (kind == rdf::TermKind::kBlank) return IdTag::kBlank;
+  return kind == rdf::TermKind::kTriple ? IdTag::kTriple : IdTag::kLiteral;
+}
 // The term of an inline id or kDefaultGraphId; nullopt for any other.
 std::optional<rdf::Term> InlineTerm(TermId id);
 
