@@ -13,9 +13,9 @@ namespace {
 // No query has these variables.
 constexpr Var kEdgeSubject{UINT32_MAX}, kEdgeObject{UINT32_MAX - 1};
 
-// A look-up takes over a microsecond, in which a scan yields at least so many rows. An edge of the
-// adjacency list is read and then hashed, which costs about two rows.
-constexpr uint64_t kRowsPerLookUp = 64, kRowsPerListedEdge = 2;
+// A look-up in one shard takes as long as a scan needs for at least so many rows. An edge of the
+// adjacency list is read and then hashed. That costs about two rows, or one in a column scan.
+constexpr uint64_t kRowsPerLookUp = 64, kRowsPerListedEdge = 2, kRowsPerEdgeOfColumns = 1;
 // A gathered view looks for an object in every local shard and in the fetched quads.
 constexpr uint64_t kRowsPerGatheredLookUp = 4 * kRowsPerLookUp;
 // A merge may read so many rows of each shard in vain, so the look-ups must cost more.
@@ -120,7 +120,7 @@ Status PathEdges::Follow(std::span<const TermId> nodes, bool forward, PathWork* 
       eager ? kEagerMergedNodesMin : parts_.size() * kMergeWasteRows / LookUpCost(forward);
   bool merges = !gathered_ && nodes.size() >= merged_min;
   while (!nodes.empty()) {
-    QR_RETURN_IF_ERROR(UpdateList(column));
+    QR_RETURN_IF_ERROR(UpdateList(column, nodes.size() * LookUpCost(forward)));
     if (list_) return FollowList(nodes, column, work, out);
     size_t served = 1;
     if (const auto order = std::exchange(merges, false) ? OrderByStart(forward) : std::nullopt) {
@@ -221,11 +221,24 @@ Status PathEdges::FollowList(std::span<const TermId> nodes, size_t column, PathW
   const JoinIndex& index = *list_->indexes[column];
   const TermId* const starts = list_->edges.column(column).data();
   const TermId* const ends = list_->edges.column(1 - column).data();
+  // The list has one shard after the other, and the edges that lead to a node can lie in several.
+  const bool sorts = column == 1 && parts_.size() > 1;
+  std::vector<TermId> found;
   for (const TermId node : nodes) {
-    for (uint32_t row = index.First(HashStep(0, node)); row != kNoRow; row = index.Next(row)) {
-      if (starts[row] == node) QR_RETURN_IF_ERROR(out->Insert(&ends[row]).status());
-      QR_RETURN_IF_ERROR(CountPathWork(context_, 1, work));
+    found.clear();
+    for (uint32_t row = index.First(HashStep(0, node));
+         row != kNoRow && found.size() <= kSortedEndsMax; row = index.Next(row)) {
+      if (starts[row] != node) continue;
+      if (sorts) {
+        found.push_back(ends[row]);
+      } else {
+        QR_RETURN_IF_ERROR(AddEnds({&ends[row], 1}, work, out));
+      }
     }
+    if (found.empty()) continue;
+    std::ranges::sort(found);
+    QR_RETURN_IF_ERROR(found.size() > kSortedEndsMax ? LookUp(node, /*forward=*/false, work, out)
+                                                     : AddEnds(found, work, out));
   }
   return OkStatus();
 }
@@ -241,12 +254,15 @@ bool PathEdges::IsListed(TermId node) const {
   return false;
 }
 
-Status PathEdges::UpdateList(size_t column) {
-  if (read_cost_ < list_cost_) return OkStatus();
+Status PathEdges::UpdateList(size_t column, uint64_t cost_ahead) {
+  const uint64_t cost = read_cost_ + cost_ahead;
+  if (!list_ && cost < list_cost_) return OkStatus();
   if (!estimated_edges_) {
     QR_ASSIGN_OR_RETURN(estimated_edges_, EstimateEdges());
-    list_cost_ = estimated_edges_ ? *estimated_edges_ * kRowsPerListedEdge : UINT64_MAX;
-    if (read_cost_ < list_cost_) return OkStatus();
+    const uint64_t rows_per_edge =
+        context_->view().has_column_scans() ? kRowsPerEdgeOfColumns : kRowsPerListedEdge;
+    list_cost_ = estimated_edges_ ? *estimated_edges_ * rows_per_edge : UINT64_MAX;
+    if (cost < list_cost_) return OkStatus();
   }
   if (!list_) QR_RETURN_IF_ERROR(ReadList());
   // Operators begin to spill at half of the memory, and the list is easier to do without.
@@ -272,18 +288,21 @@ Status PathEdges::ReadList() {
     return OkStatus();
   }
   const std::optional<store::Permutation> by_subject = OrderByStart(/*forward=*/true);
-  QuadSource source = OpenScan(by_subject ? *by_subject : *OrderByStart(/*forward=*/false));
+  const store::Permutation order = by_subject ? *by_subject : *OrderByStart(/*forward=*/false);
   Batch batch;
-  for (list_.emplace(context_); list_;) {
-    QR_RETURN_IF_ERROR(context_->CheckInterrupted());
-    QR_ASSIGN_OR_RETURN(const size_t rows, source.Next(&batch));
-    if (rows == 0) break;
-    if (!by_subject) batch.columns[0].swap(batch.columns[1]);
-    // The estimate may have been too low.
-    if (context_->HasRoomFor(list_->edges.BytesToAppend(rows))) {
-      QR_RETURN_IF_ERROR(GiveUpListIfExhausted(list_->edges.Append(batch)));
-    } else {
-      GiveUpList();
+  list_.emplace(context_);
+  for (const store::ReadView* const part : parts_) {
+    for (QuadSource source = OpenScan(order, part); list_;) {
+      QR_RETURN_IF_ERROR(context_->CheckInterrupted());
+      QR_ASSIGN_OR_RETURN(const size_t rows, source.Next(&batch));
+      if (rows == 0) break;
+      if (!by_subject) batch.columns[0].swap(batch.columns[1]);
+      // The estimate may have been too low.
+      if (context_->HasRoomFor(list_->edges.BytesToAppend(rows))) {
+        QR_RETURN_IF_ERROR(GiveUpListIfExhausted(list_->edges.Append(batch)));
+      } else {
+        GiveUpList();
+      }
     }
   }
   return OkStatus();

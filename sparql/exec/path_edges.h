@@ -4,11 +4,11 @@
 //   QR_RETURN_IF_ERROR(edges.Follow(sorted_nodes, /*forward=*/true, &work, &reached));
 //
 // A few nodes are looked up one by one, and many are merged with a scan of each shard. Once those
-// reads have cost as much as reading all edges would, the edges go into an adjacency list, if the
-// query has memory to spare. All three ways yield the same nodes in the same order, so the order of
-// an answer does not depend on the free memory. A scan of a gathered view would fetch every edge
-// from the other nodes. Unless that has happened, such a view gets only look-ups, whose results are
-// kept.
+// reads and the next ones cost as much as reading all edges, the edges go into an adjacency list,
+// if the query has memory to spare. All three ways yield the same nodes in the same order, so the
+// order of an answer does not depend on the free memory. A scan of a gathered view would fetch
+// every edge from the other nodes. Unless that has happened, such a view gets only look-ups, whose
+// results are kept.
 #ifndef QUADRAFT_SPARQL_EXEC_PATH_EDGES_H_
 #define QUADRAFT_SPARQL_EXEC_PATH_EDGES_H_
 
@@ -67,8 +67,7 @@ class PathEdges {
 
   // Returns the order that sorts the edges by their start, if the view has it.
   std::optional<store::Permutation> OrderByStart(bool forward) const;
-  // Scans `part`, or the whole view if that is null.
-  QuadSource OpenScan(store::Permutation order, const store::ReadView* part = nullptr) const;
+  QuadSource OpenScan(store::Permutation order, const store::ReadView* part) const;
   // Returns the cost in rows of a scan. A look-up of an object asks every shard.
   uint64_t LookUpCost(bool forward) const;
   Status AddEnds(std::span<const TermId> ends, PathWork* work, KeySet* out);
@@ -83,7 +82,8 @@ class PathEdges {
   Status FollowList(std::span<const TermId> nodes, size_t column, PathWork* work, KeySet* out);
 
   // Builds or drops the list, as costs and memory say. A list that stays has an index on `column`.
-  Status UpdateList(size_t column);
+  // `cost_ahead` is what the nodes that are still to be followed would cost without a list.
+  Status UpdateList(size_t column, uint64_t cost_ahead);
   // Returns nullopt if the edges must not be scanned.
   StatusOr<std::optional<uint64_t>> EstimateEdges() const;
   Status ReadList();

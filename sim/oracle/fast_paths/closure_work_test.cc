@@ -66,6 +66,8 @@ class ClosureWorkTest : public testing::Test {
     EXPECT_LE(most, 3 * least) << spellings[0];
   }
 
+  uint64_t ShardCount() const { return sharded_ ? 3 : 1; }
+
   VersionedStore store_{/*block_rows=*/256};
   bool sharded_ = false, gathered_ = false;
   sparql::QueryLimits limits_;
@@ -140,6 +142,20 @@ TEST_F(ClosureWorkTest, ShardsAreProbedWithTheWholeFrontierAndKeepTheOrder) {
   }
 }
 
+// Each look-up of an object asks every shard, so the list pays sooner than with one shard.
+TEST_F(ClosureWorkTest, ShardsAreReadWholeBeforeAFrontierThatWouldCostMore) {
+  for (const std::string_view pattern : {"?x :up+ :n20", "?x (^:down)+ :n20"}) {
+    sharded_ = false;
+    Read(pattern, 1022);
+    const std::string expected = answer_;
+    sharded_ = true;
+    const ReadCounts reads = Read(pattern, 1022);
+    EXPECT_EQ(reads.whole_scans, ShardCount()) << pattern;
+    EXPECT_LT(reads.rows, kTreeNodes + store::kBatchRows) << pattern;
+    EXPECT_TRUE(answer_ == expected) << "the rows or their order differ: " << pattern;
+  }
+}
+
 TEST_F(ClosureWorkTest, ManyStartsShareOneReadOfTheEdges) {
   constexpr uint64_t kPairs = kChainEdges * (kChainEdges + 1) / 2;
   ExpectAlike({"?x :next+ ?y", "?y (^:next)+ ?x", "?x (:next|:none)+ ?y", "?x (:none?/:next)+ ?y",
@@ -158,7 +174,7 @@ TEST_F(ClosureWorkTest, WithoutMemoryForTheListTheAnswerIsTheSame) {
     const ReadCounts with_list = Read(kPattern, kSolutions);
     const std::string expected = answer_;
     limits_.memory_bytes_max = 256u << 10;
-    EXPECT_EQ(Read(kPattern, kSolutions).whole_scans + 1, with_list.whole_scans);
+    EXPECT_EQ(Read(kPattern, kSolutions).whole_scans + ShardCount(), with_list.whole_scans);
     EXPECT_TRUE(answer_ == expected) << "the rows or their order differ";
   }
 }
