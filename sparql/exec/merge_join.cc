@@ -55,8 +55,16 @@ MergeJoinOperator::MergeJoinOperator(ExecContext* context, const Plan& plan, Ope
   window_.Reset(right_->vars().size());
 }
 
-// The right side follows the left one by itself.
-Status MergeJoinOperator::SkipTo(TermId value) { return done_ ? OkStatus() : left_->SkipTo(value); }
+// The right side follows the left one by itself. A consumer that skips may soon skip again, so the batches begin short once more.
+Status MergeJoinOperator::SkipTo(TermId value) {
+  if (done_) return OkStatus();
+  rows_wanted_ = 1;
+  if (left_row_ < left_batch_.rows && left_batch_.columns[left_key_][left_row_] < value) {
+    left_row_ = store::GallopTo(left_batch_.columns[left_key_].data(), left_row_, left_batch_.rows, value);
+    run_pairs_ = 0;
+  }
+  return left_row_ < left_batch_.rows ? OkStatus() : left_->SkipTo(value);
+}
 
 Status MergeJoinOperator::FillLeft() {
   if (left_row_ < left_batch_.rows) return OkStatus();

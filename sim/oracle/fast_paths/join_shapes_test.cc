@@ -83,5 +83,24 @@ TEST_F(JoinShapesTest, SparseKeysAreSoughtEvenAfterDenseOnes) {
   }
 }
 
+TEST_F(JoinShapesTest, AMergeJoinThatIsSkippedReadsOnlyNearTheWantedKeys) {
+  constexpr uint64_t kReviews = 40'000;
+  std::string data;
+  for (uint64_t i = 0; i < kReviews; ++i) {
+    StrAppend(&data, ":n", kReviews + i, " :rating ", i, ", -", i + 1, " ; :votes ", i % 7, " . ");
+    if (i % 1999 == 0) StrAppend(&data, ":n", kReviews + i, " :of :product . ");
+  }
+  Load(data);
+  const StoreView view = store_.ViewAt(3, false);
+  const std::string query = R"(PREFIX : <e:> PREFIX qr: <urn:quadraft:> SELECT * {
+      qr:hint qr:joinOrder "written" ; qr:joinMethod "merge" .
+      ?s :votes ?v ; :rating ?r ; :of :product })";
+  ReadCounts counts;
+  const std::vector<std::string> lines = Lines(query, std::make_shared<MeteredView>(view, &counts));
+  EXPECT_EQ(lines.size(), 1 + 2 * (1 + kReviews / 1999));
+  EXPECT_EQ(lines, Lines(query, view, {.fast_paths = sparql::FastPaths::None()}));
+  EXPECT_LT(counts.rows, kReviews / 3) << PlanOf(query, view, {});
+}
+
 }  // namespace
 }  // namespace quadraft::sim::oracle
