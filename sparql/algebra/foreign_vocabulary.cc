@@ -60,6 +60,9 @@ bool IsInHintNamespace(const VarOrTerm& position) {
 
 void AddIfComputed(const rdf::Term& iri, bool literal_object, std::vector<ComputedPredicate>* out) {
   for (const ForeignPredicateRow& row : kForeignPredicates) {
+    // The planners ask often. Most prefixes begin alike, so their last character is tested first.
+    const size_t last = row.prefix.size() - 1;
+    if (iri.value.size() <= last || iri.value[last] != row.prefix[last]) continue;
     if (iri.value.starts_with(row.prefix) && (literal_object || !row.with_literal)) {
       out->push_back({&iri, row.feature, row.with_literal});
       return;
