@@ -100,7 +100,10 @@ class DistributedPlanner {
   bool SuppliesNothing(const Relation& relation, const OpenJoin& join) const;
   size_t NextOperand(const OpenJoin& join, const KeySources& keys) const;
   void SupplyOperands(size_t number, OpenJoin* join);
-  void Supply(const VarSet& wanted, const Demand& demand, Relation* central, KeySources* keys);
+  void Supply(const VarSet& wanted, const Demand& demand, Relation* central, KeySources* keys,
+              Conjuncts* conditions = nullptr);
+  // Moves conditions into the relation: all of them, or those whose variables it always binds.
+  static void ApplyConditions(bool all, Conjuncts* conditions, Relation* relation);
   Relation JoinOperands(Demand demand, JoinUse use, OpenJoin join);
   std::pair<size_t, size_t> CheapestPair(const Demand& demand, const Equalities& equalities,
                                          std::vector<Relation>* relations) const;

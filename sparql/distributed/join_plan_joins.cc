@@ -259,7 +259,7 @@ void DistributedPlanner::SupplyOperands(size_t number, OpenJoin* join) {
   std::vector<Relation>& relations = join->relations;
   Relation added = std::move(relations[number]);
   relations.erase(relations.begin() + static_cast<ptrdiff_t>(number));
-  Supply(wanted, join->demand, &added, &join->keys);
+  Supply(wanted, join->demand, &added, &join->keys, &join->conditions);
   for (Relation& other : relations) {
     const Operands pair{other, added, join->demand, join->demand, false, equalities};
     if (!other.central || pair.IsProduct()) continue;
@@ -269,14 +269,14 @@ void DistributedPlanner::SupplyOperands(size_t number, OpenJoin* join) {
   if (std::erase_if(relations, [](const Relation& one) { return one.pattern == nullptr; }) > 0) {
     // Only keys that the tables have are wanted here, or a large join would be evaluated for them.
     std::erase_if(wanted, [join](Var variable) { return !join->keys.contains(variable); });
-    Supply(wanted, join->demand, &added, &join->keys);
+    Supply(wanted, join->demand, &added, &join->keys, &join->conditions);
   }
   relations.push_back(std::move(added));
 }
 
 // The asking node evaluates the relation first if it computes the values, or selects few of them.
 void DistributedPlanner::Supply(const VarSet& wanted, const Demand& demand, Relation* central,
-                                KeySources* keys) {
+                                KeySources* keys, Conjuncts* conditions) {
   if (!mover_.SendsKeys()) return;
   const Pattern& pattern = *central->pattern;
   const KeySources found = KeysOfTables(pattern);
@@ -286,9 +286,22 @@ void DistributedPlanner::Supply(const VarSet& wanted, const Demand& demand, Rela
            source->second.count > std::max(kAlwaysListedKeysMax, 2 * central->rows);
   };
   if (pattern.table == nullptr &&
-      std::ranges::any_of(Intersection(wanted, InScope(pattern)), gains))
+      std::ranges::any_of(Intersection(wanted, InScope(pattern)), gains)) {
+    // A join on an equality would otherwise be evaluated as a product.
+    if (conditions != nullptr) ApplyConditions(/*all=*/false, conditions, central);
     mover_.Evaluate(central, demand);
+  }
   NarrowKeys(KeysOfTables(*central->pattern), keys);
+}
+
+void DistributedPlanner::ApplyConditions(bool all, Conjuncts* conditions, Relation* relation) {
+  for (OwnedExpression& condition : *conditions) {
+    if (!all && !IsSubset(VariablesOf(*condition), Certain(*relation->pattern))) continue;
+    SetPattern(NewFilter(std::move(relation->pattern), std::exchange(condition, nullptr)),
+               relation);
+    relation->rows *= kConditionShare;
+  }
+  std::erase(*conditions, nullptr);
 }
 
 // Applies each condition as soon as its variables are bound.
@@ -298,14 +311,7 @@ Relation DistributedPlanner::JoinOperands(Demand demand, JoinUse use, OpenJoin j
   while (true) {
     std::vector<Pattern*> nodes;
     for (Relation& relation : relations) {
-      for (OwnedExpression& condition : conditions) {
-        if (relations.size() > 1 && !IsSubset(VariablesOf(*condition), Certain(*relation.pattern)))
-          continue;
-        SetPattern(NewFilter(std::move(relation.pattern), std::exchange(condition, nullptr)),
-                   &relation);
-        relation.rows *= kConditionShare;
-      }
-      std::erase(conditions, nullptr);
+      ApplyConditions(/*all=*/relations.size() == 1, &conditions, &relation);
       nodes.push_back(relation.pattern.get());
     }
     if (relations.size() == 1) return std::move(relations.front());

@@ -21,6 +21,11 @@ class MovedRowsTest : public testing::Test {
     quads_.push_back({node(subject), rdf::Term::Iri(StrCat("urn:", predicate)), node(object), {}});
   }
 
+  void AddInteger(int subject, std::string_view predicate, int value) {
+    Add(subject, predicate, 0);
+    quads_.back().object = rdf::Term::Literal(StrCat(value), rdf::kXsdInteger);
+  }
+
   // A few hubs have 300 edges each, and all other nodes have three. Returns the number of edges.
   uint64_t AddSkewedGraph(int hubs) {
     constexpr int kNodes = 5000;
@@ -121,6 +126,43 @@ TEST_F(MovedRowsTest, CycleThroughAHubIsJoinedAtOnce) {
   Check("SELECT (COUNT(*) AS ?n) { ?a :e ?b, ?c . ?b :e ?c FILTER(?b != ?c) }",
         uint64_t{9} * kSpokes);
   EXPECT_TRUE(PlanHas("leapfrog join")) << plan_;
+}
+
+TEST_F(MovedRowsTest, EqualityReachesItsJoinThroughOtherOperators) {
+  constexpr int kNodes = 600;
+  for (int i = 0; i < kNodes; ++i) {
+    Add(i, "id", i);
+    Add(i, "e", i * 7 % kNodes);
+    Add(i, "up", i / 5);
+  }
+  Load({.local = 0});
+  for (const JoinStrategy strategy :
+       {JoinStrategy::kByCost, JoinStrategy::kCentral, JoinStrategy::kOwner, JoinStrategy::kHash}) {
+    options_.joins = strategy;
+    for (const std::string_view pattern :
+         {"?a :id ?i . ?b :e ?c OPTIONAL { ?b :up ?d } FILTER(?c = ?a)",
+          "?a :id ?i . ?b :e ?c OPTIONAL { ?b :up* ?d } FILTER(?c = ?a)",
+          "?a :id ?i . ?b :e ?c MINUS { ?b :up :n1 } BIND(1 AS ?one) FILTER(?c = ?a)",
+          "{ ?a :id ?i . ?b :e ?c FILTER(?i != ?b) } FILTER(?c = ?a)",
+          "{ ?a :id ?i . ?b :e ?c } UNION { ?a :id ?i . ?b :up ?c } FILTER(?c = ?a)",
+          "?b :up ?d OPTIONAL { ?a :id ?i . ?b :e ?c FILTER(?c = ?a) }"}) {
+      Check(StrCat("SELECT * { ", pattern, " }"), uint64_t{10} * kNodes);
+      EXPECT_LE(RowsOfLargestJoin(), uint64_t{6} * kNodes) << plan_;
+    }
+  }
+}
+
+// Numbers cannot travel as keys of an equality, so the second fragment has far more subjects than
+// the join, and the asking node evaluates the join for its keys.
+TEST_F(MovedRowsTest, JoinOnAnEqualityIsNoProductWhenItSuppliesKeys) {
+  constexpr int kFew = 100, kMany = 1000, kLinks = 10'000;
+  for (int i = 0; i < kFew; ++i) AddInteger(i, "v", i);
+  for (int i = 0; i < kMany; ++i) AddInteger(i, "w", i);
+  for (int i = 0; i < kLinks; ++i) Add(i, "e", i % kMany);
+  Load({.local = 0});
+  Check("SELECT * { ?a :v ?x . ?b :w ?y . ?c :e ?b FILTER(?x = ?y) }", kFew + 2 * kMany);
+  EXPECT_TRUE(PlanHas("subquery filter(join(")) << plan_;
+  EXPECT_LE(RowsOfLargestJoin(), uint64_t{kMany}) << plan_;
 }
 
 TEST_F(MovedRowsTest, StarOutsideACycleIsSplit) {

@@ -95,20 +95,37 @@ OwnedPattern JoinByCenters(const Partitioner& partitioner, std::vector<OwnedPatt
   return join;
 }
 
+void AddFilter(const Expression& condition, OwnedPattern* pattern) {
+  if ((*pattern)->kind != PatternKind::kFilter)
+    *pattern = NewPattern(PatternKind::kFilter, std::move(*pattern));
+  AddConjunct(CloneExpression(condition), &(*pattern)->condition);
+}
+
 // Copies the condition into *pattern if a shard can then evaluate it.
 bool FilterAtShard(const Partitioner& partitioner, const Expression& condition,
                    OwnedPattern* pattern) {
   if (!IsDistributive(partitioner, **pattern) ||
       !RunsAtShard(partitioner, condition, CenterOf(partitioner, **pattern)))
     return false;
-  if ((*pattern)->kind != PatternKind::kFilter)
-    *pattern = NewPattern(PatternKind::kFilter, std::move(*pattern));
-  AddConjunct(CloneExpression(condition), &(*pattern)->condition);
+  AddFilter(condition, pattern);
   return true;
 }
 
-// Copies a condition on the variables `read` into the stars that always bind them. Returns true if
-// all solutions of *pattern then fulfil it.
+// Copies a condition between the operands of a join to the place right above that join. Only there
+// does the planner see it, and without it the join may be a product.
+bool FilterJoin(const Partitioner& partitioner, const Expression& condition, const VarSet& read,
+                OwnedPattern* pattern) {
+  const Pattern& join =
+      (*pattern)->kind == PatternKind::kFilter ? *(*pattern)->children[0] : **pattern;
+  if (join.kind != PatternKind::kJoin || !IsSubset(read, Certain(join)) ||
+      !RunsAtShard(partitioner, condition, std::nullopt))
+    return false;
+  AddFilter(condition, pattern);
+  return true;
+}
+
+// Copies a condition on the variables `read` into the stars or the inner joins that always bind
+// them. Returns true if all solutions of *pattern then fulfil it.
 bool SinkFilter(const Partitioner& partitioner, const Expression& condition, const VarSet& read,
                 OwnedPattern* pattern) {
   if (!IsSubset(read, Certain(**pattern))) return false;
@@ -117,16 +134,20 @@ bool SinkFilter(const Partitioner& partitioner, const Expression& condition, con
   const auto sink = [&](OwnedPattern& child) {
     return SinkFilter(partitioner, condition, read, &child);
   };
+  const auto sink_or_filter = [&](OwnedPattern& child) {
+    return sink(child) || FilterJoin(partitioner, condition, read, &child);
+  };
   switch ((*pattern)->kind) {
     case PatternKind::kJoin:
       return std::ranges::count_if(children, sink) > 0;
     case PatternKind::kUnion:
-      return std::ranges::count_if(children, sink) == std::ssize(children);
+      return std::ranges::count_if(children, sink_or_filter) == std::ssize(children);
+    case PatternKind::kFilter:
+      return sink(children[0]) || FilterJoin(partitioner, condition, read, pattern);
     case PatternKind::kLeftJoin:
     case PatternKind::kMinus:
-    case PatternKind::kFilter:
     case PatternKind::kExtend:
-      return sink(children[0]);
+      return sink_or_filter(children[0]);
     default:
       return false;
   }
@@ -137,8 +158,11 @@ void SinkCondition(const Partitioner& partitioner, Pattern* node) {
   const VarSet visible = InScope(*node);
   OwnedPattern* const child = &node->children.back();
   const auto sink = [&](const Expression& condition) {
-    return (node->kind == PatternKind::kFilter && FilterAtShard(partitioner, condition, child)) ||
-           SinkFilter(partitioner, condition, Intersection(VariablesOf(condition), visible), child);
+    const bool is_filter = node->kind == PatternKind::kFilter;
+    const VarSet read = Intersection(VariablesOf(condition), visible);
+    return (is_filter && FilterAtShard(partitioner, condition, child)) ||
+           SinkFilter(partitioner, condition, read, child) ||
+           (!is_filter && FilterJoin(partitioner, condition, read, child));
   };
   std::vector<OwnedExpression> conjuncts;
   TakeConjuncts(std::exchange(node->condition, nullptr), &conjuncts);
