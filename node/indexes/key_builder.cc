@@ -278,7 +278,7 @@ Task<StatusOr<proto::IndexVerification>> KeyBuilder::Verify(uint64_t index_numbe
   if (build == nullptr) {
     co_return FailedPrecondition(
         "nothing was compared: the index is still being built, and no query uses it yet; "
-        "`quadraft index list` shows how far it is");
+        "`quadraft index list` shows how far it is, and `quadraft tasks` what it waits for");
   }
   proto::IndexVerification found;
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await quads_.Now());

@@ -9,6 +9,7 @@
 #include "core/txn/clear.h"
 #include "core/txn/session.h"
 #include "core/txn/write_set.h"
+#include "node/txn/key_entries.h"
 
 namespace quadraft::node {
 namespace {
@@ -172,7 +173,9 @@ void AddSubjectsOf(const txn::Prepare& prepare, std::vector<std::string>* subjec
   for (const auto* quads : {&writes.deletes, &writes.inserts}) {
     for (const rdf::Quad& quad : *quads) {
       if (subjects->size() == kTraceSubjectsMax) return;
-      AddSubject(NameOfResource(quad.subject), subjects);
+      // No query or export shows the subjects of an index's entries.
+      AddSubject(IsGraphOfKeyBuild(quad.graph) ? "KEY-INDEX" : NameOfResource(quad.subject),
+                 subjects);
     }
   }
   if (!prepare.writes.empty() || prepare.session.empty()) return;

@@ -9,6 +9,7 @@
 #include "core/txn/clear.h"
 #include "core/txn/session.h"
 #include "core/txn/transaction_table.h"
+#include "node/txn/key_entries.h"
 
 namespace quadraft::node {
 namespace {
@@ -123,6 +124,9 @@ TEST_F(TransactionTracesTest, EmptiedGraphsAndSessionsAreNamedBesideSubjects) {
             Names({"CLEAR(<urn:g>)", "<urn:s>"}));
   EXPECT_EQ(named_by({.writes = txn::EncodeClear({.target = txn::GraphClear::Target::kAll}, "")}),
             Names{"CLEAR(ALL)"});
+  const rdf::Quad entry{rdf::Term::Blank("k1"), graph, graph, GraphOfKeyBuild("1")};
+  EXPECT_EQ(named_by({.writes = txn::EncodeWriteSet({.inserts = {entry, KeyFence()}})}),
+            Names{"KEY-INDEX"});
   const std::string session = txn::EncodeSessionCommand(
       {.kind = txn::SessionCommand::Kind::kUpdate, .session = {LogIndex(17), 1}, .sequence = 4});
   EXPECT_EQ(named_by({.session = session}), Names{"SESSION(17-0000000000000001,4)"});

@@ -69,7 +69,7 @@ void AdviseKeyIndexes(const json& report) {
     if (TextAt(predicate, "key_index") != "advised") continue;
     std::cerr << "quadraft: look-ups by <" << Printable(TextAt(predicate, "predicate"))
               << "> ask many nodes for few rows; `quadraft index create NAME --key --predicate "
-                 "IRI` would make them ask two\n";
+                 "IRI`, in the dataset that they read, would make them ask two\n";
   }
 }
 

@@ -101,8 +101,10 @@ Task<int> CreateIndex(Env& env, ClusterClient& client, const IndexOptions& optio
   ReportSilentIndexNodes(build.index, "it builds its part when it is back");
   if (options.output == "json") std::cout << build.index.dump(2) << "\n";
   if (absl::IsAborted(waited)) {
-    waited = FailedPrecondition("the index exists, but is not built after ", options.wait.wait_s,
-                                " s; the nodes go on, and `quadraft index list` shows how");
+    waited =
+        FailedPrecondition("the index exists, but is not built after ", options.wait.wait_s,
+                           " s; the nodes go on, and `quadraft index list` shows how",
+                           options.key ? "; `quadraft tasks` says what a build waits for" : "");
   }
   if (!waited.ok()) co_return ComplainOfRead(waited);
   if (options.output == "json") co_return 0;
