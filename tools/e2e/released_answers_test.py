@@ -36,6 +36,8 @@ INTENDED = [
     (r"^POST /export\?", "takes no parameters in its URL", "from these: dataset\n"),
     # Fuseki's dataset URL now takes patches, and refuses only an empty one.
     (r"^PATCH /ds ", "^405", "(?s)^405.*PATCH without a body"),
+    # The refusal of an unknown kind of index now lists key indexes too.
+    (r"^PUT /indexes/", '(?s)^400.*"geo" or "vector"\n', '(?s)^400.*"geo", "vector" or "key"\n'),
 ]
 # The release ignored the dataset and changed the whole cluster. It is spared such requests, so that
 # both clusters keep the same state.
