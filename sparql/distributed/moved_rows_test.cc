@@ -3,10 +3,13 @@
 #include <iostream>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_split.h"
 #include "gtest/gtest.h"
+#include "sparql/algebra/walk.h"
+#include "sparql/fragment/star_form.h"
 #include "sparql/parser/parser.h"
 #include "sparql/testing/memory_shards.h"
 #include "sparql/testing/memory_view.h"
@@ -128,6 +131,20 @@ TEST_F(MovedRowsTest, CycleThroughAHubIsJoinedAtOnce) {
   EXPECT_TRUE(PlanHas("leapfrog join")) << plan_;
 }
 
+bool HasEquality(const Expression& condition) {
+  return condition.kind == ExpressionKind::kEqual ||
+         std::ranges::any_of(condition.args, [](const auto& arg) { return HasEquality(*arg); });
+}
+
+bool HasEqualitiesOnlyAboveJoins(std::string_view where) {
+  Query query = ParseQuery(StrCat("PREFIX : <urn:> SELECT * { ", where, " }"), {}).value();
+  const OwnedPattern stars = ToStarForm(Partitioner(), std::move(query.pattern), &query.variables);
+  return !AnyPattern(*stars, [](const Pattern& part) {
+    return part.condition != nullptr && HasEquality(*part.condition) &&
+           (part.kind != PatternKind::kFilter || part.children[0]->kind != PatternKind::kJoin);
+  });
+}
+
 TEST_F(MovedRowsTest, EqualityReachesItsJoinThroughOtherOperators) {
   constexpr int kNodes = 600;
   for (int i = 0; i < kNodes; ++i) {
@@ -135,7 +152,7 @@ TEST_F(MovedRowsTest, EqualityReachesItsJoinThroughOtherOperators) {
     Add(i, "e", i * 7 % kNodes);
     Add(i, "up", i / 5);
   }
-  Load({.local = 0});
+  Load({.local = 0, .nodes = 3});
   for (const JoinStrategy strategy :
        {JoinStrategy::kByCost, JoinStrategy::kCentral, JoinStrategy::kOwner, JoinStrategy::kHash}) {
     options_.joins = strategy;
@@ -148,6 +165,8 @@ TEST_F(MovedRowsTest, EqualityReachesItsJoinThroughOtherOperators) {
           "?b :up ?d OPTIONAL { ?a :id ?i . ?b :e ?c FILTER(?c = ?a) }"}) {
       Check(StrCat("SELECT * { ", pattern, " }"), uint64_t{10} * kNodes);
       EXPECT_LE(RowsOfLargestJoin(), uint64_t{6} * kNodes) << plan_;
+      // So few rows are joined on the asking node, whose own planner would move the condition too.
+      EXPECT_TRUE(HasEqualitiesOnlyAboveJoins(pattern)) << pattern;
     }
   }
 }
