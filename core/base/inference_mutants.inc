@@ -1,5 +1,11 @@
 // The planted bugs of inference on demand, in order of name.
 // These are rows of the table in mutant_table.cc, which describes the columns.
+{"axiom-of-other-graph-used",
+ "a graph gets the axioms that follow from the facts of another graph",
+ "shapes", "", "//sim/oracle/knowledge:inference_test"},
+{"derived-axiom-derives-none",
+ "the axioms that follow from facts only through another such axiom are missing",
+ "shapes", "", "//sim/oracle/knowledge:inference_test"},
 {"hidden-premise-used",
  "a user gets the ontology that was compiled for a user with other rights",
  "shapes", "", "//sim/oracle/knowledge:inference_test"},
@@ -14,4 +20,7 @@
  "shapes", "", "//sim/oracle/knowledge:inference_test"},
 {"schema-outlives-change",
  "a compiled ontology is used although the data has changed since",
+ "shapes", "", "//sim/oracle/knowledge:inference_test"},
+{"stored-key-taken-for-unused",
+ "a functional property or a key makes no aliases although it has triples",
  "shapes", "", "//sim/oracle/knowledge:inference_test"},

@@ -73,12 +73,13 @@ void Closure::AddToIndexes(uint32_t at) {
 Status Closure::CountStep() {
   if (++steps_ % kStepsPerCheck != 0) return OkStatus();
   if (steps_ > kClosureStepsMax) return OverOwnLimit("entailment: more than ", kClosureStepsMax, " triples were looked at");
-  return context_->CheckInterrupted();
+  return (*check_)();
 }
 
-Status Closure::Run() {
+Status Closure::Run(absl::FunctionRef<Status()> check) {
+  check_ = &check;
   for (; taken_ < all_.size(); ++taken_) {
-    AddToIndexes(taken_);
+    if (indexed_ == taken_) AddToIndexes(indexed_++);
     const Triple triple = all_[taken_];
     QR_RETURN_IF_ERROR(listener_->OnTriple(triple, this));
     for (const RulePlan& plan : rules_->PlansFor(triple[1])) QR_RETURN_IF_ERROR(Fire(plan, triple));

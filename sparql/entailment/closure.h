@@ -43,7 +43,10 @@ class Closure {
 
   Status Add(const Triple& triple);
   // ResourceExhausted: memory_bytes_max or kClosureStepsMax; also what the listener returns.
-  Status Run();
+  Status Run() { return Run([this] { return context_->CheckInterrupted(); }); }
+  // Calls `check` at intervals. If that returns an error, so does Run, and a later call goes on.
+  Status Run(absl::FunctionRef<Status()> check);
+  bool Has(const Triple& triple) const { return known_.contains(triple); }
   const std::vector<Triple>& all() const { return all_; }
 
  private:
@@ -68,7 +71,8 @@ class Closure {
   std::vector<Triple> all_;
   absl::flat_hash_set<Triple> known_;  // Never iterated.
   std::array<Index, kIndexes> indexes_;
-  uint32_t taken_ = 0;
+  uint32_t taken_ = 0, indexed_ = 0;
+  const absl::FunctionRef<Status()>* check_ = nullptr;  // During Run.
   uint64_t steps_ = 0;
 };
 

@@ -75,25 +75,108 @@ bool ConstantsFit(const Atom& head, const IdTriple& goal, const IdTriple& own) {
   return true;
 }
 
+// Returns true if the axiom, as the match of `premise`, lets a rule seek aliases through a
+// predicate without triples. Other rules still read that predicate, because it may be an alias.
+bool NamesUnusedPredicate(const DemandRule& rule, const Atom& premise, const IdTriple& axiom,
+                          const Ontology& ontology) {
+  if (rule.head[1].constant != ontology.names().same) return false;
+  for (size_t i = 0; i < 3; ++i) {
+    if (premise[i].variable < 0 || !ontology.IsUnused(axiom[i])) continue;
+    const auto has_it = [&](const Atom& atom) { return atom[1].variable == premise[i].variable; };
+    if (std::ranges::any_of(rule.body, has_it)) return true;
+  }
+  return false;
+}
+
 bool IsRdfTriple(const IdTriple& triple) {
   return store::TagOf(triple[1]) == store::IdTag::kIri && !IsRuleId(triple[2]);
 }
 
 }  // namespace
 
+Status Derivation::Solve(const IdTriple& pattern) {
+  if (status_.ok()) status_ = Demand(pattern, kTriples).status();
+  if (status_.ok()) status_ = Saturate(pattern);
+  return status_;
+}
+
 Status Derivation::ForEach(const IdTriple& pattern, StoredTriples::Use use) {
-  if (status_.ok()) status_ = Solve(pattern);
-  QR_RETURN_IF_ERROR(status_);
+  QR_RETURN_IF_ERROR(Solve(pattern));
   return ForEachFact(
       pattern, [&](const IdTriple& fact) { return IsRdfTriple(fact) ? use(fact) : OkStatus(); });
 }
 
-Status Derivation::Solve(const IdTriple& pattern) {
-  if (has_whole_closure_) return OkStatus();
-  needs_whole_closure_ = ontology_.depends_on_data();
-  QR_RETURN_IF_ERROR(Demand(pattern, kTriples).status());
+StatusOr<std::vector<IdTriple>> Derivation::NewAxioms(size_t facts_max) {
+  facts_max_ = facts_max;
+  seeks_axioms_ = true;
+  for (const Ontology::AxiomSource& source : ontology_.axiom_sources()) {
+    RuleBindings bindings{};
+    for (size_t i = 0; i < bindings.size(); ++i) {
+      if (source.bindings[i] == store::kNoTerm) continue;
+      QR_ASSIGN_OR_RETURN(bindings[i], terms_.FromOntology(source.bindings[i]));
+    }
+    const uint32_t open = ((1u << source.rule.body.size()) - 1) & ~source.rule.ontology_premises;
+    if (status_.ok()) status_ = Continue(source.rule, open, bindings, kAxioms);
+  }
+  if (status_.ok()) status_ = Saturate({});
+  seeks_axioms_ = false;
+  QR_RETURN_IF_ERROR(status_);
+  std::vector<IdTriple> axioms;
+  for (const IdTriple& axiom : axioms_) {
+    QR_ASSIGN_OR_RETURN(const bool is_known, IsInOntology(axiom));
+    if (!is_known) axioms.push_back(axiom);
+  }
+  return axioms;
+}
+
+// q:same is not transitive by itself, so this follows it from each alias.
+StatusOr<std::vector<IdTriple>> Derivation::NewAliases() {
+  const TermId same = ontology_.names().same;
+  QR_RETURN_IF_ERROR(Solve({store::kNoTerm, same, store::kNoTerm}));
+  std::vector<IdTriple> aliases;
+  QR_RETURN_IF_ERROR(ForEachFact({store::kNoTerm, same, store::kNoTerm}, [&](const IdTriple& fact) {
+    const StatusOr<bool> is_new = IsNewAlias(fact, /*of_any_term=*/true);
+    if (is_new.value_or(false)) aliases.push_back(fact);
+    return is_new.status();
+  }));
+  absl::flat_hash_set<TermId> reached;
+  for (const IdTriple& alias : aliases) reached.insert(alias[2]);
+  // NOLINTNEXTLINE(modernize-loop-convert): the loop appends to `aliases`.
+  for (size_t i = 0; i < aliases.size(); ++i) {
+    QR_RETURN_IF_ERROR(stored_->context()->CountWork(kWorkPerRuleStep));
+    QR_RETURN_IF_ERROR(
+        ForEachFact({aliases[i][2], same, store::kNoTerm}, [&](const IdTriple& fact) {
+          if (reached.insert(fact[2]).second) aliases.push_back(fact);
+          return OkStatus();
+        }));
+  }
+  return aliases;
+}
+
+StatusOr<bool> Derivation::IsInOntology(const IdTriple& triple) {
+  IdTriple own;
+  for (size_t i = 0; i < 3; ++i) {
+    QR_ASSIGN_OR_RETURN(own[i], terms_.ToOntology(triple[i]));
+    if (own[i] == store::kNoTerm) return false;
+  }
+  return !ontology_.Match(own).empty();
+}
+
+StatusOr<bool> Derivation::IsNewAlias(const IdTriple& triple, bool of_any_term) {
+  if (triple[1] != ontology_.names().same || triple[0] == triple[2]) return false;
+  QR_ASSIGN_OR_RETURN(const TermId one, terms_.ToOntology(triple[0]));
+  QR_ASSIGN_OR_RETURN(const TermId other, terms_.ToOntology(triple[2]));
+  const auto counts = [&](TermId own) {
+    return of_any_term ? own != store::kNoTerm : ontology_.IsAxiomTerm(own);
+  };
+  if (!counts(one) && !counts(other)) return false;
+  QR_ASSIGN_OR_RETURN(const bool is_known, IsInOntology(triple));
+  return !is_known;
+}
+
+Status Derivation::Saturate(const IdTriple& pattern) {
   // Goals come first, so that a wide one can spare the narrow ones that facts would raise.
-  while (!needs_whole_closure_ && (expanded_ < goals_.size() || taken_ < facts_.size())) {
+  while (expanded_ < goals_.size() || taken_ < facts_.size()) {
     if (expanded_ == goals_.size()) {
       QR_RETURN_IF_ERROR(TakeNextFact());
       continue;
@@ -110,7 +193,7 @@ Status Derivation::Solve(const IdTriple& pattern) {
   waiters_.clear();
   last_waiter_.clear();
   waiter_shapes_ = 0;
-  return needs_whole_closure_ ? ComputeWholeClosure() : OkStatus();
+  return OkStatus();
 }
 
 Status Derivation::Charge(size_t bytes) {
@@ -157,7 +240,7 @@ StatusOr<bool> Derivation::Demand(const IdTriple& pattern, Wanted wanted) {
 Status Derivation::AddGivenFacts(const IdTriple& goal) {
   IdTriple wanted = goal;
   if (goal[1] == ontology_.names().stored_same_as) {
-    QR_ASSIGN_OR_RETURN(wanted[1], stored_->FromOntology(ontology_.names().same_as));
+    QR_ASSIGN_OR_RETURN(wanted[1], terms_.FromOntology(ontology_.names().same_as));
   }
   if (wanted[1] != store::kNoTerm && store::TagOf(wanted[1]) != store::IdTag::kIri)
     return OkStatus();
@@ -174,7 +257,7 @@ Status Derivation::Expand(const IdTriple& goal, Wanted wanted) {
   IdTriple own{};
   for (size_t i = 0; i < 3; ++i) {
     if (goal[i] == store::kNoTerm) continue;
-    QR_ASSIGN_OR_RETURN(own[i], stored_->ToOntology(goal[i]));
+    QR_ASSIGN_OR_RETURN(own[i], terms_.ToOntology(goal[i]));
   }
   const size_t shape = ShapeOf(goal);
   for (const IdTriple& axiom :
@@ -196,12 +279,10 @@ Status Derivation::AddFact(const IdTriple& triple) {
   const bool is_alias = triple[1] == ontology_.names().same;
   if (!IsNodeId(triple[0]) || (is_alias && !IsNodeId(triple[2]))) return OkStatus();
   if (!known_.insert(triple).second) return OkStatus();
+  if (facts_.size() == facts_max_) return absl::OutOfRangeError("too many facts");
   facts_.push_back(triple);
-  if (is_alias && triple[0] != triple[2]) {
-    for (const TermId term : {triple[0], triple[2]}) {
-      QR_ASSIGN_OR_RETURN(const TermId own, stored_->ToOntology(term));
-      needs_whole_closure_ |= ontology_.IsAxiomTerm(own);
-    }
+  if (is_alias && !has_met_new_alias_) {
+    QR_ASSIGN_OR_RETURN(has_met_new_alias_, IsNewAlias(triple, /*of_any_term=*/false));
   }
   return Charge(kBytesPerFact);
 }
@@ -255,7 +336,7 @@ Status Derivation::ForEachFact(const IdTriple& pattern, StoredTriples::Use use) 
 StatusOr<IdTriple> Derivation::FromOntology(const IdTriple& triple) {
   IdTriple in_view;
   for (size_t i = 0; i < 3; ++i) {
-    QR_ASSIGN_OR_RETURN(in_view[i], stored_->FromOntology(triple[i]));
+    QR_ASSIGN_OR_RETURN(in_view[i], terms_.FromOntology(triple[i]));
   }
   return in_view;
 }
@@ -266,7 +347,7 @@ StatusOr<IdTriple> Derivation::Instantiate(const Atom& atom, const RuleBindings&
     if (atom[i].variable >= 0) {
       pattern[i] = bindings[static_cast<size_t>(atom[i].variable)];
     } else {
-      QR_ASSIGN_OR_RETURN(pattern[i], stored_->FromOntology(atom[i].constant));
+      QR_ASSIGN_OR_RETURN(pattern[i], terms_.FromOntology(atom[i].constant));
     }
   }
   return pattern;
@@ -279,10 +360,10 @@ StatusOr<std::span<const IdTriple>> Derivation::MatchInOntology(const Atom& atom
     const TermId bound =
         atom[i].variable < 0 ? store::kNoTerm : bindings[static_cast<size_t>(atom[i].variable)];
     if (bound == store::kNoTerm) continue;
-    QR_ASSIGN_OR_RETURN(pattern[i], stored_->ToOntology(bound));
+    QR_ASSIGN_OR_RETURN(pattern[i], terms_.ToOntology(bound));
     if (pattern[i] == store::kNoTerm) return std::span<const IdTriple>();
   }
-  return ontology_.Match(pattern);
+  return ontology_.MatchPremise(pattern);
 }
 
 // Aliases are sought for every term of an answer, so their rules read the ontology first. They then
@@ -302,6 +383,9 @@ StatusOr<Derivation::Choice> Derivation::Choose(const DemandRule& rule, uint32_t
     } else if (!ontology_first) {
       QR_ASSIGN_OR_RETURN(const IdTriple pattern, Instantiate(rule.body[i], bindings));
       choice.cost = CostOfGoal(pattern, rule.body[i][1].constant, names);
+      // The facts that yield axioms are fewer than the aliases of a whole graph.
+      if (seeks_axioms_ && pattern == IdTriple{store::kNoTerm, names.same, store::kNoTerm})
+        choice.cost = kGoalCosts[0] + 2;
     }
     if (choice.cost < best.cost) best = choice;
   }
@@ -312,15 +396,16 @@ StatusOr<Derivation::Choice> Derivation::Choose(const DemandRule& rule, uint32_t
 Status Derivation::Continue(const DemandRule& rule, uint32_t open, const RuleBindings& bindings,
                             Wanted wanted) {
   QR_RETURN_IF_ERROR(stored_->context()->CountWork(kWorkPerRuleStep));
-  if (open == 0) return Conclude(rule, bindings);
+  if (open == 0) return Conclude(rule, bindings, wanted);
   QR_ASSIGN_OR_RETURN(const Choice choice, Choose(rule, open, bindings));
   Waiter waiter{&rule, bindings, choice.premise, open & ~(1u << choice.premise), kEnd, wanted};
   if ((rule.ontology_premises >> choice.premise & 1) != 0) {
     for (const IdTriple& axiom : choice.matches) {
+      if (NamesUnusedPredicate(rule, rule.body[choice.premise], axiom, ontology_)) continue;
       IdTriple fact{};
       for (size_t i = 0; i < 3; ++i) {
         if (rule.body[choice.premise][i].variable < 0) continue;
-        QR_ASSIGN_OR_RETURN(fact[i], stored_->FromOntology(axiom[i]));
+        QR_ASSIGN_OR_RETURN(fact[i], terms_.FromOntology(axiom[i]));
       }
       QR_RETURN_IF_ERROR(Resume(waiter, fact));
     }
@@ -348,13 +433,14 @@ Status Derivation::Resume(const Waiter& waiter, const IdTriple& fact) {
   return Continue(*waiter.rule, waiter.open, bindings, waiter.wanted);
 }
 
-Status Derivation::Conclude(const DemandRule& rule, const RuleBindings& bindings) {
+Status Derivation::Conclude(const DemandRule& rule, const RuleBindings& bindings, Wanted wanted) {
   if (rule.needs_membership) {
     const TermId predicate = bindings[static_cast<size_t>(rule.body[0][1].variable)];
     QR_ASSIGN_OR_RETURN(const bool fires, IsMembership(predicate));
     if (!fires) return OkStatus();
   }
   QR_ASSIGN_OR_RETURN(const IdTriple fact, Instantiate(rule.head, bindings));
+  if (wanted == kAxioms && IsNodeId(fact[0]) && IsRdfTriple(fact)) axioms_.insert(fact);
   return AddFact(fact);
 }
 
@@ -363,38 +449,6 @@ StatusOr<bool> Derivation::IsMembership(TermId predicate) {
     return known->second;
   QR_ASSIGN_OR_RETURN(const rdf::Term term, stored_->terms().Lookup(predicate));
   return memberships_[predicate] = IsMembershipProperty(term);
-}
-
-Status Derivation::ComputeWholeClosure() {
-  RuleSet rules;
-  const auto id_of = [this](std::string_view name) {
-    return stored_->FromOntology(ontology_.IdOfName(name));
-  };
-  for (const auto table : RuleTablesOf(ontology_.regime()))
-    QR_RETURN_IF_ERROR(rules.Add(table, id_of));
-  LenientListener listener(ontology_.names().same);
-  Closure closure(stored_->context(), &rules, &listener, /*any_subject=*/false);
-  for (const IdTriple& axiom : ontology_.Match({})) {
-    QR_ASSIGN_OR_RETURN(const IdTriple fact, FromOntology(axiom));
-    QR_RETURN_IF_ERROR(closure.Add(fact));
-  }
-  QR_ASSIGN_OR_RETURN(const TermId type, stored_->FromOntology(ontology_.names().type));
-  QR_ASSIGN_OR_RETURN(const TermId membership,
-                      stored_->FromOntology(ontology_.names().membership_class));
-  QR_RETURN_IF_ERROR(stored_->ForEach(graphs_, {}, [&](const IdTriple& triple) -> Status {
-    has_read_any_ = true;
-    QR_RETURN_IF_ERROR(closure.Add(triple));
-    if (ontology_.regime() != Entailment::kRdfsOnDemand) return OkStatus();
-    QR_ASSIGN_OR_RETURN(const bool is_membership, IsMembership(triple[1]));
-    return is_membership ? closure.Add({triple[1], type, membership}) : OkStatus();
-  }));
-  QR_RETURN_IF_ERROR(closure.Run());
-  for (const IdTriple& triple : closure.all()) {
-    if (IsRdfTriple(triple)) QR_RETURN_IF_ERROR(AddFact(triple));
-  }
-  while (taken_ < facts_.size()) QR_RETURN_IF_ERROR(TakeNextFact());
-  has_whole_closure_ = true;
-  return OkStatus();
 }
 
 }  // namespace quadraft::sparql

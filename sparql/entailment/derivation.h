@@ -1,6 +1,6 @@
 // Derives those triples of one graph's closure that a query asks for, and little else.
 //
-//   Derivation derivation(&stored, GraphMerge::All());
+//   Derivation derivation(&stored, ontology, GraphMerge::All());
 //   QR_RETURN_IF_ERROR(derivation.ForEach({subject, type, kNoTerm}, use));
 //
 // A GOAL is a pattern whose matches are wanted. It is answered by the stored triples, by the
@@ -16,6 +16,8 @@
 
 #include <array>
 #include <cstdint>
+#include <memory>
+#include <set>
 #include <span>
 #include <utility>
 #include <vector>
@@ -29,16 +31,32 @@ namespace quadraft::sparql {
 
 class Derivation {
  public:
-  // `stored` has an ontology, and outlives this object.
-  Derivation(StoredTriples* stored, GraphMerge graphs)
+  // `stored` outlives this object. Its graphs' facts must yield no axiom that the ontology lacks,
+  // or some triples may be missing (graph_ontology.h).
+  Derivation(StoredTriples* stored, const std::shared_ptr<const Ontology>& ontology,
+             GraphMerge graphs)
       : stored_(stored),
-        ontology_(stored->ontology()),
+        terms_(stored->TermsOf(ontology)),
+        ontology_(*ontology),
         graphs_(std::move(graphs)),
         charge_(stored->context()) {}
 
-  // Calls `use` once for each RDF triple of the closure that matches. After an error, which may be
-  // one of the query's limits, all later calls fail, too.
+  // Derives the matches of a pattern. After an error of any method, which may be one of the query's
+  // limits, all later calls fail, too.
+  Status Solve(const IdTriple& pattern);
+  // Solves the pattern, and calls `use` once for each RDF triple of the closure that matches.
   Status ForEach(const IdTriple& pattern, StoredTriples::Use use);
+  // Returns true once a class or a property has turned out to have an alias that the ontology does
+  // not know. The alias has the same axioms, so the ontology is incomplete.
+  bool has_met_new_alias() const { return has_met_new_alias_; }
+
+  // Returns the axioms that the ontology lacks and that its sources yield in the graphs. Returns
+  // OutOfRange if that takes more than `facts_max` facts.
+  StatusOr<std::vector<IdTriple>> NewAxioms(size_t facts_max = SIZE_MAX);
+  // Returns triples of q:same that connect the ontology's terms with all their new aliases.
+  StatusOr<std::vector<IdTriple>> NewAliases();
+
+  OntologyTerms& terms() const { return terms_; }
   // Returns true once a stored triple was read.
   bool has_read_any() const { return has_read_any_; }
 
@@ -47,7 +65,8 @@ class Derivation {
   // The SHAPE of a pattern has bit i set if position i is given.
   static constexpr size_t kShapes = 8;
 
-  enum Wanted : uint8_t { kTriples, kLinks };
+  // No goal wants kAxioms. A rule that does keeps its conclusions for NewAxioms.
+  enum Wanted : uint8_t { kTriples, kLinks, kAxioms };
   struct Goal {
     IdTriple pattern;
     Wanted wanted;
@@ -74,7 +93,8 @@ class Derivation {
     std::span<const IdTriple> matches;
   };
 
-  Status Solve(const IdTriple& pattern);
+  // Runs until no goal and no fact is left. `pattern` is the one that the caller has asked for.
+  Status Saturate(const IdTriple& pattern);
   // Returns the number of the earliest goal that includes `goal`, or kEnd.
   uint32_t GoalOver(const Goal& goal, bool strictly) const;
   // Returns true if all matches of the pattern are known already.
@@ -90,25 +110,28 @@ class Derivation {
   Status Continue(const DemandRule& rule, uint32_t open, const RuleBindings& bindings,
                   Wanted wanted);
   Status Resume(const Waiter& waiter, const IdTriple& fact);
-  Status Conclude(const DemandRule& rule, const RuleBindings& bindings);
+  Status Conclude(const DemandRule& rule, const RuleBindings& bindings, Wanted wanted);
   StatusOr<Choice> Choose(const DemandRule& rule, uint32_t open, const RuleBindings& bindings);
   StatusOr<std::span<const IdTriple>> MatchInOntology(const Atom& atom,
                                                       const RuleBindings& bindings);
   StatusOr<IdTriple> Instantiate(const Atom& atom, const RuleBindings& bindings);
   StatusOr<IdTriple> FromOntology(const IdTriple& triple);
   StatusOr<bool> IsMembership(TermId predicate);
-  Status ComputeWholeClosure();
+  StatusOr<bool> IsInOntology(const IdTriple& triple);
+  // With `of_any_term`, the individuals that axioms name count besides classes and properties.
+  StatusOr<bool> IsNewAlias(const IdTriple& triple, bool of_any_term);
   Status Charge(size_t bytes);
 
   StoredTriples* const stored_;
+  OntologyTerms& terms_;
   const Ontology& ontology_;
   const GraphMerge graphs_;
   MemoryCharge charge_;
   size_t used_bytes_ = 0;
   Status status_;
-  bool has_read_any_ = false;
-  // The first is set when an axiom has turned out to depend on the data.
-  bool needs_whole_closure_ = false, has_whole_closure_ = false;
+  bool has_read_any_ = false, has_met_new_alias_ = false, seeks_axioms_ = false;
+  size_t facts_max_ = SIZE_MAX;
+  std::set<IdTriple> axioms_;
 
   // The first `taken_` facts are in the indexes, and their waiters have seen them.
   std::vector<IdTriple> facts_;

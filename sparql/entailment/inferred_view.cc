@@ -12,7 +12,7 @@
 #include "sparql/algebra/search_vocabulary.h"
 #include "sparql/algebra/walk.h"
 #include "sparql/entailment/derivation.h"
-#include "sparql/entailment/ontology_cache.h"
+#include "sparql/entailment/graph_ontology.h"
 #include "sparql/entailment/regimes.h"
 #include "sparql/entailment/stored_triples.h"
 #include "store/read/companion_request.h"
@@ -129,15 +129,16 @@ class OnDemandView : public InferredView {
         locks_(request.locks),
         searches_(request.pattern != nullptr && MaySearch(*request.pattern)) {}
 
-  Status Prepare(const InferenceRequest& request, Dataset* dataset, const OntologySource* source) {
+  Status Prepare(const InferenceRequest& request, Dataset* dataset,
+                 std::shared_ptr<const OntologySource> source) {
     QR_RETURN_IF_ERROR(TakeGraphs(dataset));
     if (request.pattern != nullptr) QR_RETURN_IF_ERROR(CheckGraphNames(*request.pattern));
     // An update must read the ontology in order to lock it.
-    std::optional<OntologySource> unversioned;
     if (locks_ && source != nullptr)
-      source = &unversioned.emplace(OntologySource{source->cache, source->scope});
-    QR_ASSIGN_OR_RETURN(auto ontology, FindOntology(request.regime, source, &stored_));
-    stored_.set_ontology(std::move(ontology));
+      source = std::make_shared<const OntologySource>(OntologySource{source->cache, source->scope});
+    source_ = std::move(source);
+    QR_ASSIGN_OR_RETURN(ontology_, FindOntology(request.regime, source_.get(), &stored_));
+    own_terms_ = &stored_.TermsOf(ontology_);
     return OkStatus();
   }
 
@@ -156,7 +157,7 @@ class OnDemandView : public InferredView {
   // is the exception, because only its missing id shows that the update has made it.
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override {
     QR_ASSIGN_OR_RETURN(const std::optional<TermId> known, stored_.terms().Find(term));
-    if (known || (!(locks_ && !term.is_blank()) && stored_.ontology().IdOf(term) == store::kNoTerm))
+    if (known || (!(locks_ && !term.is_blank()) && ontology_->IdOf(term) == store::kNoTerm))
       return known;
     QR_RETURN_IF_ERROR(stored_.context()->Charge(2 * (sizeof(term) + term.value.size())));
     QR_ASSIGN_OR_RETURN(const TermId id, stored_.terms().Intern(term));
@@ -225,7 +226,7 @@ class OnDemandView : public InferredView {
                       std::vector<std::shared_ptr<const search::Companion>>* out) const override {
     bool stored_only = !request.predicates.empty();
     for (const TermId predicate : request.predicates) {
-      QR_ASSIGN_OR_RETURN(const bool derived, MayDerive(predicate));
+      QR_ASSIGN_OR_RETURN(const bool derived, MayDerive(predicate, store::kNoTerm));
       stored_only = stored_only && !derived;
       stored_.NoteRead({store::kNoTerm, predicate, store::kNoTerm}, store::kNoTerm);
     }
@@ -284,26 +285,51 @@ class OnDemandView : public InferredView {
                                                                        : GraphMerge{{graph}};
   }
 
-  StatusOr<bool> MayDerive(TermId predicate) const {
+  // Returns the derivation of a graph, with the ontology that the graph's facts complete. With
+  // `seeks_aliases`, it replaces the one that there was.
+  StatusOr<Derivation*> DerivationOf(TermId graph, bool seeks_aliases = false) const {
+    const auto known = derivations_.find(graph);
+    if (known != derivations_.end() && !seeks_aliases) return &known->second;
+    const GraphMerge graphs = MergeOf(graph);
+    QR_ASSIGN_OR_RETURN(const auto ontology, CompleteOntology(ontology_, graphs, seeks_aliases,
+                                                              source_.get(), &stored_));
+    // The query holds the ontologies of all its graphs, even after the cache has dropped them.
+    const size_t own_triples = ontology->SharesClosureWith(*ontology_) ? 0 : ontology->size();
+    QR_RETURN_IF_ERROR(
+        stored_.context()->Charge(sizeof(Derivation) + 3 * own_triples * sizeof(IdTriple)));
+    derivations_.erase(graph);
+    return &derivations_.try_emplace(graph, &stored_, ontology, graphs).first->second;
+  }
+
+  // With kNoTerm for `graph`, the answer holds for all graphs.
+  StatusOr<bool> MayDerive(TermId predicate, TermId graph) const {
     if (predicate == store::kNoTerm) return true;
-    QR_ASSIGN_OR_RETURN(const TermId own, stored_.ToOntology(predicate));
-    return stored_.ontology().MayDerive(own);
+    OntologyTerms* terms = own_terms_;
+    if (ontology_->depends_on_data()) {
+      if (graph == store::kNoTerm) return true;
+      QR_ASSIGN_OR_RETURN(const Derivation* const derivation, DerivationOf(graph));
+      terms = &derivation->terms();
+    }
+    QR_ASSIGN_OR_RETURN(const TermId own, terms->ToOntology(predicate));
+    return terms->ontology().RulesDerive(own);
   }
 
   StatusOr<bool> IsStoredOnly(const ScannedPattern& pattern) const {
     if (explicit_graph_ == pattern.graph) return true;
-    QR_ASSIGN_OR_RETURN(const bool derived, MayDerive(pattern.triple[1]));
+    QR_ASSIGN_OR_RETURN(const bool derived, MayDerive(pattern.triple[1], pattern.graph));
     return !derived;
   }
 
   // A named graph without quads does not exist, so it does not have the ontology's triples either.
   Status Collect(const IdTriple& pattern, TermId graph, CollectedScan::Add add) const {
-    const auto [entry, fresh] = derivations_.try_emplace(graph, &stored_, MergeOf(graph));
-    if (fresh) QR_RETURN_IF_ERROR(stored_.context()->Charge(sizeof(Derivation)));
-    Derivation& derivation = entry->second;
+    QR_ASSIGN_OR_RETURN(Derivation * derivation, DerivationOf(graph));
+    QR_RETURN_IF_ERROR(derivation->Solve(pattern));
+    if (derivation->has_met_new_alias()) {
+      QR_ASSIGN_OR_RETURN(derivation, DerivationOf(graph, /*seeks_aliases=*/true));
+    }
     std::optional<bool> exists;
     const auto use = [&](const IdTriple& triple) -> Status {
-      if (graph == store::kDefaultGraphId || derivation.has_read_any()) return add(triple, graph);
+      if (graph == store::kDefaultGraphId || derivation->has_read_any()) return add(triple, graph);
       if (!exists) {
         QR_ASSIGN_OR_RETURN(const std::optional<IdTriple> any, stored_.AnyOf(MergeOf(graph), {}));
         exists = any.has_value();
@@ -312,7 +338,7 @@ class OnDemandView : public InferredView {
     };
     if (QR_MUTANT("inferred-twice"))
       QR_RETURN_IF_ERROR(stored_.ForEach(MergeOf(graph), pattern, use));
-    return derivation.ForEach(pattern, use);
+    return derivation->ForEach(pattern, use);
   }
 
   // Only searches read the default graph without naming it. Other callers get its stored triples.
@@ -337,7 +363,7 @@ class OnDemandView : public InferredView {
     std::vector<TermId> graphs;
     for (const TermId term : {pattern[0], pattern[2]}) {
       if (term == store::kNoTerm) continue;
-      QR_ASSIGN_OR_RETURN(const TermId own, stored_.ToOntology(term));
+      QR_ASSIGN_OR_RETURN(const TermId own, own_terms_->ToOntology(term));
       if (own != store::kNoTerm) continue;
       QR_RETURN_IF_ERROR(stored_.AddGraphsWith(term, &graphs));
       return graphs;
@@ -365,14 +391,14 @@ class OnDemandView : public InferredView {
   // in the position `at`.
   StatusOr<uint64_t> EstimateSources(const GraphMerge& graphs, TermId link, TermId target,
                                      IdTriple shape, size_t at) const {
-    QR_ASSIGN_OR_RETURN(const TermId own, stored_.ToOntology(target));
+    QR_ASSIGN_OR_RETURN(const TermId own, own_terms_->ToOntology(target));
     if (own == store::kNoTerm || link == store::kNoTerm) return uint64_t{0};
-    const auto axioms = stored_.ontology().Match({store::kNoTerm, link, own});
+    const auto axioms = ontology_->MatchPremise({store::kNoTerm, link, own});
     const size_t counted = std::min(axioms.size(), kEstimatedSourcesMax);
     uint64_t rows = 0;
     for (const IdTriple& axiom : axioms.first(counted)) {
       if (axiom[0] == own) continue;
-      QR_ASSIGN_OR_RETURN(shape[at], stored_.FromOntology(axiom[0]));
+      QR_ASSIGN_OR_RETURN(shape[at], own_terms_->FromOntology(axiom[0]));
       QR_ASSIGN_OR_RETURN(const uint64_t more, EstimateStored(graphs, shape));
       rows += more;
     }
@@ -381,10 +407,10 @@ class OnDemandView : public InferredView {
 
   // The pattern has a predicate and no subject.
   StatusOr<uint64_t> EstimateDerived(const GraphMerge& graphs, const IdTriple& pattern) const {
-    const Ontology::Names& names = stored_.ontology().names();
-    QR_ASSIGN_OR_RETURN(const TermId predicate, stored_.ToOntology(pattern[1]));
+    const Ontology::Names& names = ontology_->names();
+    QR_ASSIGN_OR_RETURN(const TermId predicate, own_terms_->ToOntology(pattern[1]));
     if (predicate != names.type || pattern[2] == store::kNoTerm) {
-      const TermId inverse_of = stored_.ontology().IdOfName("owl:inverseOf");
+      const TermId inverse_of = ontology_->IdOfName("owl:inverseOf");
       QR_ASSIGN_OR_RETURN(const uint64_t inverse,
                           EstimateSources(graphs, inverse_of, pattern[1], {pattern[2]}, 1));
       QR_ASSIGN_OR_RETURN(const uint64_t narrower,
@@ -402,6 +428,10 @@ class OnDemandView : public InferredView {
 
   mutable StoredTriples stored_;
   const bool locks_, searches_;
+  std::shared_ptr<const OntologySource> source_;
+  // This has the stored axioms of all graphs. The facts of a graph may add further ones.
+  std::shared_ptr<const Ontology> ontology_;
+  OntologyTerms* own_terms_ = nullptr;
   GraphMerge default_graph_{{store::kDefaultGraphId}};
   // This is set if the dataset lists its named graphs.
   std::optional<GraphMerge> named_graphs_;
@@ -416,7 +446,7 @@ StatusOr<std::shared_ptr<const InferredView>> InferredView::Open(
     const std::shared_ptr<const store::ReadView>& view, const InferenceRequest& request,
     Dataset* dataset, const QueryLimits& limits) {
   auto inferred = std::make_shared<OnDemandView>(view, request, limits);
-  QR_RETURN_IF_ERROR(inferred->Prepare(request, dataset, limits.ontologies.get()));
+  QR_RETURN_IF_ERROR(inferred->Prepare(request, dataset, limits.ontologies));
   return std::shared_ptr<const InferredView>(std::move(inferred));
 }
 

@@ -1,7 +1,7 @@
 // An ontology that is compiled for inference on demand (docs/adr/0054-inference-on-demand.md): the
 // closure of its triples, and the rules that can still fire with it.
 //
-//   QR_ASSIGN_OR_RETURN(const StoredOntology stored, ReadOntology(regime, &triples));
+//   QR_ASSIGN_OR_RETURN(const StoredOntology stored, OntologyReader(regime, &triples).Read());
 //   QR_ASSIGN_OR_RETURN(const auto ontology, Ontology::Compile(stored, &context));
 //
 // It numbers its terms itself, and never changes, so that queries over any view may share it.
@@ -50,7 +50,8 @@ struct StoredOntology {
   Entailment regime = Entailment::kRdfsOnDemand;
   // These are encoded and ascend.
   std::vector<std::string> terms;
-  // These are positions in `terms`. They ascend, and no triple comes twice.
+  // These are positions in `terms`. They ascend, and no triple comes twice. The predicate q:same
+  // says that the facts of a graph make two terms equal.
   std::vector<std::array<uint32_t, 3>> triples;
   // This is true if any graph has a triple with the predicate owl:sameAs.
   bool has_same_as = false;
@@ -77,6 +78,13 @@ class Ontology {
     TermId membership_class;
   };
 
+  // An instance of a rule whose conclusion is an axiom. `bindings` has matched the premises that
+  // the ontology answers.
+  struct AxiomSource {
+    DemandRule rule;
+    RuleBindings bindings;
+  };
+
   // The work counts against the memory and the deadline of `context`.
   static StatusOr<std::shared_ptr<const Ontology>> Compile(const StoredOntology& stored,
                                                            ExecContext* context);
@@ -84,41 +92,80 @@ class Ontology {
   Entailment regime() const { return regime_; }
   const Names& names() const { return names_; }
   // Returns the number of triples in the closure.
-  size_t size() const { return sorted_[0].size(); }
+  size_t size() const { return tables_->sorted[0].size() + tables_->premises[0].size(); }
+  // Returns true if both were made by the same compilation.
+  bool SharesClosureWith(const Ontology& other) const { return tables_ == other.tables_; }
 
   // Returns kNoTerm for a term that neither the closure nor a rule has.
   TermId IdOf(const rdf::Term& term) const;
-  const rdf::Term& TermOf(TermId id) const { return terms_[store::IdValueOf(id) - 1]; }
+  const rdf::Term& TermOf(TermId id) const { return tables_->terms[store::IdValueOf(id) - 1]; }
   // Returns the id for a name in a rule of the regime.
   TermId IdOfName(std::string_view name) const;
-  // Returns the triples of the closure that match.
+  // Returns the triples of the closure that match. What follows for the copies of a class
+  // (class_merger.h) is left to `rules`.
   std::span<const IdTriple> Match(const IdTriple& pattern) const;
+  // Returns the matches of a rule's premise, in which representatives stand for their copies.
+  std::span<const IdTriple> MatchPremise(const IdTriple& pattern) const;
 
   const std::vector<DemandRule>& rules() const { return rules_; }
   // Returns true if further axioms may follow from the data, as with a subproperty of
-  // rdfs:subClassOf. Then `rules` are incomplete, and each graph needs its whole closure.
+  // rdfs:subClassOf. Then `rules` are complete only for a graph in which no source yields one.
   bool depends_on_data() const { return depends_on_data_; }
+  std::span<const AxiomSource> axiom_sources() const { return tables_->axiom_sources; }
+  // Returns this ontology for graphs whose facts are known to yield no further axiom.
+  Ontology WithoutAxiomSources() const;
+
+  // Returns the predicates whose triples may help to make two terms equal.
+  std::span<const TermId> alias_predicates() const { return tables_->alias_predicates; }
+  // Returns this ontology for graphs that store only the given ones of those predicates.
+  Ontology WithAliasPredicates(std::span<const TermId> stored) const;
+  // Returns true for one of those predicates that is neither stored nor derived.
+  bool IsUnused(TermId predicate) const { return unused_predicates_.contains(predicate); }
+
   // Returns true for a class, a property or a word of the rules. An alias of such a term may also
   // give further axioms.
-  bool IsAxiomTerm(TermId id) const { return axiom_terms_.contains(id); }
+  bool IsAxiomTerm(TermId id) const { return tables_->axiom_terms.contains(id); }
   // Returns false if only stored triples have this predicate. It may be kNoTerm from IdOf.
-  bool MayDerive(TermId predicate) const {
-    return derives_any_ || derived_predicates_.contains(predicate);
+  bool MayDerive(TermId predicate) const { return depends_on_data_ || RulesDerive(predicate); }
+  // Does the same for a graph whose facts yield no further axiom.
+  bool RulesDerive(TermId predicate) const {
+    return rules_.size() > tables_->rules_besides_equality ||
+           tables_->derived_predicates.contains(predicate);
   }
 
  private:
   friend class OntologyCompiler;
 
+  // Triples of `derived` may exist if there are triples of all the premises.
+  struct Dependency {
+    TermId derived;
+    std::vector<TermId> premises = {};
+
+    friend auto operator<=>(const Dependency&, const Dependency&) = default;
+  };
+  // Only the compiler changes these, and all copies of an ontology share them.
+  struct Tables {
+    std::vector<rdf::Term> terms;
+    // Both are sorted three times, beginning with the subject, the predicate and the object. The
+    // second is empty unless classes were merged.
+    std::array<std::vector<IdTriple>, 3> sorted, premises;
+    // The rules of equality follow the others.
+    size_t rules_besides_equality = 0;
+    std::vector<AxiomSource> axiom_sources;
+    std::vector<TermId> alias_predicates;
+    std::vector<Dependency> alias_dependencies;
+    // None of these is ever iterated. The first two have encoded terms and names as their keys.
+    absl::flat_hash_map<std::string, TermId> ids, ids_of_names;
+    absl::flat_hash_set<TermId> axiom_terms, derived_predicates;
+  };
+
   Entailment regime_ = Entailment::kRdfsOnDemand;
   Names names_;
-  std::vector<rdf::Term> terms_;
-  // The closure is sorted three times, beginning with the subject, the predicate and the object.
-  std::array<std::vector<IdTriple>, 3> sorted_;
+  std::shared_ptr<Tables> tables_ = std::make_shared<Tables>();
   std::vector<DemandRule> rules_;
-  bool depends_on_data_ = false, derives_any_ = false;
-  // None of these is ever iterated. The first two have encoded terms and names as their keys.
-  absl::flat_hash_map<std::string, TermId> ids_, ids_of_names_;
-  absl::flat_hash_set<TermId> axiom_terms_, derived_predicates_;
+  bool depends_on_data_ = false;
+  // This is never iterated.
+  absl::flat_hash_set<TermId> unused_predicates_;
 };
 
 // Returns the tables of rules whose closure defines a regime on demand.

@@ -19,6 +19,7 @@
 
 namespace quadraft::sparql {
 
+class OntologyCompiler;
 class StoredTriples;
 
 // Any thread may use it.
@@ -34,16 +35,30 @@ class OntologyCache {
   // Adds the ontology unless `content` is known, and lets `version` lead to it.
   void Add(const Hash128& content, const std::optional<Hash128>& version,
            std::shared_ptr<const Ontology> ontology);
+  // Lets `version` lead to a copy of a cached ontology that was fitted to that version's facts.
+  void AddVersion(const Hash128& version, std::shared_ptr<const Ontology> ontology);
+  // The cache holds one compilation whose query was interrupted, so that the next query goes on
+  // with it. The first method returns null unless that compilation has this content.
+  std::shared_ptr<OntologyCompiler> TakeUnfinished(const Hash128& content);
+  void KeepUnfinished(const Hash128& content, std::shared_ptr<OntologyCompiler> compiler);
   // Drops everything, because it may have terms that were erased.
   void Clear();
 
  private:
+  struct Version {
+    Hash128 key, content;
+    std::shared_ptr<const Ontology> ontology;
+  };
+
   std::shared_ptr<const Ontology> Touch(const Hash128& content);
+  void AppendVersion(Version version);
 
   std::mutex mutex_;
-  // In both lists the newest entry is the last. A version leads to the key of its content.
+  // In both lists the newest entry is the last. A version is dropped with its content.
   std::vector<std::pair<Hash128, std::shared_ptr<const Ontology>>> ontologies_;
-  std::vector<std::pair<Hash128, Hash128>> versions_;
+  std::vector<Version> versions_;
+  Hash128 unfinished_content_;
+  std::shared_ptr<OntologyCompiler> unfinished_;
 };
 
 // Two views with equal `scope`, `rights` and `version` must have equal quads.

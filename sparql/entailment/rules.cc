@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 
 namespace quadraft::sparql {
@@ -70,6 +71,10 @@ using Bound = std::array<bool, kRuleVariablesMax>;
 
 bool IsBound(const Slot& slot, const Bound& bound) { return slot.variable < 0 || bound[static_cast<size_t>(slot.variable)]; }
 
+bool SharesVariable(const Atom& atom, const Bound& bound) {
+  return std::ranges::any_of(atom, [&bound](const Slot& slot) { return slot.variable >= 0 && IsBound(slot, bound); });
+}
+
 void Bind(const Atom& atom, Bound* bound) {
   for (const Slot& slot : atom) {
     if (slot.variable >= 0) (*bound)[static_cast<size_t>(slot.variable)] = true;
@@ -133,8 +138,9 @@ void RuleSet::AddPlans(std::string_view name, const std::vector<Atom>& body, con
     std::vector<Atom> rest = body;
     rest.erase(rest.begin() + static_cast<std::ptrdiff_t>(first));
     while (!rest.empty()) {
-      const auto next = std::min_element(rest.begin(), rest.end(), [&bound](const Atom& a, const Atom& b) {
-        return CostOf(AccessOf(a, bound)) < CostOf(AccessOf(b, bound));
+      const auto next = std::ranges::min_element(rest, {}, [&bound](const Atom& atom) {
+        // An atom such as `?l a q:All` has two given terms, but as many matches as there are lists.
+        return std::pair(!SharesVariable(atom, bound), CostOf(AccessOf(atom, bound)));
       });
       const Access access = AccessOf(*next, bound);
       if (static_cast<size_t>(access) < kIndexes) {

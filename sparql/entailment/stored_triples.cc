@@ -149,22 +149,22 @@ StatusOr<std::vector<txn::ReadPattern>> StoredTriples::Reads() const {
   return patterns;
 }
 
-StatusOr<TermId> StoredTriples::FromOntology(TermId id) {
+StatusOr<TermId> OntologyTerms::FromOntology(TermId id) {
   if (IsRuleId(id)) return id;
   if (const auto known = from_ontology_.find(id); known != from_ontology_.end())
     return known->second;
   QR_RETURN_IF_ERROR(charge_.Add(2 * kBytesPerTranslation));
-  QR_ASSIGN_OR_RETURN(const TermId in_view, terms_.Intern(ontology_->TermOf(id)));
+  QR_ASSIGN_OR_RETURN(const TermId in_view, terms_->Intern(ontology_->TermOf(id)));
   from_ontology_[id] = in_view;
   to_ontology_[in_view] = id;
   return in_view;
 }
 
-StatusOr<TermId> StoredTriples::ToOntology(TermId id) {
+StatusOr<TermId> OntologyTerms::ToOntology(TermId id) {
   if (IsRuleId(id)) return id;
   if (const auto known = to_ontology_.find(id); known != to_ontology_.end()) return known->second;
   QR_RETURN_IF_ERROR(charge_.Add(2 * kBytesPerTranslation));
-  QR_ASSIGN_OR_RETURN(const rdf::Term term, terms_.Lookup(id));
+  QR_ASSIGN_OR_RETURN(const rdf::Term term, terms_->Lookup(id));
   const TermId own = ontology_->IdOf(term);
   to_ontology_[id] = own;
   if (own != store::kNoTerm) from_ontology_[own] = id;

@@ -1,10 +1,10 @@
 // Reads the stored triples of one graph or of a merge of graphs, for one query under inference. It
-// also translates between the ids of the view and those of the query's ontology, and can remember
-// all that it was asked for, which an update must lock.
+// can remember all that it was asked for, which an update must lock.
 #ifndef QUADRAFT_SPARQL_ENTAILMENT_STORED_TRIPLES_H_
 #define QUADRAFT_SPARQL_ENTAILMENT_STORED_TRIPLES_H_
 
 #include <array>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -28,6 +28,26 @@ struct GraphMerge {
   // Returns kNoTerm unless the merge has exactly one graph.
   TermId only() const { return listed.size() == 1 && !all_named ? listed[0] : store::kNoTerm; }
   bool Has(TermId graph) const;
+};
+
+// Translates between the ids of an ontology and those of a view.
+class OntologyTerms {
+ public:
+  // Both pointers outlive this object.
+  OntologyTerms(std::shared_ptr<const Ontology> ontology, OverlayTerms* terms, ExecContext* context)
+      : ontology_(std::move(ontology)), terms_(terms), charge_(context) {}
+
+  const Ontology& ontology() const { return *ontology_; }
+  StatusOr<TermId> FromOntology(TermId id);
+  // Returns kNoTerm if the ontology lacks the term.
+  StatusOr<TermId> ToOntology(TermId id);
+
+ private:
+  const std::shared_ptr<const Ontology> ontology_;
+  OverlayTerms* const terms_;
+  MemoryCharge charge_;
+  // Neither is ever iterated.
+  absl::flat_hash_map<TermId, TermId> from_ontology_, to_ontology_;
 };
 
 class StoredTriples {
@@ -63,22 +83,20 @@ class StoredTriples {
   // Returns patterns for all reads so far. Too many become one pattern that matches every quad.
   StatusOr<std::vector<txn::ReadPattern>> Reads() const;
 
-  // The members below need the ontology.
-  void set_ontology(std::shared_ptr<const Ontology> ontology) { ontology_ = std::move(ontology); }
-  const Ontology& ontology() const { return *ontology_; }
-  StatusOr<TermId> FromOntology(TermId id);
-  // Returns kNoTerm if the ontology lacks the term.
-  StatusOr<TermId> ToOntology(TermId id);
+  bool remembers_reads() const { return remembers_reads_; }
+
+  // The result lives as long as this object.
+  OntologyTerms& TermsOf(const std::shared_ptr<const Ontology>& ontology) {
+    return translations_.try_emplace(ontology.get(), ontology, &terms_, &context_).first->second;
+  }
 
  private:
   ExecContext context_;
-  MemoryCharge charge_{&context_};
   OverlayTerms terms_;
   const bool remembers_reads_;
   std::set<std::array<TermId, 4>> reads_;
-  std::shared_ptr<const Ontology> ontology_;
-  // Neither is ever iterated.
-  absl::flat_hash_map<TermId, TermId> from_ontology_, to_ontology_;
+  // This is never iterated.
+  std::map<const Ontology*, OntologyTerms> translations_;
 };
 
 }  // namespace quadraft::sparql

@@ -21,7 +21,8 @@ using Words = std::array<std::string, 3>;
 constexpr uint64_t kOntologies = 150;
 constexpr int kPatternsPerGraph = 14;
 
-// In these texts, C stands for a class, P for a property and X for an individual.
+// In these texts, C stands for a class, P for a property, X for an individual, and E for a
+// class expression.
 const std::vector<std::string> kRdfsAxioms = {"C rdfs:subClassOf C", "C rdfs:subClassOf C",
                                               "P rdfs:subPropertyOf P", "P rdfs:domain C",
                                               "P rdfs:range C"};
@@ -46,7 +47,22 @@ const std::vector<std::string> kOwlAxioms = {
     "C owl:equivalentClass [ owl:onProperty P ; owl:hasValue X ]",
     "C rdfs:subClassOf [ owl:onProperty P ; owl:maxCardinality '1'^^xsd:nonNegativeInteger ]",
     "C rdfs:subClassOf [ owl:onProperty P ; owl:maxQualifiedCardinality 1 ; owl:onClass C ]",
-    "C owl:equivalentClass [ owl:onProperty P ; owl:minCardinality 1 ]"};
+    "C owl:equivalentClass [ owl:onProperty P ; owl:minCardinality 1 ]",
+    ":below rdfs:subClassOf :empty . :empty owl:disjointWith C"};
+// Each of these is written several times in one ontology, so that the compiler merges the copies.
+const std::vector<std::string> kExpressions = {
+    "[ owl:onProperty P ; owl:hasValue X ]",
+    "[ owl:onProperty P ; owl:someValuesFrom C ]",
+    "[ owl:onProperty P ; owl:allValuesFrom C ]",
+    "[ owl:onProperty P ; owl:minCardinality 1 ]",
+    "[ owl:unionOf ( C C ) ]",
+    "[ owl:intersectionOf ( C [ owl:onProperty P ; owl:someValuesFrom C ] ) ]",
+    "[ owl:onProperty P ; owl:someValuesFrom [ owl:intersectionOf ( C C ) ] ]"};
+const std::vector<std::string> kUsesOfExpression = {
+    "C rdfs:subClassOf E",         "C owl:equivalentClass E",
+    "E rdfs:subClassOf C",         "P rdfs:range E",
+    ":empty owl:disjointWith E",   ":empty owl:complementOf E",
+    "C owl:intersectionOf ( C E )"};
 // These speak about the vocabulary itself, and most of them let axioms follow from data.
 const std::vector<std::string> kRareAxioms = {"P rdfs:subPropertyOf rdfs:subClassOf",
                                               "P rdfs:subPropertyOf rdf:type",
@@ -73,6 +89,9 @@ class Generator {
       text += Fill(random_.OneIn(25)           ? kRareAxioms
                    : owl_ && !random_.OneIn(3) ? kOwlAxioms
                                                : kRdfsAxioms);
+    if (!owl_ || random_.OneIn(2)) return text;
+    expression_ = Fill(kExpressions, "");
+    for (int i = 0; i < 3; ++i) text += Fill(kUsesOfExpression);
     return text;
   }
   std::string Facts(int count) {
@@ -95,23 +114,26 @@ class Generator {
  private:
   static constexpr uint64_t kClasses = 5, kProperties = 4, kIndividuals = 7;
 
-  std::string Fill(const std::vector<std::string>& choices) {
+  std::string Fill(const std::vector<std::string>& choices, std::string_view end = ". ") {
     std::istringstream words(choices[random_.Below(choices.size())]);
     std::string text;
     for (std::string word; words >> word;) {
       if (word == "C") word = StrCat(":c", random_.Below(kClasses));
       if (word == "P") word = StrCat(":p", random_.Below(kProperties));
       if (word == "X") word = StrCat(":x", random_.Below(kIndividuals));
+      if (word == "E") word = expression_;
       StrAppend(&text, word, " ");
     }
-    return text + ". ";
+    return StrCat(text, end);
   }
 
   Random random_;
   const bool owl_;
+  std::string expression_;
 };
 
-// The keyword hides classes without a name, so no query here returns blank nodes.
+// The keyword hides classes without a name, so no query here returns blank nodes. Nor does one
+// describe rdf:nil, to which the keyword's rules give types of their own.
 std::string QueryFor(const Words& pattern, std::string_view from, std::string_view graph) {
   std::string triple, bindings;
   for (size_t i = 0; i < 3; ++i) {
@@ -123,14 +145,16 @@ std::string QueryFor(const Words& pattern, std::string_view from, std::string_vi
   }
   return StrCat("SELECT ?s ?p ?o ", from, " { ", graph, " { ", triple, "}", bindings,
                 graph.ends_with("?g") ? " FILTER(STR(?g) = 'urn:q:h')" : "",
-                " FILTER(!isBlank(?s) && !isBlank(?o)) }");
+                " FILTER(!isBlank(?s) && !isBlank(?o) && ?s != rdf:nil) }");
 }
 
+// The result is empty for contradictory triples, which the keyword refuses.
 std::vector<Words> WholeClosure(bool owl, const std::string& triples) {
   const BedOptions options{.entailment = owl ? Entailment::kOwlDirect : Entailment::kRdfs};
   std::vector<Words> closure;
-  const Rows rows = KnowledgeBed(Trig(triples), options).Select(QueryFor({}, "", "")).value();
-  for (const std::string& row : rows) {
+  const StatusOr<Rows> rows = KnowledgeBed(Trig(triples), options).Select(QueryFor({}, "", ""));
+  if (Message(rows.status()).starts_with("the data is inconsistent")) return closure;
+  for (const std::string& row : rows.value()) {
     // With a symmetric superproperty of rdf:type, the keyword shows the classes of its own rules.
     if (row.starts_with("urn:quadraft:entailment:")) continue;
     Words& words = closure.emplace_back();
@@ -198,7 +222,7 @@ size_t CompareOntology(uint64_t seed, bool owl,
   size_t compared = 0;
   for (const ActiveGraph& active : graphs) {
     const std::vector<Words> closure = WholeClosure(owl, ontology + active.facts);
-    for (int i = 0; i < kPatternsPerGraph; ++i) {
+    for (int i = 0; i < kPatternsPerGraph && !closure.empty(); ++i) {
       const Words pattern = generate.PatternNear(closure);
       const std::string query = QueryFor(pattern, active.from, active.graph);
       const StatusOr<Rows> rows = bed.Select(query);

@@ -175,6 +175,84 @@ TEST(InferenceTest, AnAliasOfAClassJoinsItsAxioms) {
             Rows({"B", "C", "D"}));
 }
 
+// Returns a source with which a node would answer all queries of one version of the data.
+std::shared_ptr<const sparql::OntologySource> OneVersion() {
+  return std::make_shared<const sparql::OntologySource>(sparql::OntologySource{
+      .cache = std::make_shared<sparql::OntologyCache>(), .version = Fingerprint("one")});
+}
+
+TEST(InferenceTest, AnAxiomFollowsFromTheFactsOfItsGraphAlone) {
+  ExpectKilled("axiom-of-other-graph-used", [] {
+    KnowledgeBed bed(Trig(":narrower rdfs:subPropertyOf rdfs:subClassOf . "
+                          ":g { :Cat :narrower :Pet . :tom a :Cat } :h { :max a :Cat }"),
+                     {.entailment = kRdfs});
+    bed.limits().ontologies = OneVersion();
+    return Sorted(bed.Select("SELECT ?x { GRAPH :g { ?x a :Pet } }")) == Rows({"tom"}) &&
+           Sorted(bed.Select("SELECT ?x { GRAPH :h { ?x a :Pet } }")).empty();
+  });
+}
+
+TEST(InferenceTest, ADerivedAxiomMayYieldFurtherAxioms) {
+  const std::string data =
+      ":below rdfs:subPropertyOf rdfs:subPropertyOf . :either :below owl:unionOf . "
+      ":Pet :either ( :Cat :Dog ) . :tom a :Cat .";
+  for (const size_t shards : kLayouts) {
+    ExpectKilled("derived-axiom-derives-none", [&] {
+      return Ask(data, "SELECT ?x { ?x a :Pet }", {.shards = shards, .entailment = kOwl}) ==
+             Rows({"tom"});
+    });
+  }
+}
+
+TEST(InferenceTest, AnAliasOfTheVocabularyMakesAxioms) {
+  const std::string data =
+      ":Chained owl:sameAs :Other . :Other owl:sameAs owl:TransitiveProperty . :in a :Chained . "
+      ":a :in :b . :b :in :c .";
+  for (const size_t shards : kLayouts) {
+    EXPECT_EQ(Ask(data, "SELECT ?y { { :in a owl:TransitiveProperty } UNION { :a :in ?y } }",
+                  {.shards = shards, .entailment = kOwl}),
+              Rows({"-", "b", "c"}));
+  }
+}
+
+TEST(InferenceTest, AliasesOfValuesJoinTheRestrictionsOfAnAliasedClass) {
+  const std::string data =
+      ":sign a owl:ObjectProperty . :A owl:sameAs :B . :plus owl:sameAs :positive . :A "
+      "rdfs:subClassOf [ owl:onProperty :sign ; owl:hasValue :plus ] . :C owl:equivalentClass [ "
+      "owl:onProperty :sign ; owl:hasValue :positive ] .";
+  EXPECT_EQ(Ask(data, "SELECT ?c { :B rdfs:subClassOf ?c FILTER(STRSTARTS(STR(?c), 'urn:')) }",
+                {.entailment = kOwl}),
+            Rows({"C"}));
+}
+
+TEST(InferenceTest, AFunctionalPropertyMakesAliasesThroughItsSubproperties) {
+  ExpectKilled("stored-key-taken-for-unused", [] {
+    return Ask(":has a owl:FunctionalProperty . :owns rdfs:subPropertyOf :has . :of owl:inverseOf "
+               ":owns . :a :of :x . :b :of :x ; :age 41 .",
+               "SELECT ?n { :a :age ?n }", {.entailment = kOwl}) == Rows({"41"});
+  });
+}
+
+TEST(InferenceTest, MergedClassesKeepTheirOwnNamesAndNodes) {
+  const std::string data =
+      ":tag a owl:ObjectProperty . :A owl:equivalentClass :B . :C owl:equivalentClass :B . "
+      ":p rdfs:range :C . :D rdfs:subClassOf _:r1 . :E owl:equivalentClass _:r2 . "
+      ":F owl:intersectionOf ( _:r3 :B ) . _:r1 owl:onProperty :tag ; owl:hasValue :t . "
+      "_:r2 owl:onProperty :tag ; owl:hasValue :t . _:r3 owl:onProperty :tag ; owl:hasValue :t ; "
+      ":mark 3 . :x a :D . :y :p :x . :z a _:r3 .";
+  const auto ask = [&](std::string_view query) { return Ask(data, query, {.entailment = kOwl}); };
+  EXPECT_EQ(ask("SELECT ?c { :x a ?c FILTER(STRSTARTS(STR(?c), 'urn:')) }"),
+            Rows({"A", "B", "C", "D", "E", "F"}));
+  EXPECT_EQ(ask("SELECT (COUNT(*) AS ?n) { :x a ?c FILTER isBlank(?c) }"), Rows({"3"}));
+  EXPECT_EQ(ask("SELECT ?x { ?x a :E }"), Rows({"x", "z"}));
+  EXPECT_EQ(ask("SELECT ?c { :C owl:equivalentClass ?c }"), Rows({"A", "B", "C"}));
+  EXPECT_EQ(ask("SELECT ?c { :p rdfs:range ?c }"), Rows({"A", "B", "C"}));
+  EXPECT_EQ(ask("SELECT ?m { :F owl:intersectionOf/rdf:first ?r OPTIONAL { ?r :mark ?m } }"),
+            Rows({"3"}));
+  EXPECT_EQ(ask("SELECT ?c { :F owl:intersectionOf/rdf:rest/rdf:first ?c }"), Rows({"B"}));
+  EXPECT_EQ(ask("SELECT (COUNT(*) AS ?n) { ?r a owl:Class ; owl:hasValue :t }"), Rows({"3"}));
+}
+
 TEST(InferenceTest, ContradictionsAreIgnoredAndLiteralsStayApart) {
   const std::string data =
       ":age a owl:FunctionalProperty . :a :age 1 , 2 ; a owl:Nothing . :b :size 1 .";
@@ -231,6 +309,33 @@ TEST(InferenceTest, ALookUpReadsOnlyTheNeighbourhood) {
     KnowledgeBed bed(quads, {.shards = 5, .entailment = regime});
     EXPECT_EQ(Sorted(bed.Select("SELECT ?c { :c7 a ?c FILTER(STRSTARTS(STR(?c), 'urn:')) }")),
               Rows({"Cat", "Pet"}));
+    EXPECT_LT(bed.moved(), 100u);
+  }
+}
+
+// schema.org has the first of these axioms, and OWL's own vocabulary has the next two.
+TEST(InferenceTest, AnAxiomThatNoFactUsesLeavesALookUpSmall) {
+  const std::vector<rdf::Quad> quads =
+      Trig(ManyPets(2000) +
+           ":kind rdfs:subPropertyOf rdf:type . owl:hasSelf rdfs:domain owl:Restriction . "
+           "owl:sameAs rdfs:domain owl:Thing . :narrower rdfs:subPropertyOf rdfs:subClassOf . "
+           ":c7 :kind :Tabby .");
+  for (const sparql::Entailment regime : {kRdfs, kOwl}) {
+    KnowledgeBed bed(quads, {.shards = 5, .entailment = regime});
+    EXPECT_EQ(Sorted(bed.Select("SELECT ?c { :c7 a ?c FILTER(STRSTARTS(STR(?c), 'urn:')) }")),
+              Rows({"Cat", "Pet", "Tabby"}));
+    EXPECT_LT(bed.moved(), 100u);
+  }
+}
+
+TEST(InferenceTest, AnAxiomThatFollowsFromAFactLeavesALookUpSmall) {
+  for (const char* const facts :
+       {":narrower rdfs:subPropertyOf rdfs:subClassOf . :Pet :narrower :Z.",
+        ":Pet owl:sameAs :Z ."}) {
+    std::string data = StrCat(kPets, facts);
+    for (int i = 0; i < 2000; ++i) StrAppend(&data, " :c", i, " a :Cat .");
+    KnowledgeBed bed(Trig(data), {.shards = 5, .entailment = kOwl});
+    EXPECT_EQ(Sorted(bed.Select("SELECT ?c { :c7 a ?c }")), Rows({"Cat", "Pet", "Z"}));
     EXPECT_LT(bed.moved(), 100u);
   }
 }

@@ -4,6 +4,7 @@
 #include "absl/strings/str_replace.h"
 #include "gtest/gtest.h"
 #include "sim/oracle/knowledge/knowledge_bed.h"
+#include "sparql/entailment/ontology_cache.h"
 #include "sparql/own_limit.h"
 #include "sparql/testing/memory_view.h"
 #include "sparql/testing/ticking_clock.h"
@@ -102,6 +103,50 @@ TEST(KnowledgeLimitsTest, ScopesAreFoundAmongMany) {
   for (int i = 100'000; i < 300'000; ++i)
     schema.scopes.push_back({rdf::Term::Iri("urn:s"), rdf::Term::Iri(StrCat("urn:", i)), compiled});
   for (const auto& scope : schema.scopes) ASSERT_EQ(schema.SameScopeIn(schema, scope), &scope);
+}
+
+// Rules would relate a million pairs of these classes.
+TEST(KnowledgeLimitsTest, EquivalentClassesTakeLinearMemory) {
+  for (const char* const axioms :
+       {":C# owl:equivalentClass :C% . :x a :C7 . ",
+        ":C# owl:equivalentClass [ owl:intersectionOf ( [ owl:onProperty :tag ; owl:hasValue :t# ] "
+        "[ owl:onProperty :tag ; owl:hasValue :point ] ) ] . :x :tag :t1 , :point . "}) {
+    KnowledgeBed bed(
+        Trig(StrCat(":tag a owl:ObjectProperty . ", Numbered(1000, axioms))),
+        {.memory_bytes_max = 4 * kSmallMemory, .entailment = sparql::Entailment::kOwlRlOnDemand});
+    const StatusOr<Rows> rows = bed.Select("SELECT ?x { ?x a :C1 }");
+    ASSERT_EQ(rows.status(), OkStatus()) << axioms;
+    EXPECT_EQ(*rows, Rows({"x"}));
+  }
+}
+
+TEST(KnowledgeLimitsTest, SubclassesOfDisjointClassesTakeLinearMemory) {
+  KnowledgeBed bed(
+      Trig(":A owl:disjointWith :B . :N owl:complementOf :B7 . " +
+           Numbered(1000, ":A# rdfs:subClassOf :A . :B# rdfs:subClassOf :B . ")),
+      {.memory_bytes_max = 4 * kSmallMemory, .entailment = sparql::Entailment::kOwlRlOnDemand});
+  const StatusOr<Rows> rows = bed.Select(
+      "SELECT (COUNT(*) AS ?n) { :A3 owl:disjointWith ?c ; rdfs:subClassOf :N "
+      "FILTER(STRSTARTS(STR(?c), 'urn:q:B')) }");
+  ASSERT_EQ(rows.status(), OkStatus());
+  EXPECT_EQ(*rows, Rows({"1001"}));
+}
+
+TEST(KnowledgeLimitsTest, QueriesWithShortDeadlinesFinishOneCompilation) {
+  KnowledgeBed bed(Trig(":x a :C0 . " + Numbered(120, ":C# rdfs:subClassOf :C% . ")),
+                   {.entailment = sparql::Entailment::kRdfsOnDemand});
+  bed.limits().ontologies = std::make_shared<const sparql::OntologySource>(
+      sparql::OntologySource{.cache = std::make_shared<sparql::OntologyCache>()});
+  const sparql::TickingClock clock;
+  StatusOr<Rows> rows = absl::DeadlineExceededError("no query has run");
+  int queries = 0;
+  for (; absl::IsDeadlineExceeded(rows.status()) && queries < 20; ++queries) {
+    clock.ExpireAfter(25, &bed.limits());
+    rows = bed.Select("SELECT ?c { :C119 rdfs:subClassOf ?c FILTER(?c = :C120) }");
+  }
+  EXPECT_GT(queries, 1);
+  ASSERT_EQ(rows.status(), OkStatus());
+  EXPECT_EQ(*rows, Rows({"C120"}));
 }
 
 TEST(KnowledgeLimitsTest, TransitiveChainTakesLinearMemory) {

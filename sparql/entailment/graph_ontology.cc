@@ -1,0 +1,154 @@
+// Also defines FindOntology of ontology_cache.h.
+#include "sparql/entailment/graph_ontology.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/bytes.h"
+#include "core/base/mutant.h"
+#include "sparql/entailment/derivation.h"
+#include "sparql/entailment/ontology_compiler.h"
+#include "sparql/entailment/ontology_reader.h"
+
+namespace quadraft::sparql {
+namespace {
+
+using OntologyPtr = std::shared_ptr<const Ontology>;
+
+// Showing that no graph yields an axiom may take this many facts, which is some milliseconds of
+// work. Beyond that, a query examines only the graphs that it reads.
+constexpr size_t kFactsOfAllGraphsMax = 10'000;
+
+Hash128 ContentKeyOf(const StoredOntology& stored, const OntologySource& source) {
+  std::string bytes = StrCat(static_cast<int>(stored.regime), " ", stored.has_same_as, " ",
+                             source.scope.size(), " ", source.scope, stored.terms.size());
+  for (const std::string& term : stored.terms) StrAppend(&bytes, " ", term.size(), " ", term);
+  for (const auto& triple : stored.triples) {
+    for (const uint32_t position : triple) PutFixed(&bytes, position);
+  }
+  return Fingerprint(bytes);
+}
+
+// `part` tells apart the ontologies of one version. A gathered view has no key, because it may lack
+// triples in a run that does not count.
+std::optional<Hash128> VersionKeyOf(Entailment regime, std::string_view part,
+                                    const OntologySource* source, StoredTriples* triples) {
+  if (source == nullptr || source->cache == nullptr || !source->version) return std::nullopt;
+  if (triples->terms().base()->is_gathered()) return std::nullopt;
+  std::string bytes = StrCat(static_cast<int>(regime));
+  PutLengthPrefixed(&bytes, source->scope);
+  PutLengthPrefixed(&bytes, part);
+  if (!QR_MUTANT("schema-outlives-change")) bytes += source->version->ToHex();
+  if (!QR_MUTANT("hidden-premise-used")) bytes += source->rights;
+  return Fingerprint(bytes);
+}
+
+StatusOr<OntologyPtr> CompileOrFind(StoredOntology stored, const OntologySource* source,
+                                    ExecContext* context) {
+  OntologyCache* const cache = source == nullptr ? nullptr : source->cache.get();
+  if (cache == nullptr) return Ontology::Compile(stored, context);
+  const Hash128 content = ContentKeyOf(stored, *source);
+  if (OntologyPtr known = cache->OfContent(content)) return known;
+  std::shared_ptr<OntologyCompiler> compiler = cache->TakeUnfinished(content);
+  if (compiler == nullptr) compiler = std::make_shared<OntologyCompiler>(std::move(stored));
+  StatusOr<OntologyPtr> compiled = compiler->Continue(context);
+  if (compiled.ok()) cache->Add(content, std::nullopt, *compiled);
+  if (absl::IsDeadlineExceeded(compiled.status()) || absl::IsCancelled(compiled.status()))
+    cache->KeepUnfinished(content, std::move(compiler));
+  return compiled;
+}
+
+// Any functional property or key makes a query seek the aliases of each term that it meets, unless
+// the property is known to have no triples. An update would have to lock all those properties, and
+// remote shards would have to be asked about them for each query.
+StatusOr<OntologyPtr> ReadOntology(OntologyReader* reader, const OntologySource* source,
+                                   StoredTriples* triples) {
+  QR_ASSIGN_OR_RETURN(StoredOntology stored, reader->Read());
+  const bool has_same_as = stored.has_same_as;
+  QR_ASSIGN_OR_RETURN(OntologyPtr ontology,
+                      CompileOrFind(std::move(stored), source, triples->context()));
+  if (ontology->alias_predicates().empty() || triples->remembers_reads() ||
+      triples->terms().base()->is_gathered())
+    return ontology;
+  OntologyTerms& terms = triples->TermsOf(ontology);
+  QR_ASSIGN_OR_RETURN(const TermId same_as, terms.FromOntology(ontology->names().same_as));
+  std::vector<TermId> used;
+  for (const TermId own : ontology->alias_predicates()) {
+    QR_ASSIGN_OR_RETURN(const TermId predicate, terms.FromOntology(own));
+    const IdTriple uses[] = {{store::kNoTerm, predicate, store::kNoTerm},
+                             {predicate, same_as, store::kNoTerm},
+                             {store::kNoTerm, same_as, predicate}};
+    for (const IdTriple& use : std::span(uses).first(has_same_as ? 3 : 1)) {
+      QR_ASSIGN_OR_RETURN(const auto any, triples->AnyOf(GraphMerge::All(), use));
+      if (any && !QR_MUTANT("stored-key-taken-for-unused")) used.push_back(own);
+    }
+  }
+  return std::make_shared<const Ontology>(ontology->WithAliasPredicates(used));
+}
+
+// The ids of graphs differ between the views of one version.
+StatusOr<std::string> NameOfMerge(const GraphMerge& graphs, StoredTriples* triples) {
+  std::vector<std::string> names;
+  for (const TermId graph : graphs.listed) {
+    QR_ASSIGN_OR_RETURN(const rdf::Term name, triples->terms().Lookup(graph));
+    names.push_back(rdf::EncodeTerm(name));
+  }
+  std::ranges::sort(names);
+  std::string bytes = graphs.all_named ? "all" : "listed";
+  for (const std::string& name : names) PutLengthPrefixed(&bytes, name);
+  return QR_MUTANT("axiom-of-other-graph-used") ? std::string("all") : bytes;
+}
+
+}  // namespace
+
+StatusOr<OntologyPtr> FindOntology(Entailment regime, const OntologySource* source,
+                                   StoredTriples* triples) {
+  const std::optional<Hash128> version = VersionKeyOf(regime, {}, source, triples);
+  if (OntologyPtr known = version ? source->cache->OfVersion(*version) : nullptr) return known;
+  OntologyReader reader(regime, triples);
+  QR_ASSIGN_OR_RETURN(OntologyPtr ontology, ReadOntology(&reader, source, triples));
+  if (ontology->depends_on_data()) {
+    // Whatever follows in one graph also follows in the merge of all.
+    Derivation derivation(triples, ontology, GraphMerge::All());
+    const auto axioms = derivation.NewAxioms(kFactsOfAllGraphsMax);
+    if (!absl::IsOutOfRange(axioms.status())) QR_RETURN_IF_ERROR(axioms.status());
+    if (axioms.ok() && axioms->empty() && !derivation.has_met_new_alias())
+      ontology = std::make_shared<const Ontology>(ontology->WithoutAxiomSources());
+  }
+  if (version) source->cache->AddVersion(*version, ontology);
+  return ontology;
+}
+
+// Each round adds an axiom, and there are only so many over the terms of the graph.
+StatusOr<OntologyPtr> CompleteOntology(OntologyPtr ontology, const GraphMerge& graphs,
+                                       bool seeks_aliases, const OntologySource* source,
+                                       StoredTriples* triples) {
+  if (!ontology->depends_on_data() && !seeks_aliases) return ontology;
+  QR_ASSIGN_OR_RETURN(const std::string name, NameOfMerge(graphs, triples));
+  const std::optional<Hash128> version =
+      VersionKeyOf(ontology->regime(), StrCat(seeks_aliases, name), source, triples);
+  if (OntologyPtr known = version ? source->cache->OfVersion(*version) : nullptr) return known;
+  OntologyReader reader(ontology->regime(), triples);
+  while (true) {
+    Derivation derivation(triples, ontology, graphs);
+    QR_ASSIGN_OR_RETURN(std::vector<IdTriple> axioms, derivation.NewAxioms());
+    seeks_aliases |= derivation.has_met_new_alias();
+    if (seeks_aliases) {
+      QR_ASSIGN_OR_RETURN(const std::vector<IdTriple> aliases, derivation.NewAliases());
+      axioms.insert(axioms.end(), aliases.begin(), aliases.end());
+    }
+    if (axioms.empty()) break;
+    const auto facts = [&](const IdTriple& pattern, StoredTriples::Use use) {
+      return derivation.ForEach(pattern, use);
+    };
+    QR_RETURN_IF_ERROR(reader.AddDerived(axioms, facts));
+    QR_ASSIGN_OR_RETURN(ontology, ReadOntology(&reader, source, triples));
+    if (QR_MUTANT("derived-axiom-derives-none")) break;
+  }
+  if (version) source->cache->AddVersion(*version, ontology);
+  return ontology;
+}
+
+}  // namespace quadraft::sparql
