@@ -53,9 +53,13 @@ QUADRAFT_DEFINE_ERROR_(Internal)
 #undef QUADRAFT_DEFINE_ERROR_
 
 // The same code with "context: " before the message; OK stays OK.
+// ResourceExhausted keeps its payloads, because only they say whether a retry can succeed.
 inline Status Annotate(const Status& status, std::string_view context) {
   if (status.ok()) return status;
-  return Status(status.code(), Absl(StrCat(context, ": ", status.message())));
+  Status annotated(status.code(), Absl(StrCat(context, ": ", status.message())));
+  if (!absl::IsResourceExhausted(status)) return annotated;
+  status.ForEachPayload([&annotated](auto type, const auto& value) { annotated.SetPayload(type, value); });
+  return annotated;
 }
 
 #define QR_CONCAT_INNER_(a, b) a##b

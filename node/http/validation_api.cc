@@ -20,6 +20,7 @@
 #include "sparql/own_limit.h"
 #include "sparql/protocol/form.h"
 #include "sparql/shacl/validation.h"
+#include "sparql/shacl/vocabulary.h"
 
 namespace quadraft::node {
 namespace {
@@ -36,6 +37,7 @@ struct ValidationRequest {
   sparql::shacl::ValidationOptions options;
   // This is false if the request leaves the choice of the graph to the node.
   bool names_graph = false;
+  bool skips_rules = false;
   rdf::Syntax syntax = rdf::Syntax::kTurtle;
 };
 
@@ -79,12 +81,16 @@ StatusOr<ValidationRequest> DecodeValidation(const http::Request& request) {
       QR_RETURN_IF_ERROR(ChooseDataGraph(name == "graph" ? value : name, &decoded));
     } else if (name == "target") {
       QR_ASSIGN_OR_RETURN(decoded.options.focus, IriParameter(name, value, "an absolute IRI"));
+    } else if (name == "skip-rules") {
+      if (value != "true" && value != "false")
+        return InvalidArgument("the parameter ", name, " is '", value, "', expected true or false");
+      decoded.skips_rules = value == "true";
     } else if (IsOptionOfQueries(name)) {
       StrAppend(&query.query, "&", name, "=", http::PercentEncode(value));
     } else {
       return InvalidArgument("a validation has no parameter '", name,
                              "'; it takes graph, target, timeout, consistency, max-staleness, at, "
-                             "after, union-default-graph and explain");
+                             "after, union-default-graph, explain and skip-rules");
     }
   }
   QR_ASSIGN_OR_RETURN(decoded.query, sparql::DecodeRequest(query));
@@ -103,7 +109,7 @@ StatusOr<ValidationRequest> DecodeValidation(const http::Request& request) {
 }
 
 StatusOr<ShapesPtr> ReadShapesDocument(rdf::Syntax syntax, std::string base, std::string_view text,
-                                       const sparql::QueryLimits& limits) {
+                                       bool skips_rules, const sparql::QueryLimits& limits) {
   const auto check = [&limits] { return sparql::CheckInterrupted(limits); };
   rdf::ReadBudget budget(text.size(), {limits.memory_bytes_max, check});
   std::vector<rdf::Quad> triples;
@@ -119,6 +125,9 @@ StatusOr<ShapesPtr> ReadShapesDocument(rdf::Syntax syntax, std::string base, std
   Status read = reader->Feed(text);
   if (read.ok()) read = reader->Finish();
   if (!read.ok()) return sparql::AsOwnLimit(Annotate(read, "the shapes cannot be read"));
+  const rdf::Term rule = sparql::shacl::Sh("rule");
+  std::erase_if(triples,
+                [&](const rdf::Quad& one) { return skips_rules && one.predicate == rule; });
   return sparql::shacl::ReadShapes(triples, limits);
 }
 
@@ -152,8 +161,8 @@ HttpAnswer ValidateGraph(const Call& call) {
           DeadlineOf(call.node.env.clock(), asked.query.options, settings.Now().query_timeout),
       .memory_bytes_max = settings.Now().query_memory_bytes_max};
   Closure read = [shapes, limits, syntax = asked.syntax, base = sparql::RequestUrl(request),
-                  body = std::move(request.body)] {
-    *shapes = ReadShapesDocument(syntax, base, body, limits);
+                  skips_rules = asked.skips_rules, body = std::move(request.body)] {
+    *shapes = ReadShapesDocument(syntax, base, body, skips_rules, limits);
   };
   co_await RunOffloaded(call.node.env.executor(), std::move(read));
   QR_CO_RETURN_IF_ERROR(shapes->status());
@@ -181,7 +190,7 @@ constexpr Path kValidationPaths[] = {
     Spec("/ds/shacl", auth::kReadData,
          "Validates a graph against the SHACL shapes in the body, as Fuseki does.",
          {OnPost(ValidateGraph)
-              .With("graph.shacl target union-default-graph explain @freshness timeout")
+              .With("graph.shacl target skip-rules union-default-graph explain @freshness timeout")
               .With("Accept-Encoding Quadraft-Transaction").Takes("Shapes")
               .Returns("ValidationReport 413 415 @read")}),
 };
@@ -193,6 +202,10 @@ constexpr openapi::Parameter kValidationParameters[] = {
      "Without it, the default graph is that of a query."},
     {"target", "query", "string",
      "Only the node with this IRI is validated, against the shapes that target it."},
+    {"skip-rules", "query", "boolean",
+     "With `true`, each `sh:rule` is ignored instead of refused, so nothing that it would derive "
+     "is "
+     "validated."},
 };
 
 constexpr openapi::RequestBody kValidationBodies[] = {

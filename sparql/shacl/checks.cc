@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "sparql/functions/calendar.h"
 #include "sparql/shacl/value_tests.h"
 
 namespace quadraft::sparql::shacl {
@@ -14,6 +15,20 @@ constexpr size_t kWorkPerComparison = 64;
 
 bool Has(std::span<const TermId> sorted, TermId id) {
   return std::ranges::binary_search(sorted, id);
+}
+
+bool IsInOrder(Component component, const Value& first, const Value& second) {
+  const auto precedes = [component](const Value& a, const Value& b) {
+    const auto order = ValuesCompare(a, b);
+    return order && (component == Component::kLessThan ? *order < 0 : *order <= 0);
+  };
+  if (precedes(first, second)) return true;
+  if (first.kind != ValueKind::kOther || second.kind != ValueKind::kOther) return false;
+  return std::ranges::all_of(DurationStarts(), [&](const rdf::Term& term) {
+    const Value start = ValueFromTerm(term);
+    return precedes(CalendarArithmetic(ExpressionKind::kAdd, start, first),
+                    CalendarArithmetic(ExpressionKind::kAdd, start, second));
+  });
 }
 
 }  // namespace
@@ -128,8 +143,7 @@ Status CoreChecks::CheckPairs(const Constraint& constraint, TermId focus,
     const Value value = environment_.ValueOf(id);
     for (const TermId other : others) {
       if (!environment_.CountWork(kWorkPerComparison)) return environment_.status();
-      const auto order = ValuesCompare(value, environment_.ValueOf(other));
-      if (!order || !(component == Component::kLessThan ? *order < 0 : *order <= 0))
+      if (!IsInOrder(component, value, environment_.ValueOf(other)))
         failures->push_back({.value = id});
     }
   }

@@ -6,6 +6,8 @@
 
 #include "sparql/functions/environment.h"
 #include "sparql/functions/value.h"
+#include "sparql/shacl/java_regex.h"
+#include "sparql/shacl/paths.h"
 #include "sparql/shacl/vocabulary.h"
 
 namespace quadraft::sparql::shacl {
@@ -127,8 +129,7 @@ class CoreReader {
         return expect(ReadCount(value, constraint), "an integer");
       case ValueForm::kPattern:
         QR_RETURN_IF_ERROR(expect(IsString(value), "a string"));
-        constraint->terms.front().value = WithoutNeedlessEscapes(value.value);
-        return ReadFlags(constraint);
+        return ReadPattern(constraint);
       case ValueForm::kShape:
         return AddShape(predicate, value, constraint);
       case ValueForm::kTerms:
@@ -169,22 +170,11 @@ class CoreReader {
     return true;
   }
 
-  // XPath forbids a backslash before a quote or a slash, but validators in Java accept it.
-  static std::string WithoutNeedlessEscapes(std::string_view pattern) {
-    constexpr std::string_view kPlain = "\"'/";
-    std::string text;
-    for (size_t i = 0; i < pattern.size(); ++i) {
-      if (pattern[i] == '\\' && i + 1 < pattern.size() && kPlain.find(pattern[++i]) == kPlain.npos)
-        text += '\\';
-      text += pattern[i];
-    }
-    return text;
-  }
-
-  Status ReadFlags(Constraint* constraint) const {
+  Status ReadPattern(Constraint* constraint) const {
     QR_ASSIGN_OR_RETURN(const rdf::Term* const flags, graph_.AtMostOne(shape_.node, Sh("flags")));
     if (flags != nullptr && !IsString(*flags)) return WrongValue(Sh("flags"), *flags, "a string");
     constraint->terms.push_back(flags != nullptr ? *flags : rdf::Term::Literal(""));
+    RewriteJavaRegex(&constraint->terms[0].value, &constraint->terms[1].value);
     QR_RETURN_IF_ERROR(graph_.budget().CountWork(kWorkPerLook));
     ExecContext context(nullptr, QueryLimits());
     const Status valid = EvaluationEnvironment(&context).CheckRegex(constraint->terms[0].value,
@@ -226,9 +216,12 @@ class CoreReader {
       if (!member.is_iri()) return WrongValue(ignored, member, "a list of IRIs");
     }
     for (const rdf::Term& property : graph_.Objects(shape_.node, Sh("property"))) {
-      for (const rdf::Term& path : graph_.Objects(property, Sh("path"))) {
-        QR_RETURN_IF_ERROR(graph_.budget().Charge(BytesOfTerm(path)));
-        if (path.is_iri()) constraint->terms.push_back(path);
+      for (const rdf::Term& node : graph_.Objects(property, Sh("path"))) {
+        // The property's own shape reports an ill-formed path.
+        const StatusOr<std::unique_ptr<Path>> path = ReadPath(graph_, node);
+        QR_RETURN_IF_ERROR(graph_.budget().status());
+        if (path.ok() && (*path)->kind == PathKind::kLink)
+          constraint->terms.push_back((*path)->iri);
       }
     }
     return OkStatus();

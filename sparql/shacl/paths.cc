@@ -44,7 +44,9 @@ class PathReader {
     std::vector<rdf::Term> parts = {*form.second};
     if (HasList(path->kind)) {
       QR_ASSIGN_OR_RETURN(parts, graph_.Members(*form.second));
-      if (parts.size() < 2) return InvalidArgument("a list in sh:path has fewer than two members");
+      if (parts.empty()) return InvalidArgument("a list in sh:path is empty");
+      // SHACL demands two members, but the common validators take a single one for itself.
+      if (parts.size() == 1) return Read(parts.front(), depth + 1);
     }
     for (const rdf::Term& part : parts) {
       QR_ASSIGN_OR_RETURN(path->args.emplace_back(), Read(part, depth + 1));

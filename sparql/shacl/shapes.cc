@@ -53,7 +53,9 @@ Status CheckSupported(const rdf::Term& predicate) {
     const std::string word = StrCat(" ", predicate.value.substr(space.size()), " ");
     if (StrCat(" ", names, " ").find(word) == std::string::npos) continue;
     return Unimplemented(Spell(predicate), " is not supported, because it belongs to ", feature,
-                         "; remove it, or write the constraint with sh:sparql");
+                         "; remove it, or ",
+                         predicate == Sh("rule") ? "validate on request with skip-rules"
+                                                 : "write the constraint with sh:sparql");
   }
   return OkStatus();
 }

@@ -50,12 +50,42 @@ StatusOr<std::string> WithPath(std::string_view text, const Path& path, ReadingB
   return StrCat(out, text);
 }
 
+using Namespaces = std::map<std::string, std::string>;
+
 // Returns the declarations on one line, so that the lines of an error are those of the query.
+std::string PrologueOf(const Namespaces& prefixes) {
+  std::string text;
+  for (const auto& [prefix, space] : prefixes)
+    StrAppend(&text, "PREFIX ", prefix, ": ", FullIri(rdf::Term::Iri(space)), " ");
+  return text;
+}
+
+// Declares the prefixes that occur in `query`, and to which the whole graph gives one namespace.
+StatusOr<std::string> PrefixesOfGraph(const ShapesGraph& graph, std::string_view query) {
+  const rdf::Term has_prefix = Sh("prefix"), has_namespace = Sh("namespace");
+  Namespaces prefixes;
+  std::set<std::string> ambiguous;
+  for (const auto& [declaration, properties] : graph.subjects()) {
+    QR_RETURN_IF_ERROR(graph.budget().CountWork(sizeof(declaration)));
+    const auto names = properties.find(has_prefix);
+    if (names == properties.end()) continue;
+    QR_RETURN_IF_ERROR(graph.budget().CountWork(query.size()));
+    const std::string& prefix = names->second.front().value;
+    if (query.find(prefix + ":") == query.npos) continue;
+    for (const rdf::Term& space : graph.Objects(declaration, has_namespace)) {
+      if (prefixes.try_emplace(prefix, space.value).first->second != space.value)
+        ambiguous.insert(prefix);
+    }
+  }
+  for (const std::string& prefix : ambiguous) prefixes.erase(prefix);
+  return PrologueOf(prefixes);
+}
+
 StatusOr<std::string> PrefixesOf(const ShapesGraph& graph, const rdf::Term& node) {
   const std::span<const rdf::Term> named = graph.Objects(node, Sh("prefixes"));
   std::vector<rdf::Term> open(named.begin(), named.end());
   std::set<rdf::Term> seen(named.begin(), named.end());
-  std::map<std::string, std::string> prefixes;
+  Namespaces prefixes;
   for (size_t next = 0; next < open.size(); ++next) {
     for (const rdf::Term& declaration : graph.Objects(open[next], Sh("declare"))) {
       QR_ASSIGN_OR_RETURN(const auto* const prefix, graph.AtMostOne(declaration, Sh("prefix")));
@@ -69,10 +99,7 @@ StatusOr<std::string> PrefixesOf(const ShapesGraph& graph, const rdf::Term& node
       if (seen.insert(imported).second) open.push_back(imported);
     }
   }
-  std::string text;
-  for (const auto& [prefix, space] : prefixes)
-    StrAppend(&text, "PREFIX ", prefix, ": ", FullIri(rdf::Term::Iri(space)), " ");
-  return text;
+  return PrologueOf(prefixes);
 }
 
 bool HasName(const Query& query, std::span<const Var> variables, std::string_view name) {
@@ -155,8 +182,15 @@ StatusOr<Query> SparqlReader::Parse(const rdf::Term& node, const rdf::Term& pred
   QR_ASSIGN_OR_RETURN(const std::string body,
                       path != nullptr ? WithPath(text->value, *path, budget) : text->value);
   QR_RETURN_IF_ERROR(budget.CountWork(kWorkPerLook));
-  StatusOr<Query> query =
-      ParseQuery(prefixes + body, {.memory_bytes_max = 0, .implies_prefixes = false});
+  const auto parse = [&body](const std::string& prologue) {
+    return ParseQuery(prologue + body, {.memory_bytes_max = 0, .implies_prefixes = false});
+  };
+  StatusOr<Query> query = parse(prefixes);
+  // SHACL demands sh:prefixes, but the common validators do without it.
+  if (absl::IsInvalidArgument(query.status()) && graph_.Objects(node, Sh("prefixes")).empty()) {
+    QR_ASSIGN_OR_RETURN(const std::string of_graph, PrefixesOfGraph(graph_, body));
+    query = parse(of_graph);
+  }
   if (!query.ok()) return Annotate(query.status(), Spell(predicate));
   const bool asks = ShaclNameOf(predicate) == "ask";
   if (query->form != (asks ? QueryForm::kAsk : QueryForm::kSelect))

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sparql/functions/calendar.h"
 #include "sparql/shacl/vocabulary.h"
 
 namespace quadraft::sparql::shacl {
@@ -68,6 +69,20 @@ OwnedExpression TextTest(const Constraint& constraint, Var value) {
   return NewExpression(ExpressionKind::kAnd, std::move(has_text), std::move(test));
 }
 
+OwnedExpression RangeTest(ExpressionKind kind, const rdf::Term& bound, Var value) {
+  OwnedExpression test = NewExpression(kind, NewVariable(value), NewConstant(bound));
+  const std::optional<CalendarValue> calendar = CalendarOf(ValueFromTerm(bound));
+  if (!calendar || !calendar->is_duration()) return test;
+  std::vector<OwnedExpression> of_ends;
+  for (const rdf::Term& start : DurationStarts()) {
+    of_ends.push_back(NewExpression(
+        kind, NewExpression(ExpressionKind::kAdd, NewConstant(start), NewVariable(value)),
+        NewExpression(ExpressionKind::kAdd, NewConstant(start), NewConstant(bound))));
+  }
+  return NewExpression(ExpressionKind::kOr, std::move(test),
+                       Combine(ExpressionKind::kAnd, std::move(of_ends)));
+}
+
 class TestCombiner {
  public:
   TestCombiner(const Shapes& shapes, Var value) : shapes_(shapes), value_(value) {}
@@ -106,6 +121,13 @@ class TestCombiner {
 
 }  // namespace
 
+std::array<rdf::Term, 4> DurationStarts() {
+  const auto at = [](std::string_view month) {
+    return rdf::Term::Literal(StrCat(month, "-01T00:00:00Z"), rdf::kXsdDateTime);
+  };
+  return {at("1696-09"), at("1697-02"), at("1903-03"), at("1903-07")};
+}
+
 OwnedExpression NewConstant(rdf::Term term) {
   OwnedExpression constant = NewExpression(ExpressionKind::kTerm);
   constant->term = std::move(term);
@@ -119,7 +141,7 @@ OwnedExpression Fails(OwnedExpression test) {
 
 OwnedExpression ValueTestOf(const Constraint& constraint, Var value) {
   const auto compare = [&](ExpressionKind kind) {
-    return NewExpression(kind, NewVariable(value), NewConstant(constraint.terms.front()));
+    return RangeTest(kind, constraint.terms.front(), value);
   };
   switch (constraint.component) {
     case Component::kDatatype:

@@ -3,6 +3,7 @@
 #ifndef QUADRAFT_SPARQL_SHACL_VALUE_TESTS_H_
 #define QUADRAFT_SPARQL_SHACL_VALUE_TESTS_H_
 
+#include <array>
 #include <memory>
 
 #include "sparql/fragment/algebra_builders.h"
@@ -19,6 +20,10 @@ OwnedExpression ValueTestOf(const Constraint& constraint, Var value);
 OwnedExpression ValueTestOf(const Shapes& shapes, ShapeId shape, Var value);
 // Returns the same for one constraint of any component.
 OwnedExpression ValueTestOf(const Shapes& shapes, const Constraint& constraint, Var value);
+
+// SPARQL does not order most durations. XML Schema does (part 2, section 3.3.6.1): one is shorter
+// than another if it ends earlier from each of these moments.
+std::array<rdf::Term, 4> DurationStarts();
 
 // Returns an expression that is true unless `test` is true, and never an error.
 OwnedExpression Fails(OwnedExpression test);

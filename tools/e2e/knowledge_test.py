@@ -70,6 +70,7 @@ def check_refusals(cluster):
         ("", "this is not Turtle", 400, "line 1"),
         ("", f"{PREFIXES} :T sh:targetNode :a ; sh:minCount 1 .", 400, "urn:e:T"),
         ("", f"{PREFIXES} :T sh:targetNode :a ; sh:rule [] .", 501, "sh:rule"),
+        ("skip-rules=yes", SHAPES, 400, "true or false"),
     ):
         answer = validate(cluster, parameters, shapes)
         require(answer.status == status and named in answer.text, f"{parameters} {shapes}: {answer}")
@@ -88,6 +89,10 @@ def check_command(cluster):
     ):
         done = cluster.try_cli("validate", str(shapes), *flags)
         require(done.returncode == code and text in done.stdout, f"{flags}: {done}")
+    shapes.write_text(SHAPES + " :S sh:rule [ a sh:TripleRule ; sh:subject sh:this ; sh:predicate :age ; sh:object 1 ] .")
+    for flags, text in (([], "skip-rules"), (["--skip-rules"], "does not conform: 2 results")):
+        done = cluster.try_cli("validate", str(shapes), "--graph", "urn:e:open", *flags)
+        require(done.returncode == 1 and text in done.stdout, f"{flags}: {done}")
 
 
 def timestamp(cluster):

@@ -7,6 +7,7 @@
 #include "core/search/definition.h"
 #include "gtest/gtest.h"
 #include "sim/oracle/knowledge/knowledge_bed.h"
+#include "sparql/own_limit.h"
 #include "sparql/testing/memory_view.h"
 
 namespace quadraft::sim::oracle {
@@ -58,6 +59,13 @@ TEST(CommitCheckTest, NegativeCountsAndEscapedQuotesAreWellFormed) {
   EXPECT_EQ(summary("sh:maxCount -1"), "<urn:q:a> at <urn:q:p>: Nothing is within the maximum -1.");
   EXPECT_NE(summary("sh:maxLength -1"), "conforms");
   EXPECT_EQ(summary(R"(sh:pattern '^x\\/y\\"?$')"), "conforms");
+}
+
+TEST(CommitCheckTest, AShapeBeyondALimitInvitesNoRetry) {
+  const Status status =
+      Commit("", InRoot(":S sh:targetNode :a ; sh:pattern '^.{1,2000}$'")).status();
+  EXPECT_EQ(status.code(), absl::StatusCode::kResourceExhausted);
+  EXPECT_EQ(status.GetPayload(Absl(sparql::kHttpStatusPayload)), absl::Cord("422"));
 }
 
 TEST(CommitCheckTest, ValidWritesOfOneSubjectReadNoOther) {

@@ -1,5 +1,6 @@
 // Validations of generated and of written shapes, in one view and over remote shards.
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <map>
 #include <string>
@@ -158,12 +159,68 @@ TEST(ValidationTest, CancelledValidationEnds) {
 
 TEST(ValidationTest, IllFormedShapeIsRefusedByName) {
   for (const std::string_view constraint :
-       {"sh:minCount 1", "sh:path :p ; sh:minCount 'one'", "sh:path :p , :q", "sh:path ( :p )",
-        "sh:pattern '('", "sh:in :notAList", "sh:nodeKind :Other", "sh:datatype 1",
-        "sh:property [ sh:minCount 1 ]", "sh:sparql [ sh:select 'SELECT' ]"}) {
+       {"sh:minCount 1", "sh:path :p ; sh:minCount 'one'", "sh:path :p , :q",
+        "sh:path [ sh:alternativePath () ]", "sh:pattern '('", "sh:pattern '(?!x)'",
+        "sh:pattern 'a(?i)b'", R"(sh:pattern '\\uD800')", R"(sh:pattern '\\u00')",
+        "sh:in :notAList", "sh:nodeKind :Other", "sh:datatype 1", "sh:property [ sh:minCount 1 ]",
+        "sh:sparql [ sh:select 'SELECT' ]"}) {
     const Status status = Refusal(StrCat(":S sh:targetNode :a ; ", constraint, " ."));
     EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument) << constraint;
     EXPECT_THAT(std::string(status.message()), HasSubstr("urn:q:S")) << constraint;
+  }
+}
+
+TEST(ValidationTest, AListWithOnePathMeansThatPath) {
+  for (const std::string_view path : {"( :p )", "[ sh:alternativePath ( ( :p ) ) ]"}) {
+    EXPECT_EQ(Results(":a :p 1 ; :q 2 .",
+                      StrCat(":S sh:targetNode :a ; sh:closed true ; sh:property [ sh:path ", path,
+                             " ; sh:minInclusive 5 ] .")),
+              Rows({"a Closed 2", "a MinInclusive 1"}))
+        << path;
+  }
+}
+
+TEST(ValidationTest, AQueryWithoutPrefixesUsesTheDeclarationsOfTheGraph) {
+  const auto shapes = [](std::string_view prefix) {
+    return StrCat(
+        ":O sh:declare [ sh:prefix 'e' ; sh:namespace 'urn:q:' ] , [ sh:prefix 'two' ; "
+        "sh:namespace 'urn:1:' ] , [ sh:prefix 'two' ; sh:namespace 'urn:2:' ] , [ sh:prefix "
+        "'not a name' ; sh:namespace 'urn:3:' ] . :S sh:targetNode :a ; sh:sparql [ sh:select "
+        "'SELECT $this ?value { $this ",
+        prefix, ":p ?value }' ] .");
+  };
+  EXPECT_EQ(Results(":a :p 1 .", shapes("e")), Rows({"a SPARQL 1"}));
+  for (const std::string_view prefix : {"two", "unknown"})
+    EXPECT_EQ(Refusal(shapes(prefix)).code(), absl::StatusCode::kInvalidArgument) << prefix;
+}
+
+TEST(ValidationTest, PatternsMayUseJavasFlagsAndEscapes) {
+  const std::array<std::string_view, 3> cases[] = {{"(?i)^äb$", "ÄB", "ab"},
+                                                   {"^(?iu)ab$", "AB", "cAB"},
+                                                   {R"(^\\:?a\\_\\.$)", ":a_.", "a_x"},
+                                                   {R"(^[\\u0041-\\u0043]\\u002B$)", "B+", "BB"},
+                                                   {R"(^\\uD83D\\uDE00$)", "😀", "x"},
+                                                   {R"(^\\\\u0041$)", R"(\\u0041)", "A"}};
+  for (const auto& [pattern, valid, invalid] : cases) {
+    EXPECT_EQ(Results(StrCat(":a :p '", valid, "' , '", invalid, "' ."),
+                      StrCat(":S sh:targetNode :a ; sh:path :p ; sh:pattern '", pattern, "' .")),
+              Rows({StrCat("a Pattern ", invalid)}))
+        << pattern;
+  }
+}
+
+// A month is neither shorter nor longer than 30 days.
+TEST(ValidationTest, DurationsHaveTheOrderOfXmlSchema) {
+  const std::string data =
+      ":a a :C ; :limit 'P1M'^^xsd:duration ; :p 'PT1H'^^xsd:duration , "
+      "'P27D'^^xsd:dayTimeDuration , 'P30D'^^xsd:duration , 'P1Y'^^xsd:yearMonthDuration , 7 .";
+  for (const BedOptions& options : {BedOptions(), BedOptions{.shards = 4, .eager = true}}) {
+    EXPECT_EQ(Results(data,
+                      ":S sh:targetClass :C ; sh:path :p ; sh:maxInclusive 'P1M'^^xsd:duration ; "
+                      "sh:lessThan :limit .",
+                      options),
+              Rows({"a LessThan 7", "a LessThan P1Y", "a LessThan P30D", "a MaxInclusive 7",
+                    "a MaxInclusive P1Y", "a MaxInclusive P30D"}));
   }
 }
 

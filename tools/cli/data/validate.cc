@@ -141,6 +141,7 @@ StatusOr<http::Request> ValidationRequest(const ValidateOptions& options) {
   for (const auto& [name, value] : parameters) {
     if (!value.empty()) StrAppend(&request.query, "&", name, "=", http::PercentEncode(value));
   }
+  if (options.skip_rules) request.query += "&skip-rules=true";
   request.headers = {{"content-type", "application/n-quads"},
                      {"accept", std::string(rdf::MediaType(SyntaxOfReport(options)))}};
   if (!options.transaction.empty())
