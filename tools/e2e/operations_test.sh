@@ -10,7 +10,12 @@ is_not_ready() { curl -s "$(url "$1")/readyz" | grep -q "$2"; }
 metric_moves() { curl -s "$(url 2)/metrics" | grep -E "^$1 [0-9.]*[1-9]" >/dev/null; }
 
 echo 'checks: []' >"$folder/checks.yml"
-found_cluster 3 --health-checks "$folder/checks.yml" --audit changes
+plan_cluster 3
+cluster_flags=(--health-checks "$folder/checks.yml" --audit changes)
+# Node 2 is cut off below. Once it had reconnected by itself, the balance would hand it a group.
+follower=2
+for node in "${nodes[@]}"; do start_node "$node" --priority $((node == follower ? 0 : 100)); done
+nodes_ready
 export QUADRAFT_ENDPOINT=$(url 1)
 seq 3000 | sed 's/.*/<urn:s&> <urn:p> "&" ./' | "$quadraft" load --quiet --syntax nt -
 must_print 0 'Nothing is unusual' doctor
@@ -51,7 +56,6 @@ else
   ! prints 0 '^9 ' member list || fail "node 9 is still a member"
   must_print 1 'no change .* is under way' member cancel "$change"
   # A wrong address cuts a follower off, until that is undone.
-  follower=$("$quadraft" member list -e "$all" | awk '$2 == "voter" && $1 != 1 { print $1; exit }')
   "$quadraft" member update "$follower" "$(peer 9)" -e "$all" >/dev/null
   sleep 3 # The leader would have dropped a complete change by now.
   must_print 0 "changes the address of node $follower" tasks
