@@ -33,10 +33,9 @@ eventually prints 0 '^2 +[0-9]+ .*COUNT' queries --all
 must_print 0 cancelled queries cancel "$(awk 'NR == 2 { print $2 }' "$folder/said.log")" --node 2
 ! wait "$query" || fail "the query was not cancelled"
 
-# An election that is under way must not count against the dry run.
-eventually is_ready 3
 must_print 0 'nothing was changed' node drain 3 --dry-run
-is_ready 3 || fail "node 3 is not ready after a dry run: $(curl -s "$(url 3)/readyz")"
+# A drained node stays unready, whereas a transfer of leadership makes it so only for a moment.
+eventually is_ready 3
 must_print 0 '^drained' node drain 3
 is_not_ready 3 drain || fail "node 3 is still ready"
 must_print 0 'in service' node undrain 3
