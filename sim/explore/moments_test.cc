@@ -91,11 +91,12 @@ TEST(CrossShardSnapshotsTest, AFaultBeginsBeforeAnythingElseHappens) {
   for (uint64_t seed = 1; seed <= 40; ++seed) {
     Tape tape = DrawTape({.scenario = "log", .seed = seed, .nodes = 3, .seconds = 2});
     ASSERT_TRUE(tape.settings.Set("workload.gap-ms", 50).ok());
-    tape.faults = {{milliseconds(1500), milliseconds(300), "crash", seed}};
+    const FaultEntry crash = {milliseconds(1500), milliseconds(300), "crash", seed};
+    tape.faults = {crash};
     for (Kills* const kills : {&drawn, &waited}) {
       PhasedRun run(tape, {.observer = kills});
       EXPECT_EQ(run.Report(run.To(tape.safety_end)).violation, "");
-      tape.awaited = {{Moment::kAppends, tape.faults[0]}};
+      tape.awaited = {{Moment::kAppends, crash}};
       tape.faults.clear();
     }
   }
