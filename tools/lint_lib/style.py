@@ -166,6 +166,12 @@ def with_original_places(output: str, unit_path: str, text: str) -> str:
     return re.sub(re.escape(unit_path) + r":(\d+)", original, output)
 
 
+def gcc_folder() -> str:
+    """Returns the installation of the GCC on the PATH, whose standard library the build uses (tools/precompile)."""
+    library = subprocess.run(["gcc", "-print-libgcc-file-name"], capture_output=True, text=True, check=True).stdout
+    return os.path.dirname(os.path.realpath(library.strip()))
+
+
 def tidy(root: str, files: list[str]) -> list[str]:
     """Returns what clang-tidy says of each unit in which it finds something."""
     home = os.environ.get("XDG_CACHE_HOME") or os.path.join(pwd.getpwuid(os.getuid()).pw_dir, ".cache")
@@ -192,7 +198,7 @@ def tidy(root: str, files: list[str]) -> list[str]:
 
     with tempfile.TemporaryDirectory() as generated:
         subprocess.run(["protoc", f"--cpp_out={generated}", *protos], cwd=root, check=True)
-        flags = ["-x", "c++", "-std=c++20", "-w", f"-I{root}", "-isystem", generated]
+        flags = ["-x", "c++", "-std=c++23", "-w", f"-I{root}", "-isystem", generated, f"--gcc-install-dir={gcc_folder()}"]
         for folder in SYSTEM_FOLDERS:
             flags += ["-isystem", folder]
 

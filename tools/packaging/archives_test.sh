@@ -10,6 +10,10 @@ dpkg-deb --field quadraft_"$version"*~deb*_amd64.deb Depends | grep -E 'android-
 dpkg-deb --extract quadraft_*.deb root
 root/usr/bin/quadraft config check root/etc/quadraft/quadraft.toml
 tar -xzf quadraft-"$version"*-linux-amd64.tar.gz
+# This machine has a new C++ runtime, but the machine of an operator may not.
+for program in root/usr/bin/* quadraft-*/libexec/quadraft-pkcs11; do
+  ldd "$program" | grep -F "libstdc++.so.6 => $PWD/"
+done
 quadraft-*/bin/quadraft --version | grep -x "quadraft $version"
 quadraft-*/bin/quadraft-sim run --scenario log --seed 1 | tail -n 1
 cd .. && rm -rf "$folder"

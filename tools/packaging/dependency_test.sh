@@ -21,6 +21,8 @@ for name, block in re.findall(r"```\w*\n# (WORKSPACE|\.bazelrc|BUILD\.bazel)\n(.
     block = re.sub(r'commit = "[^"]*"', f'commit = "{commit}"', block)
     open(f"{app}/{name}", "w").write(block)
 PY
+# The READMEs of the released commits gave this line, and a workspace that still has it must keep working.
+echo 'build --cxxopt=-std=c++20 --host_cxxopt=-std=c++20' >>"$folder/app/.bazelrc"
 cat >"$folder/app/app.cc" <<'CC'
 #include <iostream>
 

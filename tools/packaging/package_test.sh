@@ -90,7 +90,7 @@ enter=$(command -v chroot)
 PATH=/bin "$enter" "$folder/other" "/$program" --version >"$folder/tarball.log" 2>&1 || fail "the tarball's program does not run"
 program=$folder/other/$program
 tree=${program%/bin/quadraft}
-for library in "$tree"/lib/*; do
+for library in "$tree"/lib/*.so*; do
   [ -s "$tree/licenses/$(awk -v name="${library##*/}" '$1 == name {print $2}' "$tree/licenses/INDEX")" ] && grep -q "^${library##*/} " "$tree/licenses/INDEX" ||
     fail "the tarball has no licence for ${library##*/}"
 done
