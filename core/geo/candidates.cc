@@ -53,26 +53,33 @@ void SortDistinct(std::vector<TermId>* literals) {
 }
 
 Status ReadFigures(
-    search::Corpus& corpus, std::vector<TermId> literals,
+    search::Corpus& corpus, std::vector<TermId> literals, KeptFigures* kept,
     absl::FunctionRef<Status(TermId literal, uint32_t quads, Figure* figure)> visit) {
   if (literals.empty()) return OkStatus();
   SortDistinct(&literals);
   std::vector<uint32_t> quads;
   QR_RETURN_IF_ERROR(corpus.CountQuads(literals, &quads));
-  size_t kept = 0;
+  size_t unread = 0;
   for (size_t i = 0; i < literals.size(); ++i) {
     if (quads[i] == 0) continue;
-    quads[kept] = quads[i];
-    literals[kept++] = literals[i];
+    if (Figure* const figure = kept != nullptr ? kept->Find(literals[i]) : nullptr) {
+      QR_RETURN_IF_ERROR(corpus.CountWork(figure->vertices()));
+      QR_RETURN_IF_ERROR(visit(literals[i], quads[i], figure));
+      continue;
+    }
+    quads[unread] = quads[i];
+    literals[unread++] = literals[i];
   }
-  literals.resize(kept);
+  literals.resize(unread);
   return corpus.ReadLiterals(literals, [&](size_t i, const rdf::TermView& literal) -> Status {
     QR_RETURN_IF_ERROR(corpus.CountWork(literal.value.size()));
     StatusOr<Geometry> geometry = ParseTerm(literal);
     if (absl::IsInvalidArgument(geometry.status())) return visit(literals[i], quads[i], nullptr);
     QR_RETURN_IF_ERROR(geometry.status());
-    Figure figure(*std::move(geometry));
-    return visit(literals[i], quads[i], &figure);
+    auto figure = std::make_unique<Figure>(*std::move(geometry));
+    QR_RETURN_IF_ERROR(visit(literals[i], quads[i], figure.get()));
+    if (kept != nullptr) kept->Offer(literals[i], std::move(figure));
+    return OkStatus();
   });
 }
 

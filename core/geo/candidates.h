@@ -32,8 +32,9 @@ Status VisitCandidates(search::Corpus& corpus, const search::Indexer& indexer,
 void SortDistinct(std::vector<TermId>* literals);
 
 // Visits those of `literals` that have quads. `figure` is null if the literal is malformed. Returns
-// the first error of `visit` or the corpus, or ResourceExhausted for too many vertices.
-Status ReadFigures(search::Corpus& corpus, std::vector<TermId> literals,
+// the first error of `visit` or the corpus, or ResourceExhausted for too many vertices. `kept`
+// may be null.
+Status ReadFigures(search::Corpus& corpus, std::vector<TermId> literals, KeptFigures* kept,
                    absl::FunctionRef<Status(TermId literal, uint32_t quads, Figure* figure)> visit);
 
 // Returns the literals of the corpus that are not in `literals`, which may have any order.

@@ -6,6 +6,12 @@
 #include "core/geo/geos.h"
 
 namespace quadraft::geo {
+namespace {
+
+// A kept figure has an entry in the map, and its own context of GEOS.
+constexpr size_t kBytesPerKeptEntry = 64, kBytesPerGeosContext = 2048;
+
+}  // namespace
 
 struct Figure::Derived {
   Geos geos;
@@ -75,6 +81,22 @@ StatusOr<const Outline*> Figure::OutlineOn(Surface surface) {
   if (outline) return &*outline;
   QR_ASSIGN_OR_RETURN(Outline made, Outline::Of(shape(), surface));
   return &outline.emplace(std::move(made));
+}
+
+Figure* KeptFigures::Find(TermId literal) const {
+  const auto found = figures_.find(literal);
+  return found == figures_.end() ? nullptr : found->second.get();
+}
+
+void KeptFigures::Offer(TermId literal, std::unique_ptr<Figure> figure) {
+  // Points are cheap to read again, and would take the room of the figures that are not.
+  if (figure->vertices() <= 1) return;
+  const auto found = figures_.find(literal);
+  if (found == figures_.end()) {
+    if (take_(kBytesPerKeptEntry)) figures_.emplace(literal, nullptr);
+  } else if (found->second == nullptr && take_(figure->bytes() + kBytesPerGeosContext)) {
+    found->second = std::move(figure);
+  }
 }
 
 Status CheckPair(const Figure& a, const Figure& b, size_t vertices_max, std::string_view what) {

@@ -7,8 +7,12 @@
 #ifndef QUADRAFT_CORE_GEO_FIGURE_H_
 #define QUADRAFT_CORE_GEO_FIGURE_H_
 
+#include <functional>
+#include <map>
 #include <memory>
+#include <utility>
 
+#include "core/base/ids.h"
 #include "core/geo/geometry.h"
 #include "core/geo/outline.h"
 #include "core/geo/region.h"
@@ -58,6 +62,24 @@ class Figure {
   const size_t vertices_;
   size_t bytes_;
   std::unique_ptr<Derived> derived_;
+};
+
+// Keeps the figures of the literals that a join visits again and again. It never evicts one,
+// because a join visits them in cycles.
+class KeptFigures {
+ public:
+  // `take` reserves more memory, or returns false if there is no room.
+  explicit KeptFigures(std::function<bool(size_t bytes)> take) : take_(std::move(take)) {}
+
+  // Returns null if the figure was not kept.
+  Figure* Find(TermId literal) const;
+  // Keeps a figure when it is offered for the second time, so that a single pass keeps none.
+  void Offer(TermId literal, std::unique_ptr<Figure> figure);
+
+ private:
+  const std::function<bool(size_t)> take_;
+  // A literal that was offered once has null.
+  std::map<TermId, std::unique_ptr<Figure>> figures_;
 };
 
 // Returns InvalidArgument if the two have different systems and neither is empty, and

@@ -29,7 +29,7 @@ const Relation* RelationOfIri(std::string_view iri) {
 // Returns the literals whose boxes are kInside, and those of the undecided ones that pass `test`.
 // InvalidArgument from `test` is an expression error, which does not pass.
 StatusOr<Hits> FindMatches(search::Corpus& corpus, const search::Indexer& indexer,
-                           const Selection& selection, SideTest side_of,
+                           const Selection& selection, SideTest side_of, KeptFigures* kept,
                            absl::FunctionRef<StatusOr<bool>(Figure&)> test) {
   std::vector<TermId> matches, undecided;
   QR_RETURN_IF_ERROR(VisitCandidates(
@@ -38,8 +38,8 @@ StatusOr<Hits> FindMatches(search::Corpus& corpus, const search::Indexer& indexe
         (side == Side::kInside ? matches : undecided).push_back(literal);
       },
       [&] { return (matches.size() + undecided.size()) * 2 * sizeof(search::Hit); }));
-  QR_RETURN_IF_ERROR(
-      ReadFigures(corpus, std::move(undecided), [&](TermId literal, uint32_t, Figure* figure) {
+  QR_RETURN_IF_ERROR(ReadFigures(
+      corpus, std::move(undecided), kept, [&](TermId literal, uint32_t, Figure* figure) {
         const StatusOr<bool> passes = figure != nullptr ? test(*figure) : false;
         if (passes.value_or(false)) matches.push_back(literal);
         return absl::IsInvalidArgument(passes.status()) ? OkStatus() : passes.status();
@@ -53,11 +53,11 @@ StatusOr<Hits> FindMatches(search::Corpus& corpus, const search::Indexer& indexe
 
 class TestSearch final : public search::Search {
  public:
-  TestSearch(const search::Indexer& indexer, const Relation& relation, bool indexed_first,
-             Geometry other)
+  TestSearch(const search::Indexer& indexer, const GeoRequest& request, Geometry other)
       : indexer_(indexer),
-        relation_(relation),
-        indexed_first_(indexed_first),
+        relation_(*RelationOfIri(request.function)),
+        indexed_first_(request.indexed_first),
+        kept_(request.kept),
         other_(std::move(other)) {}
 
   StatusOr<Hits> Find(search::Corpus& corpus, std::span<const uint64_t>,
@@ -68,7 +68,8 @@ class TestSearch final : public search::Search {
     if (other_.empty()) {
       if (relation_.kind != Relation::Kind::kEquals) return Hits();
       return FindMatches(
-          corpus, indexer_, {.key = kEmptyKey}, [](const Box&) { return Side::kInside; }, test);
+          corpus, indexer_, {.key = kEmptyKey}, [](const Box&) { return Side::kInside; }, kept_,
+          test);
     }
     const bool geographic = other_.system().geographic();
     const Selection selection =
@@ -82,13 +83,14 @@ class TestSearch final : public search::Search {
       if (side != Side::kInside || inside_matches) return side;
       return HoldsInside(relation_, indexed_first_) == false ? Side::kOutside : Side::kUnknown;
     };
-    return FindMatches(corpus, indexer_, selection, side_of, test);
+    return FindMatches(corpus, indexer_, selection, side_of, kept_, test);
   }
 
  private:
   const search::Indexer& indexer_;
   const Relation& relation_;
   const bool indexed_first_;
+  KeptFigures* const kept_;
   Figure other_;
 };
 
@@ -126,6 +128,7 @@ class DistanceSearch final : public search::Search {
         inclusive_(nearest_ || request.inclusive),
         radius_(nearest_ ? Box::kInfinity : request.radius),
         unit_(unit),
+        kept_(request.kept),
         other_(std::move(other)) {}
 
   bool prefers_low_scores() const override { return true; }
@@ -143,10 +146,11 @@ class DistanceSearch final : public search::Search {
       return bounds.High(box) < nearer ? Side::kInside : Side::kUnknown;
     };
     if (!nearest_ && !limit) {
-      return FindMatches(corpus, indexer_, selection, side_of, [&](Figure& at) -> StatusOr<bool> {
-        QR_ASSIGN_OR_RETURN(const double distance, DistanceTo(at, corpus));
-        return InRadius(distance);
-      });
+      return FindMatches(corpus, indexer_, selection, side_of, kept_,
+                         [&](Figure& at) -> StatusOr<bool> {
+                           QR_ASSIGN_OR_RETURN(const double distance, DistanceTo(at, corpus));
+                           return InRadius(distance);
+                         });
     }
     std::vector<Candidate> candidates;
     QR_RETURN_IF_ERROR(VisitCandidates(
@@ -214,7 +218,7 @@ class DistanceSearch final : public search::Search {
         std::ranges::pop_heap(heap, std::greater());
       }
       if (literals.empty()) break;
-      QR_RETURN_IF_ERROR(ReadFigures(corpus, std::move(literals), score));
+      QR_RETURN_IF_ERROR(ReadFigures(corpus, std::move(literals), kept_, score));
     }
     std::erase_if(*hits, [&](const search::Hit& hit) { return hit.score > best.cutoff(); });
     return OkStatus();
@@ -224,6 +228,7 @@ class DistanceSearch final : public search::Search {
   const bool nearest_, indexed_first_, inclusive_;
   const double radius_;
   const Unit unit_;
+  KeptFigures* const kept_;
   Figure other_;
 };
 
@@ -241,8 +246,8 @@ StatusOr<std::unique_ptr<search::Search>> NewGeoSearch(const search::Indexer& in
     if (!ImpliesContact(request.function)) {
       return InvalidArgument("a spatial index cannot answer <", request.function, ">");
     }
-    return std::unique_ptr<search::Search>(std::make_unique<TestSearch>(
-        indexer, *RelationOfIri(request.function), request.indexed_first, std::move(other)));
+    return std::unique_ptr<search::Search>(
+        std::make_unique<TestSearch>(indexer, request, std::move(other)));
   }
   QR_ASSIGN_OR_RETURN(const Unit unit,
                       request.unit ? UnitOfTerm(rdf::TermView::Of(*request.unit)) : kMetre);

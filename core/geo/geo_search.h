@@ -34,6 +34,8 @@ std::unique_ptr<search::Indexer> NewGeoIndexer(search::IndexDefinition definitio
 // geometries that do not touch.
 bool ImpliesContact(std::string_view function_iri);
 
+class KeptFigures;
+
 struct GeoRequest {
   enum class Kind : uint8_t { kTest, kWithinDistance, kNearest } kind = Kind::kTest;
   // For kTest, this is the IRI of a geof: test for which ImpliesContact holds.
@@ -47,6 +49,8 @@ struct GeoRequest {
   // For kWithinDistance, the comparison is distance <= radius, or distance < radius.
   double radius = 0;
   bool inclusive = true;
+  // Searches of one corpus may share this. It outlives them, and may be null.
+  KeptFigures* kept = nullptr;
 };
 
 // `indexer` outlives the search. Returns InvalidArgument, saying why, if `other` or the unit is

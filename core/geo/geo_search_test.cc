@@ -140,7 +140,8 @@ class Trial {
     std::erase_if(*scores, [&](const auto& hit) { return hit.second > best[limit - 1]; });
   }
 
-  Scores Found(const GeoRequest& request, std::optional<uint64_t> limit) {
+  Scores Found(GeoRequest request, std::optional<uint64_t> limit) {
+    request.kept = &kept_;
     const auto hits = NewGeoSearch(*indexer_, request).value()->Find(corpus_, {}, limit).value();
     Scores scores;
     for (const search::Hit& hit : hits) {
@@ -156,6 +157,7 @@ class Trial {
   const std::unique_ptr<search::Indexer> indexer_ =
       NewGeoIndexer({.kind = search::IndexKind::kGeo});
   search::MemoryCorpus corpus_;
+  KeptFigures kept_{[](size_t) { return true; }};
   std::map<TermId, std::unique_ptr<Figure>> figures_;
 };
 
@@ -182,6 +184,24 @@ TEST(GeoSearchTest, BruteForceKillsThePlantedBugs) {
     EXPECT_NE(FirstDifferenceOfAll(&hits), "") << name;
   }
   SetActiveMutants({});
+}
+
+TEST(GeoSearchTest, JoinKeepsAGeometryThatItHasReadTwiceIfThereIsRoom) {
+  const auto indexer = NewGeoIndexer({.kind = search::IndexKind::kGeo});
+  std::string outline = "POLYGON((0 0";
+  for (int x = 1; x <= 50; ++x) StrAppend(&outline, ", ", x, " ", x % 2);
+  for (const bool has_room : {true, false}) {
+    search::MemoryCorpus corpus;
+    corpus.Add(Wkt(outline + ", 50 10, 0 10, 0 0))"));
+    KeptFigures kept([has_room](size_t) { return has_room; });
+    for (int x = 1; x <= 20; ++x) {
+      const GeoRequest request = {.function = StrCat(kFunctionNamespace, "sfContains"),
+                                  .other = Wkt(StrCat("POINT(", x, " 0.5)")),
+                                  .kept = &kept};
+      EXPECT_EQ(NewGeoSearch(*indexer, request).value()->Find(corpus, {}, {})->size(), 1 - x % 2);
+    }
+    EXPECT_EQ(corpus.literals_read(), has_room ? 2 : 20);
+  }
 }
 
 TEST(GeoSearchTest, BoxesDecideAlmostAllPointsAndListsHaveDozens) {

@@ -16,10 +16,19 @@ FigureCache& FigureCache::Of(EvaluationEnvironment& env) {
   return static_cast<FigureCache&>(*cache);
 }
 
+FigureCache::FigureCache(EvaluationEnvironment* env)
+    : env_(env),
+      charge_(&env->context()),
+      kept_charge_(&env->context()),
+      kept_([this](size_t bytes) {
+        return env_->context().HasRoomFor(bytes) && kept_charge_.Add(bytes).ok();
+      }) {}
+
 geo::Figure* FigureCache::Find(const Value& value) {
   if (value.kind != ValueKind::kOther) return nullptr;
   const std::optional<geo::Format> format = geo::FormatOfDatatype(value.extra);
   if (!format) return nullptr;
+  if (geo::Figure* const kept = kept_.Find(value.id)) return kept;
   Slot* slot = std::ranges::find_if(slots_, [&](const Slot& kept) {
     return kept.last_use != 0 && kept.id == value.id &&
            (value.id != kNoTerm || (kept.format == *format && kept.text == value.text));
@@ -33,13 +42,15 @@ geo::Figure* FigureCache::Find(const Value& value) {
     }
   }
   slot->last_use = ++uses_;
-  return slot->figure ? &*slot->figure : nullptr;
+  return slot->figure.get();
 }
 
 void FigureCache::Free(Slot* slot) {
   slot->last_use = 0;
   slot->bytes = 0;
   std::string().swap(slot->text);
+  if (slot->figure != nullptr && slot->id != kNoTerm)
+    kept_.Offer(slot->id, std::move(slot->figure));
   slot->figure.reset();
 }
 
@@ -48,7 +59,7 @@ Status FigureCache::Fill(Slot* slot, const Value& value, geo::Format format) {
   GeoBudget budget(&env_->context());
   StatusOr<geo::Geometry> geometry = geo::ParseLiteral(value.text, format);
   if (geometry.ok()) {
-    slot->figure.emplace(*std::move(geometry));
+    slot->figure = std::make_unique<geo::Figure>(*std::move(geometry));
   } else if (!absl::IsInvalidArgument(geometry.status())) {
     return budget.Explain(geometry.status());
   }

@@ -1,5 +1,6 @@
 // Keeps the geometries that one evaluation has used last, parsed and with all that was derived from
-// them. A constant argument is used in every row, so it stays.
+// them. A constant argument is used in every row, so it stays. So do the terms that a join comes
+// back to, as far as there is room.
 //
 //   geo::Figure* const area = FigureCache::Of(env).Find(args[1]);
 //   if (area == nullptr) return Value::Error();
@@ -8,7 +9,7 @@
 
 #include <array>
 #include <cstdint>
-#include <optional>
+#include <memory>
 #include <string>
 
 #include "core/geo/figure.h"
@@ -19,7 +20,7 @@ namespace quadraft::sparql {
 class FigureCache final : public FunctionCache {
  public:
   static FigureCache& Of(EvaluationEnvironment& env);
-  explicit FigureCache(EvaluationEnvironment* env) : env_(env), charge_(&env->context()) {}
+  explicit FigureCache(EvaluationEnvironment* env);
 
   // Returns null if the value is not a well-formed geometry literal, or if a limit has ended the
   // query. The figure stays valid during the next call, so a function can have two.
@@ -38,16 +39,17 @@ class FigureCache final : public FunctionCache {
     std::string text;
     size_t bytes = 0;
     // A malformed literal has none.
-    std::optional<geo::Figure> figure;
+    std::unique_ptr<geo::Figure> figure;
   };
 
-  static void Free(Slot* slot);
+  void Free(Slot* slot);
   Status Fill(Slot* slot, const Value& value, geo::Format format);
 
   EvaluationEnvironment* const env_;
   std::array<Slot, kSlots> slots_;
   uint64_t uses_ = 0;
-  MemoryCharge charge_;
+  MemoryCharge charge_, kept_charge_;
+  geo::KeptFigures kept_;
 };
 
 // Turns an error of core/geo into the error value. Any but InvalidArgument also ends the query.

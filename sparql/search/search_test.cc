@@ -213,6 +213,26 @@ TEST_F(SearchTest, ContainsTestsTheLiteralWhereverItIsBound) {
   EXPECT_EQ(Ask("SELECT ?s { GRAPH ?g { ?s :label ?t } ?t bif:contains 'lion' }"), "lion");
 }
 
+TEST_F(SearchTest, SpatialAnswersAreTheSameIfOnlySomeGeometriesAreKept) {
+  std::string data;
+  for (int i = 0; i < 30; ++i) {
+    StrAppend(&data, ":a", i, " :area 'POLYGON((", i, " 0, ", i + 1, " 0, ", i + 1, " 1");
+    for (int step = 99; step > 0; --step) StrAppend(&data, ", ", i + step / 100.0, " 1");
+    StrAppend(&data, ", ", i, " 1, ", i, " 0))'^^geo:wktLiteral . :p", i, " :site 'POINT(",
+              2 * i + 0.5, " 0.5)'^^geo:wktLiteral . ");
+  }
+  Load(data);
+  for (const size_t megabytes : {256, 2}) {
+    limits_.memory_bytes_max = megabytes << 20;
+    EXPECT_EQ(
+        Ask("SELECT (COUNT(*) AS ?n) { [] :area ?x . [] :area ?y FILTER geof:sfTouches(?x, ?y) }"),
+        "58");
+    EXPECT_EQ(Ask("SELECT (COUNT(*) AS ?n) { [] :site ?y FILTER NOT EXISTS { [] :area ?x FILTER "
+                  "geof:sfContains(?x, ?y) } }"),
+              "15");
+  }
+}
+
 TEST_F(SearchTest, FiltersOfTheGroupKeepBadArgumentsFromTheSearch) {
   Load(":a :vector '[1,0]'^^qr:vector . :bad :vector '[1,'^^qr:vector");
   const std::string where = "?x :vector ?w . ?s qr:nearest (:vector ?w 1)";

@@ -49,7 +49,14 @@ Status AddStatisticsText(std::string_view text, std::span<uint64_t> sums) {
 }
 
 Searcher::Searcher(ExecContext* context, const PlannedSearch& planned)
-    : context_(context), planned_(planned), pattern_(*planned.pattern), charge_(context) {}
+    : context_(context),
+      planned_(planned),
+      pattern_(*planned.pattern),
+      charge_(context),
+      figures_charge_(context),
+      figures_([this](size_t bytes) {
+        return context_->HasRoomFor(bytes) && figures_charge_.Add(bytes).ok();
+      }) {}
 
 Status Searcher::ReadIgnoredQuads() {
   if (!pattern_.part || !ignored_.empty()) return OkStatus();
@@ -108,6 +115,8 @@ StatusOr<Searcher::Call> Searcher::Prepare(const Probe& probe) {
   QR_ASSIGN_OR_RETURN(std::optional<SearchCall> parsed, ParseCall(pattern_, written));
   if (!parsed) return call;
   call.parsed = *std::move(parsed);
+  if (auto* const place = std::get_if<geo::GeoRequest>(&call.parsed.request))
+    place->kept = &figures_;
   for (const PredicateGroup& group : call.parsed.groups) {
     QR_ASSIGN_OR_RETURN(Source* const source, SourceOf(call.parsed, group));
     GeoBudget budget(context_);

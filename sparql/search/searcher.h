@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "core/geo/figure.h"
 #include "sparql/planner/planned_search.h"
 #include "sparql/search/matches.h"
 #include "sparql/search/search_call.h"
@@ -90,7 +91,8 @@ class Searcher {
   ExecContext* const context_;
   const PlannedSearch& planned_;
   const SearchPattern& pattern_;
-  MemoryCharge charge_;
+  MemoryCharge charge_, figures_charge_;
+  geo::KeptFigures figures_;
   std::deque<Source> sources_;
   std::set<SearchedQuad> ignored_;
   std::optional<bool> needs_dataset_corpus_;
