@@ -30,11 +30,8 @@ size_t PartsOf(const Pattern& pattern) {
 // Returns the conditions that the rows of a child must pass, given those for the pattern's rows.
 std::vector<const Expression*> FiltersOfChild(const Pattern& pattern, size_t child,
                                               std::vector<const Expression*> filters) {
-  using enum PatternKind;
-  const PatternKind kind = pattern.kind;
-  if (kind == kJoin || kind == kGraph || kind == kExtend || (kind == kLeftJoin && child == 0))
-    return filters;
-  if (kind != kFilter) return {};
+  if (!PassesRowsOn(pattern, child)) return {};
+  if (pattern.kind != PatternKind::kFilter) return filters;
   std::vector<const Expression*> own = {pattern.condition.get()};
   const VarSet certain = Certain(pattern);
   while (!own.empty()) {
@@ -168,11 +165,13 @@ Status SearchRewriter::Rewrite(OwnedPattern* slot) {
 }
 
 Status SearchRewriter::RewriteChildren(Pattern* pattern) {
-  const size_t outer = neighbours_.size();
+  const size_t outer = neighbours_.size(), outer_joined = first_joined_neighbour_;
   const std::vector<const Expression*> outer_filters = filters_;
   SpellCallsAsExists(pattern->condition.get());
   for (size_t i = 0; i < pattern->children.size(); ++i) {
     filters_ = FiltersOfChild(*pattern, i, outer_filters);
+    const bool stays_joined = PassesRowsOn(*pattern, i) || pattern->kind == PatternKind::kUnion;
+    first_joined_neighbour_ = stays_joined ? outer_joined : outer;
     if (pattern->kind == PatternKind::kJoin && i == 0)
       neighbours_.push_back({pattern->children[1].get(), graph_, false});
     if (pattern->kind != PatternKind::kUnion && i == 1)
@@ -181,6 +180,7 @@ Status SearchRewriter::RewriteChildren(Pattern* pattern) {
     neighbours_.resize(outer);
   }
   filters_.clear();
+  first_joined_neighbour_ = outer;
   if (pattern->kind != PatternKind::kUnion) {
     for (const OwnedPattern& child : pattern->children)
       neighbours_.push_back({child.get(), graph_, true});
@@ -191,6 +191,7 @@ Status SearchRewriter::RewriteChildren(Pattern* pattern) {
   for (const OrderKey& key : pattern->order)
     QR_RETURN_IF_ERROR(RewriteExists(key.expression.get()));
   filters_ = outer_filters;
+  first_joined_neighbour_ = outer_joined;
   return OkStatus();
 }
 
@@ -334,9 +335,14 @@ StatusOr<OwnedPattern> SearchRewriter::NewSearch(SearchPattern search, OwnedPatt
     if (const auto* const term = std::get_if<rdf::Term>(&argument)) constants.push_back(*term);
   }
   if (limits_.indexes != nullptr) {
-    std::ranges::copy_if(
-        limits_.indexes->indexes, std::back_inserter(search.indexes.indexes),
-        [kind = IndexKindOf(search)](const auto& one) { return one.kind == kind; });
+    // Only text:query has default predicates. In the other syntaxes, no predicate means all.
+    const bool reads_all =
+        search.predicates.empty() &&
+        static_cast<text::TextSyntax>(search.syntax) != text::TextSyntax::kLucene;
+    std::ranges::copy_if(limits_.indexes->indexes, std::back_inserter(search.indexes.indexes),
+                         [reads_all, kind = IndexKindOf(search)](const auto& one) {
+                           return one.kind == kind && (!reads_all || one.predicates.empty());
+                         });
   }
   search.separable = search.kind == SearchKind::kSpatial;
   const bool takes_text = search.kind == SearchKind::kText || search.kind == SearchKind::kNearest;

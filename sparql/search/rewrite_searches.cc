@@ -23,6 +23,35 @@ bool AddLastLinks(const Path& path, std::vector<rdf::Term>* predicates) {
       [predicates](const auto& step) { return AddLastLinks(*step, predicates); });
 }
 
+// Returns the IRIs to which a VALUES among `joined` limits a variable. None means no limit.
+std::vector<rdf::Term> ListedIris(Var variable, std::span<const Pattern* const> joined) {
+  for (const Pattern* const values : joined) {
+    const auto found = std::ranges::find(values->value_variables, variable);
+    if (found == values->value_variables.end()) continue;
+    const auto column = static_cast<size_t>(found - values->value_variables.begin());
+    if (std::ranges::any_of(values->value_rows, [&](const auto& row) { return !row[column]; }))
+      continue;
+    std::vector<rdf::Term> iris;
+    for (const auto& row : values->value_rows) {
+      if (row[column]->is_iri()) iris.push_back(*row[column]);
+    }
+    return iris;
+  }
+  return {};
+}
+
+// Returns the predicates whose index is one that lists its predicates.
+std::vector<rdf::Term> ListedPredicates(const search::IndexCatalog& catalog) {
+  std::vector<rdf::Term> predicates;
+  for (const search::IndexDefinition& index : catalog.indexes) {
+    for (const std::string& iri : index.predicates) {
+      if (catalog.Covering(search::IndexKind::kText, iri) == &index)
+        predicates.push_back(rdf::Term::Iri(iri));
+    }
+  }
+  return predicates;
+}
+
 // Says which triples and searches have a literal as their object.
 struct LiteralSources {
   void Add(const Pattern& part, const VarOrTerm& literal) {
@@ -34,7 +63,11 @@ struct LiteralSources {
       } else if (const auto* const iri = std::get_if<rdf::Term>(&triple.predicate)) {
         predicates.push_back(*iri);
       } else {
-        any_predicate = true;
+        std::vector<rdf::Term> listed;
+        if (std::ranges::contains(joined, &part))
+          listed = ListedIris(std::get<Var>(triple.predicate), joined);
+        any_predicate = any_predicate || listed.empty();
+        std::ranges::move(listed, std::back_inserter(predicates));
       }
     }
     if (part.search == nullptr || part.search->outputs[kFoundLiteral] != literal) return;
@@ -43,8 +76,9 @@ struct LiteralSources {
     std::ranges::copy(part.search->predicates, std::back_inserter(predicates));
   }
 
+  std::vector<const Pattern*> joined;
   bool found = false, any_predicate = false;
-  std::vector<rdf::Term> predicates;
+  std::vector<rdf::Term> predicates = {};
 };
 
 }  // namespace
@@ -93,10 +127,40 @@ Status SearchRewriter::TakeBlazegraphOptions(Group* group, const VarOrTerm& lite
   return OkStatus();
 }
 
+std::vector<const Pattern*> SearchRewriter::JoinedPatterns() const {
+  std::vector<const Pattern*> joined;
+  for (size_t i = first_joined_neighbour_; i < neighbours_.size(); ++i)
+    joined.push_back(neighbours_[i].pattern);
+  for (size_t next = 0; next < joined.size(); ++next) {
+    const Pattern& pattern = *joined[next];
+    for (size_t i = 0; i < pattern.children.size() && PassesRowsOn(pattern, i); ++i)
+      joined.push_back(pattern.children[i].get());
+  }
+  return joined;
+}
+
+// The indexed predicates keep their analyzers, so they are searched apart from the others.
+StatusOr<OwnedPattern> SearchRewriter::NewLiteralSearch(SearchPattern search,
+                                                        OwnedPattern supplier) {
+  SearchPattern indexed = search;
+  if (limits_.indexes != nullptr) indexed.predicates = ListedPredicates(*limits_.indexes);
+  if (!search.predicates.empty() || indexed.predicates.empty())
+    return NewSearch(std::move(search), std::move(supplier));
+  std::optional<VarOrTerm>& property = search.outputs[kFoundProperty];
+  if (!property) property = NewHiddenVariable();
+  OwnedExpression is_other = NewExpression(ExpressionKind::kNotIn, ExpressionOf(*property));
+  for (const rdf::Term& iri : indexed.predicates) is_other->args.push_back(NewConstant(iri));
+  QR_ASSIGN_OR_RETURN(OwnedPattern of_indexed,
+                      NewSearch(std::move(indexed), ClonePattern(*supplier)));
+  QR_ASSIGN_OR_RETURN(OwnedPattern of_all, NewSearch(std::move(search), std::move(supplier)));
+  return NewPattern(PatternKind::kUnion, std::move(of_indexed),
+                    NewFilter(std::move(of_all), std::move(is_other)));
+}
+
 // The triples that bind the literal may lie in any graph, and the join with them then decides.
 StatusOr<OwnedPattern> SearchRewriter::MatchingLiterals(SearchPattern search,
                                                         OwnedPattern supplier) {
-  LiteralSources sources;
+  LiteralSources sources{.joined = JoinedPatterns()};
   for (const Neighbour& neighbour : neighbours_) {
     AnyPattern(*neighbour.pattern, [&](const Pattern& part) {
       sources.Add(part, search.outputs[kFoundLiteral].value_or(Var()));
@@ -106,7 +170,8 @@ StatusOr<OwnedPattern> SearchRewriter::MatchingLiterals(SearchPattern search,
   const VarSet columns = Union(MakeSet(search.BoundVariables()), InScope(*supplier));
   if (!sources.any_predicate) search.predicates = std::move(sources.predicates);
   if (!sources.found) {
-    QR_ASSIGN_OR_RETURN(OwnedPattern literals, NewSearch(std::move(search), std::move(supplier)));
+    QR_ASSIGN_OR_RETURN(OwnedPattern literals,
+                        NewLiteralSearch(std::move(search), std::move(supplier)));
     return DistinctValues(std::move(literals), columns);
   }
   OwnedPattern everywhere = NewPattern(PatternKind::kUnion);
@@ -114,7 +179,7 @@ StatusOr<OwnedPattern> SearchRewriter::MatchingLiterals(SearchPattern search,
     Operands arguments, found;
     arguments.push_back({ClonePattern(*supplier), graph_});
     QR_ASSIGN_OR_RETURN(OwnedPattern literals,
-                        NewSearch(search, JoinOperands(std::move(arguments), graph)));
+                        NewLiteralSearch(search, JoinOperands(std::move(arguments), graph)));
     found.push_back({std::move(literals), graph});
     everywhere->children.push_back(JoinOperands(std::move(found), graph_));
   }
@@ -139,9 +204,10 @@ StatusOr<OwnedPattern> SearchRewriter::RewriteLiteralSearch(Group* group, size_t
     search.predicates = {*predicate};
   } else {
     search.outputs[kFoundProperty] = searched->predicate;
+    search.predicates = ListedIris(std::get<Var>(searched->predicate), JoinedPatterns());
   }
   group->used[static_cast<size_t>(searched - group->triples.data())] = true;
-  return NewSearch(std::move(search), std::move(supplier));
+  return NewLiteralSearch(std::move(search), std::move(supplier));
 }
 
 }  // namespace quadraft::sparql

@@ -17,6 +17,14 @@
 
 namespace quadraft::sparql {
 
+// Returns true if a row of the child affects only those rows of the pattern that contain it.
+inline bool PassesRowsOn(const Pattern& pattern, size_t child) {
+  using enum PatternKind;
+  const PatternKind kind = pattern.kind;
+  return kind == kJoin || kind == kGraph || kind == kExtend || kind == kFilter ||
+         (kind == kLeftJoin && child == 0);
+}
+
 class SearchRewriter {
  public:
   SearchRewriter(const store::ReadView& view, const QueryLimits& limits, SearchSite site,
@@ -71,6 +79,10 @@ class SearchRewriter {
   StatusOr<OwnedPattern> RewriteLiteralSearch(Group* group, size_t number, SearchForm form);
   // Returns the distinct literals that match, for a search whose triple is not in its own group.
   StatusOr<OwnedPattern> MatchingLiterals(SearchPattern search, OwnedPattern supplier);
+  // Like NewSearch, but a search without predicates covers all, whichever of them have an index.
+  StatusOr<OwnedPattern> NewLiteralSearch(SearchPattern search, OwnedPattern supplier);
+  // Returns the operands of the joins that the pattern at hand is a part of.
+  std::vector<const Pattern*> JoinedPatterns() const;
   Status TakeBlazegraphOptions(Group* group, const VarOrTerm& literal, SearchPattern* search) const;
 
   StatusOr<OwnedPattern> RewriteRelation(const Group& group, size_t number);
@@ -103,6 +115,8 @@ class SearchRewriter {
   // These describe the place of the pattern at hand.
   GraphOfPattern graph_;
   std::vector<Neighbour> neighbours_;
+  // A solution cannot affect the result unless it is compatible with the neighbours from this on.
+  size_t first_joined_neighbour_ = 0;
   // Every solution of the query passes these conditions, on variables that it is sure to bind.
   std::vector<const Expression*> filters_;
   bool in_exists_ = false;

@@ -213,6 +213,46 @@ TEST_F(SearchTest, ContainsTestsTheLiteralWhereverItIsBound) {
   EXPECT_EQ(Ask("SELECT ?s { GRAPH ?g { ?s :label ?t } ?t bif:contains 'lion' }"), "lion");
 }
 
+TEST_F(SearchTest, IndexRemovesNoRowFromASearchWithAVariablePredicate) {
+  Load(":a :label 'red fox' . :b :note 'fox hole' . :c :code 'fox' . :d :label 'dog'");
+  const std::pair<std::string_view, std::string_view> cases[] = {
+      {"?s ?p ?l . ?l bif:contains 'fox'", "a b c"},
+      {"?s ?p ?l FILTER(bif:contains(?l, 'fox'))", "a b c"},
+      {"?l bds:search 'fox' { ?s ?p ?l FILTER(true) }", "a b c"},
+      {"{ SELECT ?l { ?l bds:search 'fox' } } BIND(STRLEN(?l) AS ?s)", "3 7 8"},
+      {"?s !:code ?l . ?l bif:contains 'fox'", "a b"},
+      {"VALUES ?w { 'fox' 'dog' } ?s ?p ?l . ?l bif:contains ?w", "a b c d"},
+      {"VALUES ?p { :label :note } ?s ?p ?l . ?l bif:contains 'fox'", "a b"},
+      {"VALUES ?p { :label :note } ?s ?p ?l FILTER(bif:contains(?l, 'fox'))", "a b"},
+      {"VALUES ?p { :note UNDEF } ?s ?p ?l . ?l bif:contains 'fox'", "a b b c"},
+      {"?s ?p ?l . ?l bif:contains 'fox' OPTIONAL { VALUES ?p { :note } }", "a b c"},
+      {"VALUES ?p { :note } { SELECT ?s { ?s ?p ?l . ?l bif:contains 'fox' } }", "a b c"},
+      {"VALUES ?p { :note } { ?s ?q [] OPTIONAL { ?s ?p ?l . ?l bif:contains 'fox' } }", "b d"}};
+  const search::IndexDefinition labels{.name = "labels", .predicates = {"urn:label"}},
+      notes{.name = "notes", .predicates = {"urn:label", "urn:note"}}, all{.name = "all"};
+  const std::vector<search::IndexDefinition> catalogs[] = {
+      {}, {labels}, {labels, notes}, {labels, all}, {all, labels}};
+  for (const auto& indexes : catalogs) {
+    Index(indexes);
+    for (const auto& [where, rows] : cases)
+      EXPECT_EQ(Ask(StrCat("SELECT ?s { ", where, " }")), rows) << where << indexes.size();
+  }
+}
+
+TEST_F(SearchTest, VariablePredicateUsesTheIndexOfEachPredicate) {
+  Load(":a :label 'foxes'@en . :b :note 'foxes'@en . :c :note 'fox'@en");
+  Index({{.name = "labels", .predicates = {"urn:label"}, .analyzer = search::Analyzer::kStems}});
+  const std::string where = "?s ?p ?l . ?l bif:contains 'fox' }";
+  EXPECT_EQ(Ask("SELECT ?s { " + where), "a c");
+  EXPECT_THAT(Explain("SELECT ?s { " + where), HasSubstr("without an index"));
+  for (const std::string& listed :
+       {where, std::string("{ ?s ?p ?l FILTER(true) } ?l bif:contains 'fox' }")}) {
+    const std::string plan = Explain("SELECT ?s { VALUES ?p { :label } " + listed);
+    EXPECT_THAT(plan,
+                testing::AllOf(HasSubstr("index labels"), Not(HasSubstr("without an index"))));
+  }
+}
+
 TEST_F(SearchTest, SpatialAnswersAreTheSameIfOnlySomeGeometriesAreKept) {
   std::string data;
   for (int i = 0; i < 30; ++i) {
