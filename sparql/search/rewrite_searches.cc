@@ -168,11 +168,27 @@ StatusOr<OwnedPattern> SearchRewriter::MatchingLiterals(SearchPattern search,
     });
   }
   const VarSet columns = Union(MakeSet(search.BoundVariables()), InScope(*supplier));
+  // A literal has a score in each index that finds it, and keeps only the best.
+  std::optional<VarOrTerm>& output = search.outputs[kFoundScore];
+  std::optional<Var> score;
+  if (output && std::holds_alternative<Var>(*output) && columns.size() > 1 &&
+      output != search.outputs[kFoundLiteral] &&
+      !Contains(InScope(*supplier), std::get<Var>(*output)))
+    score = std::get<Var>(*std::exchange(output, VarOrTerm(NewHiddenVariable())));
+  const auto one_row_each = [&, found = output](OwnedPattern matches) {
+    if (!score) return DistinctValues(std::move(matches), columns);
+    OwnedPattern group = NewPattern(PatternKind::kGroup, std::move(matches));
+    std::ranges::remove_copy(columns, std::back_inserter(group->group_keys), *score);
+    OwnedExpression best = NewExpression(ExpressionKind::kAggregate, ExpressionOf(*found));
+    best->function = "MAX";
+    group->aggregates.emplace_back(*score, std::move(best));
+    return NewProjection(std::move(group), columns);
+  };
   if (!sources.any_predicate) search.predicates = std::move(sources.predicates);
   if (!sources.found) {
     QR_ASSIGN_OR_RETURN(OwnedPattern literals,
                         NewLiteralSearch(std::move(search), std::move(supplier)));
-    return DistinctValues(std::move(literals), columns);
+    return one_row_each(std::move(literals));
   }
   OwnedPattern everywhere = NewPattern(PatternKind::kUnion);
   for (const GraphOfPattern& graph : {GraphOfPattern(), GraphOfPattern(NewHiddenVariable())}) {
@@ -183,7 +199,7 @@ StatusOr<OwnedPattern> SearchRewriter::MatchingLiterals(SearchPattern search,
     found.push_back({std::move(literals), graph});
     everywhere->children.push_back(JoinOperands(std::move(found), graph_));
   }
-  return DistinctValues(std::move(everywhere), columns);
+  return one_row_each(std::move(everywhere));
 }
 
 // The search takes the place of the triple that has the literal as its object.

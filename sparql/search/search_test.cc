@@ -239,6 +239,16 @@ TEST_F(SearchTest, IndexRemovesNoRowFromASearchWithAVariablePredicate) {
   }
 }
 
+TEST_F(SearchTest, LiteralWithAnIndexedAndAnotherPredicateHasOneScore) {
+  Load(":a :label 'red fox' . :b :note 'red fox' . :c :note 'dog' . :d :note 'old dog'");
+  Index({{.name = "labels", .predicates = {"urn:label"}}});
+  const std::string scored = "?l bds:search 'fox' ; bds:relevance ?r ";
+  EXPECT_EQ(Ask("SELECT ?l (?r > 0 AS ?scored) { " + scored + "}"), "red fox,true");
+  EXPECT_EQ(Ask("SELECT ?s { " + scored + "{ ?s ?p ?l FILTER(?s != :c) } }"), "a b");
+  EXPECT_EQ(Ask("SELECT ?s { " + scored + "{ ?s :label|:note ?l FILTER(?s != :c) } }"), "a b");
+  EXPECT_EQ(Ask("SELECT ?r { ?l bds:search 'cat' ; bds:relevance ?r }"), "");
+}
+
 TEST_F(SearchTest, VariablePredicateUsesTheIndexOfEachPredicate) {
   Load(":a :label 'foxes'@en . :b :note 'foxes'@en . :c :note 'fox'@en");
   Index({{.name = "labels", .predicates = {"urn:label"}, .analyzer = search::Analyzer::kStems}});
