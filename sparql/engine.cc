@@ -480,17 +480,14 @@ class RunningExplain : public RunningQuery {
   std::string PlanText(const std::function<std::string(std::string_view)>& edit) override { return solutions_->PlanText(edit); }
   void Describe(ReportedOperator* parent) override { solutions_->Describe(parent); }
 
-  Status Open(std::shared_ptr<const store::ReadView> view, QueryLimits limits) {
+  Status Open(const std::shared_ptr<const store::ReadView>& view, const QueryLimits& limits) {
     if (query_.pattern == nullptr) return InvalidArgument("DESCRIBE without WHERE has no plan to explain");
-    limits.measure = true;
     estimate_only_ = limits.estimate_only;
-    if (query_.form == QueryForm::kAsk) {
-      QR_ASSIGN_OR_RETURN(solutions_, Solutions::OpenForAny(*query_.pattern, query_.variables, query_.dataset, std::move(view), limits));
-      return OkStatus();
-    }
-    std::vector<Var> columns = VariablesOfAnswer(query_);
-    QR_ASSIGN_OR_RETURN(solutions_, Solutions::Open(*query_.pattern, query_.variables, query_.dataset, std::move(view), limits,
-                                                    std::move(columns)));
+    QR_ASSIGN_OR_RETURN(solutions_, query_.form == QueryForm::kAsk
+                                        ? Solutions::OpenForAny(*query_.pattern, query_.variables, query_.dataset, view, limits)
+                                        : Solutions::Open(*query_.pattern, query_.variables, query_.dataset, view, limits, VariablesOfAnswer(query_)));
+    if (const auto* const inferred = dynamic_cast<const InferredView*>(view.get()))
+      solutions_->add_to_report = [inferred](ReportedOperator* root) { inferred->DescribeAxioms(root); };
     return OkStatus();
   }
 
@@ -535,12 +532,14 @@ StatusOr<std::unique_ptr<RunningQuery>> StartAs(Query query, std::shared_ptr<con
 
 StatusOr<std::unique_ptr<RunningQuery>> StartExplain(Query query, std::shared_ptr<const store::ReadView> view, ExplainForm form,
                                                      const QueryLimits& limits) {
+  QueryLimits measured = limits;
+  measured.measure = true;
   // An estimate must stay cheap, so it does not compute the closure.
   if (query.entailment != Entailment::kSimple && !limits.estimate_only) {
-    QR_ASSIGN_OR_RETURN(view, UnderRegime(std::move(view), &query, limits));
+    QR_ASSIGN_OR_RETURN(view, UnderRegime(std::move(view), &query, measured));
   }
   auto running = std::make_unique<RunningExplain>(std::move(query), form);
-  QR_RETURN_IF_ERROR(running->Open(std::move(view), limits));
+  QR_RETURN_IF_ERROR(running->Open(view, measured));
   return std::unique_ptr<RunningQuery>(std::move(running));
 }
 

@@ -1,6 +1,7 @@
 #include "sparql/entailment/derivation.h"
 
 #include <algorithm>
+#include <bit>
 
 #include "core/base/mutant.h"
 #include "sparql/entailment/axioms.h"
@@ -75,11 +76,11 @@ bool ConstantsFit(const Atom& head, const IdTriple& goal, const IdTriple& own) {
   return true;
 }
 
-// Returns true if the axiom, as the match of `premise`, lets a rule seek aliases through a
-// predicate without triples. Other rules still read that predicate, because it may be an alias.
+// Returns true if the axiom, as the match of `premise`, lets a rule read a predicate without
+// triples. If terms may be equal, only the search for aliases spares it, since it may be an alias.
 bool NamesUnusedPredicate(const DemandRule& rule, const Atom& premise, const IdTriple& axiom,
                           const Ontology& ontology) {
-  if (rule.head[1].constant != ontology.names().same) return false;
+  if (rule.head[1].constant != ontology.names().same && ontology.HasRulesOfEquality()) return false;
   for (size_t i = 0; i < 3; ++i) {
     if (premise[i].variable < 0 || !ontology.IsUnused(axiom[i])) continue;
     const auto has_it = [&](const Atom& atom) { return atom[1].variable == premise[i].variable; };
@@ -95,15 +96,52 @@ bool IsRdfTriple(const IdTriple& triple) {
 }  // namespace
 
 Status Derivation::Solve(const IdTriple& pattern) {
-  if (status_.ok()) status_ = Demand(pattern, kTriples).status();
-  if (status_.ok()) status_ = Saturate(pattern);
+  QR_RETURN_IF_ERROR(status_);
+  const StatusOr<IdTriple> goal = aliases_.Represent(pattern);
+  status_ = goal.ok() ? Demand(*goal, kTriples).status() : goal.status();
+  if (status_.ok()) status_ = Saturate(*goal);
   return status_;
 }
 
 Status Derivation::ForEach(const IdTriple& pattern, StoredTriples::Use use) {
   QR_RETURN_IF_ERROR(Solve(pattern));
-  return ForEachFact(
-      pattern, [&](const IdTriple& fact) { return IsRdfTriple(fact) ? use(fact) : OkStatus(); });
+  QR_ASSIGN_OR_RETURN(const IdTriple goal, aliases_.Represent(pattern));
+  const auto use_if_rdf = [&](const IdTriple& one) {
+    return IsRdfTriple(one) ? use(one) : OkStatus();
+  };
+  return ForEachFact(goal, [&](const IdTriple& fact) {
+    return aliases_.ForEachSpelling(fact, pattern, use_if_rdf);
+  });
+}
+
+StatusOr<bool> Derivation::HasAlias(TermId term) {
+  if (!ontology_.HasRulesOfEquality()) return false;
+  QR_ASSIGN_OR_RETURN(const IdTriple goal,
+                      aliases_.Represent({term, ontology_.names().same, store::kNoTerm}));
+  QR_RETURN_IF_ERROR(Solve(goal));
+  bool found = false;
+  const auto note = [&](const IdTriple& fact) {
+    found = found || fact[0] != term || (fact[2] != store::kNoTerm && fact[2] != term);
+    return OkStatus();
+  };
+  QR_RETURN_IF_ERROR(aliases_.ForEachSpelling(goal, {}, note));
+  QR_RETURN_IF_ERROR(ForEachFact(goal, note));
+  return found;
+}
+
+StatusOr<std::vector<TermId>> Derivation::TermsWithAliases() {
+  const IdTriple goal = {store::kNoTerm, ontology_.names().same, store::kNoTerm};
+  QR_RETURN_IF_ERROR(Solve(goal));
+  std::vector<TermId> terms;
+  absl::flat_hash_set<TermId> seen;
+  const auto add = [&](const IdTriple& spelled) {
+    terms.push_back(spelled[0]);
+    return OkStatus();
+  };
+  QR_RETURN_IF_ERROR(ForEachFact(goal, [&](const IdTriple& fact) {
+    return seen.insert(fact[0]).second ? aliases_.ForEachSpelling({fact[0]}, {}, add) : OkStatus();
+  }));
+  return terms;
 }
 
 StatusOr<std::vector<IdTriple>> Derivation::NewAxioms(size_t facts_max) {
@@ -240,13 +278,22 @@ StatusOr<bool> Derivation::Demand(const IdTriple& pattern, Wanted wanted) {
 Status Derivation::AddGivenFacts(const IdTriple& goal) {
   IdTriple wanted = goal;
   if (goal[1] == ontology_.names().stored_same_as) {
+    QR_ASSIGN_OR_RETURN(const bool is_settled,
+                        aliases_.IsSettled(goal[0] != store::kNoTerm ? goal[0] : goal[2]));
+    if (is_settled) return OkStatus();
     QR_ASSIGN_OR_RETURN(wanted[1], terms_.FromOntology(ontology_.names().same_as));
   }
-  if (wanted[1] != store::kNoTerm && store::TagOf(wanted[1]) != store::IdTag::kIri)
-    return OkStatus();
-  return stored_->ForEach(graphs_, wanted, [&](const IdTriple& triple) {
+  const auto add = [&](const IdTriple& triple) -> Status {
     has_read_any_ = true;
-    return AddFact({triple[0], IsRuleId(goal[1]) ? goal[1] : triple[1], triple[2]});
+    QR_ASSIGN_OR_RETURN(
+        const IdTriple fact,
+        aliases_.Represent({triple[0], IsRuleId(goal[1]) ? goal[1] : triple[1], triple[2]}));
+    return AddFact(fact);
+  };
+  return aliases_.ForEachSpelling(wanted, {}, [&](const IdTriple& pattern) {
+    const bool may_be_stored =
+        pattern[1] == store::kNoTerm || store::TagOf(pattern[1]) == store::IdTag::kIri;
+    return may_be_stored ? stored_->ForEach(graphs_, pattern, add) : OkStatus();
   });
 }
 
@@ -441,7 +488,16 @@ Status Derivation::Conclude(const DemandRule& rule, const RuleBindings& bindings
   }
   QR_ASSIGN_OR_RETURN(const IdTriple fact, Instantiate(rule.head, bindings));
   if (wanted == kAxioms && IsNodeId(fact[0]) && IsRdfTriple(fact)) axioms_.insert(fact);
+  if (stored_->context()->limits().measure) QR_RETURN_IF_ERROR(CountForAxiom(rule, bindings));
   return AddFact(fact);
+}
+
+// The first premise in the ontology names the axiom, in all rules that users' axioms fire.
+Status Derivation::CountForAxiom(const DemandRule& rule, const RuleBindings& bindings) {
+  if (rule.ontology_premises == 0) return OkStatus();
+  const Atom& premise = rule.body[static_cast<size_t>(std::countr_zero(rule.ontology_premises))];
+  QR_ASSIGN_OR_RETURN(const auto axioms, MatchInOntology(premise, bindings));
+  return axioms.empty() ? OkStatus() : stored_->CountForAxiom(terms_, axioms.front(), 1);
 }
 
 StatusOr<bool> Derivation::IsMembership(TermId predicate) {

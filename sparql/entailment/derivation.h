@@ -25,6 +25,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
 #include "sparql/entailment/ontology.h"
+#include "sparql/entailment/stored_aliases.h"
 #include "sparql/entailment/stored_triples.h"
 
 namespace quadraft::sparql {
@@ -32,13 +33,15 @@ namespace quadraft::sparql {
 class Derivation {
  public:
   // `stored` outlives this object. Its graphs' facts must yield no axiom that the ontology lacks,
-  // or some triples may be missing (graph_ontology.h).
+  // or some triples may be missing (graph_ontology.h). With `merges_aliases`, it is faster, but
+  // NewAxioms and NewAliases would miss the merged terms (stored_aliases.h).
   Derivation(StoredTriples* stored, const std::shared_ptr<const Ontology>& ontology,
-             GraphMerge graphs)
+             GraphMerge graphs, bool merges_aliases = false)
       : stored_(stored),
         terms_(stored->TermsOf(ontology)),
         ontology_(*ontology),
         graphs_(std::move(graphs)),
+        aliases_(stored, graphs_, terms_, merges_aliases && ontology->HasRulesOfEquality()),
         charge_(stored->context()) {}
 
   // Derives the matches of a pattern. After an error of any method, which may be one of the query's
@@ -46,6 +49,10 @@ class Derivation {
   Status Solve(const IdTriple& pattern);
   // Solves the pattern, and calls `use` once for each RDF triple of the closure that matches.
   Status ForEach(const IdTriple& pattern, StoredTriples::Use use);
+  // Returns true if the term is equal to another one.
+  StatusOr<bool> HasAlias(TermId term);
+  // Returns all such terms, and perhaps some that are only stated to equal themselves.
+  StatusOr<std::vector<TermId>> TermsWithAliases();
   // Returns true once a class or a property has turned out to have an alias that the ontology does
   // not know. The alias has the same axioms, so the ontology is incomplete.
   bool has_met_new_alias() const { return has_met_new_alias_; }
@@ -111,6 +118,7 @@ class Derivation {
                   Wanted wanted);
   Status Resume(const Waiter& waiter, const IdTriple& fact);
   Status Conclude(const DemandRule& rule, const RuleBindings& bindings, Wanted wanted);
+  Status CountForAxiom(const DemandRule& rule, const RuleBindings& bindings);
   StatusOr<Choice> Choose(const DemandRule& rule, uint32_t open, const RuleBindings& bindings);
   StatusOr<std::span<const IdTriple>> MatchInOntology(const Atom& atom,
                                                       const RuleBindings& bindings);
@@ -126,6 +134,8 @@ class Derivation {
   OntologyTerms& terms_;
   const Ontology& ontology_;
   const GraphMerge graphs_;
+  // Goals and facts have only its representatives.
+  StoredAliases aliases_;
   MemoryCharge charge_;
   size_t used_bytes_ = 0;
   Status status_;

@@ -141,6 +141,7 @@ TEST(OwlTest, ClassExpressionsInQueries) {
 TEST(OwlTest, Contradictions) {
   for (const std::string_view data :
        {":A owl:disjointWith :B . :x a :A , :B .", ":x a owl:Nothing .", ":x owl:sameAs :y ; owl:differentFrom :y .",
+        ":p a owl:FunctionalProperty . :a :p :x , :y . :x owl:differentFrom :y .",
         "[] a owl:AllDifferent ; owl:members ( :x :y :z ) . :x owl:sameAs :z .",
         ":A owl:complementOf :B . :x a :A , :B .", ":p a owl:FunctionalProperty . :x :p 1 , 2 .",
         ":r owl:onProperty :p ; owl:maxCardinality 0 . :x a :r ; :p :y ."}) {

@@ -8,25 +8,40 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "core/rdf/syntax.h"
 #include "sparql/algebra/graph_sets.h"
 #include "sparql/algebra/search_vocabulary.h"
 #include "sparql/algebra/walk.h"
+#include "sparql/entailment/collected_scan.h"
 #include "sparql/entailment/derivation.h"
 #include "sparql/entailment/graph_ontology.h"
 #include "sparql/entailment/regimes.h"
 #include "sparql/entailment/stored_triples.h"
+#include "sparql/entailment/unfolded_goal.h"
+#include "sparql/exec/explain.h"
 #include "store/read/companion_request.h"
 
 namespace quadraft::sparql {
 namespace {
 
-// The ids of a subject, a predicate, an object and a graph.
-using IdQuadruple = std::array<TermId, 4>;
-
 // An estimate adds up the stored triples of at most this many subclasses or subproperties.
 constexpr size_t kEstimatedSourcesMax = 32;
+// EXPLAIN names so many axioms.
+constexpr size_t kReportedAxiomsMax = 3;
+// Deriving the triples of one alias costs about as much as deriving so many stored ones.
+constexpr uint64_t kRowsPerAlias = 8;
 // A subject is taken to have this many derived triples.
 constexpr uint64_t kDerivedRowsOfSubject = 2;
+
+// Returns false for the axioms that the regime gives every ontology, or every term of one.
+bool IsWorthReporting(const std::array<rdf::Term, 3>& axiom) {
+  const std::string_view subject = axiom[0].value, object = axiom[2].value;
+  return axiom[0] != axiom[2] &&
+         !subject.starts_with("http://www.w3.org/1999/02/22-rdf-syntax-ns#") &&
+         !subject.starts_with("http://www.w3.org/2000/01/rdf-schema#") &&
+         object != "http://www.w3.org/2000/01/rdf-schema#Resource" &&
+         object != "http://www.w3.org/2002/07/owl#Thing";
+}
 
 // A scan's pattern, and the position with which its order of triples begins.
 struct ScannedPattern {
@@ -45,79 +60,6 @@ struct ScannedPattern {
       may_match = may_match && !IsRuleId(spec.prefix[i]) && spec.prefix[i] != store::kNoTerm;
     }
   }
-};
-
-// Collects its rows at the first call, and sorts them.
-class CollectedScan : public store::QuadScan {
- public:
-  using Add = absl::FunctionRef<Status(const IdTriple&, TermId graph)>;
-  using Collect = std::function<Status(Add)>;
-
-  // `sample` may be null. It adds at most one row, which is returned before the others are sought.
-  CollectedScan(const store::ScanSpec& spec, ExecContext* context, Collect collect, Collect sample)
-      : columns_(store::PermutationColumns(spec.permutation)),
-        prefix_(spec.prefix.size()),
-        charge_(context),
-        collect_(std::move(collect)),
-        sample_(std::move(sample)) {}
-
-  StatusOr<size_t> Next(store::ColumnBatch* batch) override {
-    if (sample_ != nullptr) {
-      QR_RETURN_IF_ERROR(Run(std::exchange(sample_, nullptr)));
-      if (!rows_.empty()) sampled_ = rows_.front();
-    }
-    if (next_ == rows_.size()) QR_RETURN_IF_ERROR(CollectOnce());
-    const size_t rows = std::min(rows_.size() - next_, store::kBatchRows);
-    batch->columns.resize(4 - prefix_);
-    for (size_t i = 0; i < batch->columns.size(); ++i) {
-      batch->columns[i].resize(rows);
-      for (size_t row = 0; row < rows; ++row) batch->columns[i][row] = rows_[next_ + row][i];
-    }
-    next_ += rows;
-    return rows;
-  }
-
-  Status SeekTo(const std::vector<TermId>& key) override {
-    sample_ = nullptr;
-    QR_RETURN_IF_ERROR(CollectOnce());
-    IdQuadruple least{};
-    std::copy_n(key.begin(), std::min(key.size(), least.size()), least.begin());
-    next_ = std::max(next_,
-                     static_cast<size_t>(std::ranges::lower_bound(rows_, least) - rows_.begin()));
-    return OkStatus();
-  }
-
- private:
-  Status CollectOnce() {
-    if (collect_ != nullptr) status_ = Run(std::exchange(collect_, nullptr));
-    return status_;
-  }
-
-  Status Run(const Collect& collect) {
-    rows_.clear();
-    next_ = 0;
-    QR_RETURN_IF_ERROR(collect([this](const IdTriple& triple, TermId graph) {
-      const IdQuadruple quad = {triple[0], triple[1], triple[2], graph};
-      IdQuadruple row{};
-      for (size_t i = prefix_; i < 4; ++i)
-        row[i - prefix_] = quad[static_cast<size_t>(columns_[i])];
-      if (row != sampled_) rows_.push_back(row);
-      const size_t bytes = rows_.capacity() * sizeof(IdQuadruple);
-      return bytes == charge_.bytes() ? OkStatus() : charge_.Set(bytes);
-    }));
-    std::ranges::sort(rows_);
-    return OkStatus();
-  }
-
-  const std::array<store::Position, 4> columns_;
-  const size_t prefix_;
-  MemoryCharge charge_;
-  Collect collect_, sample_;
-  Status status_;
-  // These have the columns after the prefix.
-  std::vector<IdQuadruple> rows_;
-  size_t next_ = 0;
-  std::optional<IdQuadruple> sampled_;
 };
 
 class OnDemandView : public InferredView {
@@ -143,6 +85,25 @@ class OnDemandView : public InferredView {
   }
 
   StatusOr<std::vector<txn::ReadPattern>> Reads() const override { return stored_.Reads(); }
+
+  void DescribeAxioms(ReportedOperator* parent) const override {
+    std::vector<std::pair<IdTriple, uint64_t>> counts(stored_.axiom_counts().begin(),
+                                                      stored_.axiom_counts().end());
+    std::ranges::stable_sort(counts, std::greater(), [](const auto& one) { return one.second; });
+    size_t reported = 0;
+    for (const auto& [axiom, triples] : counts) {
+      std::array<rdf::Term, 3> terms;
+      for (size_t i = 0; i < 3; ++i) terms[i] = Lookup(axiom[i]).value_or(rdf::Term::Literal("?"));
+      if (!IsWorthReporting(terms)) continue;
+      ReportedOperator line{.name = "axiom", .expected_rows = triples, .rows = triples};
+      for (const rdf::Term& term : terms) {
+        if (!line.details.empty()) line.details += ' ';
+        rdf::AppendNTerm(&line.details, term);
+      }
+      parent->children.push_back(std::move(line));
+      if (++reported == kReportedAxiomsMax) break;
+    }
+  }
 
   bool is_gathered() const override { return true; }
   bool HasOrder(store::Permutation order) const override {
@@ -182,29 +143,36 @@ class OnDemandView : public InferredView {
       stored_.NoteRead(pattern.triple, store::kNoTerm);
       return base()->Scan(spec);
     }
-    // Asking whether a graph exists must not derive all of it. Such a caller needs no order.
-    CollectedScan::Collect sample;
-    if (spec.need == store::ScanNeed::kAnyRows && spec.first_rows == 1 && spec.prefix.size() == 1 &&
-        pattern.graph != store::kNoTerm && pattern.may_match) {
-      sample = [this, graph = pattern.graph](CollectedScan::Add add) -> Status {
-        QR_ASSIGN_OR_RETURN(const std::optional<IdTriple> any, stored_.AnyOf(MergeOf(graph), {}));
-        return any ? add(*any, graph) : OkStatus();
-      };
-    }
-    CollectedScan::Collect collect = [this, pattern](CollectedScan::Add add) {
-      if (!pattern.may_match) return OkStatus();
-      return pattern.graph == store::kNoTerm ? CollectAll(pattern.triple, add)
-                                             : Collect(pattern.triple, pattern.graph, add);
+    // A search reads a merged default graph without naming it, so the base's rows do not serve it.
+    const bool has_stored_rows =
+        pattern.may_match && (pattern.graph != store::kNoTerm || !(searches_ && merges()));
+    const auto stored_rows = [&](store::ScanNeed need) {
+      if (pattern.graph != store::kNoTerm)
+        return stored_.Scan(MergeOf(pattern.graph), pattern.triple, pattern.first, spec.first_rows,
+                            need);
+      stored_.NoteRead(pattern.triple, store::kNoTerm);
+      return base()->Scan({spec.permutation, spec.prefix, spec.first_rows, need});
     };
-    return std::make_unique<CollectedScan>(spec, stored_.context(), std::move(collect),
-                                           std::move(sample));
+    // ASK and LIMIT need no order, and derive nothing if the stored triples are enough for them.
+    const bool stops_early = has_stored_rows && spec.need == store::ScanNeed::kAnyRows;
+    if (has_stored_rows && !stops_early && HasFewAliases(pattern).value_or(false)) {
+      CollectQuads of_aliases = [this, pattern](AddQuad add) {
+        return CollectOfAliases(pattern, add);
+      };
+      return NewMergedScan(spec, stored_.context(), std::move(of_aliases), stored_rows(spec.need));
+    }
+    CollectQuads collect = [this, pattern](AddQuad add) {
+      return pattern.may_match ? CollectIn(pattern.graph, pattern.triple, add) : OkStatus();
+    };
+    return NewCollectedScan(spec, stored_.context(), std::move(collect),
+                            stops_early ? stored_rows(spec.need) : nullptr);
   }
 
   StatusOr<uint64_t> EstimateRows(const store::ScanSpec& spec) const override {
     const ScannedPattern pattern(spec);
     if (!pattern.may_match) return uint64_t{0};
     const GraphMerge graphs = MergeOf(pattern.graph);
-    QR_ASSIGN_OR_RETURN(const uint64_t stored, EstimateStored(graphs, pattern.triple));
+    QR_ASSIGN_OR_RETURN(const uint64_t stored, stored_.Estimate(graphs, pattern.triple));
     QR_ASSIGN_OR_RETURN(const bool stored_only, IsStoredOnly(pattern));
     if (stored_only) return std::max<uint64_t>(stored, 1);
     if (pattern.triple[0] != store::kNoTerm) return stored + kDerivedRowsOfSubject;
@@ -221,12 +189,12 @@ class OnDemandView : public InferredView {
         StoredTriples::SpecOf(MergeOf(pattern.graph), pattern.triple, pattern.first));
   }
 
-  // The store's indexes serve a search unless its predicates have derived triples.
+  // The store's indexes serve a search unless its predicates have literals that are not stored.
   Status CompanionsOf(const store::CompanionRequest& request,
                       std::vector<std::shared_ptr<const search::Companion>>* out) const override {
     bool stored_only = !request.predicates.empty();
     for (const TermId predicate : request.predicates) {
-      QR_ASSIGN_OR_RETURN(const bool derived, MayDerive(predicate, store::kNoTerm));
+      QR_ASSIGN_OR_RETURN(const bool derived, MayDeriveLiterals(predicate));
       stored_only = stored_only && !derived;
       stored_.NoteRead({store::kNoTerm, predicate, store::kNoTerm}, store::kNoTerm);
     }
@@ -298,7 +266,8 @@ class OnDemandView : public InferredView {
     QR_RETURN_IF_ERROR(
         stored_.context()->Charge(sizeof(Derivation) + 3 * own_triples * sizeof(IdTriple)));
     derivations_.erase(graph);
-    return &derivations_.try_emplace(graph, &stored_, ontology, graphs).first->second;
+    return &derivations_.try_emplace(graph, &stored_, ontology, graphs, /*merges_aliases=*/true)
+                .first->second;
   }
 
   // With kNoTerm for `graph`, the answer holds for all graphs.
@@ -314,15 +283,107 @@ class OnDemandView : public InferredView {
     return terms->ontology().RulesDerive(own);
   }
 
+  // The alias of a subject gets only literals that the predicate has already. What follows in any
+  // graph also follows in the merge of all.
+  StatusOr<bool> MayDeriveLiterals(TermId predicate) const {
+    QR_ASSIGN_OR_RETURN(const bool derived, MayDerive(predicate, store::kNoTerm));
+    if (!derived) return false;
+    QR_ASSIGN_OR_RETURN(Derivation* const all, DerivationOf(store::kNoTerm));
+    QR_ASSIGN_OR_RETURN(const TermId own, all->terms().ToOntology(predicate));
+    if (all->terms().ontology().DerivesBesidesEquality(own)) return true;
+    return all->HasAlias(predicate);
+  }
+
+  // Returns true if only aliases of subjects and objects add matches to the stored ones, and if it
+  // is cheaper to start from all aliases than from all of those matches.
+  StatusOr<bool> HasFewAliases(const ScannedPattern& pattern) const {
+    const IdTriple& triple = pattern.triple;
+    if (triple[0] != store::kNoTerm || triple[1] == store::kNoTerm || locks_ ||
+        !ontology_->HasRulesOfEquality() || ontology_->depends_on_data()) {
+      return false;
+    }
+    const GraphMerge graphs = MergeOf(pattern.graph);
+    QR_ASSIGN_OR_RETURN(const uint64_t rows, stored_.Estimate(graphs, triple));
+    const bool is_eager = stored_.context()->limits().fast_paths.eager;
+    if (!is_eager && rows < kRowsPerAlias * ontology_->alias_predicates().size()) return false;
+    uint64_t links = 0;
+    std::vector<TermId> predicates = {ontology_->names().same_as};
+    predicates.append_range(ontology_->alias_predicates());
+    for (const TermId own : predicates) {
+      QR_ASSIGN_OR_RETURN(const TermId predicate, own_terms_->FromOntology(own));
+      QR_ASSIGN_OR_RETURN(const uint64_t more,
+                          stored_.Estimate(GraphMerge::All(), {store::kNoTerm, predicate}));
+      links += more;
+    }
+    if (!is_eager && rows < kRowsPerAlias * links) return false;
+    QR_ASSIGN_OR_RETURN(const bool derived, MayDeriveLiterals(triple[1]));
+    if (derived) return false;
+    QR_ASSIGN_OR_RETURN(Derivation* const all, DerivationOf(store::kNoTerm));
+    if (!aliased_) {
+      QR_ASSIGN_OR_RETURN(aliased_, all->TermsWithAliases());
+    }
+    return !all->has_met_new_alias();
+  }
+
+  // Adds the matches that are not stored. Their subject or object has an alias in some graph.
+  Status CollectOfAliases(const ScannedPattern& pattern, AddQuad add_new) const {
+    const auto add = [&](const IdTriple& triple, TermId graph) -> Status {
+      const GraphMerge graphs =
+          pattern.graph == store::kNoTerm ? GraphMerge{{graph}} : MergeOf(graph);
+      QR_ASSIGN_OR_RETURN(const std::optional<IdTriple> stored, stored_.AnyOf(graphs, triple));
+      return stored ? OkStatus() : add_new(triple, graph);
+    };
+    const auto [subject, predicate, object] = pattern.triple;
+    for (const TermId term : *aliased_) {
+      QR_RETURN_IF_ERROR(CollectIn(pattern.graph, {term, predicate, object}, add));
+      if (object == store::kNoTerm || object == term)
+        QR_RETURN_IF_ERROR(CollectIn(pattern.graph, {subject, predicate, term}, add));
+    }
+    return OkStatus();
+  }
+
+  Status CollectIn(TermId graph, const IdTriple& pattern, AddQuad add) const {
+    return graph == store::kNoTerm ? CollectAll(pattern, add) : Collect(pattern, graph, add);
+  }
+
   StatusOr<bool> IsStoredOnly(const ScannedPattern& pattern) const {
     if (explicit_graph_ == pattern.graph) return true;
     QR_ASSIGN_OR_RETURN(const bool derived, MayDerive(pattern.triple[1], pattern.graph));
     return !derived;
   }
 
+  // Returns false if the pattern needs a derivation.
+  StatusOr<bool> CollectUnfolded(const IdTriple& pattern, TermId graph, OntologyTerms& terms,
+                                 AddQuad add) const {
+    if (store::TagOf(pattern[1]) != store::IdTag::kIri || terms.ontology().HasRulesOfEquality())
+      return false;
+    RuleRelation relation;
+    QR_ASSIGN_OR_RETURN(relation.predicate, terms.ToOntology(pattern[1]));
+    const bool has_members = relation.predicate == terms.ontology().names().type;
+    if (has_members && pattern[2] != store::kNoTerm) {
+      QR_ASSIGN_OR_RETURN(relation.other, terms.ToOntology(pattern[2]));
+    }
+    if ((has_members ? relation.other : relation.predicate) == store::kNoTerm) return false;
+    const auto [known, is_new] = unfolded_.try_emplace({graph, relation});
+    std::optional<UnfoldedGoal>& goal = known->second;
+    if (is_new) {
+      QR_RETURN_IF_ERROR(stored_.context()->Charge(sizeof(*known)));
+      QR_ASSIGN_OR_RETURN(auto unfolding, Unfold(terms.ontology(), relation, stored_.context()));
+      if (unfolding != nullptr) goal.emplace(std::move(unfolding), &stored_, terms, MergeOf(graph));
+    }
+    if (!goal) return false;
+    const auto use = [&](const IdTriple& triple) { return add(triple, graph); };
+    if (has_members) return goal->ForEachMember(pattern, use);
+    QR_RETURN_IF_ERROR(goal->ForEachPair(pattern, use));
+    return true;
+  }
+
   // A named graph without quads does not exist, so it does not have the ontology's triples either.
-  Status Collect(const IdTriple& pattern, TermId graph, CollectedScan::Add add) const {
+  Status Collect(const IdTriple& pattern, TermId graph, AddQuad add) const {
     QR_ASSIGN_OR_RETURN(Derivation * derivation, DerivationOf(graph));
+    QR_ASSIGN_OR_RETURN(const bool unfolded,
+                        CollectUnfolded(pattern, graph, derivation->terms(), add));
+    if (unfolded) return OkStatus();
     QR_RETURN_IF_ERROR(derivation->Solve(pattern));
     if (derivation->has_met_new_alias()) {
       QR_ASSIGN_OR_RETURN(derivation, DerivationOf(graph, /*seeks_aliases=*/true));
@@ -342,7 +403,7 @@ class OnDemandView : public InferredView {
   }
 
   // Only searches read the default graph without naming it. Other callers get its stored triples.
-  Status CollectAll(const IdTriple& pattern, CollectedScan::Add add) const {
+  Status CollectAll(const IdTriple& pattern, AddQuad add) const {
     QR_ASSIGN_OR_RETURN(std::vector<TermId> graphs, CandidateGraphs(pattern));
     std::ranges::sort(graphs);
     graphs.erase(std::unique(graphs.begin(), graphs.end()), graphs.end());
@@ -383,10 +444,6 @@ class OnDemandView : public InferredView {
     }
   }
 
-  StatusOr<uint64_t> EstimateStored(const GraphMerge& graphs, const IdTriple& pattern) const {
-    return base()->EstimateRows(StoredTriples::SpecOf(graphs, pattern, FirstPositionFor(pattern)));
-  }
-
   // Adds up the stored triples of `shape`, with each subject of the axioms of `link` to `target`
   // in the position `at`.
   StatusOr<uint64_t> EstimateSources(const GraphMerge& graphs, TermId link, TermId target,
@@ -399,7 +456,7 @@ class OnDemandView : public InferredView {
     for (const IdTriple& axiom : axioms.first(counted)) {
       if (axiom[0] == own) continue;
       QR_ASSIGN_OR_RETURN(shape[at], own_terms_->FromOntology(axiom[0]));
-      QR_ASSIGN_OR_RETURN(const uint64_t more, EstimateStored(graphs, shape));
+      QR_ASSIGN_OR_RETURN(const uint64_t more, stored_.Estimate(graphs, shape));
       rows += more;
     }
     return counted == 0 ? 0 : rows * axioms.size() / counted;
@@ -438,6 +495,10 @@ class OnDemandView : public InferredView {
   // This is set if the pattern names kExplicitGraph.
   std::optional<TermId> explicit_graph_;
   mutable std::map<TermId, Derivation> derivations_;
+  // HasFewAliases sets this to the terms that have an alias in the merge of all graphs.
+  mutable std::optional<std::vector<TermId>> aliased_;
+  // These are by graph and relation. A relation that cannot be unfolded has nullopt.
+  mutable std::map<std::pair<TermId, RuleRelation>, std::optional<UnfoldedGoal>> unfolded_;
 };
 
 }  // namespace

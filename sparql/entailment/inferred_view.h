@@ -36,6 +36,8 @@ class InferredView : public store::RowScanView {
 
   // Returns patterns for all stored quads that have decided the ontology and the scans so far.
   virtual StatusOr<std::vector<txn::ReadPattern>> Reads() const = 0;
+  // If its limits had `measure`, this adds a line for each of the axioms that have cost most.
+  virtual void DescribeAxioms(ReportedOperator* parent) const {}
 
  protected:
   using RowScanView::RowScanView;

@@ -67,6 +67,14 @@ bool IsRuleOfEquality(std::string_view name) {
   return name.starts_with("eq-") && name != "eq-ref" && !name.starts_with("eq-diff");
 }
 
+// Each member of an enumeration equals itself in the closure, which gives it no alias.
+bool HasTriplesOf(const Ontology& closure, TermId predicate) {
+  return std::ranges::any_of(closure.Match({store::kNoTerm, predicate, store::kNoTerm}),
+                             [&](const IdTriple& triple) {
+                               return predicate != closure.names().same || triple[0] != triple[2];
+                             });
+}
+
 }  // namespace
 
 Status OntologyCompiler::FindLiveRules(ExecContext* query) {
@@ -163,11 +171,10 @@ Status OntologyCompiler::KeepRulesOfEquality(ExecContext* query) {
   const Ontology::Names& names = out_.names_;
   const bool derives_same_as = std::ranges::any_of(
       dependencies_, [&](const auto& dependency) { return dependency.derived == names.same_as; });
-  const bool has_aliases = stored_.has_same_as || derives_same_as ||
-                           !out_.Match({store::kNoTerm, names.same, store::kNoTerm}).empty();
-  if (!has_aliases && !tables_.derived_predicates.contains(names.same)) return OkStatus();
+  const bool has_aliases = stored_.has_same_as || derives_same_as || HasTriplesOf(out_, names.same);
   if (has_aliases) dependencies_.insert({.derived = names.same});
   KeepDependenciesOfAliases();
+  if (!has_aliases && !tables_.derived_predicates.contains(names.same)) return OkStatus();
   for (const auto table : RuleTablesOf(stored_.regime)) {
     for (const Rule& rule : table) {
       if (!IsRuleOfEquality(rule.name)) continue;
@@ -264,12 +271,17 @@ void OntologyCompiler::KeepDependenciesOfAliases() {
   tables_.alias_dependencies.clear();
   std::vector<TermId>& reached = tables_.alias_predicates = {out_.names_.same};
   absl::flat_hash_set<TermId> seen(reached.begin(), reached.end());
+  // A chain would otherwise be followed through all triples of its first property, although a later
+  // one has none.
+  for (const auto& [derived, premises] : dependencies_) {
+    const bool is_chain = premises.size() == 2 && premises[0] != premises[1];
+    if (is_chain && seen.insert(derived).second) reached.push_back(derived);
+  }
   // NOLINTNEXTLINE(modernize-loop-convert): the loop appends to `reached`.
   for (size_t i = 0; i < reached.size(); ++i) {
     const TermId derived = reached[i];
     // The closure's own triples are in every graph.
-    if (!out_.Match({store::kNoTerm, derived, store::kNoTerm}).empty())
-      dependencies_.insert({.derived = derived});
+    if (HasTriplesOf(out_, derived)) dependencies_.insert({.derived = derived});
     for (auto dependency = dependencies_.lower_bound({.derived = derived});
          dependency != dependencies_.end() && dependency->derived == derived; ++dependency) {
       tables_.alias_dependencies.push_back(*dependency);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "sparql/entailment/unfolding.h"
+
 namespace quadraft::sparql {
 namespace {
 
@@ -119,6 +121,7 @@ Ontology Ontology::WithAliasPredicates(std::span<const TermId> stored) const {
     }
   }
   Ontology copy = *this;
+  copy.unfoldings_ = std::make_shared<UnfoldingCache>();
   if (!is_used(names_.same)) copy.rules_.resize(tables_->rules_besides_equality);
   for (const Dependency& dependency : dependencies) {
     for (const TermId premise : dependency.premises) {

@@ -23,6 +23,8 @@
 
 namespace quadraft::sparql {
 
+class UnfoldingCache;  // unfolding.h
+
 // In a pattern, kNoTerm stands for any term.
 using IdTriple = Closure::Triple;
 using RuleBindings = std::array<TermId, kRuleVariablesMax>;
@@ -108,6 +110,8 @@ class Ontology {
   std::span<const IdTriple> MatchPremise(const IdTriple& pattern) const;
 
   const std::vector<DemandRule>& rules() const { return rules_; }
+  // Any thread may use it.
+  UnfoldingCache& unfoldings() const { return *unfoldings_; }
   // Returns true if further axioms may follow from the data, as with a subproperty of
   // rdfs:subClassOf. Then `rules` are complete only for a graph in which no source yields one.
   bool depends_on_data() const { return depends_on_data_; }
@@ -115,7 +119,8 @@ class Ontology {
   // Returns this ontology for graphs whose facts are known to yield no further axiom.
   Ontology WithoutAxiomSources() const;
 
-  // Returns the predicates whose triples may help to make two terms equal.
+  // Returns the predicates whose triples may help to make two terms equal, or to complete a
+  // property chain.
   std::span<const TermId> alias_predicates() const { return tables_->alias_predicates; }
   // Returns this ontology for graphs that store only the given ones of those predicates.
   Ontology WithAliasPredicates(std::span<const TermId> stored) const;
@@ -129,8 +134,12 @@ class Ontology {
   bool MayDerive(TermId predicate) const { return depends_on_data_ || RulesDerive(predicate); }
   // Does the same for a graph whose facts yield no further axiom.
   bool RulesDerive(TermId predicate) const {
-    return rules_.size() > tables_->rules_besides_equality ||
-           tables_->derived_predicates.contains(predicate);
+    return HasRulesOfEquality() || DerivesBesidesEquality(predicate);
+  }
+  // Returns false if no two terms can be equal.
+  bool HasRulesOfEquality() const { return rules_.size() > tables_->rules_besides_equality; }
+  bool DerivesBesidesEquality(TermId predicate) const {
+    return tables_->derived_predicates.contains(predicate);
   }
 
  private:
@@ -164,6 +173,7 @@ class Ontology {
   std::shared_ptr<Tables> tables_ = std::make_shared<Tables>();
   std::vector<DemandRule> rules_;
   bool depends_on_data_ = false;
+  std::shared_ptr<UnfoldingCache> unfoldings_;
   // This is never iterated.
   absl::flat_hash_set<TermId> unused_predicates_;
 };

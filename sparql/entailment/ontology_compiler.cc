@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "sparql/entailment/axioms.h"
+#include "sparql/entailment/unfolding.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -70,6 +71,7 @@ StatusOr<std::shared_ptr<const Ontology>> OntologyCompiler::Continue(ExecContext
   }
   QR_RETURN_IF_ERROR(borrowed.Set(own_.used_bytes()));
   QR_RETURN_IF_ERROR(FindLiveRules(query));
+  out_.unfoldings_ = std::make_shared<UnfoldingCache>();
   return std::make_shared<const Ontology>(out_);
 }
 

@@ -16,6 +16,7 @@ constexpr Rule kOwl[] = {
     {"eq-sameAs", "?x q:same ?y, ?x a owl:Thing -> ?x owl:sameAs ?y"},
     {"eq-trans", "?x owl:sameAs ?y, ?y owl:sameAs ?z -> ?x owl:sameAs ?z"},
     {"eq-diff1", "?x owl:sameAs ?y, ?x owl:differentFrom ?y -> false"},
+    {"eq-diff-same", "?x q:same ?y, ?x owl:differentFrom ?y -> false"},
     {"eq-diff-sym", "?x owl:differentFrom ?y -> ?y owl:differentFrom ?x"},
     {"eq-diff2", "?d a owl:AllDifferent, ?d owl:members ?l -> ?l a q:Different"},
     {"eq-diff3", "?d a owl:AllDifferent, ?d owl:distinctMembers ?l -> ?l a q:Different"},

@@ -149,6 +149,19 @@ StatusOr<std::vector<txn::ReadPattern>> StoredTriples::Reads() const {
   return patterns;
 }
 
+Status StoredTriples::CountForAxiom(OntologyTerms& terms, const IdTriple& axiom, uint64_t triples) {
+  if (!counts_axioms_ || triples == 0 || axiom[1] == store::kNoTerm ||
+      std::ranges::any_of(axiom, IsRuleId)) {
+    return OkStatus();
+  }
+  IdTriple in_view;
+  for (size_t i = 0; i < 3; ++i) {
+    QR_ASSIGN_OR_RETURN(in_view[i], terms.FromOntology(axiom[i]));
+  }
+  axiom_counts_[in_view] += triples;
+  return OkStatus();
+}
+
 StatusOr<TermId> OntologyTerms::FromOntology(TermId id) {
   if (IsRuleId(id)) return id;
   if (const auto known = from_ontology_.find(id); known != from_ontology_.end())

@@ -58,7 +58,8 @@ class StoredTriples {
                 bool remembers_reads)
       : context_(view, limits),
         terms_(OverlayTerms::Above(view)),
-        remembers_reads_(remembers_reads) {}
+        remembers_reads_(remembers_reads),
+        counts_axioms_(limits.measure) {}
 
   // All memory of the inference is charged here.
   ExecContext* context() { return &context_; }
@@ -75,6 +76,9 @@ class StoredTriples {
   Status ForEach(const GraphMerge& graphs, const IdTriple& pattern, Use use);
   // Returns one of the matching triples, if there is any.
   StatusOr<std::optional<IdTriple>> AnyOf(const GraphMerge& graphs, const IdTriple& pattern);
+  StatusOr<uint64_t> Estimate(const GraphMerge& graphs, const IdTriple& pattern) const {
+    return terms_.base()->EstimateRows(SpecOf(graphs, pattern, FirstPositionFor(pattern)));
+  }
   // Appends the graphs that have a triple with this term, in any order and maybe several times.
   Status AddGraphsWith(TermId term, std::vector<TermId>* graphs);
 
@@ -85,6 +89,12 @@ class StoredTriples {
 
   bool remembers_reads() const { return remembers_reads_; }
 
+  // If the query is measured, this counts triples that were read or derived because of an axiom,
+  // which has the ids of the ontology. It ignores an axiom that users cannot have written.
+  Status CountForAxiom(OntologyTerms& terms, const IdTriple& axiom, uint64_t triples);
+  // These have the ids of the view.
+  const std::map<IdTriple, uint64_t>& axiom_counts() const { return axiom_counts_; }
+
   // The result lives as long as this object.
   OntologyTerms& TermsOf(const std::shared_ptr<const Ontology>& ontology) {
     return translations_.try_emplace(ontology.get(), ontology, &terms_, &context_).first->second;
@@ -93,8 +103,9 @@ class StoredTriples {
  private:
   ExecContext context_;
   OverlayTerms terms_;
-  const bool remembers_reads_;
+  const bool remembers_reads_, counts_axioms_;
   std::set<std::array<TermId, 4>> reads_;
+  std::map<IdTriple, uint64_t> axiom_counts_;
   // This is never iterated.
   std::map<const Ontology*, OntologyTerms> translations_;
 };

@@ -149,7 +149,9 @@ class PatternSolutions : public Solutions {
     return FormatPlan(root, form);
   }
   void Describe(ReportedOperator* parent) override {
-    if (HasPlan()) DescribePlan(*plan_, variables_, measures_, &context_, parent);
+    if (!HasPlan()) return;
+    DescribePlan(*plan_, variables_, measures_, &context_, parent);
+    if (add_to_report != nullptr) add_to_report(&parent->children.back());
   }
   std::string PlanText(const std::function<std::string(std::string_view)>& edit) override {
     if (!HasPlan()) return {};

@@ -57,6 +57,9 @@ class Solutions {
   virtual std::string PlanText(const std::function<std::string(std::string_view)>& edit) = 0;
 
   StatusOr<rdf::Term> Lookup(TermId id) { return context().Lookup(id); }
+
+  // If this is set, Report and Describe let it add lines below the plan's root.
+  std::function<void(ReportedOperator* root)> add_to_report;
 };
 
 }  // namespace quadraft::sparql

@@ -1,9 +1,9 @@
 #!/usr/bin/python3
 """Compares LUBM's queries under inference on demand with the same queries on a stored closure.
 
-    tools/bench/inference_lubm.py --quadraft Q --generate G
+    tools/bench/inference_lubm.py --quadraft Q --generate G [--six-nodes]
 
-The generator writes the inferred triples. One node gets them all. The other gets only the asserted
+The generator writes the inferred triples. One cluster gets them all. The other gets only the asserted
 ones, and the part of LUBM's ontology from which the rest follows. Their answers must be equal.
 """
 
@@ -14,6 +14,7 @@ import subprocess
 import time
 
 from harness import QUERY_HEADERS, Arguments, Cluster, await_quiet, require, run_checks, say
+from lib.six_nodes import found_without_moves
 
 UB = "http://swat.cse.lehigh.edu/onto/univ-bench.owl#"
 SUBCLASSES = {
@@ -69,15 +70,20 @@ def measure(cluster: Cluster, regime: str, query: str, seconds: float) -> tuple[
 
 
 def main() -> None:
-    options = Arguments(__doc__, "quadraft", "generate", triples=200_000, seconds=1, settle=30).parse()
+    parser = Arguments(__doc__, "quadraft", "generate", triples=200_000, seconds=1, settle=30)
+    parser.add("--six-nodes", action="store_true", help="runs on elastic clusters of six nodes")
+    options = parser.parse()
     with contextlib.ExitStack() as stack:
-        stored, derived = (Cluster(stack, options.quadraft, 1) for _ in range(2))
+        stored, derived = (Cluster(stack, options.quadraft) for _ in range(2))
         closure, asserted = stored.folder / "closure.nt", derived.folder / "asserted.ttl"
         subprocess.run([options.generate, "lubm", "--triples", str(options.triples), "--out", str(closure)], check=True)
         triples = closure.read_text().splitlines(keepends=True)
         asserted.write_text(ontology() + "".join(triple for triple in triples if not is_inferred(triple)))
         for cluster, file in ((stored, closure), (derived, asserted)):
-            cluster.found(1)
+            if options.six_nodes:
+                found_without_moves(cluster)
+            else:
+                cluster.found(1)
             cluster.load(file)
         await_quiet(stored.pids() + derived.pids(), options.settle)
         say(f"{'query':6} {'rows':>6} {'stored us':>10} {'ratio':>7}")

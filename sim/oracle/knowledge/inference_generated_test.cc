@@ -19,7 +19,8 @@ using sparql::Entailment;
 using Words = std::array<std::string, 3>;
 
 constexpr uint64_t kOntologies = 150;
-constexpr int kPatternsPerGraph = 14;
+constexpr int kPatternsPerGraph = 24;
+constexpr char kType[] = "http://www.w3.org/1999/02/22-rdf-syntax-ns#type";
 
 // In these texts, C stands for a class, P for a property, X for an individual, and E for a
 // class expression.
@@ -101,7 +102,14 @@ class Generator {
     return text;
   }
   // Returns a pattern that the triple matches, or one with another subject. A variable is empty.
+  // Half of them ask for one class or property, because those are unfolded (unfolding.h).
   Words PatternNear(const std::vector<Words>& closure) {
+    const auto any = [&](std::string_view prefix, uint64_t count) {
+      return StrCat(prefix, random_.Below(count));
+    };
+    const auto individual = [&] { return random_.OneIn(2) ? any("x", kIndividuals) : ""; };
+    if (random_.OneIn(4)) return {individual(), kType, any("c", kClasses)};
+    if (random_.OneIn(3)) return {individual(), any("p", kProperties), individual()};
     Words pattern = closure[random_.Below(closure.size())];
     if (random_.OneIn(4)) pattern[0] = StrCat("x", random_.Below(kIndividuals));
     const uint64_t given = random_.Below(8);
@@ -224,7 +232,9 @@ size_t CompareOntology(uint64_t seed, bool owl,
     const std::vector<Words> closure = WholeClosure(owl, ontology + active.facts);
     for (int i = 0; i < kPatternsPerGraph && !closure.empty(); ++i) {
       const Words pattern = generate.PatternNear(closure);
-      const std::string query = QueryFor(pattern, active.from, active.graph);
+      // A query with a limit gets the stored matches first.
+      const std::string query =
+          StrCat(QueryFor(pattern, active.from, active.graph), i % 3 == 0 ? " LIMIT 100000" : "");
       const StatusOr<Rows> rows = bed.Select(query);
       const Rows differences = Differences(rows, Matches(closure, pattern));
       EXPECT_EQ(differences, Rows()) << "seed " << seed << ": " << query << "\n" << text;

@@ -106,9 +106,10 @@ TEST(InferenceTest, TheQueryMayTurnItOff) {
 }
 
 TEST(InferenceTest, EachTripleCountsOnce) {
-  ExpectKilled("inferred-twice", [] {
-    return Ask(StrCat(kPets, ":tom a :Pet . :ann :owns :tom ."), "SELECT ?x { ?x a :Pet }",
-               {.entailment = kRdfs}) == Rows({"tom"});
+  const std::string data = StrCat(kPets, ":tom a :Pet . :ann :owns :tom .");
+  EXPECT_EQ(Ask(data, "SELECT ?x { ?x a :Pet }", {.entailment = kRdfs}), Rows({"tom"}));
+  ExpectKilled("inferred-twice", [&] {
+    return Ask(data, "SELECT ?p { :tom ?p :Pet }", {.entailment = kRdfs}).size() == 1;
   });
   EXPECT_EQ(Ask(":g { :a :name 'A' } :h { :a :name 'A' }", "SELECT ?n { ?x :name ?n }",
                 {.entailment = kRdfs, .union_default_graph = true}),
@@ -340,13 +341,156 @@ TEST(InferenceTest, AnAxiomThatFollowsFromAFactLeavesALookUpSmall) {
   }
 }
 
+// The limits on memory leave room only for work that follows the answer.
+TEST(InferenceTest, AskAndLimitDeriveNothingIfStoredTriplesAreEnough) {
+  const std::string pets = ManyPets(5000);
+  for (const size_t shards : kLayouts) {
+    KnowledgeBed bed(Trig(pets + ":g { :tom a :Cat }"),
+                     {.shards = shards, .memory_bytes_max = 2 << 20, .entailment = kRdfs});
+    EXPECT_EQ(Sorted(bed.Select("SELECT * { ?s ?p ?o } LIMIT 10")).size(), 10u);
+    EXPECT_EQ(Sorted(bed.Select("SELECT * { ?s a ?c } LIMIT 10")).size(), 10u);
+    EXPECT_EQ(Sorted(bed.Select("SELECT * { GRAPH ?g { ?s ?p ?o } } LIMIT 1")).size(), 1u);
+  }
+}
+
+TEST(InferenceTest, ALimitBeyondTheStoredTriplesGetsEachTripleOnce) {
+  const std::string data = ManyPets(700) + ":c7 a :Pet . :g { :tom a :Cat , :Pet }";
+  for (const size_t shards : kLayouts) {
+    for (const char* const pattern : {"?s ?p ?o", "?s a :Pet", "GRAPH ?g { ?s a ?c }"}) {
+      const std::string query = StrCat("SELECT * { ", pattern, " }");
+      const BedOptions options{.shards = shards, .entailment = kRdfs};
+      EXPECT_EQ(Ask(data, query + " LIMIT 100000", options), Ask(data, query, options)) << pattern;
+    }
+  }
+}
+
+// The filter seeks past the stored blank node, and so past all IRIs.
+TEST(InferenceTest, ALimitAboveAFilterThatSeeksLosesNoDerivedTriple) {
+  const std::string data = ":p rdfs:subPropertyOf :q . :a :p :b . :c :q [] , 1 .";
+  for (uint64_t seed = 1; seed <= 2; ++seed) {
+    EXPECT_EQ(Ask(data, "SELECT ?o { ?s :q ?o FILTER(!isBlank(?o) && !isLiteral(?o)) } LIMIT 9",
+                  {.seed = seed, .entailment = kRdfs}),
+              Rows({"b"}));
+  }
+}
+
+TEST(InferenceTest, AnEnumerationDoesNotMakeQueriesSeekAliases) {
+  std::string data = StrCat(kPets, ":Day owl:oneOf ( :monday :tuesday ) . ");
+  for (int i = 0; i < 5000; ++i) StrAppend(&data, ":p", i, " :owns :c", i, " . ");
+  const BedOptions options{.memory_bytes_max = 1 << 20, .entailment = kOwl};
+  EXPECT_EQ(Ask(data, "SELECT ?x { ?x a :Pet }", options).size(), 5001u);
+  EXPECT_EQ(Ask(data, "SELECT ?x { :monday owl:sameAs ?x }", options), Rows({"monday"}));
+}
+
+TEST(InferenceTest, ManyAliasesAndLongChainsTakeLinearWork) {
+  constexpr size_t kCount = 1000;
+  std::string data = ":next a owl:TransitiveProperty . ";
+  for (size_t i = 0; i < kCount; ++i)
+    StrAppend(&data, ":a owl:sameAs :a", i, " . :a", i, " :label ", i, " . :n", i, " :next :n",
+              i + 1, " . ");
+  KnowledgeBed bed(Trig(data), {.memory_bytes_max = 8 << 20, .entailment = kOwl});
+  EXPECT_EQ(Sorted(bed.Select("SELECT * { :a7 ?p ?o }")).size(), 2 * kCount + 1);
+  EXPECT_EQ(Sorted(bed.Select("SELECT * { ?s :label 7 }")).size(), kCount + 1);
+  EXPECT_EQ(Sorted(bed.Select("SELECT * { :n0 :next ?x }")).size(), kCount);
+  EXPECT_EQ(Sorted(bed.Select("SELECT * { ?x :next :n1000 }")).size(), kCount);
+}
+
+TEST(InferenceTest, UnfoldedChainsFollowSubpropertiesAndInverses) {
+  const std::string data =
+      ":in a owl:TransitiveProperty ; owl:inverseOf :has . :under rdfs:subPropertyOf :in . "
+      ":a :in :b . :c :has :b . :c :under :d . :d :in :b , 'x' .";
+  ExpectKilled("chain-one-link", [&] {
+    const BedOptions options{.entailment = kOwl};
+    return Ask(data, "SELECT ?y { :a :in ?y }", options) == Rows({"b", "c", "d", "x"}) &&
+           Ask(data, "SELECT ?x { ?x :in 'x' }", options) == Rows({"a", "b", "c", "d"}) &&
+           Ask(data, "SELECT * { ?x :in ?y }", options).size() == 16;
+  });
+}
+
+TEST(InferenceTest, ALiteralIsNotInverted) {
+  const std::string data = ":p owl:inverseOf :q . :q owl:inverseOf :r . :a :p 'x' , :b .";
+  ExpectKilled("literal-inverted-twice", [&] {
+    return Ask(data, "SELECT ?y { :a :r ?y }", {.entailment = kOwl}) == Rows({"b"});
+  });
+}
+
+constexpr std::string_view kReachesExit =
+    "[ owl:onProperty :to ; owl:someValuesFrom :Safe ] rdfs:subClassOf :Safe . ";
+
+// The test of :a meets :b first, whose only way leads back to :a.
+TEST(InferenceTest, AClassThatRefersToItselfHasAllItsMembers) {
+  const std::string data = StrCat(kReachesExit, ":a :to :b . :b :to :a . :a :to :z . :z a :Safe .");
+  ExpectKilled("failure-in-cycle-remembered", [&] {
+    bool is_right = true;
+    for (uint64_t seed = 1; seed <= 8; ++seed) {
+      is_right &= Ask(data, "SELECT ?x { ?x a :Safe }", {.seed = seed, .entailment = kOwl}) ==
+                  Rows({"a", "b", "z"});
+    }
+    return is_right;
+  });
+}
+
+TEST(InferenceTest, ADerivationTakesOverWhereJoinsRecurseDeeply) {
+  std::string data = StrCat(kReachesExit, ":n500 a :Safe . ");
+  for (int i = 0; i < 500; ++i) StrAppend(&data, ":n", i, " :to :n", i + 1, " . ");
+  EXPECT_EQ(Ask(data, "SELECT ?x { ?x a :Safe }", {.entailment = kOwl}).size(), 501u);
+  EXPECT_EQ(Ask(data, "SELECT ?y { :n0 a :Safe ; :to ?y }", {.entailment = kOwl}), Rows({"n1"}));
+}
+
+TEST(InferenceTest, AFewAliasesDoNotMakeAScanHoldItsStoredTriples) {
+  std::string data = ":c7 owl:sameAs :other . ";
+  for (int i = 0; i < 20000; ++i) StrAppend(&data, ":c", i, " :likes :c", i + 1, " . ");
+  KnowledgeBed bed(Trig(data), {.memory_bytes_max = 1 << 20, .entailment = kOwl});
+  EXPECT_EQ(Sorted(bed.Select("SELECT (COUNT(*) AS ?n) { ?c :likes ?d }")), Rows({"20002"}));
+}
+
+// The Relation Ontology has many such chains.
+TEST(InferenceTest, AChainThroughAnUnusedPropertyIsNotFollowed) {
+  std::string data =
+      ":in a owl:TransitiveProperty ; owl:inverseOf :has ; owl:propertyChainAxiom ( :near :at ) . "
+      ":near owl:propertyChainAxiom ( :in :has ) . ";
+  for (int i = 1; i < 5000; ++i) StrAppend(&data, ":n", i, " :in :n", (i - 1) / 8, " . ");
+  const std::string query = "SELECT ?y { :n100 :in ?y }";
+  EXPECT_EQ(Ask(data, query, {.memory_bytes_max = 1 << 20, .entailment = kOwl}),
+            Rows({"n0", "n1", "n12"}));
+  EXPECT_EQ(Ask(data + ":n99 :at :z .", query, {.entailment = kOwl}),
+            Rows({"n0", "n1", "n12", "z"}));
+}
+
+TEST(InferenceTest, ASearchFindsTheLiteralsOfAliases) {
+  const std::string data = ":a :label 'red fox' ; owl:sameAs :b . :c :name 'fox hole' . ";
+  const std::string query = "SELECT ?s { ?s <http://jena.apache.org/text#query> (:label 'fox') }";
+  for (const size_t shards : kLayouts) {
+    const BedOptions options{.shards = shards, .entailment = kOwl};
+    EXPECT_EQ(Ask(data, query, options), Rows({"a", "b"}));
+    for (const char* const axiom :
+         {":name owl:sameAs :label .", ":name rdfs:subPropertyOf :label ."})
+      EXPECT_EQ(Ask(data + axiom, query, options), Rows({"a", "b", "c"})) << axiom;
+  }
+}
+
+TEST(InferenceTest, ThePlanNamesTheCostliestAxiomFirst) {
+  std::string data = ":Cat rdfs:subClassOf :Pet . :owns rdfs:range :Pet . :tom a :Cat . ";
+  for (int i = 0; i < 50; ++i) StrAppend(&data, ":ann :owns :c", i, " . ");
+  KnowledgeBed bed(Trig(data), {.entailment = kRdfs});
+  // The first pattern is unfolded, and the second one is derived.
+  for (const char* const query : {"SELECT * { ?x a :Pet }", "SELECT * { ?x a ?c }"}) {
+    const std::string plan = bed.Explain(query).value();
+    EXPECT_EQ(plan.find("axiom"),
+              plan.find("axiom <urn:q:owns> <http://www.w3.org/2000/01/rdf-schema#range>"))
+        << plan;
+    EXPECT_NE(plan.find("axiom"), std::string::npos) << plan;
+  }
+}
+
 TEST(InferenceTest, TheWorkCountsAgainstTheLimits) {
   const std::vector<rdf::Quad> quads = Trig(ManyPets(5000));
   KnowledgeBed bed(quads, {.memory_bytes_max = 1 << 20, .entailment = kRdfs});
   EXPECT_EQ(Sorted(bed.Select("SELECT ?p { ?p :owns :c7 . :c7 a :Pet }")), Rows({"p7"}));
   EXPECT_EQ(Sorted(bed.Select("SELECT (COUNT(*) AS ?n) { ?c :likes ?d }")), Rows({"5000"}))
       << "no rule derives it";
-  EXPECT_TRUE(absl::IsResourceExhausted(bed.Select("SELECT ?x { ?x a :Pet }").status()));
+  EXPECT_EQ(Sorted(bed.Select("SELECT ?x { ?x a :Pet }")).size(), 5001u) << "it is unfolded";
+  EXPECT_TRUE(absl::IsResourceExhausted(bed.Select("SELECT ?x { ?x a ?c }").status()));
   const std::atomic<bool> cancelled = true;
   bed.limits().cancelled = &cancelled;
   EXPECT_TRUE(absl::IsCancelled(bed.Select("SELECT ?c { :c7 a ?c }").status()));

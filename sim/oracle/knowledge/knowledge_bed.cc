@@ -29,6 +29,16 @@ std::string_view CellOf(const std::optional<rdf::Term>& term) {
   return value.starts_with(kExampleSpace) ? value.substr(kExampleSpace.size()) : value;
 }
 
+StatusOr<std::string> WholeAnswer(const StatusOr<std::unique_ptr<sparql::RunningQuery>>& run) {
+  QR_RETURN_IF_ERROR(run.status());
+  std::string answer;
+  while (!(*run)->done()) {
+    QR_ASSIGN_OR_RETURN(const std::string piece, (*run)->NextPiece(1u << 16));
+    answer += piece;
+  }
+  return answer;
+}
+
 }  // namespace
 
 std::vector<rdf::Quad> Trig(std::string_view text) {
@@ -69,19 +79,24 @@ StatusOr<std::string> KnowledgeBed::Answer(sparql::Query query, sparql::ResultFo
     options.pushes = true;
     return shards_->Answer(std::move(query), options, format);
   }
-  QR_ASSIGN_OR_RETURN(const auto run, sparql::StartQuery(std::move(query), view_, format, limits_));
-  std::string answer;
-  while (!run->done()) {
-    QR_ASSIGN_OR_RETURN(const std::string piece, run->NextPiece(1u << 16));
-    answer += piece;
-  }
-  return answer;
+  return WholeAnswer(sparql::StartQuery(std::move(query), view_, format, limits_));
 }
 
-StatusOr<Rows> KnowledgeBed::Select(std::string_view text) {
+StatusOr<sparql::Query> KnowledgeBed::Parse(std::string_view text) const {
   QR_ASSIGN_OR_RETURN(sparql::Query query, sparql::ParseQuery(StrCat(kDeclarations, text),
                                                               {.entailment = dialect_.entailment}));
   QR_RETURN_IF_ERROR(sparql::ApplyDialect(dialect_, &query));
+  return query;
+}
+
+StatusOr<std::string> KnowledgeBed::Explain(std::string_view text) {
+  QR_ASSIGN_OR_RETURN(sparql::Query query, Parse(text));
+  return WholeAnswer(
+      sparql::StartExplain(std::move(query), view_, sparql::ExplainForm::kText, limits_));
+}
+
+StatusOr<Rows> KnowledgeBed::Select(std::string_view text) {
+  QR_ASSIGN_OR_RETURN(sparql::Query query, Parse(text));
   QR_ASSIGN_OR_RETURN(const std::string json,
                       Answer(std::move(query), sparql::ResultFormat::kJson));
   QR_ASSIGN_OR_RETURN(const sparql::JsonResults results, sparql::ReadJsonResults(json));

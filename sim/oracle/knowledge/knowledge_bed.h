@@ -48,6 +48,8 @@ class KnowledgeBed {
 
   // The query may use the prefixes of Trig, and `qr:`, `path:` and `gas:`.
   StatusOr<Rows> Select(std::string_view text);
+  // Returns the query's measured plan. All quads must be in one view.
+  StatusOr<std::string> Explain(std::string_view text);
   // Returns what the update would write and lock, and changes nothing.
   StatusOr<sparql::UpdateEffect> Evaluate(std::string_view update);
   // Returns the triples of the report.
@@ -60,6 +62,7 @@ class KnowledgeBed {
   sparql::QueryLimits& limits() { return limits_; }
 
  private:
+  StatusOr<sparql::Query> Parse(std::string_view text) const;
   StatusOr<std::string> Answer(sparql::Query query, sparql::ResultFormat format);
 
   sparql::QueryLimits limits_;
