@@ -410,6 +410,8 @@ void AddValidate(CLI::App* app, quadraft::cli::ValidateOptions* options) {
   command->add_option("--at", options->at, "Validate the data as it was at this time (2027-01-05T10:00:00Z) or timestamp")->check(NotEmpty);
   command->add_option("--transaction", options->transaction, "Validate the data as the transaction with this id sees it")->envname("QUADRAFT_TRANSACTION")->check(NotEmpty);
   command->add_flag("--skip-rules", options->skip_rules, "Ignore each sh:rule instead of refusing the shapes");
+  command->add_flag("--strict", options->strict, "Follow the letter of SHACL, under which a shape that is only an owl:Class has no implicit target");
+  command->add_flag("--require-targets", options->require_targets, "Fail if no shape with a constraint targets any node");
   AddFormatOption(command, &options->output, {"table", "ttl", "nt", "rdf", "jsonld"}, "table, or the report as ttl, nt, rdf or jsonld");
 }
 

@@ -16,7 +16,7 @@ struct CauseRow {
   Finding (*find)(const ClusterSigns&);
 };
 // The rows are in the order of Cause.
-constexpr std::array<CauseRow, 20> kCauses = {{{"silent-node", FindSilentNodes},
+constexpr std::array<CauseRow, 21> kCauses = {{{"silent-node", FindSilentNodes},
                                                {"full-disk", FindFullDisks},
                                                {"cut-link", FindCutLinks},
                                                {"slow-disk", FindSlowDisks},
@@ -35,7 +35,8 @@ constexpr std::array<CauseRow, 20> kCauses = {{{"silent-node", FindSilentNodes},
                                                {"degraded", FindDegradation},
                                                {"stopped-feature", FindStoppedFeatures},
                                                {"stalled-job", FindStalledJobs},
-                                               {"filling-disk", FindFillingDisks}}};
+                                               {"filling-disk", FindFillingDisks},
+                                               {"unenforced-shapes", FindUnenforcedShapes}}};
 
 void LimitEvidence(std::vector<std::string>* evidence) {
   if (evidence->size() <= kEvidenceMax) return;

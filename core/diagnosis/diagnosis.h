@@ -20,7 +20,7 @@ namespace quadraft::diagnosis {
 // A cause can explain the later ones, so findings are listed in this order. Those from
 // kUnavailable to kSlowRequests are symptoms, which are named by themselves only when no cause is
 // known. The next two are dangers, which have no symptom until a node stops. kDegraded is a
-// symptom again. The last three are always named, because they may have causes of their own.
+// symptom again. The last four are always named, because they may have causes of their own.
 enum class Cause : uint8_t {
   kSilentNode,
   kFullDisk,
@@ -42,6 +42,7 @@ enum class Cause : uint8_t {
   kStoppedFeature,
   kStalledJob,
   kFillingDisk,
+  kUnenforcedShapes,
 };
 // Returns the name by which programs know a cause, such as "slow-disk".
 std::string_view NameOf(Cause cause);
@@ -85,6 +86,8 @@ struct ClusterSigns {
   std::vector<StoppedFeature> stopped = {};
   // The forecast for each node whose disk runs out at all.
   std::map<NodeId, double> seconds_until_full = {};
+  // For each dataset by name, this describes a part of its SHACL shapes that the cluster ignores.
+  std::map<std::string, std::string> unenforced_shapes = {};
 };
 
 // A finding lists at most so many pieces of evidence, and then says how many it leaves out.

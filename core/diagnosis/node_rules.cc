@@ -263,6 +263,17 @@ Finding FindStoppedFeatures(const ClusterSigns& signs) {
   return finding;
 }
 
+Finding FindUnenforcedShapes(const ClusterSigns& signs) {
+  if (signs.unenforced_shapes.empty()) return {};
+  Finding finding{
+      .what = "Some stored SHACL shapes are not enforced.",
+      .advice = "Validate the data with those shapes, repair it, and store the shapes again.",
+      .command = "quadraft validate --help"};
+  for (const auto& [dataset, part] : signs.unenforced_shapes)
+    finding.evidence.push_back(StrCat("In the dataset ", dataset, ", ", part, "."));
+  return finding;
+}
+
 Finding FindFailingMasterKeys(const ClusterSigns& signs) {
   Finding finding;
   for (const auto& [node, error] : signs.failing_master_keys) {

@@ -20,6 +20,7 @@ Finding FindTooFewVoters(const ClusterSigns& signs);
 // These judge each node by itself (node_rules.cc).
 Finding FindFullDisks(const ClusterSigns& signs);
 Finding FindFillingDisks(const ClusterSigns& signs);
+Finding FindUnenforcedShapes(const ClusterSigns& signs);
 Finding FindSlowDisks(const ClusterSigns& signs);
 Finding FindRunawayQueries(const ClusterSigns& signs);
 Finding FindLowMemory(const ClusterSigns& signs);

@@ -1,7 +1,9 @@
 #include "node/base/errors.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "net/http/percent.h"
 #include "sparql/protocol/errors.h"
 
 namespace quadraft::node {
@@ -22,6 +24,30 @@ http::Response ErrorResponse(const Status& status, std::string_view accept) {
 void RespondError(http::ResponseWriter& writer, const Status& status, std::string_view accept) {
   writer.notes().reason = Message(status);
   writer.Respond(ErrorResponse(status, accept)).IgnoreError();  // A client that has gone needs no answer.
+}
+
+namespace {
+
+// These keep the head of an answer within the limits of clients and proxies.
+constexpr size_t kWarningHeadersMax = 10, kWarningBytesMax = 400;
+
+// A warning has text of the request, and a header holds only printable ASCII.
+std::string AsHeaderValue(std::string_view warning) {
+  std::string value;
+  for (const char c : warning.substr(0, kWarningBytesMax))
+    value += c >= ' ' && c <= '~' ? std::string(1, c) : http::PercentEncode({&c, 1});
+  return warning.size() > kWarningBytesMax ? value + "..." : value;
+}
+
+}  // namespace
+
+void AddWarnings(std::span<const std::string> warnings, http::Headers* headers) {
+  const size_t shown = std::min(warnings.size(), kWarningHeadersMax);
+  for (const std::string& warning : warnings.first(shown))
+    headers->emplace_back("quadraft-warning", AsHeaderValue(warning));
+  if (shown == warnings.size()) return;
+  headers->emplace_back("quadraft-warning",
+                        StrCat("There are ", warnings.size() - shown, " more warnings."));
 }
 
 }  // namespace quadraft::node

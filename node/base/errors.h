@@ -2,6 +2,8 @@
 #ifndef QUADRAFT_NODE_BASE_ERRORS_H_
 #define QUADRAFT_NODE_BASE_ERRORS_H_
 
+#include <span>
+#include <string>
 #include <string_view>
 
 #include "core/base/status.h"
@@ -15,6 +17,9 @@ http::Response ErrorResponse(const Status& status, std::string_view accept);
 
 // Answers with it; nothing may have been sent before.
 void RespondError(http::ResponseWriter& writer, const Status& status, std::string_view accept);
+
+// Adds a header Quadraft-Warning for each of the first warnings, and one that counts the others.
+void AddWarnings(std::span<const std::string> warnings, http::Headers* headers);
 
 }  // namespace quadraft::node
 

@@ -267,6 +267,7 @@ Task<void> GraphStoreHandler::StoreWrite(sparql::GraphStoreRequest request, std:
   const UpdateTime time =
       updates_.TimeOf(request.options, body.size(), request.method != Method::kPost);
   proto::MutationRequest mutation;
+  mutation.set_strict_shapes(request.options.strict);
   if (session) *mutation.mutable_session() = *session;
   if (request.by != nullptr) EncodeBy(*request.by, request.client, mutation.mutable_by());
   if (!request.conditions.empty())

@@ -26,12 +26,12 @@ inline constexpr Operation kReadGraph =
         .Returns("Graph NotModified 412 @read");
 inline constexpr Operation kReplaceGraph =
     OnPut("Replaces the content of the named target with the body, in one transaction.")
-        .With("blank-scope timeout @write")
+        .With("blank-scope strict.shacl timeout @write")
         .Takes("Rdf")
         .Returns("GraphCreated GraphChanged @written");
 inline constexpr Operation kAddToGraph =
     OnPost("Adds the triples or quads of the body, in one transaction.")
-        .With("blank-scope timeout @write")
+        .With("blank-scope strict.shacl timeout @write")
         .Takes("RdfOrFiles")
         .Returns("GraphCreated GraphChanged @written");
 inline constexpr Operation kDeleteGraph =

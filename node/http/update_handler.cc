@@ -56,6 +56,7 @@ uint64_t RequestFingerprint(const sparql::ProtocolRequest& request, std::string_
 // Moves the write set into `mutation`, or the text if the leader has to evaluate it.
 void MoveInto(UpdateText& text, proto::MutationRequest* mutation) {
   if (!text.base.empty()) mutation->set_base(text.base);
+  mutation->set_strict_shapes(text.request.options.strict);
   const sparql::Dataset& dataset = text.request.dataset;
   mutation->set_has_using(dataset.set);
   for (const rdf::Term& graph : dataset.default_graphs) mutation->add_using_graphs(graph.value);
@@ -355,6 +356,8 @@ void UpdateHandler::Respond(const StatusOr<proto::MutationResponse>& response,
     if (response->has_graphs_read()) writer.notes().read = response->graphs_read();
     if (response->has_graphs_written()) writer.notes().written = response->graphs_written();
     answer = SuccessResponse(*response, success, counted, outcome, accept);
+    AddWarnings(std::vector<std::string>(response->warnings().begin(), response->warnings().end()),
+                &answer.headers);
   }
   answer.headers.emplace_back("quadraft-outcome", outcome);
   SendResponse(writer, std::move(answer));

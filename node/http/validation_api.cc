@@ -10,6 +10,7 @@
 #include "core/rdf/syntax.h"
 #include "net/http/percent.h"
 #include "node/api/call.h"
+#include "node/base/errors.h"
 #include "node/http/api_parts.h"
 #include "node/http/cors.h"
 #include "node/http/query_handler.h"
@@ -27,8 +28,6 @@ namespace {
 
 // The shapes are held as terms, which take about a kilobyte for each triple.
 constexpr size_t kShapeTriplesMax = 500'000;
-// These keep the head of an answer within the limits of clients and proxies.
-constexpr size_t kWarningHeadersMax = 10, kWarningBytesMax = 400;
 
 using ShapesPtr = std::shared_ptr<const sparql::shacl::Shapes>;
 
@@ -37,7 +36,7 @@ struct ValidationRequest {
   sparql::shacl::ValidationOptions options;
   // This is false if the request leaves the choice of the graph to the node.
   bool names_graph = false;
-  bool skips_rules = false;
+  bool skips_rules = false, strict = false;
   rdf::Syntax syntax = rdf::Syntax::kTurtle;
 };
 
@@ -73,6 +72,10 @@ StatusOr<ValidationRequest> DecodeValidation(const http::Request& request) {
   ValidationRequest decoded;
   http::Request query{.method = "GET", .query = "query=", .headers = request.headers};
   QR_ASSIGN_OR_RETURN(const sparql::FormFields fields, sparql::DecodeForm(request.query));
+  using Flag = std::pair<std::string_view, bool*>;
+  const Flag flags[] = {{"skip-rules", &decoded.skips_rules},
+                        {"strict", &decoded.strict},
+                        {"require-targets", &decoded.options.requires_targets}};
   for (const auto& [name, value] : fields) {
     const bool is_graph = name == "graph" || name == "default";
     if ((is_graph && decoded.names_graph) || (name == "target" && decoded.options.focus))
@@ -81,16 +84,18 @@ StatusOr<ValidationRequest> DecodeValidation(const http::Request& request) {
       QR_RETURN_IF_ERROR(ChooseDataGraph(name == "graph" ? value : name, &decoded));
     } else if (name == "target") {
       QR_ASSIGN_OR_RETURN(decoded.options.focus, IriParameter(name, value, "an absolute IRI"));
-    } else if (name == "skip-rules") {
+    } else if (const auto* const flag = std::ranges::find(flags, name, &Flag::first);
+               flag != std::end(flags)) {
       if (value != "true" && value != "false")
         return InvalidArgument("the parameter ", name, " is '", value, "', expected true or false");
-      decoded.skips_rules = value == "true";
+      *flag->second = value == "true";
     } else if (IsOptionOfQueries(name)) {
       StrAppend(&query.query, "&", name, "=", http::PercentEncode(value));
     } else {
-      return InvalidArgument("a validation has no parameter '", name,
-                             "'; it takes graph, target, timeout, consistency, max-staleness, at, "
-                             "after, union-default-graph, explain and skip-rules");
+      return InvalidArgument(
+          "a validation has no parameter '", name,
+          "'; it takes graph, target, timeout, consistency, max-staleness, at, "
+          "after, union-default-graph, explain, skip-rules, strict and require-targets");
     }
   }
   QR_ASSIGN_OR_RETURN(decoded.query, sparql::DecodeRequest(query));
@@ -109,7 +114,8 @@ StatusOr<ValidationRequest> DecodeValidation(const http::Request& request) {
 }
 
 StatusOr<ShapesPtr> ReadShapesDocument(rdf::Syntax syntax, std::string base, std::string_view text,
-                                       bool skips_rules, const sparql::QueryLimits& limits) {
+                                       bool skips_rules, bool strict,
+                                       const sparql::QueryLimits& limits) {
   const auto check = [&limits] { return sparql::CheckInterrupted(limits); };
   rdf::ReadBudget budget(text.size(), {limits.memory_bytes_max, check});
   std::vector<rdf::Quad> triples;
@@ -128,24 +134,8 @@ StatusOr<ShapesPtr> ReadShapesDocument(rdf::Syntax syntax, std::string base, std
   const rdf::Term rule = sparql::shacl::Sh("rule");
   std::erase_if(triples,
                 [&](const rdf::Quad& one) { return skips_rules && one.predicate == rule; });
+  if (!strict) triples.push_back(sparql::shacl::OwlClassAxiom(rdf::Term::DefaultGraph()));
   return sparql::shacl::ReadShapes(triples, limits);
-}
-
-// A warning has text of the request, and a header holds only printable ASCII.
-std::string AsHeaderValue(std::string_view warning) {
-  std::string value;
-  for (const char c : warning.substr(0, kWarningBytesMax))
-    value += c >= ' ' && c <= '~' ? std::string(1, c) : http::PercentEncode({&c, 1});
-  return warning.size() > kWarningBytesMax ? value + "..." : value;
-}
-
-void AddWarnings(std::span<const std::string> warnings, http::Headers* headers) {
-  const size_t shown = std::min(warnings.size(), kWarningHeadersMax);
-  for (const std::string& warning : warnings.first(shown))
-    headers->emplace_back("quadraft-warning", AsHeaderValue(warning));
-  if (shown == warnings.size()) return;
-  headers->emplace_back("quadraft-warning",
-                        StrCat("There are ", warnings.size() - shown, " more warnings."));
 }
 
 HttpAnswer ValidateGraph(const Call& call) {
@@ -161,8 +151,9 @@ HttpAnswer ValidateGraph(const Call& call) {
           DeadlineOf(call.node.env.clock(), asked.query.options, settings.Now().query_timeout),
       .memory_bytes_max = settings.Now().query_memory_bytes_max};
   Closure read = [shapes, limits, syntax = asked.syntax, base = sparql::RequestUrl(request),
-                  skips_rules = asked.skips_rules, body = std::move(request.body)] {
-    *shapes = ReadShapesDocument(syntax, base, body, skips_rules, limits);
+                  skips_rules = asked.skips_rules, strict = asked.strict,
+                  body = std::move(request.body)] {
+    *shapes = ReadShapesDocument(syntax, base, body, skips_rules, strict, limits);
   };
   co_await RunOffloaded(call.node.env.executor(), std::move(read));
   QR_CO_RETURN_IF_ERROR(shapes->status());
@@ -190,9 +181,10 @@ constexpr Path kValidationPaths[] = {
     Spec("/ds/shacl", auth::kReadData,
          "Validates a graph against the SHACL shapes in the body, as Fuseki does.",
          {OnPost(ValidateGraph)
-              .With("graph.shacl target skip-rules union-default-graph explain @freshness timeout")
+              .With("graph.shacl target skip-rules strict.shacl require-targets")
+              .With("union-default-graph explain @freshness timeout")
               .With("Accept-Encoding Quadraft-Transaction").Takes("Shapes")
-              .Returns("ValidationReport 413 415 @read")}),
+              .Returns("ValidationReport 412 413 415 @read")}),
 };
 // clang-format on
 
@@ -204,8 +196,13 @@ constexpr openapi::Parameter kValidationParameters[] = {
      "Only the node with this IRI is validated, against the shapes that target it."},
     {"skip-rules", "query", "boolean",
      "With `true`, each `sh:rule` is ignored instead of refused, so nothing that it would derive "
-     "is "
-     "validated."},
+     "is validated."},
+    {"strict.shacl", "query", "boolean",
+     "With `true`, shapes follow the letter of SHACL. A shape that is only an `owl:Class` then has "
+     "no implicit target, and the constraints of other vocabularies are stored although they are "
+     "not enforced."},
+    {"require-targets", "query", "boolean",
+     "With `true`, the answer is 412 if no shape with a constraint targets any node."},
 };
 
 constexpr openapi::RequestBody kValidationBodies[] = {
@@ -220,7 +217,8 @@ constexpr openapi::Response kValidationResponses[] = {
 
 constexpr openapi::ResponseHeader kValidationHeaders[] = {
     {"Quadraft-Warning", "string",
-     "Says what the shapes ask for but was not done, such as an import. It may be repeated."},
+     "Says what validated or stored shapes ask for but was not done, such as an import. It may be "
+     "repeated."},
 };
 
 }  // namespace

@@ -127,6 +127,11 @@ Task<StatusOr<std::string>> Doctor::Examine() {
       co_await context_.mutations.shapes().AnyDamaged(context_.Now() + kTimeout);
   if (context_.services != nullptr)
     signs.stopped = StoppedFeatures(*context_.services, lost_shapes);
+  // Reading the shapes would wait for a lost shard, which is the more urgent finding.
+  if (signs.has_leader && signs.lost_shards == 0) {
+    signs.unenforced_shapes =
+        co_await context_.mutations.shapes().Unenforced(context_.Now() + kTimeout);
+  }
   shared_until_ = context_.Now() + std::max(kSharedFor, calls * kSharedForEachCall);
   co_return JsonText({{"findings", JsonLines(diagnosis::Diagnose(signs), FindingJson)},
                       {"nodes", signs.nodes.size()},

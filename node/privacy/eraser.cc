@@ -265,7 +265,8 @@ Task<Status> Eraser::FindViolations(const EraseRequest& request, Round* round) {
   const MonotonicTime deadline = store_.context().Now() + PrivacyStore::kCommitTimeout;
   for (const std::string& id : DatasetsWrittenBy(erasure)) {
     if (!names.contains(id)) continue;
-    Status verdict = co_await shapes.DryRun(PartInDataset(id, erasure), AllRightsIn(id), deadline);
+    Status verdict = co_await shapes.DryRun(PartInDataset(id, erasure), /*strict=*/true,
+                                            AllRightsIn(id), deadline);
     if (absl::IsUnavailable(verdict)) co_return verdict;
     // Shapes that are too costly to check must not stop a forced erasure either.
     if (!verdict.ok()) round->violations.push_back({names[id], std::move(verdict)});

@@ -29,6 +29,8 @@ namespace shacl = sparql::shacl;
 constexpr size_t kValidatedOnLoopBytesMax = 32u << 10;
 constexpr uint64_t kScansOnLoopMax = 2048;
 constexpr Duration kRereadTimeout = seconds(2);
+// These bound the response between nodes. The client gets fewer and shorter ones, and their count.
+constexpr size_t kKeptWarningsMax = 1000, kKeptWarningBytesMax = 1000;
 
 bool IsBatch(const PendingUpdate& update) { return update.request->wants_unchanged(); }
 
@@ -92,6 +94,32 @@ Status MayChangeShapes(const auth::Rights* rights, const shacl::Schema& before,
       "on the whole dataset");
 }
 
+// The quads have the dataset's own graph names, and `writes` has the stored ones.
+void AddQuads(std::string_view dataset_id, std::vector<rdf::Quad> quads, txn::WriteSet* writes) {
+  for (rdf::Quad& quad : quads) {
+    if (!dataset_id.empty()) quad.graph = rdf::StoredGraph(dataset_id, quad.graph);
+    std::erase(writes->deletes, quad);
+    writes->inserts.push_back(std::move(quad));
+  }
+}
+
+void KeepWarnings(const std::vector<std::string>& warnings, std::vector<std::string>* kept) {
+  for (const std::string& warning : warnings) {
+    if (kept->size() < kKeptWarningsMax) kept->push_back(warning.substr(0, kKeptWarningBytesMax));
+  }
+}
+
+// The result names no term of the shapes, because an operator need not be allowed to read them.
+std::optional<std::string> UnenforcedPartOf(const shacl::Schema& schema) {
+  for (const shacl::Scope& scope : schema.scopes) {
+    const shacl::Shapes& shapes = *scope.compiled->shapes;
+    if (!shapes.unenforced.ok()) return std::string(Message(shapes.unenforced));
+    if (shapes.needs_owl_class_axiom)
+      return "a shape that is an owl:Class does not target its instances";
+  }
+  return std::nullopt;
+}
+
 StatusOr<ShapeChecks::Next> AskForMore(StagedWrite& write, std::vector<txn::ReadPattern> reads) {
   const PendingUpdate& update = write.update;
   const bool needs_other_shards = update.route == UpdateRoute::kOneShard || !reads.empty();
@@ -127,7 +155,8 @@ struct ShapeChecks::Job {
     return {.writes = done.effect.writes,
             .clear = done.clear,
             .by_subject = is_batch,
-            .authorize = authorize};
+            .authorize = authorize,
+            .strict = strict};
   }
 
   Evaluated done;
@@ -139,7 +168,7 @@ struct ShapeChecks::Job {
   std::shared_ptr<const auth::Rights> rights;
   MonotonicTime deadline;
   size_t memory_bytes_max = 0;
-  bool is_batch = false, concerned = false, changes_schema = false;
+  bool is_batch = false, strict = true, concerned = false, changes_schema = false;
   Status classified = {};
   StatusOr<shacl::CommitVerdict> verdict = shacl::CommitVerdict();
 };
@@ -176,6 +205,20 @@ Task<StatusOr<bool>> ShapeChecks::AnyDamaged(MonotonicTime deadline) {
     if (known->damaged) co_return true;
   }
   co_return false;
+}
+
+Task<std::map<std::string, std::string>> ShapeChecks::Unenforced(MonotonicTime deadline) {
+  std::map<std::string, std::string> parts;
+  if (!enabled() || !parts_.shards.CheckServesData().ok()) co_return parts;
+  const auto datasets = DatasetNamesIn(parts_.shards.system().state().records());
+  for (const auto& dataset : datasets) {
+    const std::shared_ptr<SchemaCache> cache = CacheOf(dataset.first);
+    const StatusOr<SchemaCache::Ptr> known = co_await cache->AsOf(Timestamp(UINT64_MAX), deadline);
+    const auto part = known.ok() ? UnenforcedPartOf(*(*known)->schema) : std::nullopt;
+    if (part) parts[dataset.second] = *part;
+    if (parts_.env.clock().Now() >= deadline) break;
+  }
+  co_return parts;
 }
 
 void ShapeChecks::ForgetSchema() {
@@ -240,6 +283,7 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Apply(StagedWrite& write) {
   std::optional<std::string> replaced_versions;
   std::optional<Timestamp> seen_at;
   update.shapes.changed.clear();
+  update.shapes.warnings.clear();
   bool first_dataset_waits = true;
   for (const std::string& id : written) {
     // The shapes of a dropped dataset no longer count, and may be half removed.
@@ -257,6 +301,8 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Apply(StagedWrite& write) {
     } else {
       *done = std::move(job->done);
     }
+    AddQuads(id, job->verdict->added, &done->effect.writes);
+    KeepWarnings(job->verdict->warnings, &update.shapes.warnings);
     done->schema = job->known->schema;
     seen_at = std::min(job->known->seen_at, seen_at.value_or(job->known->seen_at));
     if (job->changes_schema && update.route != UpdateRoute::kSystemShard &&
@@ -266,7 +312,8 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::Apply(StagedWrite& write) {
     if (job->known->unlisted) continue;
     first_dataset_waits &= job->known->first_dataset_waits && !(id.empty() && job->changes_schema);
   }
-  if (!update.shapes.changed.empty()) write.unfinished.push_back(this);
+  if (!update.shapes.changed.empty() || !update.shapes.warnings.empty())
+    write.unfinished.push_back(this);
   if (replaced_versions)
     *done = co_await WithNewVersion(std::move(*done), *replaced_versions, first_dataset_waits);
   done->claim = {.seen_at = seen_at.value_or(SchemaClaim::Exempt().seen_at),
@@ -279,6 +326,8 @@ Task<StatusOr<ShapeChecks::Next>> ShapeChecks::CheckInDataset(StagedWrite& write
   QR_CO_ASSIGN_OR_RETURN(job->known, co_await SchemaFor(update, write.attempt, job));
   job->request = update.request;
   job->is_batch = IsBatch(update);
+  // An erasure must not give the shapes another meaning.
+  job->strict = update.request->strict_shapes() || write.change().exempt.rights;
   if (update.route == UpdateRoute::kSystemShard && !QR_MUTANT("write-passes-new-shapes"))
     job->done.effect.reads.push_back(SchemaVersionPattern());
   Closure classify = [job] { job->classified = job->Classify(); };
@@ -406,8 +455,10 @@ Task<Status> ShapeChecks::RefusalOf(JobPtr job) {
           const DatasetView& own,
           const sparql::QueryLimits& limits) -> StatusOr<shacl::CommitVerdict> {
     QR_ASSIGN_OR_RETURN(const auto schema, shacl::ReadSchema(*own.view, limits));
-    const shacl::CommitToCheck commit{
-        .writes = job->done.effect.writes, .clear = job->done.clear, .reported = &reported};
+    const shacl::CommitToCheck commit{.writes = job->done.effect.writes,
+                                      .clear = job->done.clear,
+                                      .reported = &reported,
+                                      .strict = job->strict};
     return shacl::CheckCommit(*schema, own.view, commit, limits);
   };
   DatasetView own = RestrictTo(job->store, job->rights);
@@ -446,6 +497,7 @@ Task<Evaluated> ShapeChecks::WithNewVersion(Evaluated done, std::string old_vers
 Status ShapeChecks::Refuse(StagedWrite& write, Status error) {
   write.extras.emplace().set_report(sparql::ReportOfRefusal(error));
   write.update.shapes.changed.clear();
+  write.update.shapes.warnings.clear();
   write.unfinished.push_back(this);
   return error;
 }
@@ -456,6 +508,8 @@ Task<void> ShapeChecks::Finish(StagedWrite& write, StatusOr<proto::MutationRespo
     if (response->ok() && write.extras) (*response)->set_report(write.extras->report());
   }
   if (!response->ok()) co_return;
+  for (const std::string& warning : write.update.shapes.warnings)
+    (*response)->add_warnings(warning);
   const Timestamp at((*response)->log_index());
   const MonotonicTime deadline =
       std::min(write.update.deadline, parts_.env.clock().Now() + kRereadTimeout);
@@ -466,7 +520,8 @@ Task<void> ShapeChecks::Finish(StagedWrite& write, StatusOr<proto::MutationRespo
   }
 }
 
-Task<Status> ShapeChecks::DryRun(Evaluated done, std::shared_ptr<const auth::Rights> rights,
+Task<Status> ShapeChecks::DryRun(Evaluated done, bool strict,
+                                 std::shared_ptr<const auth::Rights> rights,
                                  MonotonicTime deadline) {
   if (!enabled() && (IsOrdinaryGraph(parts_) || !shacl::InsertsIntoShapesRoot(done.effect.writes)))
     co_return OkStatus();
@@ -481,6 +536,7 @@ Task<Status> ShapeChecks::DryRun(Evaluated done, std::shared_ptr<const auth::Rig
     QR_CO_ASSIGN_OR_RETURN(job->known, co_await job->cache->AsOf(taken.at, deadline));
   } while (job->known->since > job->dataset.at);
   job->done = std::move(done);
+  job->strict = strict;
   QR_CO_RETURN_IF_ERROR(job->Classify());
   if (!job->concerned) co_return OkStatus();
   co_await Validate(job);

@@ -38,11 +38,14 @@ class ShapeChecks final : public WriteStage {
 
   // Returns the error that Apply would give for the present data, and changes nothing. Here `done`
   // has the own graph names of the dataset of `rights`.
-  Task<Status> DryRun(Evaluated done, std::shared_ptr<const auth::Rights> rights,
+  Task<Status> DryRun(Evaluated done, bool strict, std::shared_ptr<const auth::Rights> rights,
                       MonotonicTime deadline);
 
   // Returns whether a dataset has KnownSchema::damaged now. It reads only shapes that are in doubt.
   Task<StatusOr<bool>> AnyDamaged(MonotonicTime deadline);
+
+  // Describes a part that is not enforced, for each dataset whose shapes are known to have one.
+  Task<std::map<std::string, std::string>> Unenforced(MonotonicTime deadline);
 
   void ForgetSchema();
 

@@ -78,6 +78,8 @@ struct PendingUpdate {
     bool listed = false;
     // These are the ids of the datasets whose shapes the update may change.
     std::vector<std::string> changed;
+    // These concern the shapes that it stores.
+    std::vector<std::string> warnings;
   } shapes = {};
 
   // The key indexes that this node knew before the attempt began, or null (key_stage.h).

@@ -169,7 +169,8 @@ Task<StatusOr<Evaluated>> RehearseStages(UpdateEvaluation& evaluation, ChangePtr
   }
   if (renames) done = PartInDataset(id, done);
   if (commits && evaluation.shapes() != nullptr)
-    QR_CO_RETURN_IF_ERROR(co_await evaluation.shapes()->DryRun(done, dataset.rights, deadline));
+    QR_CO_RETURN_IF_ERROR(co_await evaluation.shapes()->DryRun(
+        done, change->request->strict_shapes(), dataset.rights, deadline));
   co_return done;
 }
 

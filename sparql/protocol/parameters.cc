@@ -41,6 +41,7 @@ constexpr Row kParameters[] = {
     {"default", kGraphs},
     {"all", kGraphs},
     {"blank-scope", kGraphWrite},
+    {.name = "strict", .kinds = kGraphWrite, .listed = false},
     {"timeout", kAll},
     {"consistency", kAll},
     {"max-staleness", kAll},

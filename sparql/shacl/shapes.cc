@@ -30,6 +30,13 @@ constexpr std::string_view kOtherProperties[] = {
 constexpr std::string_view kSparqlProperties[] = {
     "deactivated", "declare", "description", "message", "name", "prefixes", "select"};
 
+constexpr std::string_view kRsx = "http://rdf4j.org/shacl-extensions#";
+constexpr std::string_view kDash = "http://datashapes.org/dash#";
+constexpr std::string_view kDashConstraints[] = {
+    "closedByTypes", "coExistsWith", "hasValueWithClass", "indexed",
+    "nonRecursive",  "reifiableBy",  "rootClass",         "singleLine",
+    "stem",          "subSetOf",     "symmetric",         "uniqueValueForClass"};
+
 // These would change the result of a validation, so a shapes graph that has one is refused.
 struct Unsupported {
   std::string_view space, names, feature;
@@ -43,8 +50,8 @@ constexpr Unsupported kUnsupported[] = {
      "reificationRequired nodeByExpression targetWhere someValue subsetOf rootClass "
      "uniqueValuesFor ShapeClass",
      "SHACL 1.2"},
-    {"http://rdf4j.org/shacl-extensions#", "targetShape", "RDF4J's extensions of SHACL"},
-    {"http://datashapes.org/dash#", "hasValueIn", "the DASH vocabulary"},
+    {kRsx, "targetShape", "RDF4J's extensions of SHACL"},
+    {kDash, "hasValueIn", "the DASH vocabulary"},
 };
 
 Status CheckSupported(const rdf::Term& predicate) {
@@ -218,10 +225,6 @@ class ShapesReader {
     if (has("qualifiedValueShape") != (has("qualifiedMinCount") || has("qualifiedMaxCount")))
       warnings->insert(
           "sh:qualifiedValueShape and its counts are ignored unless a shape has both.");
-    if (!classes_.contains(shape.node) &&
-        std::ranges::count(graph_.Objects(shape.node, Rdf("type")), Owl("Class")) > 0)
-      warnings->insert(
-          StrCat(Spell(shape.node), " targets its instances only if it is also an rdfs:Class."));
     for (const auto& [predicate, objects] : graph_.PropertiesOf(shape.node)) {
       const std::string_view name = ShaclNameOf(predicate);
       if (!name.empty() && !IsCoreParameter(name) &&
@@ -236,6 +239,39 @@ class ShapesReader {
           warnings->insert(
               StrCat(Spell(predicate), " is no property of sh:sparql, and is ignored."));
       }
+    }
+  }
+
+  void NoteUnenforced(std::string what, std::set<std::string>* warnings) {
+    shapes_->unenforced.Update(Unimplemented(what));
+    warnings->insert(std::move(what) + ".");
+  }
+
+  void FindUnenforcedParts(std::set<std::string>* warnings) {
+    const std::set<rdf::Term> owl_classes = graph_.InstancesOf(Owl("Class"));
+    for (const Shape& shape : shapes_->all) {
+      if (owl_classes.contains(shape.node) && declared_.contains(shape.node) &&
+          !classes_.contains(shape.node)) {
+        shapes_->needs_owl_class_axiom = true;
+        warnings->insert(
+            StrCat(Spell(shape.node), " targets its instances only if it is also an rdfs:Class."));
+      }
+      if (graph_.IsSwitchedOn(shape.node, Sh("deactivated")).value_or(false)) continue;
+      for (const auto& [predicate, objects] : graph_.PropertiesOf(shape.node)) {
+        if (!predicate.value.starts_with(kDash) || objects == std::vector{Boolean(false)}) continue;
+        const std::string_view name = std::string_view(predicate.value).substr(kDash.size());
+        if (std::ranges::count(kDashConstraints, name) == 0 || sparql_.Defines(predicate)) continue;
+        NoteUnenforced(StrCat("dash:", name,
+                              " is not checked without its definition; send DASH "
+                              "together with the shapes, or remove the constraint"),
+                       warnings);
+      }
+    }
+    if (!graph_.InstancesOf(rdf::Term::Iri(StrCat(kRsx, "DataAndShapesGraphLink"))).empty()) {
+      NoteUnenforced(
+          "rsx:DataAndShapesGraphLink is not supported; link a graph to its shapes with "
+          "sh:shapesGraph instead",
+          warnings);
     }
   }
 
@@ -260,6 +296,7 @@ class ShapesReader {
                                  " is missing; send its triples together with the shapes."));
       }
     }
+    FindUnenforcedParts(&warnings);
     for (const Shape& shape : shapes_->all) {
       WarnOfIgnoredParts(shape, &warnings);
       if (RecursesThroughNegation(shape))
@@ -284,6 +321,10 @@ class ShapesReader {
 };
 
 }  // namespace
+
+rdf::Quad OwlClassAxiom(rdf::Term graph) {
+  return {Owl("Class"), Rdfs("subClassOf"), Rdfs("Class"), std::move(graph)};
+}
 
 StatusOr<std::shared_ptr<const Shapes>> ReadShapes(std::span<const rdf::Quad> triples) {
   return ReadShapes(triples, QueryLimits());

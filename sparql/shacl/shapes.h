@@ -134,7 +134,16 @@ struct Shapes {
   std::shared_ptr<const store::ReadView> view;
   // The shapes take about so much memory.
   size_t bytes = 0;
+  // Some shape is an owl:Class, and would target its instances if the graph had OwlClassAxiom.
+  bool needs_owl_class_axiom = false;
+  // This is Unimplemented if a shape has a constraint of DASH that the graph does not define, or
+  // the graph has a link of RDF4J. SHACL ignores both, and a warning says the same.
+  Status unenforced;
 };
+
+// Returns `owl:Class rdfs:subClassOf rdfs:Class` in the graph. By SHACL's own rules, this triple
+// gives an implicit target to each shape of its graph that is an owl:Class.
+rdf::Quad OwlClassAxiom(rdf::Term graph);
 
 // Returns InvalidArgument for ill-formed shapes, and Unimplemented for a part of SHACL or of its
 // extensions that is not supported. The message names the shape. It also returns the errors of

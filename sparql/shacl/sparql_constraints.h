@@ -3,6 +3,7 @@
 #ifndef QUADRAFT_SPARQL_SHACL_SPARQL_CONSTRAINTS_H_
 #define QUADRAFT_SPARQL_SHACL_SPARQL_CONSTRAINTS_H_
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <vector>
@@ -28,6 +29,12 @@ class SparqlReader {
   // `target` is a value of sh:target.
   StatusOr<Query> ReadTarget(const rdf::Term& target) const;
 
+  // Returns true if the predicate is a parameter of a component that the graph defines.
+  bool Defines(const rdf::Term& predicate) const {
+    return std::ranges::any_of(components_, [&](const DefinedComponent& component) {
+      return std::ranges::count(component.parameters, predicate, &Parameter::predicate) > 0;
+    });
+  }
   bool reads_shapes_graph() const { return reads_shapes_graph_; }
 
  private:

@@ -157,14 +157,23 @@ class ValidationTask : public ProcedureTask {
       if (source.rows != nullptr) sources[source.shape].push_back(&source);
     }
     Validator validator(shapes_, data);
+    // A shape is screened only if it has focus nodes.
+    bool has_focus = std::ranges::any_of(
+        state.sources, [](const Source& source) { return source.constraint != kAllConstraints; });
     for (ShapeId id = 0; id < shapes_.all.size(); ++id) {
       const Shape& shape = shapes_.all[id];
       for (size_t i = 0; !shape.targets.empty() && i < shape.constraints.size(); ++i) {
         QR_ASSIGN_OR_RETURN(const IdSet nodes, NodesToCheck(sources[id], shape, i, data));
+        has_focus = has_focus || !nodes.empty();
         QR_RETURN_IF_ERROR(validator.Validate(id, shape.constraints[i], nodes));
       }
     }
     if (host_->missed()) return OkStatus();
+    if (options_.requires_targets && !has_focus) {
+      return FailedPrecondition(
+          "nothing was checked, because no shape with a constraint targets a node of the graph; "
+          "check the name of the graph and the targets of the shapes");
+    }
     return WriteReport(
         validator.TakeResults(), context_,
         [this](const std::array<TermId, 3>& triple) { return host_->Emit(0, triple); });

@@ -21,6 +21,8 @@ struct ValidationOptions {
   std::optional<rdf::Term> focus = std::nullopt;
   // The query ends with NotFound if the data graph has no triple, as after a mistyped name.
   bool requires_data = false;
+  // The query ends with FailedPrecondition if no constraint has a focus node.
+  bool requires_targets = false;
 };
 
 Query ValidationQuery(std::shared_ptr<const Shapes> shapes, ValidationOptions options);

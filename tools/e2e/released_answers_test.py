@@ -38,8 +38,8 @@ INTENDED = [
     (r"^PATCH /ds ", "^405", "(?s)^405.*PATCH without a body"),
     # The refusal of an unknown kind of index now lists key indexes too.
     (r"^PUT /indexes/", '(?s)^400.*"geo" or "vector"\n', '(?s)^400.*"geo", "vector" or "key"\n'),
-    # The refusal of an unknown parameter of a validation now lists skip-rules too.
-    (r"^POST /ds/shacl", "(?s)^400.*-graph and explain\n", "(?s)^400.*-graph, explain and skip-rules\n"),
+    # The refusal of an unknown parameter of a validation now lists three more.
+    (r"^POST /ds/shacl", "(?s)^400.*-graph and explain\n", "(?s)^400.*, explain, skip-rules, strict and require-targets\n"),
 ]
 # The release ignored the dataset and changed the whole cluster. It is spared such requests, so that
 # both clusters keep the same state.

@@ -68,6 +68,56 @@ TEST(CommitCheckTest, AShapeBeyondALimitInvitesNoRetry) {
   EXPECT_EQ(status.GetPayload(Absl(sparql::kHttpStatusPayload)), absl::Cord("422"));
 }
 
+TEST(CommitCheckTest, AnOwlClassTargetsItsInstancesOnceItsShapesAreStoredAgain) {
+  const std::string shapes =
+      ":C a owl:Class, sh:NodeShape ; sh:property :P . :P sh:path :p ; sh:minCount 1 .";
+  const std::string axiom = InRoot("owl:Class rdfs:subClassOf rdfs:Class");
+  const auto commit = [](const std::string& state, const std::string& inserts,
+                         const std::string& deletes = "") {
+    const txn::WriteSet writes{.deletes = Trig(deletes), .inserts = Trig(inserts)};
+    return KnowledgeBed(Trig(state), {}).CheckCommit({.writes = writes, .strict = false}).value();
+  };
+  EXPECT_TRUE(commit(":a a :C .", InRoot(shapes)).violations);
+  const CommitVerdict stored = commit(":a a :C ; :p 1 .", InRoot(shapes));
+  EXPECT_TRUE(!stored.violations && stored.added == Trig(axiom));
+  EXPECT_EQ(stored.warnings.size(), 1U);
+  EXPECT_TRUE(commit(InRoot(shapes) + axiom, ":a a :C .").violations);
+  // Replacing the shapes by the same ones deletes the axiom.
+  EXPECT_TRUE(commit(InRoot(shapes) + axiom, "", axiom).added == Trig(axiom));
+  EXPECT_TRUE(commit(":g { " + shapes + " }", InRoot(":d sh:shapesGraph :g")).added ==
+              Trig(":g { owl:Class rdfs:subClassOf rdfs:Class }"));
+
+  // An earlier release has stored these shapes, and invalid data.
+  const std::string older = InRoot(shapes) + ":a a :C .";
+  EXPECT_FALSE(commit(older, ":b a :C .").violations);
+  EXPECT_TRUE(commit(older, InRoot(":P sh:maxCount 1")).violations);
+  EXPECT_TRUE(Commit(older, InRoot(":P sh:maxCount 1")).value().added.empty());
+}
+
+TEST(CommitCheckTest, ConstraintsThatWouldHaveNoEffectAreRefusedWhenTheyAreStored) {
+  const std::string prefixes =
+      "PREFIX dash: <http://datashapes.org/dash#> PREFIX rsx: "
+      "<http://rdf4j.org/shacl-extensions#> ";
+  const auto status = [&](const std::string& state, const std::string& inserts) {
+    const txn::WriteSet writes{.inserts = Trig(prefixes + inserts)};
+    return KnowledgeBed(Trig(prefixes + state), {})
+        .CheckCommit({.writes = writes, .strict = false})
+        .status();
+  };
+  const std::string shape = ":S sh:targetClass :C ; sh:path :p ; sh:maxCount 1 ; dash:singleLine ";
+  for (const std::string& shapes :
+       {shape + "true", std::string("[] a rsx:DataAndShapesGraphLink")}) {
+    EXPECT_TRUE(absl::IsUnimplemented(status("", InRoot(shapes)))) << shapes;
+    // An earlier release has accepted them, and their dataset must not stop.
+    EXPECT_EQ(status(InRoot(shapes), ":a a :C ; :p 1 ."), OkStatus());
+    EXPECT_EQ(SummaryOf(Commit("", prefixes + InRoot(shapes))), "conforms");
+  }
+  EXPECT_EQ(status("", InRoot(shape + "false")), OkStatus());
+  EXPECT_EQ(status("", InRoot(shape + "true . :K a sh:ConstraintComponent ; sh:parameter [ sh:path "
+                                      "dash:singleLine ] ; sh:validator [ sh:ask 'ASK {}' ]")),
+            OkStatus());
+}
+
 TEST(CommitCheckTest, ValidWritesOfOneSubjectReadNoOther) {
   const std::string state =
       InRoot(kPersonShapes) + ":a a :Person ; :lives :c . :c a :City ; :zip 1 .";

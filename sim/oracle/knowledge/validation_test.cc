@@ -237,7 +237,7 @@ TEST(ValidationTest, UnsupportedPartIsRefused) {
 TEST(ValidationTest, LikelySlipGetsAWarning) {
   const std::pair<std::string_view, std::string_view> cases[] = {
       {"<http://www.w3.org/2002/07/owl#imports> :Other", "urn:q:Other"},
-      {"a <http://www.w3.org/2002/07/owl#Class>", "rdfs:Class"},
+      {"a sh:NodeShape , <http://www.w3.org/2002/07/owl#Class>", "rdfs:Class"},
       {"sh:minCuont 1", "sh:minCuont"},
       {"sh:node :Missing", "urn:q:Missing"},
       {"sh:path :p ; sh:qualifiedMinCount 3", "sh:qualifiedValueShape"},

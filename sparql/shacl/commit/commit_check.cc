@@ -55,6 +55,8 @@ class CommitChecker {
     QR_RETURN_IF_ERROR(checked);
     CommitVerdict verdict;
     if (changes_schema_) verdict.digest = schema().Digest();
+    verdict.added = std::move(added_);
+    verdict.warnings.assign(warnings_.begin(), warnings_.end());
     if (report_.has_violation()) {
       QR_ASSIGN_OR_RETURN(verdict.violations, report_.Write());
     }
@@ -103,14 +105,52 @@ class CommitChecker {
 
   Status ReadNewSchema() {
     QR_ASSIGN_OR_RETURN(new_, ReadSchema(*after_, context_.limits()));
+    if (!commit_.strict) QR_RETURN_IF_ERROR(AddOwlClassAxioms());
     other_reads_ = PatternsOfSchema(*new_);
-    if (commit_.authorize == nullptr) return OkStatus();
     for (const auto& [one, other] : {std::pair(&old_, new_.get()), std::pair(new_.get(), &old_)}) {
       for (const Scope& scope : one->scopes) {
-        if (one->SameScopeIn(*other, scope) == nullptr)
-          QR_RETURN_IF_ERROR(commit_.authorize(scope));
+        if (one->SameScopeIn(*other, scope) == nullptr) QR_RETURN_IF_ERROR(Authorize(scope));
       }
     }
+    for (const Scope& scope : new_->scopes) {
+      // An update that only deletes may be the first of several that mend the shapes.
+      if (!Stores(scope, commit_.writes.inserts) || !Authorize(scope).ok()) continue;
+      const Shapes& shapes = *scope.compiled->shapes;
+      if (!commit_.strict) QR_RETURN_IF_ERROR(Annotate(shapes.unenforced, "nothing was done"));
+      warnings_.insert(shapes.warnings.begin(), shapes.warnings.end());
+    }
+    return OkStatus();
+  }
+
+  Status Authorize(const Scope& scope) const {
+    return commit_.authorize == nullptr ? OkStatus() : commit_.authorize(scope);
+  }
+
+  // Returns true if the quads belong to the shapes of a scope of the new schema, or link it anew.
+  bool Stores(const Scope& scope, const std::vector<rdf::Quad>& quads) const {
+    const bool is_new = new_->SameScopeIn(old_, scope) == nullptr;
+    return std::ranges::any_of(quads, [&](const rdf::Quad& quad) {
+      return quad.graph == scope.source || (is_new && IsShapesRoot(quad.graph));
+    });
+  }
+
+  // The axiom is an ordinary quad of the shapes. Backups, exports and older programs therefore keep
+  // their meaning, and shapes that were stored without it keep theirs.
+  Status AddOwlClassAxioms() {
+    for (const Scope& scope : new_->scopes) {
+      if (!scope.compiled->shapes->needs_owl_class_axiom) continue;
+      if (!Stores(scope, commit_.writes.inserts) && !Stores(scope, commit_.writes.deletes))
+        continue;
+      rdf::Quad axiom = OwlClassAxiom(scope.source);
+      if (std::ranges::count(added_, axiom) > 0) continue;
+      QR_RETURN_IF_ERROR(after_->Apply({axiom, true}, &terms_));
+      added_.push_back(std::move(axiom));
+    }
+    if (added_.empty()) return OkStatus();
+    warnings_.insert(
+        "The triple owl:Class rdfs:subClassOf rdfs:Class was added to the shapes, so that each "
+        "shape that is an owl:Class targets its instances.");
+    QR_ASSIGN_OR_RETURN(new_, ReadSchema(*after_, context_.limits()));
     return OkStatus();
   }
 
@@ -248,6 +288,8 @@ class CommitChecker {
   std::deque<rdf::Quad> emptied_;
   std::vector<WrittenQuad> written_;
   std::vector<txn::ReadPattern> other_reads_;
+  std::vector<rdf::Quad> added_;
+  std::set<std::string> warnings_;
 };
 
 }  // namespace

@@ -15,6 +15,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "sparql/shacl/commit/refusal_report.h"
@@ -36,6 +37,9 @@ struct CommitToCheck {
   std::function<Status(const Scope&)> authorize = nullptr;
   // Unless this is null, only the results with these fingerprints are reported.
   const std::set<Hash128>* reported = nullptr;
+  // Without this, shapes that the update stores get OwlClassAxiom if they need it, and are refused
+  // for Shapes::unenforced. With it, they are stored as they are.
+  bool strict = true;
 };
 
 struct CommitVerdict {
@@ -48,6 +52,10 @@ struct CommitVerdict {
   bool reads_only_written_subjects = false;
   // If the update changes the schema, this is the Schema::Digest afterwards.
   Hash128 digest = {};
+  // The verdict holds only if the update also inserts these quads.
+  std::vector<rdf::Quad> added = {};
+  // These concern the shapes that the update stores.
+  std::vector<std::string> warnings = {};
 };
 
 // `schema` is that of `view`, which is the state before the update. The errors are those of the

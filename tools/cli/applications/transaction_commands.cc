@@ -90,6 +90,7 @@ Task<StatusOr<int>> SendTransactionCommand(CommandClient& client,
                                            const TransactionCommand& command) {
   QR_CO_ASSIGN_OR_RETURN(const http::Response response,
                          co_await client.Fetch(TransactionRequestOf(command), kCommitAnswerGrace));
+  PrintWarnings(response.headers);
   if (command.verb == "commit" || command.verb == "rollback" || command.output == "json") {
     std::cout << response.body << std::flush;
     co_return 0;

@@ -189,6 +189,7 @@ class DatasetFiller {
   Task<Status> SendShapes() {
     const txn::WriteSetBuilder& shapes = quads_.shapes();
     if (shapes.inserts().empty()) co_return OkStatus();
+    sender_.KeepShapesAsSent();
     QR_CO_RETURN_IF_ERROR(co_await SendQuads(shapes.Encode(), shapes.inserts().size()));
     co_return co_await sender_.Finish();
   }

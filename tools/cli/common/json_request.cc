@@ -1,5 +1,8 @@
 #include "tools/cli/common/json_request.h"
 
+#include <algorithm>
+#include <iostream>
+
 #include "tools/cli/common/dry_run.h"
 #include "tools/cli/common/world.h"
 
@@ -74,6 +77,25 @@ int RunCommand(const ClientCommon& common, bool only_reads, const ClientCommand&
   return RunOnCluster(common, [&](Env& env, std::vector<std::string> endpoints) {
     return ExitCodeOfCommand({env, std::move(endpoints), common}, only_reads, command);
   });
+}
+
+// A warning is a sentence, and HTTP joins repeated headers with commas.
+std::vector<std::string> WarningsOf(const http::Headers& headers) {
+  std::vector<std::string> warnings;
+  for (const auto& [name, value] : headers) {
+    if (name != "quadraft-warning") continue;
+    for (size_t begin = 0; begin < value.size();) {
+      const size_t end = std::min(value.find("., ", begin), value.size() - 1) + 1;
+      warnings.push_back(value.substr(begin, end - begin));
+      begin = end + 2;
+    }
+  }
+  return warnings;
+}
+
+void PrintWarnings(const http::Headers& headers) {
+  for (const std::string& warning : WarningsOf(headers))
+    std::cerr << "quadraft: " << warning << "\n";
 }
 
 }  // namespace quadraft::cli

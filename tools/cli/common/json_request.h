@@ -20,6 +20,10 @@ namespace quadraft::cli {
 StatusOr<nlohmann::json> JsonOf(const http::Response& response);
 StatusOr<nlohmann::json> JsonObjectOf(const http::Response& response, bool may_be_empty = false);
 
+// Returns each `Quadraft-Warning` of an answer, also if several have been joined into one header.
+std::vector<std::string> WarningsOf(const http::Headers& headers);
+void PrintWarnings(const http::Headers& headers);
+
 // These return an answer whose status is not 2xx as an error.
 Task<StatusOr<http::Response>> Fetch(ClusterClient& client, http::Request request,
                                      Duration timeout);

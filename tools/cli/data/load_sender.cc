@@ -1,6 +1,7 @@
 #include "tools/cli/data/load_sender.h"
 
 #include <charconv>
+#include <iostream>
 #include <utility>
 
 #include "core/base/check.h"
@@ -8,6 +9,7 @@
 #include "core/txn/write_set.h"
 #include "sparql/protocol/protocol.h"
 #include "tools/cli/common/dry_run.h"
+#include "tools/cli/common/json_request.h"
 
 namespace quadraft::cli {
 namespace {
@@ -16,7 +18,9 @@ namespace {
 // requests share one scope.
 constexpr std::string_view kBlankScope = "file";
 constexpr std::string_view kNQuadsType = "application/n-quads";
-constexpr int kUnsupportedMediaType = 415;
+constexpr std::string_view kStrict = "&strict=true";
+constexpr int kBadRequest = 400, kUnsupportedMediaType = 415;
+constexpr size_t kPrintedWarningsMax = 100;
 
 // Turns a request with a write set into one with the same quads as N-Quads.
 void ConvertToNQuads(http::Request* request) {
@@ -48,6 +52,7 @@ http::Request LoadSender::NewRequest(std::string_view type, std::string body) co
   http::Request request = RequestTo("POST", "/store");
   request.query =
       StrCat("blank-scope=", kBlankScope, "&timeout=", options_.common.timeout_s * 1000);
+  if (strict_) request.query += kStrict;
   request.headers = {{"content-type", std::string(type)}};
   request.body = std::move(body);
   return request;
@@ -87,6 +92,11 @@ Task<Status> LoadSender::Post(std::string write_set, RequestPool::OnSuccess on_s
   }
   return pool_.Send(std::move(request), std::move(on_success),
                     [this](const http::Response& refusal, http::Request* refused) {
+                      // An older program lacks the parameter, and always keeps shapes as they are.
+                      if (refusal.status == kBadRequest && refused->query.ends_with(kStrict)) {
+                        refused->query.resize(refused->query.size() - kStrict.size());
+                        return true;
+                      }
                       if (refusal.status != kUnsupportedMediaType) return false;
                       sends_nquads_ = true;
                       ConvertToNQuads(refused);
@@ -96,6 +106,12 @@ Task<Status> LoadSender::Post(std::string write_set, RequestPool::OnSuccess on_s
 
 void LoadSender::Count(const http::Response& done, uint64_t quads, bool first_try) {
   stored_ += quads;
+  for (const std::string& value : WarningsOf(done.headers)) {
+    if (warned_.size() > kPrintedWarningsMax || !warned_.insert(value).second) continue;
+    std::cerr << "quadraft: "
+              << (warned_.size() > kPrintedWarningsMax ? "There are more warnings." : value)
+              << "\n";
+  }
   const std::optional<uint64_t> inserted = InsertedBy(done);
   // What was sent again may have been stored by the first try: then it is counted as there.
   inserted_known_ = inserted_known_ && first_try && inserted.has_value();

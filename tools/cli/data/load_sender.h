@@ -5,6 +5,7 @@
 #include <atomic>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -40,6 +41,9 @@ class LoadSender {
   // Adds quads that an earlier run has stored to stored().
   void CountAsStored(uint64_t quads) { stored_ += quads; }
 
+  // From now on, the cluster stores shapes as they are sent, without giving them further targets.
+  void KeepShapesAsSent() { strict_ = true; }
+
   bool sends_nquads() const { return sends_nquads_; }
   bool reached_any() const { return pool_.reached_any(); }  // Some node has answered something.
   // Quads that the cluster has acknowledged, new ones or not.
@@ -59,7 +63,9 @@ class LoadSender {
   std::atomic<uint64_t> stored_ = 0;  // Read by a signal handler, too.
   uint64_t inserted_ = 0;
   bool inserted_known_ = true;
-  bool sends_nquads_ = false;
+  bool sends_nquads_ = false, strict_ = false;
+  // These warnings have been printed.
+  std::set<std::string> warned_;
   RequestPool pool_;
 };
 

@@ -19,6 +19,7 @@
 #include "net/http/percent.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
+#include "tools/cli/common/json_request.h"
 #include "tools/cli/common/login.h"
 #include "tools/cli/common/quote.h"
 #include "tools/cli/common/select.h"
@@ -89,6 +90,7 @@ class Output {
     ignored_ = ok_ && needs_new_program && http::Find(head.headers, "quadraft-timestamp").empty() &&
                http::Find(head.headers, "quadraft-outcome") != "pending";
     ok_ = ok_ && !ignored_;
+    PrintWarnings(head.headers);
     const std::string_view type = http::Find(head.headers, "content-type");
     const PrefixTable* const prefixes = statement_.prefixes;
     const bool table = options_.output == "table";

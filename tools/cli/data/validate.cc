@@ -113,9 +113,7 @@ Task<int> Validate(Env& env, std::vector<std::string> endpoints, http::Request r
       co_await client.Send(std::move(request), seconds(options.common.timeout_s) + kReportGrace);
   if (!response.ok()) co_return ComplainOfRead(response.status());
   if (const Status refused = ErrorOf(*response); !refused.ok()) co_return ComplainOfRead(refused);
-  for (const auto& [name, value] : response->headers) {
-    if (name == "quadraft-warning") std::cerr << "quadraft: " << value << "\n";
-  }
+  PrintWarnings(response->headers);
   co_await WarnOfEmptyGraph(client, options);
   const auto triples = ReadReport(SyntaxOfReport(options), response->body);
   if (!triples.ok()) co_return Complain(Annotate(triples.status(), "the report cannot be read"));
@@ -142,6 +140,8 @@ StatusOr<http::Request> ValidationRequest(const ValidateOptions& options) {
     if (!value.empty()) StrAppend(&request.query, "&", name, "=", http::PercentEncode(value));
   }
   if (options.skip_rules) request.query += "&skip-rules=true";
+  if (options.strict) request.query += "&strict=true";
+  if (options.require_targets) request.query += "&require-targets=true";
   request.headers = {{"content-type", "application/n-quads"},
                      {"accept", std::string(rdf::MediaType(SyntaxOfReport(options)))}};
   if (!options.transaction.empty())

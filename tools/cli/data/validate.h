@@ -20,7 +20,7 @@ struct ValidateOptions {
   std::string at;
   std::string transaction;
   std::string output = "table";
-  bool skip_rules = false;
+  bool skip_rules = false, strict = false, require_targets = false;
 };
 
 // Returns 0 if the graph conforms, and 1 if the report has a result or the node refuses.
