@@ -46,6 +46,8 @@ struct QueryProgress {
   // The rows that the plan's scans are expected to read, and how many of them have been read or
   // passed over. The second may exceed the first.
   std::atomic<uint64_t> scan_rows_expected{0}, scan_rows_done{0};
+  // QueryLimits::skipped_geometry may point here.
+  std::atomic<bool> skipped_geometry{false};
 };
 
 // The engine's fast paths. None of them changes the solutions of a query, so tests compare each
@@ -114,6 +116,12 @@ struct QueryLimits {
   std::shared_ptr<const OntologySource> ontologies;
   // If this is true, a predicate such as text:query searches even if stored quads have it.
   bool always_searches = false;
+  // The upgrade is not finalized. A search without an index then has version 1 of the analyzer, and
+  // a fragment does not report `skipped_geometry`.
+  bool has_older_nodes = false;
+  // Any thread of the query sets this if a function or a search passes over a geometry that cannot
+  // be read or transformed. It may be null.
+  std::shared_ptr<std::atomic<bool>> skipped_geometry;
 };
 
 // One query under way. Used from one place at a time (loop or an Offload worker).

@@ -10,8 +10,6 @@
 namespace quadraft::search {
 namespace {
 
-constexpr uint8_t kDefinitionFormat = 1;
-
 template <typename Enum>
 bool GetEnum(std::string_view* in, Enum last, Enum* value) {
   return GetFixed(in, value) && *value <= last;
@@ -52,7 +50,9 @@ std::string_view NameOf(Metric metric) {
 
 std::string EncodeDefinition(const IndexDefinition& definition) {
   std::string out;
-  PutFixed(&out, kDefinitionFormat);
+  // The formats differ only in the analyzer that they mean, so its version serves as their number.
+  PutFixed(&out,
+           definition.HasVersionedAnalyzer() ? definition.analyzer_version : kFirstAnalyzerVersion);
   PutLengthPrefixed(&out, definition.name);
   PutFixed(&out, definition.kind);
   PutVarint(&out, definition.predicates.size());
@@ -70,7 +70,7 @@ StatusOr<IndexDefinition> DecodeDefinition(std::string_view bytes) {
   IndexDefinition read;
   uint8_t format = 0;
   std::string_view name;
-  const bool whole = GetFixed(&bytes, &format) && format == kDefinitionFormat &&
+  const bool whole = GetFixed(&bytes, &format) && format >= kFirstAnalyzerVersion &&
                      GetLengthPrefixed(&bytes, &name) &&
                      GetEnum(&bytes, IndexKind::kKey, &read.kind) &&
                      GetPredicates(&bytes, &read.predicates) &&
@@ -78,11 +78,14 @@ StatusOr<IndexDefinition> DecodeDefinition(std::string_view bytes) {
                      GetFlag(&bytes, &read.fold_accents) && GetFixed(&bytes, &read.mean_length) &&
                      GetFlag(&bytes, &read.relations) && GetFixed(&bytes, &read.dimensions) &&
                      GetEnum(&bytes, Metric::kEuclidean, &read.metric) && bytes.empty();
-  if (!whole || name.size() > kIndexNameBytesMax || !std::isfinite(read.mean_length) ||
-      read.mean_length <= 0 || read.dimensions > kDimensionsMax) {
+  const uint8_t format_max = read.HasVersionedAnalyzer() ? kAnalyzerVersion : kFirstAnalyzerVersion;
+  if (!whole || format > format_max || name.size() > kIndexNameBytesMax ||
+      !std::isfinite(read.mean_length) || read.mean_length <= 0 ||
+      read.dimensions > kDimensionsMax) {
     return DataLoss("the definition of an index is malformed");
   }
   read.name = name;
+  if (read.HasVersionedAnalyzer()) read.analyzer_version = format;
   return read;
 }
 

@@ -24,6 +24,9 @@ inline constexpr size_t kIndexPredicatesMax = 256;
 inline constexpr uint32_t kDimensionsMax = 4096;
 // A search of predicates without a text index assumes that a literal has so many words on average.
 inline constexpr double kDefaultMeanLength = 10;
+// Version 1 of the analyzers `words` and `stems` folds only case and accents. Version 2 also
+// normalizes spelling (core/text/spelling.h), and the releases up to 0c236bb1 cannot read it.
+inline constexpr uint8_t kFirstAnalyzerVersion = 1, kAnalyzerVersion = 2;
 
 // A key index serves no search. It has no companions, and is in no IndexCatalog.
 enum class IndexKind : uint8_t { kText, kGeo, kVector, kKey };
@@ -49,6 +52,12 @@ struct IndexDefinition {
   uint32_t dimensions = 0;
   Metric metric = Metric::kCosine;
 
+  // This counts only if HasVersionedAnalyzer. An index keeps the version with which it was created.
+  uint8_t analyzer_version = kAnalyzerVersion;
+
+  bool HasVersionedAnalyzer() const {
+    return kind == IndexKind::kText && analyzer != Analyzer::kKeyword;
+  }
   bool Covers(std::string_view predicate) const;
   friend bool operator==(const IndexDefinition&, const IndexDefinition&) = default;
 };

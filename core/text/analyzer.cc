@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/text/spelling.h"
+
 namespace quadraft::text {
 namespace {
 
@@ -28,31 +30,66 @@ void TextAnalyzer::Analyze(std::string_view text, std::string_view tag, Words* w
   words->words_.clear();
   if (keyword()) {
     AppendFolded(text, folding_, &bytes);
-    words->words_.push_back({bytes.size(), {0, text.size()}});
+    words->words_.push_back({bytes.size(), bytes.size(), {0, text.size()}});
     return;
   }
   bytes.reserve(text.size());
   words->words_.reserve(std::min(text.size(), kWordsReserved));
   const StemmerId language = StemmerFor(tag);
   Stemmer stemmer(language);
-  for (WordBreaker breaker(text); const std::optional<Span> span = breaker.Next();) {
+  for (WordBreaker breaker(text, normalizes_); const std::optional<Span> span = breaker.Next();) {
     const size_t begin = bytes.size();
-    AppendFolded(span->In(text), folding_, &bytes);
-    if (language != kNoStemmer)
-      bytes.replace(begin, bytes.size(), stemmer.Stem(std::string_view(bytes).substr(begin)));
-    words->words_.push_back({bytes.size(), *span});
+    AppendWord(span->In(text), language, &stemmer, &bytes);
+    const size_t stem_end = bytes.size();
+    if (normalizes_ && language != kNoStemmer) {
+      AppendWord(span->In(text), kNoStemmer, nullptr, &bytes);
+      const std::string_view both = bytes;
+      if (both.substr(stem_end) == both.substr(begin, stem_end - begin)) bytes.resize(stem_end);
+    }
+    words->words_.push_back({stem_end, bytes.size(), *span});
   }
+}
+
+void TextAnalyzer::AppendWord(std::string_view word, StemmerId language, Stemmer* stemmer,
+                              std::string* out) const {
+  const size_t begin = out->size();
+  const auto appended = [&] { return std::string_view(*out).substr(begin); };
+  if (!normalizes_) {
+    AppendFolded(word, folding_, out);
+    if (language != kNoStemmer) out->replace(begin, out->size(), stemmer->Stem(appended()));
+    return;
+  }
+  static const StemmerId kArabic = StemmerOf("ar"), kPortuguese = StemmerOf("pt"),
+                         kSpanish = StemmerOf("es"), kTurkish = StemmerOf("tr");
+  AppendSpelled(word, language == kTurkish, out);
+  std::string_view core = WithoutClitics(appended());
+  // Turkish attaches the suffixes of a name with an apostrophe.
+  if (language == kTurkish) core = core.substr(0, core.find('\''));
+  // A stemmer needs the accents, so they go afterwards.
+  if (language != kNoStemmer) core = language == kArabic ? ArabicStem(core) : stemmer->Stem(core);
+  if (language == kPortuguese || language == kSpanish) core = WithoutIberianEnding(core);
+  if (core != appended()) out->replace(begin, out->size(), core);
+  FinishSpelling(begin, folding_.accents, out);
 }
 
 std::string TextAnalyzer::Fold(std::string_view text) const {
   std::string folded;
-  AppendFolded(text, folding_, &folded);
+  AppendWord(text, kNoStemmer, nullptr, &folded);
   return folded;
+}
+
+std::vector<std::string> TextAnalyzer::StemsOf(std::string_view word) const {
+  std::vector<std::string> stems(kStemmerIds);
+  for (StemmerId language = 0; language < kStemmerIds; ++language) {
+    Stemmer stemmer(language);
+    AppendWord(word, language, &stemmer, &stems[language]);
+  }
+  return stems;
 }
 
 size_t CountWords(std::string_view text) {
   size_t count = 0;
-  for (WordBreaker breaker(text); breaker.Next();) ++count;
+  for (WordBreaker breaker(text, /*tailored=*/true); breaker.Next();) ++count;
   return count;
 }
 

@@ -17,6 +17,9 @@ namespace {
 
 using search::Analyzer;
 
+// It keeps invisible characters, and so shows exactly where words break.
+const search::IndexDefinition kOnlyFolding{.analyzer_version = search::kFirstAnalyzerVersion};
+
 std::string Analyzed(std::string_view text, search::IndexDefinition definition = {},
                      std::string_view tag = {}) {
   Words words;
@@ -54,7 +57,7 @@ TEST(AnalyzerTest, FastPathForAsciiEqualsIcu) {
   const auto breaks = IcuBreaks();
   const std::string classes = "Q7_:,.'\" ";
   const auto check = [&](const std::string& text) {
-    EXPECT_EQ(Analyzed(text), AnalyzedByIcu(*breaks, text)) << text;
+    EXPECT_EQ(Analyzed(text, kOnlyFolding), AnalyzedByIcu(*breaks, text)) << text;
   };
   for (int c = 0; c < 128; ++c) {
     for (const char left : classes) {
@@ -79,7 +82,7 @@ TEST(AnalyzerTest, AlphabetsBreakAsInIcu) {
     std::string text;
     for (uint64_t n = random.Below(8); n > 0; --n)
       text += characters[random.Below(characters.size())];
-    EXPECT_EQ(Analyzed(text), AnalyzedByIcu(*breaks, text)) << text;
+    EXPECT_EQ(Analyzed(text, kOnlyFolding), AnalyzedByIcu(*breaks, text)) << text;
   }
 }
 
@@ -87,7 +90,8 @@ TEST(AnalyzerTest, BreaksAsLuceneDoesWhereIcuDiffers) {
   EXPECT_EQ(Analyzed("Ann@Example.org, e-mail 3.14 o'Neil a:b"),
             "ann|example.org|e|mail|3.14|o'neil|a:b");
   EXPECT_EQ(Analyzed("東京タワーです 한국어"), "東|京|タワー|で|す|한국어");
-  EXPECT_EQ(Analyzed("go👩‍🚀🇫🇮🇸🇪"), "go|👩‍🚀|🇫🇮|🇸🇪");
+  EXPECT_EQ(Analyzed("go👩‍🚀🇫🇮🇸🇪", kOnlyFolding),
+            "go|👩‍🚀|🇫🇮|🇸🇪");
   EXPECT_EQ(CountWords("a red-brown fox, __ !"), 4);
 }
 

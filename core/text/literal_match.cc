@@ -19,15 +19,27 @@ const std::vector<size_t>& LiteralMatch::PositionsOf(size_t matcher) {
   positions.known = true;
   positions.list.clear();
   for (size_t i = 0; i < words_.size() && meter_.status().ok(); ++i) {
-    if (query_.matchers[matcher].Matches(words_[i], stemmer_, meter_)) positions.list.push_back(i);
+    const auto matches = [&](std::string_view word) {
+      return query_.matchers[matcher].Matches(word, stemmer_, meter_);
+    };
+    if (matches(words_[i]) || (!words_.unstemmed(i).empty() && matches(words_.unstemmed(i))))
+      positions.list.push_back(i);
   }
   return positions.list;
 }
 
 std::optional<double> LiteralMatch::ShareOf(size_t matcher, double mean_length) {
-  const size_t frequency = PositionsOf(matcher).size();
-  if (frequency == 0) return std::nullopt;
+  const std::vector<size_t>& positions = PositionsOf(matcher);
+  if (positions.empty()) return std::nullopt;
   if (!query_.matchers[matcher].is_word()) return 1;
+  // The postings count the stem and the unstemmed word separately, and the greater count is used.
+  size_t frequency = 0;
+  for (const std::string_view word : query_.matchers[matcher].WordsFor(stemmer_)) {
+    frequency = std::max<size_t>(frequency, std::ranges::count_if(positions, [&](size_t i) {
+                                   return words_[i] == word ||
+                                          (!word.empty() && words_.unstemmed(i) == word);
+                                 }));
+  }
   return Saturation({frequency, words_.size()}, mean_length);
 }
 
@@ -47,9 +59,10 @@ std::optional<double> LiteralMatch::Sum(const Clause& clause, const Weights& wei
   return sum;
 }
 
-// Only phrases of plain words have a slop. Two of those accept the same positions or disjoint ones.
+// Only phrases of plain words have a slop. Two of those accept the same positions or disjoint ones,
+// unless the stem of one word is the unstemmed form of another.
 bool LiteralMatch::HaveSameWords(const Clause& a, const Clause& b) {
-  return PositionsOf(*a.matcher)[0] == PositionsOf(*b.matcher)[0];
+  return PositionsOf(*a.matcher) == PositionsOf(*b.matcher);
 }
 
 // As in Lucene, the term number i at position p implies that the phrase starts at p - i, and these

@@ -61,16 +61,14 @@ bool WithinEdits(std::span<const char32_t> a, std::span<const char32_t> b, size_
 
 }  // namespace
 
-Matcher::Matcher(QueryTerm term, bool stems) : term_(std::move(term)) {
+Matcher::Matcher(QueryTerm term, bool matches_unstemmed)
+    : term_(std::move(term)), matches_unstemmed_(matches_unstemmed) {
   const std::string& text = term_.text;
   if (term_.kind == QueryTerm::Kind::kWildcard) {
     prefix_bytes_ = std::min({text.find(kAnyCharacters), text.find(kOneCharacter), text.size()});
   } else if (term_.kind == QueryTerm::Kind::kFuzzy) {
     if (term_.edits == 0) prefix_bytes_ = text.size();
     for (size_t at = 0; at < text.size();) fuzzy_characters_.push_back(NextCharacter(text, &at));
-  } else if (stems) {
-    for (size_t id = 0; id < kStemmerIds; ++id)
-      stems_.emplace_back(Stemmer(static_cast<StemmerId>(id)).Stem(text));
   }
 }
 
@@ -86,14 +84,17 @@ bool Matcher::IsWithinEdits(std::string_view word) const {
 
 bool Matcher::Matches(std::string_view word, StemmerId stemmer, WorkMeter& meter) const {
   if (!meter.Count(word.size())) return false;
-  if (is_word()) return word == WordFor(stemmer);
+  if (is_word()) return std::ranges::contains(WordsFor(stemmer), word);
   if (term_.kind == QueryTerm::Kind::kFuzzy) return IsWithinEdits(word);
   return MatchesPattern(term_.text, word, meter);
 }
 
 bool Matcher::Wants(const WordKey& key, StemmerId stemmer, WorkMeter& meter) const {
   if (key.word.size() < kKeyWordBytesMax) return Matches(key.word, stemmer, meter);
-  if (is_word()) return WordFor(stemmer).starts_with(key.word);
+  if (is_word()) {
+    return std::ranges::any_of(WordsFor(stemmer),
+                               [&](std::string_view word) { return word.starts_with(key.word); });
+  }
   if (term_.kind == QueryTerm::Kind::kFuzzy)
     return term_.text.size() + kCharacterBytesMax * term_.edits >= key.word.size();
   return key.word.starts_with(KeyPartOf(prefix()));
@@ -102,7 +103,7 @@ bool Matcher::Wants(const WordKey& key, StemmerId stemmer, WorkMeter& meter) con
 std::vector<search::KeyRange> Matcher::Ranges() const {
   if (!is_word()) return {search::KeyRange::WithPrefix(KeyPartOf(prefix()))};
   std::vector<std::string_view> words = {KeyPartOf(term_.text)};
-  for (const std::string& stem : stems_) {
+  for (const std::string& stem : term_.stems) {
     if (std::ranges::find(words, KeyPartOf(stem)) == words.end()) words.push_back(KeyPartOf(stem));
   }
   std::vector<search::KeyRange> ranges;

@@ -3,6 +3,7 @@
 #ifndef QUADRAFT_CORE_TEXT_MATCHER_H_
 #define QUADRAFT_CORE_TEXT_MATCHER_H_
 
+#include <array>
 #include <compare>
 #include <cstdint>
 #include <string>
@@ -27,32 +28,36 @@ struct QueryTerm {
   // The text is folded, but not stemmed.
   std::string text;
   uint8_t edits = 0;
+  // If the analyzer stems, a word has its stems here, by StemmerId.
+  std::vector<std::string> stems = {};
 
   friend auto operator<=>(const QueryTerm&, const QueryTerm&) = default;
 };
 
 class Matcher {
  public:
-  // With `stems`, a word is stemmed once for each language.
-  Matcher(QueryTerm term, bool stems);
+  // With `matches_unstemmed`, a word matches its own text besides its stem.
+  Matcher(QueryTerm term, bool matches_unstemmed);
 
   bool is_word() const { return term_.kind == QueryTerm::Kind::kWord; }
   // Tests a word of a literal, to which `stemmer` has been applied.
   bool Matches(std::string_view word, StemmerId stemmer, WorkMeter& meter) const;
+  // Returns the words that a plain word matches. They may be equal.
+  std::array<std::string_view, 2> WordsFor(StemmerId stemmer) const {
+    const std::string& stem = term_.stems.empty() ? term_.text : term_.stems[stemmer];
+    return {stem, matches_unstemmed_ ? term_.text : stem};
+  }
   // Returns true if the key's word matches, or if the key is cut and the whole word might.
   bool Wants(const WordKey& key, StemmerId stemmer, WorkMeter& meter) const;
   // Returns ranges that hold all wanted keys.
   std::vector<search::KeyRange> Ranges() const;
 
  private:
-  std::string_view WordFor(StemmerId stemmer) const {
-    return stems_.empty() ? term_.text : stems_[stemmer];
-  }
   std::string_view prefix() const { return std::string_view(term_.text).substr(0, prefix_bytes_); }
   bool IsWithinEdits(std::string_view word) const;
 
   QueryTerm term_;
-  std::vector<std::string> stems_;
+  bool matches_unstemmed_;
   // Each word that matches a pattern or a fuzzy word begins with so many bytes of its text.
   size_t prefix_bytes_ = 0;
   std::u32string fuzzy_characters_;

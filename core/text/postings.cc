@@ -18,15 +18,26 @@ const std::string& PostingsVersion() {
 
 using Counters = absl::InlinedVector<uint32_t, 128>;
 
-// Returns the frequency of each key's word at the position where it first stands, and 0 elsewhere.
-Counters Frequencies(const Words& words) {
+using KeyWords = absl::InlinedVector<std::string_view, 64>;
+
+// Returns the keys' words of all positions. A position has two if its unstemmed word is kept.
+KeyWords KeyWordsOf(const Words& words) {
+  KeyWords all;
+  for (size_t i = 0; i < words.size(); ++i) {
+    all.push_back(KeyPartOf(words[i]));
+    if (!words.unstemmed(i).empty()) all.push_back(KeyPartOf(words.unstemmed(i)));
+  }
+  return all;
+}
+
+// Returns the frequency of each word at the index where it first stands, and 0 elsewhere.
+Counters Frequencies(const KeyWords& words) {
   Counters frequencies(words.size(), 0);
-  // This open hash table holds positions plus one.
+  // This open hash table holds indexes plus one.
   Counters slots(std::bit_ceil(2 * words.size()), 0);
   for (uint32_t i = 0; i < words.size(); ++i) {
-    const std::string_view word = KeyPartOf(words[i]);
-    size_t slot = Fingerprint64(word) & (slots.size() - 1);
-    while (slots[slot] != 0 && KeyPartOf(words[slots[slot] - 1]) != word)
+    size_t slot = Fingerprint64(words[i]) & (slots.size() - 1);
+    while (slots[slot] != 0 && words[slots[slot] - 1] != words[i])
       slot = (slot + 1) & (slots.size() - 1);
     if (slots[slot] == 0) slots[slot] = i + 1;
     ++frequencies[slots[slot] - 1];
@@ -44,11 +55,12 @@ void TextIndexer::AddPostings(const rdf::TermView& literal, search::PostingSink 
   const std::string_view tag = literal.LanguageTag();
   Words words;
   TextAnalyzer(definition()).Analyze(literal.value, tag, &words);
-  const Counters frequencies = Frequencies(words);
+  const KeyWords key_words = KeyWordsOf(words);
+  const Counters frequencies = Frequencies(key_words);
   std::array<char, search::kKeyBytesMax> key;
-  for (size_t i = 0; i < words.size(); ++i) {
+  for (size_t i = 0; i < key_words.size(); ++i) {
     if (frequencies[i] == 0) continue;
-    size_t bytes = words[i].copy(key.data(), kKeyWordBytesMax);
+    size_t bytes = key_words[i].copy(key.data(), kKeyWordBytesMax);
     key[bytes++] = '\0';
     bytes += tag.copy(key.data() + bytes, kKeyTagBytesMax);
     const auto payload = WordCounts{frequencies[i], words.size()}.Encode();

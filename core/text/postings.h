@@ -1,4 +1,5 @@
-// The postings of a text index. A literal has one for each of its distinct words.
+// The postings of a text index. A literal has one for each of its distinct words. Version 2 of the
+// analyzer `stems` keeps both the stem and the unstemmed form of a word.
 //
 //   key       word | 0x00 | language tag
 //   payload   byte 0: bits 0-7 of the frequency     byte 1: bits 0-7 of the length

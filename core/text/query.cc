@@ -10,6 +10,8 @@ namespace {
 
 constexpr size_t kLanguageBytesMax = 1024;
 
+bool IsWildcard(char c) { return c == kAnyCharacters || c == kOneCharacter; }
+
 // Brings a parsed clause into the form that Clause describes for a finished query.
 void Normalize(double outer_boost, Clause* clause) {
   while (clause->clauses.size() == 1 && clause->clauses[0].occur != Occur::kMustNot) {
@@ -63,31 +65,41 @@ Clause QueryBuilder::TermClause(QueryTerm term) {
   return {.matcher = numbers_.try_emplace(std::move(term), numbers_.size()).first->second};
 }
 
+Clause QueryBuilder::WordClause(std::string_view word) {
+  QueryTerm term{.text = analyzer_.Fold(word)};
+  // Finish refuses a query with more terms, so those need no stems.
+  if (analyzer_.stems() && terms_ < kQueryTermsMax) term.stems = analyzer_.StemsOf(word);
+  return TermClause(std::move(term));
+}
+
 Clause QueryBuilder::AnyWord(std::string_view text) {
   Words words;
   analyzer_.Analyze(text, {}, &words);
   Clause group;
   for (size_t i = 0; i < words.size(); ++i)
-    group.Add(Occur::kShould, TermClause({.text = std::string(words[i])}));
+    group.Add(Occur::kShould, WordClause(words.source(i).In(text)));
   return group;
 }
 
-void QueryBuilder::AddStarredPiece(std::string_view piece, Clause* group) {
-  // With letters in the place of its stars, the piece breaks into words that include them.
-  std::string masked(piece);
-  std::ranges::replace(masked, '*', 'x');
-  const bool trailing_only = piece.size() > 1 && piece.find('*') == piece.size() - 1;
+void QueryBuilder::AddWordsOfPattern(std::string_view pattern, Clause* group) {
+  // With letters in the place of its wildcards, the pattern breaks into words that include them.
+  std::string masked(pattern);
+  std::ranges::replace_if(masked, IsWildcard, 'x');
+  const bool trailing_only = pattern.size() > 1 && pattern.back() == kAnyCharacters &&
+                             std::ranges::count_if(pattern, IsWildcard) == 1;
+  if (trailing_only) masked.pop_back();
   Words words;
-  analyzer_.Analyze(trailing_only ? piece.substr(0, piece.size() - 1) : masked, {}, &words);
+  analyzer_.Analyze(masked, {}, &words);
   for (size_t i = 0; i < words.size(); ++i) {
-    std::string word(words.source(i).In(piece));
-    if (trailing_only && i + 1 == words.size()) word.push_back('*');
-    if (word.find('*') == std::string::npos) {
-      group->Add(Occur::kShould, TermClause({.text = std::string(words[i])}));
-    } else {
-      std::ranges::replace(word, '*', kAnyCharacters);
-      group->Add(Occur::kShould, Wildcard(word));
-    }
+    std::string word(words.source(i).In(pattern));
+    const bool is_last = i + 1 == words.size();
+    if (trailing_only && is_last) word.push_back(kAnyCharacters);
+    // A star before or behind the other words may stand for nothing.
+    const bool is_outer_star = words.size() > 1 && (i == 0 || is_last) &&
+                               word.find_first_not_of(kAnyCharacters) == std::string::npos;
+    if (is_outer_star && analyzer_.normalizes()) continue;
+    group->Add(Occur::kShould,
+               std::ranges::any_of(word, IsWildcard) ? PatternClause(word) : WordClause(word));
   }
 }
 
@@ -96,7 +108,9 @@ Clause QueryBuilder::AnyWordWithStars(std::string_view text) {
   const std::string_view separators = analyzer_.keyword() ? "" : " \t\r\n";
   for (size_t begin = 0; begin < text.size();) {
     const size_t end = std::min(text.find_first_of(separators, begin), text.size());
-    AddStarredPiece(text.substr(begin, end - begin), &group);
+    std::string pattern(text.substr(begin, end - begin));
+    std::ranges::replace(pattern, '*', kAnyCharacters);
+    AddWordsOfPattern(pattern, &group);
     begin = end + 1;
   }
   return group;
@@ -109,11 +123,17 @@ Clause QueryBuilder::Phrase(Clause words, uint32_t slop) {
 }
 
 Clause QueryBuilder::Wildcard(std::string_view pattern) {
+  if (!analyzer_.normalizes()) return PatternClause(pattern);
+  Clause words;
+  AddWordsOfPattern(pattern, &words);
+  return words.empty() ? PatternClause(pattern) : Phrase(std::move(words), 0);
+}
+
+Clause QueryBuilder::PatternClause(std::string_view pattern) {
   std::string folded;
   for (size_t begin = 0; begin < pattern.size();) {
     size_t end = begin;
-    while (end < pattern.size() && pattern[end] != kAnyCharacters && pattern[end] != kOneCharacter)
-      ++end;
+    while (end < pattern.size() && !IsWildcard(pattern[end])) ++end;
     StrAppend(&folded, analyzer_.Fold(pattern.substr(begin, end - begin)), pattern.substr(end, 1));
     begin = end + 1;
   }
@@ -140,7 +160,8 @@ StatusOr<Query> QueryBuilder::Finish(Clause root) && {
     return TooLarge(patterns, "wildcard and fuzzy terms", kQueryPatternsMax);
 
   Query query{.analyzer = analyzer_, .root = std::move(root)};
-  for (const QueryTerm* const term : terms) query.matchers.emplace_back(*term, analyzer_.stems());
+  for (const QueryTerm* const term : terms)
+    query.matchers.emplace_back(*term, analyzer_.normalizes());
   Normalize(1, &query.root);
   return query;
 }

@@ -87,7 +87,8 @@ class QueryBuilder {
   Clause AnyWordWithStars(std::string_view text);
   // Turns the result of one of those two into a phrase.
   static Clause Phrase(Clause words, uint32_t slop);
-  // The pattern has kAnyCharacters and kOneCharacter.
+  // The pattern has kAnyCharacters and kOneCharacter. From version 2 of the analyzers on, a pattern
+  // that spans several words becomes a phrase.
   Clause Wildcard(std::string_view pattern);
   Clause Fuzzy(std::string_view word, uint8_t edits);
 
@@ -96,7 +97,10 @@ class QueryBuilder {
 
  private:
   Clause TermClause(QueryTerm term);
-  void AddStarredPiece(std::string_view piece, Clause* group);
+  Clause WordClause(std::string_view word);
+  Clause PatternClause(std::string_view pattern);
+  // Adds a term for each word of a pattern.
+  void AddWordsOfPattern(std::string_view pattern, Clause* group);
 
   const TextAnalyzer analyzer_;
   std::map<QueryTerm, size_t> numbers_;

@@ -25,14 +25,15 @@ void AppendUnion(const TermList& from, size_t begin, size_t middle, size_t end, 
   for (size_t left = begin, right = middle; left < middle || right < end;) {
     const bool takes_left = right == end || (left < middle && from.ids[left] <= from.ids[right]);
     const size_t taken = takes_left ? left++ : right++;
-    if (takes_left && right < end && from.ids[right] == from.ids[taken]) ++right;
+    const size_t twin =
+        takes_left && right < end && from.ids[right] == from.ids[taken] ? right++ : taken;
     to->ids.push_back(from.ids[taken]);
-    to->shares.push_back(from.shares[taken]);
+    to->shares.push_back(std::max(from.shares[taken], from.shares[twin]));
   }
 }
 
-// The list of a word has one ascending range for each companion and language. Each pass merges
-// them in pairs. A literal has the same share in all companions.
+// The list of a word has one ascending range for each companion, language and form of the word.
+// Each pass merges them in pairs. A literal that has both forms keeps the greater share.
 void MergeRanges(TermList* list) {
   const auto end_of_range = [list](size_t at) {
     if (at < list->ids.size()) ++at;

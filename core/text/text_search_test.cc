@@ -76,6 +76,83 @@ TEST_F(TextSearchTest, PatternsCountCharactersNotBytes) {
   EXPECT_EQ(Lucene("kä*"), "Käse;kase");
 }
 
+TEST_F(TextSearchTest, CommonSpellingsMatchUnderEveryAnalyzerOfWords) {
+  struct Case {
+    std::string text, tag, query;
+  };
+  const Case cases[] = {{"Côte d'Ivoire", "fr", "ivoire"},
+                        {"Côte d’Ivoire", "", "\"côte d'ivoire\""},
+                        {"Côte d’Ivoire", "en", "d'ivo*"},
+                        {"dell'arte", "it", "arte"},
+                        {"King’s Cross", "en", "king's"},
+                        {"King's Cross", "en", "king"},
+                        {"東京都", "ja", "東京*"},
+                        {"東京都庁", "ja", "*京都*"},
+                        {"E-Learning", "en", "e-learn*"},
+                        {"E-Learning", "en", "e-learning*"},
+                        {"ＮＨＫ", "", "nhk"},
+                        {"ｶﾞｽ", "ja", "ガス"},
+                        {"CO₂", "", "co2"},
+                        {"١٢٣", "ar", "123"},
+                        {"Hawaiʻi", "", "hawai'i"},
+                        {"H2O", "", "H₂O"},
+                        {"Bundes\u00adtag", "de", "bundestag"},
+                        {"Cairo\u200e", "", "cairo"},
+                        {"کتاب", "fa", "كتاب"},
+                        {"الأُرْدُنّ", "ar", "الاردن"},
+                        {"کاناده\u200cای", "fa", "کاناده"},
+                        {"ışık", "tr", "IŞIK"},
+                        {"İstanbul", "tr", "Istanbul"},
+                        {"Орёл", "ru", "орел"}};
+  for (const Case& one : cases) {
+    for (const int variant : {0, 1, 2, 3}) {
+      definition_ = {.analyzer = variant < 2 ? Analyzer::kWords : Analyzer::kStems,
+                     .fold_accents = variant % 2 == 1};
+      search::MemoryCorpus corpus;
+      for (const char* const text : {one.text.c_str(), "京東 learning e d'Alembert's co"})
+        corpus.Add(rdf::Term::Literal(text, {}, one.tag));
+      const auto rows =
+          RunSearch(*NewTextIndexer(definition_), {&corpus, 1}, {.query = one.query}, {});
+      ASSERT_EQ(rows.value().size(), 1U) << one.query << " in variant " << variant;
+      EXPECT_EQ(rows->front().text, one.text);
+    }
+  }
+}
+
+TEST_F(TextSearchTest, FoldingAccentsKeepsWhatStemsFind) {
+  Add({"información"}, "es");
+  Add({"новый"}, "ru");
+  Add({"Ilhas"}, "pt");
+  Add({"البرتغالية"}, "ar");
+  Add({"İstanbul'da", "kitapları"}, "tr");
+  for (const bool folds : {false, true}) {
+    definition_ = {.analyzer = Analyzer::kStems, .fold_accents = folds};
+    EXPECT_EQ(Lucene("informaciones"), "información");
+    EXPECT_EQ(Lucene("informacion"), folds ? "información" : "");
+    EXPECT_EQ(Lucene("новая"), "новый");
+    EXPECT_EQ(Lucene("ilha برتغال"), "Ilhas;البرتغالية");
+    EXPECT_EQ(Lucene("istanbul"), "İstanbul'da");
+    EXPECT_EQ(Lucene("KİTAPLAR"), "kitapları");
+  }
+}
+
+TEST_F(TextSearchTest, StemsFindAllThatWordsFind) {
+  Add({"running", "runs"}, "en");
+  definition_.analyzer = Analyzer::kStems;
+  EXPECT_EQ(Lucene("runni*"), "running");
+  EXPECT_EQ(Lucene("runing~1"), "running");
+  EXPECT_EQ(Lucene("running"), "running;runs");
+}
+
+TEST_F(TextSearchTest, AnIndexOfAnEarlierReleaseKeepsItsWords) {
+  Add({"Côte d'Ivoire", "CO₂", "E-Learning"});
+  definition_.analyzer_version = search::kFirstAnalyzerVersion;
+  EXPECT_EQ(search::EncodeDefinition(definition_)[0], 1);
+  definition_ = search::DecodeDefinition(search::EncodeDefinition(definition_)).value();
+  EXPECT_EQ(Lucene("ivoire co2 e-learn*"), "");
+  EXPECT_EQ(Lucene("d'ivoire co"), "CO₂;Côte d'Ivoire");
+}
+
 TEST_F(TextSearchTest, KeywordsServeSkosmos) {
   definition_.analyzer = Analyzer::kKeyword;
   Add({"Bass", "Black sea bass", "3D (fish): a/b?", "a*b", "aab"}, "en");

@@ -36,7 +36,7 @@ enum class Class : uint8_t {
   kOther,
 };
 
-constexpr std::string_view kZeroWidthJoiner = "\u200d";
+constexpr std::string_view kZeroWidthJoiner = "\u200d", kZeroWidthNonJoiner = "\u200c";
 
 constexpr std::array<Class, 128> kAsciiClasses = [] {
   std::array<Class, 128> classes{};
@@ -153,6 +153,33 @@ bool ExtendWord(std::string_view text, Unit* last) {
   }
 }
 
+// Moves *last, which ends a word, over the subscript and superscript digits and all that they join.
+void ExtendOverIndices(std::string_view text, Unit* last) {
+  while (last->end < text.size() && !IsAscii(text[last->end])) {
+    size_t end = last->end;
+    const auto c = static_cast<UChar32>(NextCharacter(text, &end));
+    const int32_t form = u_getIntPropertyValue(c, UCHAR_DECOMPOSITION_TYPE);
+    if ((form != U_DT_SUB && form != U_DT_SUPER) || u_charType(c) != U_OTHER_NUMBER) return;
+    *last = {Class::kDigit, end};
+    ExtendWord(text, last);
+  }
+}
+
+// Returns the ends of the parts of a word, the last first, if it has a non-joiner behind a letter
+// of the basic Arabic block. Otherwise the result is empty.
+std::vector<size_t> EndsAtNonJoiners(std::string_view text, Span word) {
+  std::vector<size_t> ends;
+  text = text.substr(0, word.end);
+  for (size_t at = word.begin + 2; (at = text.find(kZeroWidthNonJoiner, at)) < word.end;) {
+    const auto lead = static_cast<uint8_t>(text[at - 2]);
+    at += kZeroWidthNonJoiner.size();
+    if (lead >= 0xd8 && lead <= 0xdb && at < word.end) ends.push_back(at);
+  }
+  if (!ends.empty()) ends.push_back(word.end);
+  std::ranges::reverse(ends);
+  return ends;
+}
+
 size_t EndOfEmoji(std::string_view text, size_t end) {
   while (text.substr(0, end).ends_with(kZeroWidthJoiner)) {
     const Unit next = UnitAt(text, end);
@@ -186,12 +213,16 @@ std::vector<size_t> DictionaryEnds(std::string_view text, size_t begin) {
 }  // namespace
 
 std::optional<Span> WordBreaker::Next() {
-  while (dictionary_ends_.empty()) {
+  while (found_ends_.empty()) {
     if (at_ == text_.size()) return std::nullopt;
     Unit unit = UnitAt(text_, at_);
     bool is_word = unit.kind == Class::kIdeograph;
     if (unit.kind <= Class::kConnector) {
       is_word = ExtendWord(text_, &unit);
+      if (is_word && tailored_ && unit.kind != Class::kDigit) ExtendOverIndices(text_, &unit);
+      if (is_word && tailored_ && !IsAscii(text_[at_]))
+        found_ends_ = EndsAtNonJoiners(text_, {at_, unit.end});
+      if (!found_ends_.empty()) break;
     } else if (unit.kind == Class::kEmoji) {
       is_word = true;
       unit.end = EndOfEmoji(text_, unit.end);
@@ -200,14 +231,14 @@ std::optional<Span> WordBreaker::Next() {
       is_word = second.kind == Class::kFlagHalf;
       if (is_word) unit = second;
     } else if (unit.kind == Class::kDictionary) {
-      dictionary_ends_ = DictionaryEnds(text_, at_);
+      found_ends_ = DictionaryEnds(text_, at_);
       break;
     }
     const size_t begin = std::exchange(at_, unit.end);
     if (is_word) return Span{begin, at_};
   }
-  const size_t begin = std::exchange(at_, dictionary_ends_.back());
-  dictionary_ends_.pop_back();
+  const size_t begin = std::exchange(at_, found_ends_.back());
+  found_ends_.pop_back();
   return Span{begin, at_};
 }
 

@@ -27,14 +27,18 @@ class WordBreaker {
  public:
   // `text` must outlive the breaker. A byte that is not UTF-8 separates words.
   explicit WordBreaker(std::string_view text) : text_(text) {}
+  // With `tailored`, a subscript or superscript digit continues a word, as in "CO₂", and a
+  // zero-width non-joiner ends a word of Arabic script, as Persian uses it.
+  WordBreaker(std::string_view text, bool tailored) : text_(text), tailored_(tailored) {}
   // Returns nullopt after the last word.
   std::optional<Span> Next();
 
  private:
   const std::string_view text_;
+  const bool tailored_ = false;
   size_t at_ = 0;
-  // The ends of the words that a dictionary has found after `at_`, with the nearest last.
-  std::vector<size_t> dictionary_ends_;
+  // The ends of the words that were found together after `at_`, with the nearest last.
+  std::vector<size_t> found_ends_;
 };
 
 }  // namespace quadraft::text

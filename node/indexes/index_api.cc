@@ -94,11 +94,13 @@ constexpr openapi::Schema kIndexSchemas[] = {
     {"Index",
      "An index. Only a caller who may read all graphs or operate the cluster sees `progress`, "
      "which runs from 0 to 1, `bytes` and `nodes`. They cover the nodes that are not in `unknown`. "
-     "A key index has only `progress`, and `unused` in a classic cluster.",
+     "A key index has only `progress`, and `unused` in a classic cluster. A text index with "
+     "`older_analyzer` does not normalize spelling until it is dropped and created again.",
      "name:string kind:'text'|'geo'|'vector'|'key' predicates:string[] "
      "analyzer?:'words'|'keyword'|'stems' fold_accents?:boolean mean_length?:number "
      "relations?:boolean dimensions?:integer metric?:'cosine'|'dot'|'euclidean' progress?:number "
-     "bytes?:integer nodes?:IndexOnNode[] unknown?:UnknownNode[] unused?:boolean"},
+     "bytes?:integer nodes?:IndexOnNode[] unknown?:UnknownNode[] unused?:boolean "
+     "older_analyzer?:boolean"},
     {"IndexOnNode", "One node's part of an index. `problem` says what keeps it from building.",
      "node:integer progress:number bytes:integer problem?:string"},
     {"DroppedIndex", "A dropped index, and the nodes that have not confirmed the change.",

@@ -86,6 +86,10 @@ std::string IndexListJsonWithKeys(
   IndexPage list = IndexPage::array();
   for (const StoredIndex& index : indexes) {
     IndexPage page = IndexDefinitionJson(index.definition);
+    if (index.definition.HasVersionedAnalyzer() &&
+        index.definition.analyzer_version < search::kAnalyzerVersion) {
+      page["older_analyzer"] = true;
+    }
     if (index.definition.kind != search::IndexKind::kKey) {
       if (figures != nullptr) AddIndexFigures(index.number, *figures, &page);
     } else if (key_progress) {

@@ -149,6 +149,7 @@ Status ReadIndexOptions(const nlohmann::json& object, IndexRequest* request) {
 bool IndexRequest::IsFulfilledBy(const IndexDefinition& existing) const {
   IndexDefinition wanted = definition;
   if (measures_mean_length) wanted.mean_length = existing.mean_length;
+  wanted.analyzer_version = existing.analyzer_version;
   return wanted == existing;
 }
 

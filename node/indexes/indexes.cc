@@ -18,6 +18,8 @@ namespace {
 
 using proto::IndexesRequest;
 
+constexpr uint32_t kFormatsWithSecondAnalyzer = 17;
+
 constexpr Duration kIndexFiguresTimeout = seconds(1);
 // A node that stays silent for this long has lost its lease on the records, so it asks the leader
 // before it answers another linearizable query.
@@ -65,6 +67,10 @@ void Indexes::OnRecordsChanged() { Follow(); }
 // A restore may bring definitions into a cluster that can still return to an older program.
 void Indexes::Follow() {
   if (context_.system.is_witness() || context_.system.formats() < kFormatsWithApplications) return;
+  QueryResources& resources = context_.resources;
+  const bool has_older_nodes = context_.system.formats() < kFormatsWithSecondAnalyzer;
+  if (std::exchange(resources.has_older_nodes, has_older_nodes) != has_older_nodes)
+    context_.queries.FollowIndexes(resources);
   const txn::RecordSummary summary = context_.records().SummaryOf(kIndexRecords);
   if (std::exchange(followed_, summary) == summary) return;
   const IndexRecords stored(context_.records());
@@ -77,7 +83,6 @@ void Indexes::Follow() {
   std::erase_if(searched, IsKeyIndex);
   if (searched == in_use_) return;
   in_use_ = std::move(searched);
-  QueryResources& resources = context_.resources;
   resources.indexes = CatalogOfIndexes(in_use_);
   // What was learned or cached belongs to the old catalog. The next query gives the cache its size
   // back.
@@ -189,6 +194,8 @@ Task<StatusOr<Indexes::Created>> Indexes::Create(IndexRequest request, Duration 
   QR_CO_ASSIGN_OR_RETURN(IndexRecords stored, co_await Read(context_.leader_timeout, by));
   QR_CO_ASSIGN_OR_RETURN(auto existing, CheckCreation(stored, request));
   search::IndexDefinition added = request.definition;
+  if (added.HasVersionedAnalyzer() && context_.system.formats() < kFormatsWithSecondAnalyzer)
+    added.analyzer_version = search::kFirstAnalyzerVersion;
   if (dry_run) co_return Created{false, DryRunOfIndexCreation(added, existing.has_value()).Json()};
   if (!existing && request.measures_mean_length) {
     QR_CO_ASSIGN_OR_RETURN(added.mean_length,

@@ -165,6 +165,7 @@ sparql::QueryLimits Queries::Limits(const QueryRequest& request, const Running& 
   resources_.Seed(random_.Next(), &limits);
   limits.estimate_only = request.estimate;
   limits.progress = running.progress.get();
+  limits.skipped_geometry = {running.progress, &running.progress->skipped_geometry};
   limits.places = request.places;
   Narrow(resources_.access->LimitsOf(request.by), env_.clock(), &limits);
   return limits;
@@ -267,6 +268,11 @@ Task<Status> Queries::Answer(sparql::Query& query, bool lookup, Answering& a) {
   headers.emplace_back("content-type", named ? a.request.content_type : a.step->content_type);
   AddMomentHeaders(a.at, a.moment.get(), &headers);
   a.step->encoder.AddHeaders(&headers);
+  if (a.running.progress->skipped_geometry) {
+    headers.emplace_back("quadraft-warning",
+                         "Some geometries were skipped, because they are malformed or cannot be converted to the other reference "
+                         "system. To find them, BIND the function's result and keep the rows where it is unbound.");
+  }
   if (a.request.not_found_when_empty && a.step->done && a.running.progress->rows == 0) {
     co_return NotFound("the graph does not exist");
   }

@@ -114,6 +114,7 @@ class Queries {
   // Takes over the members of `resources` that change with the catalog of indexes.
   void FollowIndexes(const QueryResources& resources) {
     resources_.indexes = resources.indexes;
+    resources_.has_older_nodes = resources.has_older_nodes;
     resources_.plan_memories = resources.plan_memories;
   }
 

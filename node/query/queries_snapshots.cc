@@ -188,6 +188,7 @@ void Queries::CompleteLimits(const DatasetView& content, sparql::QueryLimits* li
   limits->now = env_.clock().WallNow();
   // The read barrier may have brought another catalog.
   if (limits->indexes != resources_.indexes) limits->indexes = resources_.indexes;
+  limits->has_older_nodes = resources_.has_older_nodes;
   UseIndexesOfDataset(content.rights.get(), limits);
 }
 

@@ -23,6 +23,7 @@ sparql::QueryLimits QueryResources::Limits(Env& env, MonotonicTime deadline) con
   limits.helpers = helpers;
   limits.observe_operators = observe_operators;
   limits.indexes = indexes;
+  limits.has_older_nodes = has_older_nodes;
   limits.ontologies = ontologies;
   limits.always_searches = rules->Switch("always-search");
   limits.now = env.clock().WallNow();

@@ -45,6 +45,8 @@ struct QueryResources {
   std::shared_ptr<const sparql::OperatorObserver> observe_operators;
   // The cluster's search indexes as this node knows them now, or null if there is none.
   std::shared_ptr<const search::IndexCatalog> indexes;
+  // This is QueryLimits::has_older_nodes.
+  bool has_older_nodes = true;
   // This has the node's cache of ontologies, and no version. It may be null.
   std::shared_ptr<const sparql::OntologySource> ontologies;
   // What shards have recently estimated for this node's plans. It may be null.

@@ -81,6 +81,8 @@ struct SearchPattern {
   // These are the indexes of its kind that the asking node knew.
   search::IndexCatalog indexes;
   std::optional<ShardPart> part;
+  // A text search has this version of the analyzer for the predicates without an index.
+  uint8_t analyzer_version = search::kAnalyzerVersion;
 
   // Returns the variables of the outputs that the search binds, which may repeat.
   std::vector<Var> BoundVariables() const {

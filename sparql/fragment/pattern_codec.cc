@@ -87,9 +87,13 @@ class PatternEncoder {
   void Put(const SearchPattern& search) {
     Put(static_cast<uint64_t>(search.kind));
     for (const std::optional<VarOrTerm>& output : search.outputs) Put(output);
+    // Older programs know only the first analyzer. Another travels as an index without a name.
+    std::vector<search::IndexDefinition> indexes = search.indexes.indexes;
+    if (search.kind == SearchKind::kText && search.analyzer_version > search::kFirstAnalyzerVersion)
+      indexes.push_back({.analyzer_version = search.analyzer_version});
     PutAll(search.arguments, search.predicates, search.syntax, search.function,
-           search.indexed_first, search.inclusive, search.rows, search.separable,
-           search.indexes.indexes, search.part);
+           search.indexed_first, search.inclusive, search.rows, search.separable, indexes,
+           search.part);
   }
   void Put(const search::IndexDefinition& index) { Put(search::EncodeDefinition(index)); }
   void Put(const ShardPart& part) {
@@ -276,6 +280,12 @@ class PatternDecoder {
     search->syntax = static_cast<uint8_t>(in_.Choice(text::TextSyntax::kAllWords));
     GetAll(&search->function, &search->indexed_first, &search->inclusive, &search->rows,
            &search->separable, &search->indexes.indexes, &search->part);
+    std::vector<search::IndexDefinition>& indexes = search->indexes.indexes;
+    search->analyzer_version = search::kFirstAnalyzerVersion;
+    if (search->kind != SearchKind::kText || indexes.empty() || !indexes.back().name.empty())
+      return;
+    search->analyzer_version = indexes.back().analyzer_version;
+    indexes.pop_back();
   }
   void Get(search::IndexDefinition* index) {
     StatusOr<search::IndexDefinition> decoded = search::DecodeDefinition(in_.Bytes());

@@ -344,6 +344,7 @@ StatusOr<OwnedPattern> SearchRewriter::NewSearch(SearchPattern search, OwnedPatt
                            return one.kind == kind && (!reads_all || one.predicates.empty());
                          });
   }
+  if (limits_.has_older_nodes) search.analyzer_version = search::kFirstAnalyzerVersion;
   search.separable = search.kind == SearchKind::kSpatial;
   const bool takes_text = search.kind == SearchKind::kText || search.kind == SearchKind::kNearest;
   if (takes_text && constants.size() == search.arguments.size()) {

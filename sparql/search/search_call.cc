@@ -67,7 +67,8 @@ std::optional<uint64_t> LimitOf(const Value& number) {
 }
 
 StatusOr<SearchCall> ParseTextCall(const SearchPattern& pattern, TermSpan arguments) {
-  SearchCall call{.groups = GroupsOf(pattern, TakePredicates(pattern, &arguments))};
+  SearchCall call{.groups = GroupsOf(pattern, TakePredicates(pattern, &arguments)),
+                  .analyzer_version = pattern.analyzer_version};
   const std::string_view name = NameOfSearch(pattern);
   if (arguments.empty() || !ValueFromTerm(arguments.front()).is_string()) {
     return InvalidArgument(name, " needs a query string",
@@ -167,7 +168,8 @@ std::shared_ptr<const search::Indexer> SearchCall::NewIndexer(const PredicateGro
   if (group.index != nullptr) return search::NewIndexer(*group.index);
   if (std::holds_alternative<vectors::VectorRequest>(request)) return nullptr;
   const bool is_text = std::holds_alternative<text::TextRequest>(request);
-  return search::NewIndexer({.kind = is_text ? search::IndexKind::kText : search::IndexKind::kGeo});
+  return search::NewIndexer({.kind = is_text ? search::IndexKind::kText : search::IndexKind::kGeo,
+                             .analyzer_version = analyzer_version});
 }
 
 bool SearchCall::is_approximate() const {

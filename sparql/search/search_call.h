@@ -33,6 +33,8 @@ struct SearchCall {
   std::vector<PredicateGroup> groups;
   std::variant<text::TextRequest, vectors::VectorRequest, geo::GeoRequest> request;
   std::optional<uint64_t> limit;
+  // This is SearchPattern::analyzer_version.
+  uint8_t analyzer_version = search::kAnalyzerVersion;
 
   // Returns the indexer that searches of a group use. It is null for vectors without an index.
   std::shared_ptr<const search::Indexer> NewIndexer(const PredicateGroup& group) const;

@@ -4,6 +4,7 @@
 #define QUADRAFT_CORE_TEXT_TESTING_REFERENCE_H_
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <map>
 #include <optional>
@@ -20,7 +21,7 @@ namespace quadraft::text::reference {
 
 struct Document {
   std::string text, tag;
-  // These are stemmed if the analyzer stems.
+  // These are not stemmed.
   std::vector<std::string> words;
   uint32_t quads = 0;
 };
@@ -64,6 +65,7 @@ class World {
  public:
   explicit World(uint64_t seed) : random_(seed) {
     definition_.analyzer = static_cast<search::Analyzer>(seed % 3);
+    if (seed % 6 == 5) definition_.analyzer_version = search::kFirstAnalyzerVersion;
     definition_.mean_length = 1 + static_cast<double>(random_.Below(8));
     const std::vector<std::string> tags = {"",      "en", "en",
                                            "en-gb", "de", "en-x-" + std::string(60, 'a')};
@@ -74,8 +76,7 @@ class World {
       const std::string text = Joined(words, " ");
       distinct[{text, tags[random_.Below(tags.size())]}] = keyword() ? std::vector{text} : words;
     }
-    for (auto& [literal, words] : distinct) {
-      for (std::string& word : words) word = Stem(word, literal.second);
+    for (const auto& [literal, words] : distinct) {
       const auto quads = static_cast<uint32_t>(random_.OneIn(3) ? 0 : 1 + random_.Below(2));
       documents_.push_back({literal.first, literal.second, words, quads});
     }
@@ -148,16 +149,32 @@ class World {
     return std::string(Stemmer(StemmerOf(tag)).Stem(word));
   }
 
-  bool Matches(const Node& term, const std::string& word, const std::string& tag) const {
-    if (term.kind == Node::kWord) return Stem(term.text, tag) == word;
-    if (term.kind == Node::kWildcard) return Globs(term.text, word);
-    return std::abs(std::ssize(term.text) - std::ssize(word)) <= term.distance &&
-           std::cmp_less_equal(Distance(term.text, word), term.distance);
+  // The first is the stem, and the second the word itself if the analyzer keeps that too.
+  std::array<std::string, 2> FormsOf(const std::string& word, const std::string& tag) const {
+    const bool keeps_word = definition_.analyzer_version > search::kFirstAnalyzerVersion;
+    return {Stem(word, tag), keeps_word ? word : Stem(word, tag)};
   }
 
+  bool Matches(const Node& term, const std::string& word, const std::string& tag) const {
+    return std::ranges::any_of(FormsOf(word, tag), [&](const std::string& form) {
+      if (term.kind == Node::kWord) return std::ranges::count(FormsOf(term.text, tag), form) > 0;
+      if (term.kind == Node::kWildcard) return Globs(term.text, form);
+      return std::abs(std::ssize(term.text) - std::ssize(form)) <= term.distance &&
+             std::cmp_less_equal(Distance(term.text, form), term.distance);
+    });
+  }
+
+  // A word occurs as often as the more frequent of its forms.
   double Frequency(const Node& term, const Document& document) const {
-    return static_cast<double>(std::ranges::count_if(
-        document.words, [&](const auto& word) { return Matches(term, word, document.tag); }));
+    std::ptrdiff_t most = 0;
+    for (const std::string& form : FormsOf(term.text, document.tag)) {
+      most = std::max(most, std::ranges::count_if(document.words, [&](const auto& word) {
+                        return term.kind == Node::kWord
+                                   ? std::ranges::count(FormsOf(word, document.tag), form) > 0
+                                   : Matches(term, word, document.tag);
+                      }));
+    }
+    return static_cast<double>(most);
   }
 
   double Weight(const Node& node) {

@@ -44,7 +44,8 @@ StatusOr<std::string> AnswerOf(const search::Indexer& indexer, search::MemoryCor
 }
 
 void AnswerQueries(std::string_view analyzer, const char* path, const char* highlight) {
-  search::IndexDefinition definition;
+  // The first version has Lucene's words. tools/bench/text_recall.py compares the newest one.
+  search::IndexDefinition definition{.analyzer_version = search::kFirstAnalyzerVersion};
   for (const search::Analyzer kind : {search::Analyzer::kKeyword, search::Analyzer::kStems}) {
     if (search::NameOf(kind) == analyzer) definition.analyzer = kind;
   }

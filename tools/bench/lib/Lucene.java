@@ -2,6 +2,7 @@
 //
 //   Lucene bytes ANALYZER TEXTS                             prints the size of the merged index
 //   Lucene answer ANALYZER TEXTS FRAGMENT_SIZE < QUERIES    prints what text_answers.py describes
+//   Lucene find LANGUAGE TEXTS < PHRASES                    prints the lines that have each phrase
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.BufferedReader;
@@ -11,6 +12,7 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.apache.lucene.analysis.Analyzer;
 import org.apache.lucene.analysis.custom.CustomAnalyzer;
 import org.apache.lucene.analysis.standard.StandardAnalyzer;
@@ -62,7 +64,19 @@ public class Lucene {
     }
   }
 
-  static Analyzer analyzer(String name) throws IOException {
+  static final Map<String, String> LANGUAGES =
+      Map.ofEntries(
+          Map.entry("ar", "ar.Arabic"), Map.entry("de", "de.German"), Map.entry("en", "en.English"),
+          Map.entry("es", "es.Spanish"), Map.entry("fa", "fa.Persian"), Map.entry("fr", "fr.French"),
+          Map.entry("it", "it.Italian"), Map.entry("ja", "cjk.CJK"), Map.entry("nl", "nl.Dutch"),
+          Map.entry("pt", "pt.Portuguese"), Map.entry("ru", "ru.Russian"),
+          Map.entry("sv", "sv.Swedish"), Map.entry("tr", "tr.Turkish"));
+
+  static Analyzer analyzer(String name) throws Exception {
+    if (LANGUAGES.containsKey(name)) {
+      String type = "org.apache.lucene.analysis." + LANGUAGES.get(name) + "Analyzer";
+      return (Analyzer) Class.forName(type).getConstructor().newInstance();
+    }
     if (name.equals("words")) return new StandardAnalyzer();
     CustomAnalyzer.Builder builder = CustomAnalyzer.builder();
     builder.withTokenizer(name.equals("keyword") ? "keyword" : "standard").addTokenFilter("lowercase");
@@ -132,8 +146,17 @@ public class Lucene {
     }
     IndexSearcher searcher = new IndexSearcher(DirectoryReader.open(directory));
     searcher.setQueryCache(null);
-    int fragmentSize = Integer.parseInt(arguments[3]);
     BufferedReader in = new BufferedReader(new InputStreamReader(System.in, UTF_8));
+    if (arguments[0].equals("find")) {
+      for (String line; (line = in.readLine()) != null; ) {
+        Query phrase = parser(analyzer).parse('"' + line + '"');
+        int count = Math.max(1, searcher.count(phrase));
+        for (ScoreDoc hit : searcher.search(phrase, count).scoreDocs) out.print(hit.doc + " ");
+        out.println();
+      }
+      return;
+    }
+    int fragmentSize = Integer.parseInt(arguments[3]);
     for (String line; (line = in.readLine()) != null; ) {
       try {
         out.println(answer(searcher, analyzer, texts, fragmentSize, parser(analyzer).parse(line)));

@@ -79,7 +79,13 @@ void PrintIndexes(const nlohmann::json& list) {
                     IndexOptionsText(index), IndexPredicatesText(index)});
   }
   PrintTable(std::cout, rows);
-  for (const nlohmann::json& index : list) std::cerr << IndexProgressText(index);
+  for (const nlohmann::json& index : list) {
+    std::cerr << IndexProgressText(index);
+    if (!index.contains("older_analyzer")) continue;
+    std::cerr << "quadraft: the index " << TextAt(index, "name")
+              << " has the analyzer of an earlier release, which does not normalize spelling; drop "
+                 "it and create it again once the upgrade is finalized\n";
+  }
   const auto surveyed = std::find_if(list.begin(), list.end(), [](const nlohmann::json& index) {
     return index.contains("unknown");
   });

@@ -84,7 +84,7 @@ function drop(name: string): Action {
 }
 
 function optionsOf(index: api.Index): string {
-  if (index.kind === "text") return `${index.analyzer}${index.fold_accents ? ", ignores accents" : ""}`;
+  if (index.kind === "text") return `${index.analyzer}${index.fold_accents ? ", ignores accents" : ""}${index.older_analyzer ? ", of an earlier release" : ""}`;
   if (index.kind === "vector") return `${count(index.dimensions ?? 0)} dimensions, ${index.metric}`;
   if (index.unused) return "unused in a classic cluster";
   return index.relations ? "computes relations" : "";
