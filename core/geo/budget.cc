@@ -20,6 +20,16 @@ Status Budget::Spend(size_t work) {
   return budget->status_;
 }
 
+bool Budget::AwaitsSkip() {
+  return current_budget != nullptr && current_budget->skipped_ != nullptr &&
+         !*current_budget->skipped_;
+}
+
+Status Budget::Skip(Status why) {
+  if (AwaitsSkip()) *current_budget->skipped_ = true;
+  return why;
+}
+
 Status Budget::Reserve(size_t bytes) {
   Budget* const budget = current_budget;
   if (budget == nullptr) return OkStatus();

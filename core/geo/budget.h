@@ -7,6 +7,7 @@
 #ifndef QUADRAFT_CORE_GEO_BUDGET_H_
 #define QUADRAFT_CORE_GEO_BUDGET_H_
 
+#include <atomic>
 #include <cstddef>
 
 #include "core/base/status.h"
@@ -27,7 +28,16 @@ class Budget {
   // Announces a step that needs so much memory. The budget holds the largest amount until it ends.
   static Status Reserve(size_t bytes);
 
+  // Notes a geometry that cannot be read or transformed, and returns `why`.
+  static Status Skip(Status why);
+  // Returns true if the budget wants to hear of such a geometry, and has not yet.
+  static bool AwaitsSkip();
+
   const Status& status() const { return status_; }
+
+ protected:
+  // Skip sets this. It may be null.
+  std::atomic<bool>* skipped_ = nullptr;
 
  private:
   virtual Status CountWork(size_t work) { return OkStatus(); }

@@ -11,6 +11,7 @@
 #include "core/geo/crossings.h"
 #include "core/geo/geos.h"
 #include "core/geo/measures.h"
+#include "core/geo/projection.h"
 
 namespace quadraft::geo {
 namespace {
@@ -236,11 +237,19 @@ StatusOr<Shape> Buffer(Figure& figure, double radius, const Unit& unit, WorkCoun
   if (unit.kind == Unit::Kind::kArea || std::isnan(size) || std::fabs(size) > kBufferMetresMax) {
     return InvalidArgument("the radius of a buffer must be a length of at most 9,000 km");
   }
-  QR_RETURN_IF_ERROR(CheckMeasurable(figure, SurfaceOf(unit)));
+  QR_ASSIGN_OR_RETURN(const double plane_unit, UnitOfPlane(figure, unit));
+  if (plane_unit == 0 && !figure.system().geographic()) {
+    QR_ASSIGN_OR_RETURN(Figure* const degrees, figure.Geographic());
+    QR_ASSIGN_OR_RETURN(Shape shape, Buffer(*degrees, radius, unit, count));
+    QR_RETURN_IF_ERROR(Transform(ReferenceSystem(), figure.system(), &shape));
+    return shape;
+  }
+  if (plane_unit == 0) QR_RETURN_IF_ERROR(CheckMeasurable(figure, SurfaceOf(unit)));
   QR_RETURN_IF_ERROR(CheckVertices(figure.vertices(), kConstructionVerticesMax, kBufferName));
   if (figure.empty()) return Shape{.type = Type::kPolygon};
   const Geos& geos = figure.geos();
   QR_ASSIGN_OR_RETURN(const GEOSGeometry* const valid, figure.Valid());
+  if (plane_unit > 0) return geos.Take(PlanarBuffer(geos, valid, size / plane_unit));
   if (SurfaceOf(unit) == Surface::kPlane || size == 0) {
     return geos.Take(PlanarBuffer(geos, valid, size));
   }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/geo/budget.h"
 #include "core/geo/cells.h"
 #include "core/geo/literal.h"
 
@@ -10,6 +11,30 @@ namespace {
 
 // A set of ids is kept as a bitmap if that takes at most so many bits for each.
 constexpr uint64_t kBitsPerIdMax = 128;
+
+// Returns true for the keys of literals that a search cannot compare with its geometry.
+bool IsSkippedKey(std::string_view key, const Selection& selection) {
+  return key == kMalformedKey || (key == kOtherSystemKey && !selection.windows.empty());
+}
+
+// Tells the budget if one of those literals has a quad.
+Status NoteSkipped(search::Corpus& corpus, const search::Companions& companions,
+                   const Selection& selection) {
+  std::vector<uint32_t> quads;
+  const auto wanted = [&](std::string_view key) {
+    return Budget::AwaitsSkip() && IsSkippedKey(key, selection);
+  };
+  const auto visit = [&](const search::PostingList& list) -> Status {
+    QR_RETURN_IF_ERROR(corpus.CountQuads(list.ids, &quads));
+    const bool has_quad = std::ranges::any_of(quads, [](uint32_t count) { return count > 0; });
+    return has_quad ? Budget::Skip(OkStatus()) : OkStatus();
+  };
+  for (const auto& companion : companions) {
+    for (const std::string_view key : {kMalformedKey, kOtherSystemKey})
+      QR_RETURN_IF_ERROR(companion->VisitSome(search::KeyRange::Only(key), wanted, visit));
+  }
+  return OkStatus();
+}
 
 }  // namespace
 
@@ -20,10 +45,12 @@ Status VisitCandidates(search::Corpus& corpus, const search::Indexer& indexer,
   for (const Box& window : selection.windows) AppendRangesOver(window, &ranges);
   if (!selection.key.empty()) ranges.push_back(search::KeyRange::Only(selection.key));
   const auto needed = [&](std::string_view key, std::string_view payload) {
+    if (IsSkippedKey(key, selection)) return true;
     return (key.starts_with(kRootKey) ? !selection.windows.empty() : key == selection.key) &&
            side_of(BoxOfPayload(payload.data())) != Side::kOutside;
   };
   QR_ASSIGN_OR_RETURN(const search::Companions companions, corpus.CompanionsOf(indexer, needed));
+  if (Budget::AwaitsSkip()) QR_RETURN_IF_ERROR(NoteSkipped(corpus, companions, selection));
   // A geometry that matches has a matching point, and is also under the cell of that point.
   const auto wanted = [&](std::string_view key) {
     return !key.starts_with(kRootKey) || side_of(Cell::OfKey(key).Bounds()) != Side::kOutside;

@@ -26,8 +26,11 @@ inline constexpr size_t kCellChildren = 16;
 
 inline constexpr std::string_view kRootKey = "c";
 inline constexpr std::string_view kEmptyKey = "e";
+// This is for malformed literals, so that a search can tell whether it has passed over any.
+inline constexpr std::string_view kMalformedKey = "m";
+// This is for the systems that the EPSG does not list. The payload has their own coordinates.
 inline constexpr std::string_view kOtherSystemKey = "o";
-// This is for geographic geometries that leave kWorld, and for those that are too large to read.
+// This is for geometries that leave kWorld, are too large to read, or have no box in CRS84.
 inline constexpr std::string_view kBeyondKey = "x";
 
 using Payload = std::array<char, 4 * sizeof(float)>;

@@ -5,6 +5,7 @@
 
 #include "core/geo/budget.h"
 #include "core/geo/geos.h"
+#include "core/geo/projection.h"
 
 namespace quadraft::geo {
 namespace {
@@ -79,6 +80,12 @@ StatusOr<Shape> CombineMixed(Overlay overlay, const Geos& geos, const Shape& a, 
 }  // namespace
 
 StatusOr<Shape> Combine(Overlay overlay, Figure& a, Figure& b) {
+  QR_ASSIGN_OR_RETURN(const auto pair, InOneSystem(a, b));
+  if (pair != std::pair(&a, &b)) {
+    QR_ASSIGN_OR_RETURN(Shape shape, Combine(overlay, *pair.first, *pair.second));
+    QR_RETURN_IF_ERROR(Transform(ReferenceSystem(), a.system(), &shape));
+    return shape;
+  }
   QR_RETURN_IF_ERROR(
       CheckPair(a, b, kConstructionVerticesMax, "an intersection, union or difference"));
   QR_ASSIGN_OR_RETURN(const Shape* const first_shape, a.ValidShape());

@@ -4,6 +4,7 @@
 
 #include "core/geo/budget.h"
 #include "core/geo/geos.h"
+#include "core/geo/projection.h"
 
 namespace quadraft::geo {
 namespace {
@@ -83,6 +84,17 @@ StatusOr<const Outline*> Figure::OutlineOn(Surface surface) {
   return &outline.emplace(std::move(made));
 }
 
+StatusOr<Figure*> Figure::Geographic() {
+  if (system().geographic()) return this;
+  if (geographic_ == nullptr) {
+    QR_RETURN_IF_ERROR(Budget::Reserve(bytes_));
+    QR_ASSIGN_OR_RETURN(Geometry degrees, InDegrees(geometry_));
+    geographic_ = std::make_unique<Figure>(std::move(degrees));
+    bytes_ += geographic_->bytes();
+  }
+  return geographic_.get();
+}
+
 Figure* KeptFigures::Find(TermId literal) const {
   const auto found = figures_.find(literal);
   return found == figures_.end() ? nullptr : found->second.get();
@@ -97,6 +109,13 @@ void KeptFigures::Offer(TermId literal, std::unique_ptr<Figure> figure) {
   } else if (found->second == nullptr && take_(figure->bytes() + kBytesPerGeosContext)) {
     found->second = std::move(figure);
   }
+}
+
+StatusOr<std::pair<Figure*, Figure*>> InOneSystem(Figure& a, Figure& b) {
+  if (a.system().Matches(b.system()) || a.empty() || b.empty()) return std::pair(&a, &b);
+  QR_ASSIGN_OR_RETURN(Figure* const first, a.Geographic());
+  QR_ASSIGN_OR_RETURN(Figure* const second, b.Geographic());
+  return std::pair(first, second);
 }
 
 Status CheckPair(const Figure& a, const Figure& b, size_t vertices_max, std::string_view what) {

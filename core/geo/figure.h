@@ -51,6 +51,9 @@ class Figure {
   StatusOr<const Region*> AsRegion();
   // The figure must not be empty.
   StatusOr<const Outline*> OutlineOn(Surface surface);
+  // Returns this figure if its system is geographic, and otherwise one that it owns, in CRS84.
+  // Returns the errors of InDegrees (projection.h).
+  StatusOr<Figure*> Geographic();
   const Geos& geos();
 
  private:
@@ -62,6 +65,7 @@ class Figure {
   const size_t vertices_;
   size_t bytes_;
   std::unique_ptr<Derived> derived_;
+  std::unique_ptr<Figure> geographic_;
 };
 
 // Keeps the figures of the literals that a join visits again and again. It never evicts one,
@@ -81,6 +85,10 @@ class KeptFigures {
   // A literal that was offered once has null.
   std::map<TermId, std::unique_ptr<Figure>> figures_;
 };
+
+// Returns the figures themselves if they have the same system or one is empty, and otherwise both
+// in CRS84.
+StatusOr<std::pair<Figure*, Figure*>> InOneSystem(Figure& a, Figure& b);
 
 // Returns InvalidArgument if the two have different systems and neither is empty, and
 // ResourceExhausted if they have more than `vertices_max` vertices together.

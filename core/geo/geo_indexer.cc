@@ -9,13 +9,14 @@
 #include "core/geo/cells.h"
 #include "core/geo/geo_search.h"
 #include "core/geo/literal.h"
+#include "core/geo/projection.h"
 #include "core/search/posting_table.h"
 
 namespace quadraft::geo {
 namespace {
 
 // Change this whenever a literal gets other postings, also through a change of a parser.
-constexpr std::string_view kPostingsVersion = "geo 1";
+constexpr std::string_view kPostingsVersion = "geo 2";
 // A cell at this depth is 39 km wide at the equator.
 constexpr int kFirstDepthMax = 5;
 // A cell with more postings hands them down to its children.
@@ -123,19 +124,21 @@ class GeoIndexer final : public search::Indexer {
     Budget unlimited;
     const StatusOr<Geometry> geometry = ParseLiteral(literal.value, *format);
     // Every search meets such a literal and fails, as a scan does, instead of leaving it out.
-    if (absl::IsResourceExhausted(geometry.status())) {
-      post(kBeyondKey,
-           PayloadOf({-kCoordinateMax, -kCoordinateMax, kCoordinateMax, kCoordinateMax}));
+    if (!geometry.ok()) {
+      return post(absl::IsInvalidArgument(geometry.status()) ? kMalformedKey : kBeyondKey,
+                  PayloadOf(kEverywhere));
     }
-    if (!geometry.ok()) return;
     Box box = BoxOf(geometry->shape);
-    const Axes axes = geometry->notation.system.axes;
-    if (axes == Axes::kLatitudeLongitude && QR_MUTANT("axes-not-swapped")) {
+    const ReferenceSystem& system = geometry->notation.system;
+    if (system.axes == Axes::kLatitudeLongitude && QR_MUTANT("axes-not-swapped")) {
       box = {box.min_y, box.min_x, box.max_y, box.max_x};
     }
     if (box.empty()) return post(kEmptyKey, Payload{});
+    if (!system.geographic()) {
+      if (!NeedsProjection(system)) return post(kOtherSystemKey, PayloadOf(box));
+      box = CoverInDegrees(system, box);
+    }
     const Payload payload = PayloadOf(box);
-    if (axes == Axes::kOther) return post(kOtherSystemKey, payload);
     if (!kWorld.Covers(box)) return post(kBeyondKey, payload);
     for (const Cell& cell : FirstCells(payload)) post(cell.Key(), payload);
   }

@@ -10,6 +10,7 @@
 #include "core/geo/distance_bounds.h"
 #include "core/geo/literal.h"
 #include "core/geo/measures.h"
+#include "core/geo/projection.h"
 #include "core/geo/relations.h"
 
 namespace quadraft::geo {
@@ -24,6 +25,12 @@ constexpr size_t kRoundMax = 4096;
 const Relation* RelationOfIri(std::string_view iri) {
   if (!iri.starts_with(kFunctionNamespace)) return nullptr;
   return FindRelation(iri.substr(kFunctionNamespace.size()));
+}
+
+// Returns a box in CRS84 around a figure whose system NeedsProjection.
+Box CoverOf(const Figure& figure) {
+  const Box cover = CoverInDegrees(figure.system(), figure.box());
+  return kWorld.Covers(cover) ? cover : kWorld;
 }
 
 // Returns the literals whose boxes are kInside, and those of the undecided ones that pass `test`.
@@ -70,6 +77,13 @@ class TestSearch final : public search::Search {
       return FindMatches(
           corpus, indexer_, {.key = kEmptyKey}, [](const Box&) { return Side::kInside; }, kept_,
           test);
+    }
+    if (NeedsProjection(other_.system())) {
+      const Box cover = CoverOf(other_);
+      return FindMatches(
+          corpus, indexer_, {{cover}, kBeyondKey},
+          [&](const Box& box) { return cover.Intersects(box) ? Side::kUnknown : Side::kOutside; },
+          kept_, test);
     }
     const bool geographic = other_.system().geographic();
     const Selection selection =
@@ -135,11 +149,18 @@ class DistanceSearch final : public search::Search {
 
   StatusOr<Hits> Find(search::Corpus& corpus, std::span<const uint64_t>,
                       std::optional<uint64_t> limit) override {
-    const bool measurable = !other_.empty() && CheckMeasurable(other_, SurfaceOf(unit_)).ok();
+    const bool is_projected = NeedsProjection(other_.system());
+    const bool measurable =
+        !other_.empty() && (is_projected || CheckMeasurable(other_, SurfaceOf(unit_)).ok());
     if (!measurable || std::isnan(radius_) || radius_ < 0) return Errors(corpus, {});
-    const DistanceBounds bounds(other_.box(), unit_);
+    // A distance in the plane of a projection may be a little shorter than that on the ellipsoid,
+    // and much longer outside the projection's area of use.
+    Unit longest = unit_;
+    if (is_projected) longest.size *= 1 + 2 * kScaleErrorMax;
+    const DistanceBounds bounds(is_projected ? CoverOf(other_) : other_.box(), longest);
     const Selection selection = {bounds.WindowsWithin(radius_), kBeyondKey};
-    const double nearer = bounds.SurelyNearer(radius_), farther = bounds.SurelyFarther(radius_);
+    const double nearer = is_projected ? 0 : bounds.SurelyNearer(radius_);
+    const double farther = bounds.SurelyFarther(radius_);
     const auto side_of = [&](const Box& box) {
       if (nearest_) return Side::kUnknown;
       if (bounds.Low(box) > farther) return Side::kOutside;

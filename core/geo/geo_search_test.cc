@@ -9,6 +9,7 @@
 #include "core/base/mutant.h"
 #include "core/geo/literal.h"
 #include "core/geo/measures.h"
+#include "core/geo/projection.h"
 #include "core/geo/relations.h"
 #include "core/geo/testing/random_shapes.h"
 #include "core/search/testing/memory_corpus.h"
@@ -76,9 +77,15 @@ class Trial {
     Geometry geometry = {.shape = std::move(shape)};
     geometry.notation.format = static_cast<Format>(random_.Below(6) % 4);
     if (geometry.notation.format == Format::kWkt && random_.OneIn(2)) {
-      constexpr int kCodes[] = {4326, 4326, 4326, 2056, 3857};
-      geometry.notation.system =
-          ReferenceSystem::Named(StrCat("urn:ogc:def:crs:EPSG::", kCodes[random_.Below(5)]));
+      // The EPSG lacks the code 1, and 3031 is true to scale only near the South Pole.
+      constexpr int kCodes[] = {4326, 4326, 4326, 2056, 2056, 3857, 3031, 4258, 32660, 1};
+      ReferenceSystem& system = geometry.notation.system;
+      system = ReferenceSystem::Named(
+          StrCat("urn:ogc:def:crs:EPSG::", kCodes[random_.Below(std::size(kCodes))]));
+      if (random_.OneIn(30)) system = ReferenceSystem::Named("urn:floor-plan");
+      // The others keep their degrees, which lie elsewhere in that system.
+      Shape projected = geometry.shape;
+      if (!random_.OneIn(5) && Transform({}, system, &projected).ok()) geometry.shape = projected;
     }
     return rdf::Term::Literal(*WriteLiteral(geometry), DatatypeOf(geometry.notation.format));
   }

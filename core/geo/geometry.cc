@@ -8,18 +8,22 @@ namespace {
 
 constexpr std::string_view kEpsg = "http://www.opengis.net/def/crs/EPSG/0/";
 
+// By the convention of GML 2, these two forms have the longitude first.
+bool IsShortName(std::string_view name) {
+  return name.starts_with("EPSG:") || name.starts_with("http://www.opengis.net/gml/srs/epsg.xml#");
+}
+
 // Returns the OGC's IRI for the other spellings of a system's name.
 std::string CanonicalName(std::string_view name) {
   const std::string_view code = name.substr(name.find_last_of(":#/") + 1);
   if (name.starts_with("urn:ogc:def:crs:EPSG:") || name.starts_with("urn:x-ogc:def:crs:EPSG:")) {
     return StrCat(kEpsg, code);
   }
-  // By the convention of GML 2, these two forms have the longitude first.
-  if (name.starts_with("EPSG:") || name.starts_with("http://www.opengis.net/gml/srs/epsg.xml#")) {
-    return code == "4326" ? std::string(kCrs84) : StrCat(kEpsg, code);
-  }
+  if (IsShortName(name)) return code == "4326" ? std::string(kCrs84) : StrCat(kEpsg, code);
   std::string iri(name);
   if (name.starts_with("https://www.opengis.net/def/crs/")) iri.erase(4, 1);
+  // The version of the EPSG's database does not change what a code means.
+  if (iri.starts_with("http://www.opengis.net/def/crs/EPSG/")) return StrCat(kEpsg, code);
   const bool of_ogc = iri.starts_with("urn:ogc:def:crs:OGC:") ||
                       iri.starts_with("http://www.opengis.net/def/crs/OGC/");
   return (of_ogc && code == "CRS84") || name == "CRS:84" ? std::string(kCrs84) : iri;
@@ -36,7 +40,7 @@ ReferenceSystem ReferenceSystem::Named(std::string_view name) {
   } else if (iri.starts_with(kEpsg) && (iri.ends_with("/4326") || iri.ends_with("/4979"))) {
     axes = Axes::kLatitudeLongitude;
   }
-  return {std::move(iri), axes};
+  return {std::move(iri), axes, axes == Axes::kOther && IsShortName(name)};
 }
 
 void ForEachPath(const Shape& shape, absl::FunctionRef<void(const Shape& path, bool ring)> visit) {

@@ -83,6 +83,9 @@ struct ReferenceSystem {
   // The IRI is empty if the literal names no system, which means CRS84.
   std::string iri;
   Axes axes = Axes::kLongitudeLatitude;
+  // The system had a short name, under which a literal has the longitude or the easting first.
+  // ParseLiteral puts such positions into the order that the EPSG defines.
+  bool named_east_first = false;
 
   // Also understands URNs and the short forms of GML, and keeps the OGC's IRI in their place.
   static ReferenceSystem Named(std::string_view name);

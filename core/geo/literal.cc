@@ -3,7 +3,9 @@
 #include <array>
 #include <utility>
 
+#include "core/geo/budget.h"
 #include "core/geo/formats.h"
+#include "core/geo/projection.h"
 
 namespace quadraft::geo {
 namespace {
@@ -68,6 +70,7 @@ std::optional<Format> FormatOfDatatype(std::string_view datatype) {
   for (size_t i = 0; i < kFormats.size(); ++i) {
     if (kFormats[i].datatype == datatype) return static_cast<Format>(i);
   }
+  if (datatype == "http://www.openlinksw.com/schemas/virtrdf#Geometry") return Format::kWkt;
   return std::nullopt;
 }
 
@@ -77,10 +80,15 @@ StatusOr<Geometry> ParseLiteral(std::string_view text, Format format) {
   StatusOr<Geometry> geometry = Scanner(text).AtEnd() ? Geometry() : RowOf(format).read(text);
   Status status = geometry.ok() ? CheckShape(&geometry->shape) : geometry.status();
   if (absl::IsInvalidArgument(status))
-    return Annotate(status, StrCat("malformed ", RowOf(format).name));
+    return Budget::Skip(Annotate(status, StrCat("malformed ", RowOf(format).name)));
   QR_RETURN_IF_ERROR(status);
   geometry->notation.format = format;
-  if (geometry->notation.system.axes == Axes::kLatitudeLongitude) SwapAxes(&geometry->shape);
+  const ReferenceSystem& system = geometry->notation.system;
+  const StatusOr<bool> swaps =
+      system.named_east_first ? IsNorthFirst(system) : system.axes == Axes::kLatitudeLongitude;
+  // The positions of an unknown system stay as they are.
+  if (!absl::IsInvalidArgument(swaps.status())) QR_RETURN_IF_ERROR(swaps.status());
+  if (swaps.value_or(false)) SwapAxes(&geometry->shape);
   return geometry;
 }
 
@@ -96,7 +104,9 @@ StatusOr<std::string> WriteLiteral(const Geometry& geometry) {
   const FormatRow& row = RowOf(geometry.notation.format);
   const ReferenceSystem& system = geometry.notation.system;
   if (!row.names_systems && !system.geographic()) {
-    return InvalidArgument(row.name, " cannot have the reference system <", system.iri, ">");
+    Geometry degrees = geometry;
+    QR_RETURN_IF_ERROR(Transform(system, ReferenceSystem(), &degrees.shape));
+    return row.write(degrees);
   }
   if (!row.names_systems || system.axes != Axes::kLatitudeLongitude) return row.write(geometry);
   Geometry swapped = geometry;

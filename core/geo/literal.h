@@ -24,8 +24,8 @@ StatusOr<Geometry> ParseLiteral(std::string_view text, Format format);
 // Also returns InvalidArgument for a term that is not a geometry literal.
 StatusOr<Geometry> ParseTerm(const rdf::TermView& term);
 
-// Writes the geometry in its notation. Only WKT keeps measures. Returns InvalidArgument for GeoJSON
-// and KML unless the system is geographic.
+// Writes the geometry in its notation. Only WKT keeps measures. GeoJSON and KML are always in
+// CRS84, so for them it also returns the errors of a transformation (projection.h).
 StatusOr<std::string> WriteLiteral(const Geometry& geometry);
 
 }  // namespace quadraft::geo

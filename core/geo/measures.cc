@@ -5,6 +5,8 @@
 #include <GeographicLib/PolygonArea.hpp>
 #include <cmath>
 
+#include "core/geo/budget.h"
+#include "core/geo/projection.h"
 #include "core/geo/relations.h"
 
 namespace quadraft::geo {
@@ -93,42 +95,70 @@ Status CheckLengthUnit(const Unit& unit) {
   return InvalidArgument("a unit of area cannot measure a length");
 }
 
-}  // namespace
-
-Status CheckMeasurable(const Figure& figure, Surface surface) {
-  if (!figure.system().geographic()) {
-    return InvalidArgument("only geometries in CRS84 or EPSG:4326 can be measured, not those in <",
-                           figure.system().iri, ">");
-  }
-  if (surface == Surface::kPlane || kMeasurableBox.Covers(figure.box())) return OkStatus();
-  return InvalidArgument(
-      "a geometry has a latitude beyond 90 degrees or a longitude beyond 360; check the order of "
-      "its axes");
-}
-
-StatusOr<double> Distance(Figure& a, Figure& b, const Unit& unit, WorkCounter count) {
-  const Surface surface = SurfaceOf(unit);
-  QR_RETURN_IF_ERROR(CheckLengthUnit(unit));
-  QR_RETURN_IF_ERROR(CheckMeasurable(a, surface));
-  QR_RETURN_IF_ERROR(CheckMeasurable(b, surface));
+// The result is in metres on the ellipsoid, and in the units of the axes in the plane.
+StatusOr<double> DistanceOn(Surface surface, Figure& a, Figure& b, WorkCounter count) {
   QR_RETURN_IF_ERROR(CheckPair(a, b, kVerticesMax, "a distance"));
   if (a.empty() || b.empty()) return InvalidArgument("an empty geometry has no distance");
   QR_RETURN_IF_ERROR(count(kWorkPerGeodesic));
   if (a.shape().type == Type::kPoint && b.shape().type == Type::kPoint) {
-    return Separation(a.shape().positions[0], b.shape().positions[0], surface) / unit.size;
+    return Separation(a.shape().positions[0], b.shape().positions[0], surface);
   }
   QR_ASSIGN_OR_RETURN(const bool contact, InContact(a, b, surface));
   if (contact) return 0.0;
   QR_ASSIGN_OR_RETURN(const Outline* const first, a.OutlineOn(surface));
   QR_ASSIGN_OR_RETURN(const Outline* const second, b.OutlineOn(surface));
   QR_ASSIGN_OR_RETURN(const auto nearest, first->Nearest(*second, count));
-  return Separation(nearest.first, nearest.second, surface) / unit.size;
+  return Separation(nearest.first, nearest.second, surface);
+}
+
+}  // namespace
+
+StatusOr<double> UnitOfPlane(const Figure& figure, const Unit& unit) {
+  return unit.kind == Unit::Kind::kAngle ? 0.0 : MetresPerUnit(figure.system());
+}
+
+Status CheckMeasurable(const Figure& figure, Surface surface) {
+  if (!figure.system().geographic()) {
+    return InvalidArgument("a geometry in <", figure.system().iri,
+                           "> must be transformed before it is measured in degrees");
+  }
+  if (surface == Surface::kPlane || kMeasurableBox.Covers(figure.box())) return OkStatus();
+  return Budget::Skip(InvalidArgument(
+      "a geometry has a latitude beyond 90 degrees or a longitude beyond 360; check the order of "
+      "its axes"));
+}
+
+StatusOr<double> Distance(Figure& a, Figure& b, const Unit& unit, WorkCounter count) {
+  QR_RETURN_IF_ERROR(CheckLengthUnit(unit));
+  QR_ASSIGN_OR_RETURN(const double plane_unit,
+                      a.system().Matches(b.system()) ? UnitOfPlane(a, unit) : 0.0);
+  if (plane_unit > 0) {
+    QR_ASSIGN_OR_RETURN(const double distance, DistanceOn(Surface::kPlane, a, b, count));
+    return distance * plane_unit / unit.size;
+  }
+  // Edges take other ways on the ellipsoid than in the plane of the topological tests.
+  if (NeedsProjection(a.system()) && a.system().Matches(b.system())) {
+    QR_ASSIGN_OR_RETURN(const bool contact, InContact(a, b, Surface::kPlane));
+    if (contact) return 0.0;
+  }
+  const Surface surface = SurfaceOf(unit);
+  QR_ASSIGN_OR_RETURN(Figure* const first, a.Geographic());
+  QR_ASSIGN_OR_RETURN(Figure* const second, b.Geographic());
+  QR_RETURN_IF_ERROR(CheckMeasurable(*first, surface));
+  QR_RETURN_IF_ERROR(CheckMeasurable(*second, surface));
+  QR_ASSIGN_OR_RETURN(const double distance, DistanceOn(surface, *first, *second, count));
+  return distance / unit.size;
 }
 
 StatusOr<double> Length(const Figure& figure, const Unit& unit, WorkCounter count) {
-  const Surface surface = SurfaceOf(unit);
   QR_RETURN_IF_ERROR(CheckLengthUnit(unit));
-  QR_RETURN_IF_ERROR(CheckMeasurable(figure, surface));
+  QR_ASSIGN_OR_RETURN(const double plane_unit, UnitOfPlane(figure, unit));
+  if (plane_unit == 0 && !figure.system().geographic()) {
+    QR_ASSIGN_OR_RETURN(Geometry degrees, InDegrees(figure.geometry()));
+    return Length(Figure(std::move(degrees)), unit, count);
+  }
+  const Surface surface = plane_unit > 0 ? Surface::kPlane : SurfaceOf(unit);
+  if (plane_unit == 0) QR_RETURN_IF_ERROR(CheckMeasurable(figure, surface));
   double sum = 0;
   Status status;
   ForEachPath(figure.shape(), [&](const Shape& path, bool) {
@@ -138,14 +168,18 @@ StatusOr<double> Length(const Figure& figure, const Unit& unit, WorkCounter coun
     });
   });
   QR_RETURN_IF_ERROR(status);
-  return sum / unit.size;
+  return (plane_unit > 0 ? sum * plane_unit : sum) / unit.size;
 }
 
 StatusOr<double> Area(Figure& figure, const Unit& unit, WorkCounter count) {
-  QR_RETURN_IF_ERROR(CheckMeasurable(figure, SurfaceOf(unit)));
+  QR_ASSIGN_OR_RETURN(const double plane_unit, UnitOfPlane(figure, unit));
+  const Surface surface = plane_unit > 0 ? Surface::kPlane : SurfaceOf(unit);
+  QR_ASSIGN_OR_RETURN(Figure* const measured, plane_unit > 0 ? &figure : figure.Geographic());
+  if (plane_unit == 0) QR_RETURN_IF_ERROR(CheckMeasurable(*measured, surface));
   if (DimensionOf(figure.shape()) < 2) return 0.0;
-  QR_ASSIGN_OR_RETURN(const Shape* const valid, figure.ValidShape());
-  QR_ASSIGN_OR_RETURN(const double area, AreaOfShape(*valid, SurfaceOf(unit), count));
+  QR_ASSIGN_OR_RETURN(const Shape* const valid, measured->ValidShape());
+  QR_ASSIGN_OR_RETURN(double area, AreaOfShape(*valid, surface, count));
+  if (plane_unit > 0) area *= plane_unit * plane_unit;
   return area / (unit.kind == Unit::Kind::kArea ? unit.size : unit.size * unit.size);
 }
 

@@ -1,5 +1,6 @@
 // Distances, lengths and areas. A unit of length or area measures on the WGS 84 ellipsoid, and an
-// angle measures in the plane of longitude and latitude.
+// angle measures in the plane of longitude and latitude. Only figures of one projection that is
+// true to scale (projection.h) are measured in its own plane, as surveyors and PostGIS do.
 //
 // All return InvalidArgument for a unit of the wrong kind, and the errors of CheckMeasurable.
 #ifndef QUADRAFT_CORE_GEO_MEASURES_H_
@@ -16,6 +17,10 @@ inline constexpr Box kMeasurableBox = {-360, -90, 360, 90};
 inline Surface SurfaceOf(const Unit& unit) {
   return unit.kind == Unit::Kind::kAngle ? Surface::kPlane : Surface::kEllipsoid;
 }
+
+// Returns the metres in a unit of the figure's axes if `unit` measures in the plane of its
+// projection, and otherwise 0.
+StatusOr<double> UnitOfPlane(const Figure& figure, const Unit& unit);
 
 // Returns InvalidArgument unless the system is geographic and the positions lie on the surface.
 Status CheckMeasurable(const Figure& figure, Surface surface);

@@ -116,7 +116,9 @@ std::optional<bool> HoldsInside(const Relation& relation, bool inner_first) {
   return holds;
 }
 
-StatusOr<bool> Holds(const Relation& relation, Figure& a, Figure& b) {
+StatusOr<bool> Holds(const Relation& relation, Figure& first, Figure& second) {
+  QR_ASSIGN_OR_RETURN(const auto pair, InOneSystem(first, second));
+  Figure &a = *pair.first, &b = *pair.second;
   QR_RETURN_IF_ERROR(CheckPair(a, b, kVerticesMax, kTestName));
   if (a.empty() || b.empty()) {
     return relation.kind == RelationKind::kDisjoint ||
@@ -134,11 +136,12 @@ StatusOr<bool> Relates(Figure& a, Figure& b, std::string_view pattern) {
       pattern.find_first_not_of("TFtf*012") != std::string_view::npos) {
     return InvalidArgument("a DE-9IM pattern has nine of the characters T, F, *, 0, 1 and 2");
   }
-  QR_RETURN_IF_ERROR(CheckPair(a, b, kVerticesMax, kTestName));
+  QR_ASSIGN_OR_RETURN(const auto pair, InOneSystem(a, b));
+  QR_RETURN_IF_ERROR(CheckPair(*pair.first, *pair.second, kVerticesMax, kTestName));
   std::string upper(pattern);
   std::ranges::replace(upper, 't', 'T');
   std::ranges::replace(upper, 'f', 'F');
-  QR_ASSIGN_OR_RETURN(const std::string matrix, MatrixOf(a, b));
+  QR_ASSIGN_OR_RETURN(const std::string matrix, MatrixOf(*pair.first, *pair.second));
   return MatchesPattern(matrix, upper);
 }
 

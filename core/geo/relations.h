@@ -72,9 +72,10 @@ bool HoldsApart(const Relation& relation);
 // depends on its dimension. `inner_first` says that it is the first argument.
 std::optional<bool> HoldsInside(const Relation& relation, bool inner_first);
 
-// Both return the errors of CheckPair, and InvalidArgument if GEOS fails or the pattern is not nine
+// Both compare figures of different systems in CRS84.
+// They return the errors of CheckPair, and InvalidArgument if GEOS fails or the pattern is not nine
 // of the characters T, F, *, 0, 1 and 2.
-StatusOr<bool> Holds(const Relation& relation, Figure& a, Figure& b);
+StatusOr<bool> Holds(const Relation& relation, Figure& first, Figure& second);
 StatusOr<bool> Relates(Figure& a, Figure& b, std::string_view pattern);
 
 }  // namespace quadraft::geo

@@ -38,7 +38,11 @@ class WktReader {
   explicit WktReader(std::string_view text) : in_(text) {}
 
   StatusOr<Geometry> Read() && {
-    if (in_.Accept('<')) QR_RETURN_IF_ERROR(ReadSystem());
+    if (in_.Accept('<')) {
+      QR_RETURN_IF_ERROR(ReadSystem());
+    } else if (AcceptWord("SRID")) {
+      QR_RETURN_IF_ERROR(ReadSrid());
+    }
     if (!in_.AtEnd()) QR_RETURN_IF_ERROR(ReadTagged(&geometry_.shape, 0));
     if (!in_.AtEnd()) return in_.Unexpected("the end");
     return std::move(geometry_);
@@ -52,6 +56,18 @@ class WktReader {
       return in_.Unexpected("the IRI of a reference system and '>'");
     }
     geometry_.notation.system = ReferenceSystem::Named(rest.substr(0, end));
+    in_.MoveTo(in_.offset() + end + 1);
+    return OkStatus();
+  }
+
+  // Reads the rest of "SRID=4326;", with which PostGIS names a system.
+  Status ReadSrid() {
+    const bool has_code = in_.Accept('=');
+    const std::string_view rest = in_.rest();
+    const size_t end = rest.find_first_not_of("0123456789");
+    if (!has_code || end == 0 || end == std::string_view::npos || rest[end] != ';')
+      return in_.Unexpected("'=', the code of a reference system and ';'");
+    geometry_.notation.system = ReferenceSystem::Named(StrCat("EPSG:", rest.substr(0, end)));
     in_.MoveTo(in_.offset() + end + 1);
     return OkStatus();
   }

@@ -467,6 +467,8 @@ Status JoinAttempt::TakeReply(const ShardMessage& message, GatherCounts* counts)
     Stop(State::kLost, StrCat("node ", site.node, " could not fetch its rows"));
     return OkStatus();
   }
+  if (outcome.skipped_geometry && options_.limits.skipped_geometry != nullptr)
+    *options_.limits.skipped_geometry = true;
   QR_ASSIGN_OR_RETURN(StepReply reply, DecodeStepReply(outcome.page));
   Exchange::Unit& unit = runs_[active_].sites[number];
   unit.time += outcome.time;

@@ -159,6 +159,7 @@ Task<StatusOr<std::string>> JoinSite::RunStep(std::string question, QueryLimits 
   if (!steps_.contains(request.step)) steps_[request.step].reset(new Step{data_, limits.clock});
   const std::shared_ptr<Step> step = call->step = steps_[request.step];
   call->limits = std::move(limits);
+  call->limits.skipped_geometry = skipped_geometry_;
 
   const Status fetched = co_await Run(call);
   FragmentReply reply{.kind = FragmentReply::Kind::kLost, .time = std::exchange(step->time, {})};
@@ -173,6 +174,7 @@ Task<StatusOr<std::string>> JoinSite::RunStep(std::string question, QueryLimits 
     if (call->reply.paused && request.works_ahead) WorkAhead(step, request.pause_bytes);
     reply.kind = FragmentReply::Kind::kLastRows;
     reply.page = EncodeStepReply(call->reply);
+    reply.skipped_geometry = *skipped_geometry_ && !call->limits.has_older_nodes;
   }
   last_reply_ = EncodeFragmentReply(reply);
   co_return last_reply_;

@@ -61,6 +61,8 @@ class JoinSite : public std::enable_shared_from_this<JoinSite> {
   std::map<Hash128, std::shared_ptr<TextJob>> text_jobs_;
   uint64_t next_sequence_ = 0;
   std::string last_reply_;
+  const std::shared_ptr<std::atomic<bool>> skipped_geometry_ =
+      std::make_shared<std::atomic<bool>>();
 };
 
 }  // namespace quadraft::sparql

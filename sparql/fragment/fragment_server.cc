@@ -87,6 +87,7 @@ class FragmentServer::Run {
               const QueryLimits& limits) {
     view_ = std::move(view);
     limits_ = limits;
+    limits_.skipped_geometry = std::make_shared<std::atomic<bool>>();
     follows_ = fragment_.follows_edges;
     if (!fragment_.key_column) return Start({});
     QR_ASSIGN_OR_RETURN(std::vector<rdf::Term> terms, DecodeKeys(keys));
@@ -101,7 +102,8 @@ class FragmentServer::Run {
     }
     FragmentReply reply{.kind = ended_ ? ReplyKind::kLastRows : ReplyKind::kMoreRows,
                         .rows = page.rows(),
-                        .page = page.Finish()};
+                        .page = page.Finish(),
+                        .skipped_geometry = *limits_.skipped_geometry && !limits_.has_older_nodes};
     QR_RETURN_IF_ERROR(CheckPageSize(reply.page));
     return reply;
   }
@@ -211,7 +213,8 @@ StatusOr<std::string> FragmentServer::Answer(std::string_view bytes, const Query
   QR_RETURN_IF_ERROR(reply.status());
   next_page_ = request.page + 1;
   if (reply->kind == ReplyKind::kMoreRows) reply->run = run_id_;
-  if (reply->kind == ReplyKind::kLastRows) reply->version = version_;
+  // Rows without a version are not cached, so a repeated query gets its warning again.
+  if (reply->kind == ReplyKind::kLastRows && !reply->skipped_geometry) reply->version = version_;
   if (limits.clock != nullptr) reply->time = limits.clock->Now() - begun;
   last_request_ = fingerprint;
   last_reply_ = EncodeFragmentReply(*reply);

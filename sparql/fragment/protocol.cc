@@ -159,6 +159,7 @@ std::string EncodeFragmentReply(const FragmentReply& reply) {
   PutVarint(&out, reply.rows);
   PutLengthPrefixed(&out, reply.page);
   if (reply.kind == FragmentReply::Kind::kFailed) PutError(&out, reply.error);
+  if (reply.skipped_geometry) PutVarint(&out, 1);
   return out;
 }
 
@@ -171,6 +172,7 @@ StatusOr<FragmentReply> DecodeFragmentReply(std::string_view bytes) {
                       .rows = in.Number(),
                       .page = std::string(in.Bytes())};
   if (reply.kind == FragmentReply::Kind::kFailed) reply.error = GetError(&in);
+  if (!in.ended()) in.Require(reply.skipped_geometry = in.Flag());
   if (!in.ended())
     return DataLoss("a reply of ", bytes.size(), " bytes from a fragment is malformed");
   return reply;

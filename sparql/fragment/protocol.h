@@ -83,6 +83,8 @@ struct FragmentReply {
   uint64_t rows = 0;
   std::string page;
   Status error;
+  // This is QueryLimits::skipped_geometry of the run. Nodes before wire version 17 refuse it.
+  bool skipped_geometry = false;
 };
 
 // Equal bytes stand for equal rows from equal quads.

@@ -13,7 +13,9 @@ namespace quadraft::sparql {
 
 class GeoBudget final : public geo::Budget {
  public:
-  explicit GeoBudget(ExecContext* context) : context_(context), charge_(context) {}
+  explicit GeoBudget(ExecContext* context) : context_(context), charge_(context) {
+    skipped_ = context->limits().skipped_geometry.get();
+  }
 
   // Returns the error of the query's limits, if there was one. Otherwise it returns the status of a
   // call, in which it marks a bound of core/geo as one that a retry would meet again.

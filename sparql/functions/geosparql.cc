@@ -7,6 +7,7 @@
 
 #include "core/geo/constructions.h"
 #include "core/geo/measures.h"
+#include "core/geo/projection.h"
 #include "core/geo/relations.h"
 #include "sparql/functions/families.h"
 #include "sparql/functions/figure_cache.h"
@@ -215,7 +216,7 @@ StatusOr<geo::Geometry> Transform(const GeoCall& call) {
   geo::Geometry geometry = call.geometry();
   geo::Notation& notation = geometry.notation;
   notation.system = geo::ReferenceSystem::Named(name);
-  if (!notation.system.Matches(call.first().system())) return GeoCall::Wrong();
+  QR_RETURN_IF_ERROR(geo::Transform(call.first().system(), notation.system, &geometry.shape));
   // GeoJSON and KML cannot name a system.
   if (notation.format != geo::Format::kGml && notation.system.iri != geo::kCrs84) {
     notation.format = geo::Format::kWkt;
@@ -241,7 +242,10 @@ bool HasMeasures(const GeoCall& call) { return call.geometry().has_m; }
 template <double geo::Box::* kSide>
 StatusOr<double> SideOfBox(const GeoCall& call) {
   if (call.first().empty()) return GeoCall::Wrong();
-  return call.first().box().*kSide;
+  const geo::Box& box = call.first().box();
+  const geo::ReferenceSystem& system = call.first().system();
+  const bool is_turned = geo::NeedsProjection(system) && geo::IsNorthFirst(system).value_or(false);
+  return (is_turned ? geo::Box{box.min_y, box.min_x, box.max_y, box.max_x} : box).*kSide;
 }
 
 template <bool kHighest>

@@ -110,6 +110,8 @@ std::string Exchange::FirstRequest(Pending* pending) {
   if (options_.cache != nullptr) {
     std::string shards = StrCat(pending->unit.report.id);
     for (const uint64_t id : pending->unit.further_shards) StrAppend(&shards, ",", id);
+    // An older program may have given other rows for the same data.
+    if (options_.limits.has_older_nodes) shards += " older";
     pending->cache_key = Fingerprint(StrCat(shards, " ", fragment_, request.keys));
     pending->cached = options_.cache->Find(pending->cache_key);
     if (pending->cached != nullptr) request.cached_version = pending->cached->version;
@@ -150,6 +152,8 @@ Status Exchange::TakeReply(const ShardMessage& message, Pending* pending, Gather
     return OkStatus();
   }
   if (reply.kind == Kind::kFailed) return reply.error;
+  if (reply.skipped_geometry && options_.limits.skipped_geometry != nullptr)
+    *options_.limits.skipped_geometry = true;
   if (reply.kind == Kind::kLost) {
     ++counts->restarts;
     return Restart(pending);

@@ -4,7 +4,9 @@
 #include <cmath>
 #include <utility>
 
+#include "absl/strings/str_format.h"
 #include "core/base/mutant.h"
+#include "core/geo/units.h"
 #include "core/search/kinds.h"
 #include "sparql/algebra/clone.h"
 #include "sparql/functions/geo_budget.h"
@@ -17,6 +19,9 @@ namespace {
 
 constexpr std::string_view kKilometre = "http://www.opengis.net/def/uom/OGC/1.0/kilometre";
 constexpr double kLatitudeMax = 90, kLongitudeMax = 180;
+constexpr double kMetresPerLatitudeMin = 110'500;
+// An xsd:float is compared by its binary value, but placed by its digits, which differ by less.
+constexpr double kBandMargin = 1e-4;
 
 rdf::Term GeoIri(std::string_view name) { return rdf::Term::Iri(StrCat(kGeoNamespace, name)); }
 
@@ -114,6 +119,40 @@ OwnedExpression BoxOf(std::span<const VarOrTerm> corners) {
                  WktOf("MULTIPOLYGON(((# #,180 #,180 #,# #,# #)),((# #,-180 #,-180 #,# #,# #)))",
                        std::array{west, south, south, north, west, north, west, south, east, south,
                                   south, north, east, north, east, south}));
+}
+
+// Returns the least and the greatest latitude of a match, if the arguments are constants.
+std::optional<std::array<double, 2>> LatitudesOf(SearchForm form,
+                                                 std::span<const VarOrTerm> arguments) {
+  const auto* const first = std::get_if<rdf::Term>(arguments.data());
+  const auto* const third = std::get_if<rdf::Term>(&arguments[2]);
+  if (first == nullptr || third == nullptr) return std::nullopt;
+  const double one = ValueFromTerm(*first).AsDouble(), other = ValueFromTerm(*third).AsDouble();
+  if (form != SearchForm::kCircle)
+    return std::array{std::min(one, other) - kBandMargin, std::max(one, other) + kBandMargin};
+  const auto* const name = std::get_if<rdf::Term>(&arguments[3]);
+  const std::optional<geo::Unit> unit = name == nullptr ? std::nullopt : geo::FindUnit(name->value);
+  if (!unit || !std::isfinite(other)) return std::nullopt;
+  const double degrees =
+      other * unit->size / (unit->kind == geo::Unit::Kind::kAngle ? 1 : kMetresPerLatitudeMin);
+  return std::array{one - degrees - kBandMargin, one + degrees + kBandMargin};
+}
+
+// The scan of the latitudes seeks the numbers of the band. Those that are written as text stay.
+OwnedPattern WithinBand(OwnedPattern latitudes, Var north, const std::array<double, 2>& band) {
+  const auto bound = [north](ExpressionKind kind, double degrees) {
+    return NewExpression(
+        kind, NewVariable(north),
+        NewConstant(rdf::Term::Literal(absl::StrFormat("%.17e", degrees), rdf::kXsdDouble)));
+  };
+  OwnedPattern texts =
+      NewFilter(ClonePattern(*latitudes),
+                NewExpression(ExpressionKind::kNot, NewCall("ISNUMERIC", NewVariable(north))));
+  OwnedPattern numbers =
+      NewFilter(std::move(latitudes),
+                NewExpression(ExpressionKind::kAnd, bound(ExpressionKind::kGreaterEqual, band[0]),
+                              bound(ExpressionKind::kLessEqual, band[1])));
+  return NewPattern(PatternKind::kUnion, std::move(numbers), std::move(texts));
 }
 
 // Keeps the first features by `distance`, which may be null, and then by their names.
@@ -229,12 +268,14 @@ StatusOr<OwnedPattern> SearchRewriter::RewriteRelation(const Group& group, size_
 
 // As in Jena, a feature's place is one of its geometries, or its WGS 84 latitude and longitude.
 OwnedPattern SearchRewriter::PlacesOf(const VarOrTerm& feature, Var geometry,
-                                      const Pattern& supplier, const Expression& condition) {
+                                      const Pattern& supplier, const Expression& condition,
+                                      std::optional<std::array<double, 2>> latitudes) {
   const Var holder = NewHiddenVariable(), north = NewHiddenVariable(), east = NewHiddenVariable();
   OwnedPattern shapes = PatternOfTriple({feature, {}, holder, ToGeometry()});
   shapes->triples.push_back({holder, {}, geometry, AnyOf(kSerializations)});
   OwnedPattern points = PatternOfTriple({feature, rdf::Term::Iri(kLatitude), north});
-  points->triples.push_back({feature, rdf::Term::Iri(kLongitude), east});
+  if (latitudes) points = WithinBand(std::move(points), north, *latitudes);
+  points = Conjoin(std::move(points), PatternOfTriple({feature, rdf::Term::Iri(kLongitude), east}));
   points = NewExtension(std::move(points), geometry,
                         WktOf("POINT(# #)", std::array<VarOrTerm, 2>{east, north}));
   OwnedPattern both = NewPattern(PatternKind::kUnion, std::move(shapes), std::move(points));
@@ -275,7 +316,8 @@ StatusOr<OwnedPattern> SearchRewriter::RewriteJenaSearch(Group* group, size_t nu
   const Var* const variable = std::get_if<Var>(&triple.subject);
   // A limit comes before the test of a constant subject.
   const VarOrTerm feature = variable == nullptr && *limit ? NewHiddenVariable() : triple.subject;
-  OwnedPattern places = PlacesOf(feature, geometry, *supplier, *condition);
+  OwnedPattern places =
+      PlacesOf(feature, geometry, *supplier, *condition, LatitudesOf(form, arguments));
   QR_RETURN_IF_ERROR(UseSpatialIndexes(places->children.data()));
   if (!*limit) {
     return DistinctValues(std::move(places),

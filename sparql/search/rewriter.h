@@ -91,7 +91,8 @@ class SearchRewriter {
                                                    Var geometry);
   StatusOr<OwnedPattern> RewriteJenaSearch(Group* group, size_t number, SearchForm form);
   OwnedPattern PlacesOf(const VarOrTerm& feature, Var geometry, const Pattern& supplier,
-                        const Expression& condition);
+                        const Expression& condition,
+                        std::optional<std::array<double, 2>> latitudes);
 
   Status UseSpatialIndexes(OwnedPattern* slot);
   // Returns true if the search makes the conjunct unnecessary.

@@ -1,6 +1,8 @@
 // The spellings of searches, their errors, their plans, and what shards send for them.
 // sim/oracle/search checks answers and scores on generated searches.
 #include <algorithm>
+#include <atomic>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -432,6 +434,56 @@ TEST_F(SearchTest, JenaSearchesFindFeatures) {
                   "a :City }"),
               "bern");
     Index({{.name = "places", .kind = search::IndexKind::kGeo}});
+  }
+}
+
+TEST_F(SearchTest, JenaSearchesTestOnlyTheBandOfLatitudes) {
+  std::string data = ":text wgs:lat '0.5' ; wgs:long '0' . :edge wgs:lat 1 ; wgs:long 1e0 . ";
+  for (int i = 0; i < 2000; ++i)
+    StrAppend(&data, ":p", i, " wgs:lat ", i / 25, ".25 ; wgs:long ", i % 25, " . ");
+  Load(data);
+  EXPECT_EQ(Ask("SELECT ?f { ?f spatial:intersectBox (0 -1 1 1) }"), "edge p0 p1 text");
+  EXPECT_EQ(Ask("SELECT ?f { ?f spatial:nearby (0 0 60) }"), "p0 text");
+  EXPECT_EQ(Ask("SELECT ?f { ?f spatial:nearby (80.25 3 1.01 uom:degree) }"), "p1978");
+  // Only the 26 features of the band get a geometry.
+  EXPECT_THAT(Explain("SELECT ?f { ?f spatial:nearby (0 0 60) }"),
+              testing::ContainsRegex("extend [^\n]* rows 26 "));
+}
+
+TEST_F(SearchTest, SkippedGeometryIsNotedUnlessItIsHidden) {
+  const auto notes = [this](const std::function<void()>& ask) {
+    limits_.skipped_geometry = std::make_shared<std::atomic<bool>>();
+    ask();
+    return limits_.skipped_geometry->load();
+  };
+  constexpr std::string_view kQuery =
+      "SELECT ?s { GRAPH ?g { ?s geo:asWKT ?w } "
+      "FILTER geof:sfEquals(?w, 'POINT(2 1)'^^geo:wktLiteral) }";
+  const auto ask = [&](std::shared_ptr<const store::ReadView> view) {
+    EXPECT_EQ(RowsOf(Drain(StartQuery(Parse(kQuery), view, ResultFormat::kCsv, limits_))), "i2");
+  };
+  std::string readable = "GRAPH :open {";
+  for (int i = 0; i < 500; ++i)
+    StrAppend(&readable, " :i", i, " geo:asWKT 'POINT(", i, "e0 1)'^^geo:wktLiteral .");
+  for (const std::string_view odd : {"POINT(3 3)", "POINT(2", "<urn:mine> POINT(2 1)"}) {
+    Load(StrCat(readable, " } GRAPH :secret { :odd geo:asWKT '", odd, "'^^geo:wktLiteral }"));
+    const bool is_skipped = odd != "POINT(3 3)";
+    const auto view = MemoryView::Dense(quads_);
+    const auth::GraphRights rights({*auth::Grant::Parse("allow read graph urn:open")});
+    limits_.indexes = nullptr;
+    for (int indexed = 0; indexed < 2; ++indexed) {
+      SCOPED_TRACE(StrCat(odd, indexed == 0 ? " without" : " with", " an index"));
+      EXPECT_EQ(notes([&] { ask(view); }), is_skipped);
+      EXPECT_FALSE(notes([&] { ask(store::Restrict(view, rights)); }));
+      const auto ask_shards = [&] {
+        const auto shards = std::make_shared<MemoryShards>(quads_, ShardLayout{.local = 0});
+        EXPECT_EQ(
+            RowsOf(shards->Answer(Parse(kQuery), shards->Options(limits_), ResultFormat::kCsv)),
+            "i2");
+      };
+      EXPECT_EQ(notes(ask_shards), is_skipped);
+      Index({{.name = "places", .kind = search::IndexKind::kGeo}});
+    }
   }
 }
 
