@@ -94,7 +94,7 @@ def main() -> None:
             require(answer == expected, f"{name} has {len(answer) - 1} rows instead of {len(expected) - 1}")
             ratios.append(inferring / plain)
             say(f"{name:6} {len(answer) - 1:6} {plain * 1e6:10.0f} {ratios[-1]:7.1f}")
-        say(f"The geometric mean of the ratios is {statistics.geometric_mean(ratios):.1f}.")
+        say(f"The geometric mean of the ratios is {statistics.geometric_mean(ratios):.1f}, and the worst is {max(ratios):.1f}.")
 
 
 if __name__ == "__main__":
