@@ -181,8 +181,8 @@ constexpr Path kValidationPaths[] = {
     Spec("/ds/shacl", auth::kReadData,
          "Validates a graph against the SHACL shapes in the body, as Fuseki does.",
          {OnPost(ValidateGraph)
-              .With("graph.shacl target skip-rules strict.shacl require-targets")
-              .With("union-default-graph explain @freshness timeout")
+              .With("graph.shacl target skip-rules strict.shacl require-targets "
+                    "union-default-graph explain @freshness timeout")
               .With("Accept-Encoding Quadraft-Transaction").Takes("Shapes")
               .Returns("ValidationReport 412 413 415 @read")}),
 };
