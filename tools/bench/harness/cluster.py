@@ -53,6 +53,15 @@ class Cluster:
         """Returns the nodes that were started and not stopped."""
         return sorted(self.processes)
 
+    def host(self, node: int) -> str:
+        return HOST
+
+    def http_address(self, node: int) -> str:
+        return f"{self.host(node)}:{self.http_ports[node]}"
+
+    def peer_address(self, node: int) -> str:
+        return f"{self.host(node)}:{self.peer_ports[node]}"
+
     def data(self, node: int) -> pathlib.Path:
         return self.folder / f"node{node}"
 
@@ -61,11 +70,11 @@ class Cluster:
 
     def endpoints(self) -> str:
         scheme = "https" if self.authority else "http"
-        return ",".join(f"{scheme}://{HOST}:{self.http_ports[node]}" for node in self.nodes())
+        return ",".join(f"{scheme}://{self.http_address(node)}" for node in self.nodes())
 
     def peer_flags(self, nodes: Iterable[int]) -> list[str]:
         """The addresses are pinned, because a folder from elsewhere remembers other ones."""
-        peers = ",".join(f"{node}={HOST}:{self.peer_ports[node]}" for node in nodes)
+        peers = ",".join(f"{node}={self.peer_address(node)}" for node in nodes)
         return ["--peers", peers, "--pin-peers"]
 
     def spawn(self, node: int, command: list[str]) -> subprocess.Popen[bytes]:
@@ -75,7 +84,7 @@ class Cluster:
     def start(self, node: int) -> None:
         """Starts the node with `self.flags[node]`."""
         command = [self.program, "start", "--node", str(node), "--data", str(self.data(node))]
-        command += ["--http", f"{HOST}:{self.http_ports[node]}", *self.flags[node]]
+        command += ["--http", self.http_address(node), *self.flags[node]]
         self.processes[node] = self.spawn(node, command)
 
     def kill(self, node: int) -> None:
@@ -127,7 +136,7 @@ class Cluster:
         members = self.nodes()
         self.flags[node] = [*self.peer_flags([*members, node]), "--join", *flags]
         self.start(node)
-        path = f"/members?add={node}@{HOST}:{self.peer_ports[node]}"
+        path = f"/members?add={node}@{self.peer_address(node)}"
 
         def add() -> bool:
             answers = (self.call(member, "POST", path) for member in members)
@@ -182,7 +191,7 @@ class Cluster:
         """Returns a client that keeps its connection. The methods below open one for each request."""
         login = {"Authorization": basic_login(self.login)} if self.login else {}
         tls = ssl.create_default_context(cafile=self.authority) if self.authority else None
-        client = Client(self.http_ports[node], login, tls)
+        client = Client(self.http_address(node), login, tls)
         client.name = f"node {node}"
         return client
 

@@ -12,8 +12,8 @@ def digest_of(lines: Iterable[bytes]) -> str:
     return f"{total % (1 << 256):064x}"[:16]
 
 
-def exported_digest(cluster: Cluster, node: int) -> str:
+def exported_digest(cluster: Cluster, node: int, path: str = "/store") -> str:
     headers = {"Accept": "application/n-quads"}
-    with cluster.request(node, "GET", "/store", headers=headers) as export:
+    with cluster.request(node, "GET", path, headers=headers) as export:
         require(export.status == 200, f"the export at node {node} has the status {export.status}")
         return digest_of(export)

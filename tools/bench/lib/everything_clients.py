@@ -1,26 +1,34 @@
-"""The clients of everything_faults.py. Each dataset has a bank, whose tenant has its own token.
+"""The clients of everything_workload.py. Each dataset has a bank, whose tenant has its own token.
 
 A transfer moves money and leaves a receipt. Shapes forbid a negative balance, so the cluster
 refuses some transfers. Every write is sent in a session until its outcome is known.
 """
 
 import collections
-import contextlib
 import dataclasses
 import itertools
 import json
+import logging
 import random
 import ssl
+import threading
 import time
+from collections.abc import Callable
 
-from harness import CONNECTION_ERRORS, NO_ANSWER, QUERY_HEADERS, UPDATE_HEADERS, WAIT_SECONDS, Answer, Client, Failure
+from harness import CONNECTION_ERRORS, NO_ANSWER, QUERY_HEADERS, UPDATE_HEADERS, WAIT_SECONDS, Answer, Client
 from harness import Headers, in_session, insist, require
 
 ACCOUNTS, OPENING_BALANCE = 8, 100
 ATTEMPT_SECONDS, RETRY_SECONDS = 4, 0.1
-TRANSIENT = (NO_ANSWER, 429, 502, 503, 504)
+AVOID_SECONDS = 10
+TRANSIENT = (NO_ANSWER, 429, 502, 503, 504, 507)
+# A read of the past goes back by at most this many transfers.
+PAST_TRANSFERS = 20
+SESSION_WRITES_MAX = 300
 PROLOGUE = """PREFIX : <urn:e:> PREFIX sh: <http://www.w3.org/ns/shacl#>
 PREFIX rdfs: <http://www.w3.org/2000/01/rdf-schema#> PREFIX text: <http://jena.apache.org/text#>
+PREFIX geo: <http://www.opengis.net/ont/geosparql#> PREFIX qr: <urn:quadraft:>
+PREFIX geof: <http://www.opengis.net/def/function/geosparql/>
 """
 # No tenant may read this text, and no file may have it.
 SECRET = "Zq7xW9kPv3Lm"
@@ -30,25 +38,61 @@ OPENING = f"""INSERT DATA {{
   GRAPH :hidden {{ :vault :balance 1 ; :label "paid {SECRET}" }}
   GRAPH <http://rdf4j.org/schema/rdf4j#SHACLShapeGraph> {{
     :Balance sh:targetSubjectsOf :balance ; sh:path :balance ; sh:maxCount 1 ; sh:minInclusive 0 }} }}"""
-# A plain pattern, inference and a search must all find the same receipts.
-RECEIPT_PATTERNS = ("?s :amount []", "?s a :Entry", "?s text:query (:label 'paid' 1000000)")
+INDEXES = {
+    "labels": {"kind": "text", "predicates": ["urn:e:label"]},
+    "places": {"kind": "geo", "predicates": ["urn:e:place"]},
+    "vectors": {"kind": "vector", "predicates": ["urn:e:vector"], "dimensions": 2},
+}
+# Each kind of read must find the same receipts.
+RECEIPT_PATTERNS = {
+    "queries": "?s :amount []",
+    "past": "?s :amount []",
+    "stale": "?s :amount []",
+    "inference": "?s a :Entry",
+    "search": "?s text:query (:label 'paid' 1000000)",
+    "places": "?s :place ?at FILTER geof:sfWithin(?at, 'POLYGON((0 0, 101 0, 101 2, 0 2, 0 0))'^^geo:wktLiteral)",
+    "vectors": "?s qr:nearest (:vector '[1, 1]'^^qr:vector 1000000)",
+}
+
+
+class Servers:
+    """Hands out the servers in turn, but avoids one for a while after it has failed a request."""
+
+    def __init__(self, addresses: Callable[[], list[str]], tls: ssl.SSLContext) -> None:
+        self.addresses, self.tls = addresses, tls
+        self.turns = itertools.count()
+        self.avoided_until: dict[str, float] = {}
+
+    def choose(self) -> str:
+        addresses, now = self.addresses(), time.monotonic()
+        healthy = [one for one in addresses if self.avoided_until.get(one, 0) <= now] or addresses
+        return healthy[next(self.turns) % len(healthy)]
+
+    def avoid(self, address: str, failure: Answer) -> None:
+        logging.info("%s: %d %s", failure.request, failure.status, " ".join(failure.text.split()))
+        self.avoided_until[address] = time.monotonic() + AVOID_SECONDS
 
 
 @dataclasses.dataclass
 class Login:
-    """Sends the requests of one login in one dataset to the proxy."""
+    """Sends the requests of one login in one dataset. Each attempt may take `timeout` seconds."""
 
-    port: int
-    tls: ssl.SSLContext
-    token: str
+    servers: Servers
+    token: str = ""
     dataset: str = ""
+    timeout: float = ATTEMPT_SECONDS
 
     def connect(self) -> Client:
-        return Client(self.port, {"Authorization": f"Bearer {self.token}"}, self.tls, ATTEMPT_SECONDS)
+        return Client(self.servers.choose(), {"Authorization": f"Bearer {self.token}"}, self.servers.tls, self.timeout)
 
     def send(self, method: str, path: str, body: str = "", headers: Headers | None = None) -> Answer:
         with self.connect() as client:
-            return client.attempt(method, f"/{self.dataset}{path}" if self.dataset else path, body, headers)
+            answer = client.attempt(method, f"/{self.dataset}{path}" if self.dataset else path, body, headers)
+        if answer.status in TRANSIENT:
+            answer.request = f"{method} {self.dataset}{path} at {client.name}"
+            self.servers.avoid(client.name, answer)
+            time.sleep(int(answer.headers.get("retry-after", 0)))
+        return answer
 
     def insist(self, method: str, path: str, body: str = "", headers: Headers | None = None) -> Answer:
         return insist(lambda: self.send(method, path, body, headers), TRANSIENT, pause=RETRY_SECONDS)
@@ -67,11 +111,20 @@ class Login:
 class Session:
     def __init__(self, client: Login) -> None:
         self.client = client
-        self.name = json.loads(client.must("POST", "/sessions?enrolled=true").text)["session"]
+        self.register()
+
+    def register(self) -> None:
+        self.name = self.client.must("POST", "/sessions?enrolled=true").json()["session"]
         self.sequence = 0
+
+    def close(self) -> None:
+        self.client.insist("DELETE", f"/sessions/{self.name}")
 
     def write(self, path: str, body: str = "") -> Answer:
         """Returns the outcome that the session keeps."""
+        if self.sequence == SESSION_WRITES_MAX:
+            self.close()
+            self.register()
         self.sequence += 1
         headers = in_session(self.name, self.sequence)
         deadline = time.monotonic() + WAIT_SECONDS
@@ -94,7 +147,12 @@ class Bank:
         self.numbers = itertools.count()
         # The payer, the payee and the amount of each receipt that was ever sent.
         self.sent: dict[str, tuple[str, str, int]] = {}
+        # The timestamps of the acknowledged receipts that are not closed.
         self.committed: dict[str, int] = {}
+        # These receipts may be deleted, because `opening` includes their amounts.
+        self.closed: set[str] = set()
+        self.opening = collections.Counter({f"urn:e:a{n}": OPENING_BALANCE for n in range(ACCOUNTS)})
+        self.reading = threading.Lock()
         self.refused: set[str] = set()
         self.mirror: set[str] = set()
         self.cursor = ""
@@ -106,7 +164,8 @@ class Bank:
         balances = f"<{payer}> :balance ?a . <{payee}> :balance ?b"
         change = f"""{PROLOGUE} WITH :bank DELETE {{ {balances} }}
             INSERT {{ <{payer}> :balance ?c . <{payee}> :balance ?d .
-              <{receipt}> a :Payment ; :amount {amount} ; :label "paid" }}
+              <{receipt}> a :Payment ; :amount {amount} ; :label "paid" ;
+                :place "POINT({amount} 1)"^^geo:wktLiteral ; :vector "[{amount}, 1]"^^qr:vector }}
             WHERE {{ READ BIND(?a - {amount} AS ?c) BIND(?b + {amount} AS ?d) }}"""
         kind = draw.choice(("sessions", "transactions"))
         if kind == "sessions":
@@ -134,13 +193,26 @@ class Bank:
         self.tenant.send("DELETE", f"/transactions/{name}")
         return reply
 
+    def close_receipts(self, kept: int) -> list[str]:
+        """Closes all but the newest receipts, and returns them for the caller to delete."""
+        assert kept >= PAST_TRANSFERS
+        with self.reading:
+            committed = dict(self.committed)
+            receipts = sorted(committed, key=committed.__getitem__)[:-kept]
+            for receipt in receipts:
+                payer, payee, amount = self.sent.pop(receipt)
+                self.opening.update({payer: -amount, payee: amount})
+                del self.committed[receipt]
+            self.closed.update(receipts)
+        return receipts
+
     def check_state(self, rows: list[list[str]], certain: set[str]) -> set[str]:
         """The balances must follow from the receipts, which are returned."""
-        receipts = {subject for subject, balance in rows if not balance}
+        receipts = {subject for subject, balance in rows if not balance} - self.closed
         require(certain <= receipts, f"acknowledged receipts are missing: {certain - receipts}")
         wrong = (receipts - set(self.sent)) | (receipts & self.refused)
         require(not wrong, f"these were refused or never sent: {wrong}")
-        expected = collections.Counter({f"urn:e:a{n}": OPENING_BALANCE for n in range(ACCOUNTS)})
+        expected = self.opening.copy()
         for payer, payee, amount in map(self.sent.__getitem__, receipts):
             expected.update({payer: -amount, payee: amount})
         found = sorted((subject, int(balance)) for subject, balance in rows if balance)
@@ -149,13 +221,17 @@ class Bank:
         return receipts
 
     def read(self, draw: random.Random) -> str:
-        committed = dict(self.committed)
-        kind = draw.choice(("queries", "inference", "search", "past", "stale"))
-        pattern = RECEIPT_PATTERNS[{"inference": 1, "search": 2}.get(kind, 0)]
+        kind = draw.choice(list(RECEIPT_PATTERNS))
+        with self.reading:
+            self.check_read(kind, draw)
+        return kind
+
+    def check_read(self, kind: str, draw: random.Random) -> None:
+        committed, pattern = dict(self.committed), RECEIPT_PATTERNS[kind]
         at = max(committed.values(), default=0)
         parameters = ""
         if kind == "past" and committed:
-            at = draw.choice(list(committed.values())[-20:])
+            at = draw.choice(sorted(committed.values())[-PAST_TRANSFERS:])
             parameters = f"at={at}"
         if kind == "stale" and committed:
             parameters = f"max-staleness=2000&after={at}"
@@ -164,7 +240,6 @@ class Bank:
         earlier = {receipt for receipt, timestamp in committed.items() if timestamp <= at}
         receipts = self.check_state(self.tenant.select(query, parameters).rows(), earlier)
         require(receipts & set(committed) == earlier, f"a read at {at} has later receipts")
-        return kind
 
     def follow_feed(self) -> str:
         start = f"since={self.cursor}" if self.cursor else "initial=true"
@@ -179,15 +254,32 @@ class Bank:
         self.cursor = page.headers["quadraft-cursor"]
         return "feed"
 
+    def open_live_query(self) -> str:
+        return "live" if self.check_live_answers(1) else ""
+
     def follow_live_query(self) -> str:
+        """Waits for a change of the answer, which comes only after another client's transfer."""
+        return "live changes" if self.check_live_answers(2) else ""
+
+    def check_live_answers(self, wanted: int) -> bool:
         query = PROLOGUE + "SELECT (SUM(?b) AS ?sum) (SUM(?b * ?b) AS ?x) { GRAPH ?g { ?s :balance ?b } }"
         headers = QUERY_HEADERS | {"Accept": "text/event-stream"}
-        with contextlib.suppress(*CONNECTION_ERRORS), self.tenant.connect() as client:
-            with client.request("POST", f"/{self.tenant.dataset}/sparql", query, headers) as stream:
+        client, path, answers = self.tenant.connect(), f"/{self.tenant.dataset}/sparql", 0
+        failure = Answer(NO_ANSWER, "", request=f"a live query at {client.name}")
+        try:
+            with client, client.request("POST", path, query, headers) as stream:
+                failure.status = NO_ANSWER if stream.status == 200 else stream.status
                 for line in stream:
-                    if line.startswith(b"data:") and b'"added"' in line:
-                        totals = [int(row["sum"]["value"]) for row in json.loads(line[5:])["added"]]
-                        if totals != [ACCOUNTS * OPENING_BALANCE]:
-                            raise Failure(f"a live query has the totals {totals}")
-                        return "live"
-        return ""
+                    event = json.loads(line[5:]) if line.startswith(b"data:") else {}
+                    if "added" in event or "results" in event:
+                        rows = event["added"] if "added" in event else event["results"]["bindings"]
+                        totals = [int(row["sum"]["value"]) for row in rows]
+                        require(totals == [ACCOUNTS * OPENING_BALANCE], f"a live query has the totals {totals}")
+                        if (answers := answers + 1) == wanted:
+                            return True
+                    failure.text += line.decode()
+        except CONNECTION_ERRORS as error:
+            failure.text += repr(error)
+        if answers == 0:
+            self.tenant.servers.avoid(client.name, failure.must(*TRANSIENT))
+        return False
