@@ -3,6 +3,8 @@
 import math
 from collections.abc import Iterator
 
+from lib.svg import BLUE, ORANGE, line, picture, text
+
 # Each curve has a name, and the requests a second for each number of nodes.
 Curves = dict[str, dict[int, float]]
 
@@ -10,18 +12,9 @@ PANEL_WIDTH, HEIGHT = 320, 340
 LEFT, RIGHT, TOP, BOTTOM = 75, 300, 55, 265
 STROKES = {
     "linear": 'stroke="#888" stroke-dasharray="5 4"',
-    "estimated": 'stroke="#e69f00" stroke-width="2"',
-    "saturated": 'stroke="#0072b2" stroke-width="2"',
+    "estimated": f'stroke="{ORANGE}" stroke-width="2"',
+    "saturated": f'stroke="{BLUE}" stroke-width="2"',
 }
-
-
-def text(x: float, y: float, words: object, anchor: str = "middle") -> str:
-    return f'<text x="{x:.0f}" y="{y:.0f}" text-anchor="{anchor}">{words}</text>'
-
-
-def line(points: list[tuple[float, float]], stroke: str = 'stroke="#ddd"') -> str:
-    path = " ".join(f"{x:.1f},{y:.1f}" for x, y in points)
-    return f'<polyline points="{path}" fill="none" {stroke}/>'
 
 
 def panel(title: str, curves: Curves) -> Iterator[str]:
@@ -51,15 +44,10 @@ def panel(title: str, curves: Curves) -> Iterator[str]:
 
 def plot(panels: dict[str, Curves]) -> str:
     width = PANEL_WIDTH * len(panels)
-    parts = [
-        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {width} {HEIGHT}"',
-        ' font-family="sans-serif" font-size="12">',
-        f'<rect width="{width}" height="{HEIGHT}" fill="white"/>',
-        text(width / 2, 18, "Requests a second of simulated clusters with one core for each node"),
-    ]
+    parts = [text(width / 2, 18, "Requests a second of simulated clusters with one core for each node")]
     for i, (title, curves) in enumerate(panels.items()):
         parts += [f'<g transform="translate({i * PANEL_WIDTH})">', *panel(title, curves), "</g>"]
     for i, (name, stroke) in enumerate(STROKES.items()):
         x, y = width / 2 - 170 + 120 * i, HEIGHT - 16
         parts += [line([(x, y), (x + 28, y)], stroke), text(x + 34, y + 4, name, "start")]
-    return "\n".join([*parts, "</svg>\n"])
+    return picture(width, HEIGHT, parts)

@@ -111,7 +111,8 @@ class Workload:
     def delete_old_receipts(self, kept: int) -> None:
         """Keeps the size of the data, and so the work of each read, from growing."""
         for name, bank in self.banks.items():
-            receipts = bank.close_receipts(kept)
+            if not (receipts := bank.close_receipts(kept)):
+                continue
             values = f"VALUES ?s {{ {' '.join(f'<{receipt}>' for receipt in receipts)} }}"
             if name == "ds":
                 self.await_bookings(receipts, values)

@@ -10,10 +10,13 @@ from harness import Cluster
 NAMESPACE_VARIABLE = "IN_MOUNT_NAMESPACE"
 
 
-def enter_mount_namespace() -> None:
-    """Runs the script again in a mount namespace of its own, unless it is in one already."""
+def enter_mount_namespace(*more_flags: str) -> None:
+    """Runs the script again in a mount namespace of its own, unless it is in one already.
+
+    `more_flags` are the flags of unshare for further namespaces.
+    """
     if NAMESPACE_VARIABLE not in os.environ:
-        unshare = ["unshare", "--mount", *(["--map-root-user"] if os.geteuid() != 0 else [])]
+        unshare = ["unshare", "--mount", *more_flags, *(["--map-root-user"] if os.geteuid() != 0 else [])]
         environment = os.environ | {NAMESPACE_VARIABLE: "1"}
         os.execvpe("unshare", [*unshare, sys.executable, *sys.argv], environment)
 

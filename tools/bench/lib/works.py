@@ -1,0 +1,55 @@
+"""Loads the bibliography of `generate scattered`, and checks queries against a sample of it."""
+
+import collections
+import itertools
+import random
+import subprocess
+
+from harness import Cluster, expect, require
+
+from .everything_clients import Login
+
+SCHEMA = "http://localhost/scattered/schema#"
+TRIPLES_OF_WORK, CITATIONS = 10, 5
+SAMPLE_WORKS_MAX = 20_000
+
+
+def load_works(cluster: Cluster, generate: str, triples: int) -> None:
+    send = [cluster.program, "load", "-", "--syntax", "nt", "--quiet", "-e", cluster.endpoints()]
+    with subprocess.Popen([generate, "scattered", "--triples", str(triples)], stdout=subprocess.PIPE) as source:
+        done = subprocess.run(send, stdin=source.stdout, capture_output=True, text=True, check=False)
+    require(done.returncode == 0 and source.returncode == 0, f"the load has failed: {done.stderr}")
+
+
+class Works:
+    """Knows the triples of the first works. Their IRIs are hashes, so they lie in all shards."""
+
+    def __init__(self, reader: Login, generate: str, triples: int) -> None:
+        self.reader = reader
+        self.properties: dict[str, list[tuple[str, str]]] = collections.defaultdict(list)
+        with subprocess.Popen([generate, "scattered", "--triples", str(triples)], stdout=subprocess.PIPE, text=True) as source:
+            for line in itertools.islice(source.stdout or (), SAMPLE_WORKS_MAX * TRIPLES_OF_WORK):
+                work, predicate, value = line.removesuffix(" .\n").split(" ", 2)
+                self.properties[work].append((predicate, value))
+            source.kill()
+        self.works = list(self.properties)
+
+    def read(self, draw: random.Random) -> str:
+        work, kind = draw.choice(self.works), draw.choice(("by subject", "by object", "two hops"))
+        properties = self.properties[work]
+        if kind == "by subject":
+            known = sorted([predicate[1:-1], plain(value)] for predicate, value in properties)
+            expect(sorted(self.reader.select(f"SELECT ?p ?o {{ {work} ?p ?o }}").rows()), known)
+        elif kind == "by object":
+            predicate, value = draw.choice([pair for pair in properties if pair[0].endswith(("title>", "cites>"))])
+            found = self.reader.select(f"SELECT ?s {{ ?s {predicate} {value} }}").rows()
+            require([work[1:-1]] in found, f"{work} is not among the subjects of {predicate} {value}: {found}")
+        else:
+            titles = self.reader.select(f"SELECT ?title {{ {work} <{SCHEMA}cites>/<{SCHEMA}title> ?title }}").rows()
+            expect(len(titles), CITATIONS)
+        return kind
+
+
+def plain(term: str) -> str:
+    """Returns a term of N-Triples without escapes as it stands in CSV."""
+    return term.split('"')[1] if term.startswith('"') else term[1:-1]
