@@ -37,7 +37,7 @@ from harness import MB, WAIT_SECONDS, ZONES, Arguments, Failure, Workers, report
 from harness import temporary_folder
 from lib.endurance_page import FAULT_COLUMNS, fault_rows, page
 from lib.endurance_record import RESOURCES, Fault, Record, Request
-from lib.everything_clients import RETRY_SECONDS, Login, Servers
+from lib.everything_clients import RETRY_SECONDS, TRANSIENT, Login, Servers
 from lib.everything_workload import FEATURES, Operation, Workload, protection_flags
 from lib.machines import Machines, system
 from lib.small_disks import enter_mount_namespace
@@ -81,8 +81,8 @@ class Run:
         cluster.found(NODES, "--shards", str(SHARDS), "--replicas", "3", *self.flags)
         self.members = cluster.nodes()
         tls = ssl.create_default_context(cafile=cluster.authority)
-        # A client does not know which nodes are down, so it asks all members.
-        servers = Servers(lambda: [cluster.http_address(node) for node in self.members], tls)
+        # A client does not know which nodes are down, so it asks all members. A full disk gives 507.
+        servers = Servers(lambda: [cluster.http_address(node) for node in self.members], tls, (*TRANSIENT, 507))
         self.workload = Workload(cluster, Login(servers, timeout=ATTEMPT_SECONDS))
         load_works(cluster, options.generate, options.triples)
         self.workload.open_banks()

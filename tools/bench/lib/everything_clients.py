@@ -21,7 +21,7 @@ from harness import Headers, in_session, insist, require
 ACCOUNTS, OPENING_BALANCE = 8, 100
 ATTEMPT_SECONDS, RETRY_SECONDS = 4, 0.1
 AVOID_SECONDS = 10
-TRANSIENT = (NO_ANSWER, 429, 502, 503, 504, 507)
+TRANSIENT = (NO_ANSWER, 429, 502, 503, 504)
 # A read of the past goes back by at most this many transfers.
 PAST_TRANSFERS = 20
 SESSION_WRITES_MAX = 300
@@ -56,10 +56,15 @@ RECEIPT_PATTERNS = {
 
 
 class Servers:
-    """Hands out the servers in turn, but avoids one for a while after it has failed a request."""
+    """Hands out the servers in turn, but avoids one for a while after it has failed a request.
 
-    def __init__(self, addresses: Callable[[], list[str]], tls: ssl.SSLContext) -> None:
-        self.addresses, self.tls = addresses, tls
+    Clients retry only the statuses in `transient`, so any other error fails the run.
+    """
+
+    def __init__(
+        self, addresses: Callable[[], list[str]], tls: ssl.SSLContext, transient: tuple[int, ...] = TRANSIENT
+    ) -> None:
+        self.addresses, self.tls, self.transient = addresses, tls, transient
         self.turns = itertools.count()
         self.avoided_until: dict[str, float] = {}
 
@@ -88,14 +93,14 @@ class Login:
     def send(self, method: str, path: str, body: str = "", headers: Headers | None = None) -> Answer:
         with self.connect() as client:
             answer = client.attempt(method, f"/{self.dataset}{path}" if self.dataset else path, body, headers)
-        if answer.status in TRANSIENT:
+        if answer.status in self.servers.transient:
             answer.request = f"{method} {self.dataset}{path} at {client.name}"
             self.servers.avoid(client.name, answer)
             time.sleep(int(answer.headers.get("retry-after", 0)))
         return answer
 
     def insist(self, method: str, path: str, body: str = "", headers: Headers | None = None) -> Answer:
-        return insist(lambda: self.send(method, path, body, headers), TRANSIENT, pause=RETRY_SECONDS)
+        return insist(lambda: self.send(method, path, body, headers), self.servers.transient, pause=RETRY_SECONDS)
 
     def must(self, method: str, path: str, body: str = "", headers: Headers | None = None) -> Answer:
         return self.insist(method, path, body, headers).must()
@@ -175,7 +180,7 @@ class Bank:
         if reply.status == 200:
             self.committed[receipt] = json.loads(reply.text)["log_index"]
             return kind
-        reply.must(409, 410, *TRANSIENT)
+        reply.must(409, 410, *self.tenant.servers.transient)
         self.refused.add(receipt)
         return "shapes" if "violate the shapes" in reply.text else ""
 
@@ -281,5 +286,5 @@ class Bank:
         except CONNECTION_ERRORS as error:
             failure.text += repr(error)
         if answers == 0:
-            self.tenant.servers.avoid(client.name, failure.must(*TRANSIENT))
+            self.tenant.servers.avoid(client.name, failure.must(*self.tenant.servers.transient))
         return False
