@@ -3,6 +3,8 @@
 #   endurance_test.sh SCRIPT FLAG...
 set -euo pipefail
 [ -n "${QUADRAFT_RELEASED_NEWEST:-}" ] || { echo "UNAVAILABLE: the newest released program" && exit 0; }
+# Bazel's PATH lacks the folders with mkfs.ext4 and the other programs for root.
+export PATH=$PATH:/usr/sbin:/sbin
 report=${TEST_UNDECLARED_OUTPUTS_DIR:?}
 "$@" --released "$QUADRAFT_RELEASED_NEWEST" --report "$report" --triples 5000 --minutes 0.5 --interval 4 --rate 1
 # The script is skipped without root.
