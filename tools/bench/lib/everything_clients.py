@@ -20,6 +20,8 @@ from harness import Headers, in_session, insist, require
 
 ACCOUNTS, OPENING_BALANCE = 8, 100
 ATTEMPT_SECONDS, RETRY_SECONDS = 4, 0.1
+# A node waits so long for the node that began a transaction, before it answers in its place.
+RELAY_SECONDS = 6
 AVOID_SECONDS = 10
 TRANSIENT = (NO_ANSWER, 429, 502, 503, 504)
 # A read of the past goes back by at most this many transfers.
@@ -100,7 +102,9 @@ class Login:
         return answer
 
     def insist(self, method: str, path: str, body: str = "", headers: Headers | None = None) -> Answer:
-        return insist(lambda: self.send(method, path, body, headers), self.servers.transient, pause=RETRY_SECONDS)
+        """Later attempts wait longer, because a commit whose node is gone would otherwise never get its answer."""
+        logins = itertools.chain([self], itertools.repeat(dataclasses.replace(self, timeout=self.timeout + RELAY_SECONDS)))
+        return insist(lambda: next(logins).send(method, path, body, headers), self.servers.transient, pause=RETRY_SECONDS)
 
     def must(self, method: str, path: str, body: str = "", headers: Headers | None = None) -> Answer:
         return self.insist(method, path, body, headers).must()
