@@ -28,6 +28,9 @@ inline constexpr std::string_view kRootKey = "c";
 inline constexpr std::string_view kEmptyKey = "e";
 // This is for malformed literals, so that a search can tell whether it has passed over any.
 inline constexpr std::string_view kMalformedKey = "m";
+// The keys of numbers begin with the first, and the second is for texts that resemble a coordinate
+// (coordinates.h).
+inline constexpr std::string_view kCoordinateKey = "n", kMiswrittenKey = "u";
 // This is for the systems that the EPSG does not list. The payload has their own coordinates.
 inline constexpr std::string_view kOtherSystemKey = "o";
 // This is for geometries that leave kWorld, are too large to read, or have no box in CRS84.

@@ -7,6 +7,7 @@
 #include "core/base/mutant.h"
 #include "core/geo/budget.h"
 #include "core/geo/cells.h"
+#include "core/geo/coordinates.h"
 #include "core/geo/geo_search.h"
 #include "core/geo/literal.h"
 #include "core/geo/projection.h"
@@ -16,7 +17,7 @@ namespace quadraft::geo {
 namespace {
 
 // Change this whenever a literal gets other postings, also through a change of a parser.
-constexpr std::string_view kPostingsVersion = "geo 2";
+constexpr std::string_view kPostingsVersion = "geo 3";
 // A cell at this depth is 39 km wide at the equator.
 constexpr int kFirstDepthMax = 5;
 // A cell with more postings hands them down to its children.
@@ -114,9 +115,11 @@ class GeoIndexer final : public search::Indexer {
   explicit GeoIndexer(search::IndexDefinition definition)
       : Indexer(std::move(definition), sizeof(Payload), kPostingsVersion) {}
 
+  bool indexes_numbers() const override { return true; }
+
   void AddPostings(const rdf::TermView& literal, search::PostingSink add) const override {
     const std::optional<Format> format = FormatOfDatatype(literal.datatype);
-    if (!format) return;
+    if (!format) return AddCoordinatePosting(literal.value, add);
     const auto post = [&](std::string_view key, const Payload& payload) {
       add(key, std::string_view(payload.data(), payload.size()));
     };

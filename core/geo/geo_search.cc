@@ -7,6 +7,7 @@
 #include "core/base/mutant.h"
 #include "core/geo/candidates.h"
 #include "core/geo/cells.h"
+#include "core/geo/coordinates.h"
 #include "core/geo/distance_bounds.h"
 #include "core/geo/literal.h"
 #include "core/geo/measures.h"
@@ -274,6 +275,14 @@ StatusOr<std::unique_ptr<search::Search>> NewGeoSearch(const search::Indexer& in
                       request.unit ? UnitOfTerm(rdf::TermView::Of(*request.unit)) : kMetre);
   if (unit.kind == Unit::Kind::kArea) {
     return InvalidArgument("<", request.unit->value, "> is a unit of area, not of distance");
+  }
+  if (request.kind >= GeoRequest::Kind::kLatitudes) {
+    Figure figure(std::move(other));
+    QR_RETURN_IF_ERROR(CheckMeasurable(figure, SurfaceOf(unit)));
+    if (figure.empty() || request.radius < 0) return InvalidArgument("no point is within reach");
+    return NewCoordinateSearch(indexer,
+                               DistanceBounds(figure.box(), unit).WindowsWithin(request.radius),
+                               request.kind == GeoRequest::Kind::kLatitudes);
   }
   return std::unique_ptr<search::Search>(
       std::make_unique<DistanceSearch>(indexer, request, unit, std::move(other)));

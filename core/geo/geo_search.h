@@ -12,6 +12,8 @@
 //   kWithinDistance  0 without a limit. With one it is the distance, and the nearest come.
 //   kNearest         The distance, or NaN where the function is an error. Finding the literals that
 //                    are no geometries takes one pass over all postings.
+//   kLatitudes,      0. The hits are literals that may be this coordinate of a point within the
+//   kLongitudes      radius, so the engine must keep the filter.
 //
 // Find returns ResourceExhausted if a literal that it must read has too many vertices.
 #ifndef QUADRAFT_CORE_GEO_GEO_SEARCH_H_
@@ -37,7 +39,13 @@ bool ImpliesContact(std::string_view function_iri);
 class KeptFigures;
 
 struct GeoRequest {
-  enum class Kind : uint8_t { kTest, kWithinDistance, kNearest } kind = Kind::kTest;
+  enum class Kind : uint8_t {
+    kTest,
+    kWithinDistance,
+    kNearest,
+    kLatitudes,
+    kLongitudes
+  } kind = Kind::kTest;
   // For kTest, this is the IRI of a geof: test for which ImpliesContact holds.
   std::string function;
   // The corpus's literal is the function's first argument.

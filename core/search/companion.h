@@ -89,6 +89,10 @@ class Indexer {
   // literal of another datatype, or a malformed one, has no keys.
   virtual void AddPostings(const rdf::TermView& literal, PostingSink add) const = 0;
 
+  // Returns true if numbers may have postings. The store otherwise passes over those that are held
+  // in their ids.
+  virtual bool indexes_numbers() const { return false; }
+
   // Returns true if the keys of stored postings depend on each other, so that Regroup must run.
   virtual bool regroups() const { return false; }
   // Returns the same postings under new keys, and may add postings whose ids are no literals. The

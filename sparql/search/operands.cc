@@ -9,11 +9,6 @@
 namespace quadraft::sparql {
 namespace {
 
-bool IsEmptyPattern(const Pattern& pattern) {
-  return pattern.kind == PatternKind::kBasic && pattern.triples.empty() &&
-         pattern.hint == JoinHint();
-}
-
 // A hint asks for one plan, so its triples stay together.
 bool IsJoinOfTriples(const Pattern& pattern) {
   if (pattern.kind == PatternKind::kBasic)
@@ -44,45 +39,6 @@ VarSet ScopeOfOperand(const Operand& operand, bool with_graph) {
 }
 
 }  // namespace
-
-OwnedPattern PatternOfTriple(TriplePattern triple) {
-  OwnedPattern basic = NewPattern(PatternKind::kBasic);
-  basic->triples.push_back(std::move(triple));
-  return basic;
-}
-
-OwnedPattern NewExtension(OwnedPattern child, Var variable, OwnedExpression value) {
-  OwnedPattern extension = NewPattern(PatternKind::kExtend, std::move(child));
-  extension->variable = variable;
-  extension->condition = std::move(value);
-  return extension;
-}
-
-OwnedExpression NewConstant(rdf::Term term) {
-  OwnedExpression constant = NewExpression(ExpressionKind::kTerm);
-  constant->term = std::move(term);
-  return constant;
-}
-
-OwnedExpression ExpressionOf(const VarOrTerm& position) {
-  const Var* const variable = std::get_if<Var>(&position);
-  return variable != nullptr ? NewVariable(*variable) : NewConstant(std::get<rdf::Term>(position));
-}
-
-OwnedPattern Conjoin(OwnedPattern a, OwnedPattern b) {
-  if (b == nullptr) b = NewPattern(PatternKind::kBasic);
-  if (a == nullptr || IsEmptyPattern(*a)) return b;
-  if (IsEmptyPattern(*b)) return a;
-  if (a->kind != PatternKind::kBasic || b->kind != PatternKind::kBasic || a->hint != b->hint)
-    return NewPattern(PatternKind::kJoin, std::move(a), std::move(b));
-  std::ranges::move(b->triples, std::back_inserter(a->triples));
-  return a;
-}
-
-OwnedPattern DistinctValues(OwnedPattern pattern, std::vector<Var> variables) {
-  return NewPattern(PatternKind::kDistinct,
-                    NewProjection(std::move(pattern), std::move(variables)));
-}
 
 bool ReadsStore(const Pattern& pattern) {
   return AnyPattern(pattern, [](const Pattern& part) {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "sparql/fragment/algebra_builders.h"
+#include "sparql/fragment/pattern_builders.h"
 #include "sparql/planner/variables.h"
 
 namespace quadraft::sparql {
@@ -24,15 +24,6 @@ struct Operand {
   }
 };
 using Operands = std::vector<Operand>;
-
-OwnedPattern PatternOfTriple(TriplePattern triple);
-OwnedPattern NewExtension(OwnedPattern child, Var variable, OwnedExpression value);
-OwnedExpression NewConstant(rdf::Term term);
-OwnedExpression ExpressionOf(const VarOrTerm& position);
-// Either may be null, which stands for the empty pattern.
-OwnedPattern Conjoin(OwnedPattern a, OwnedPattern b);
-// Returns the distinct values of `variables`.
-OwnedPattern DistinctValues(OwnedPattern pattern, std::vector<Var> variables);
 
 // Returns true if the pattern has a triple, a search or a GRAPH.
 bool ReadsStore(const Pattern& pattern);

@@ -18,6 +18,7 @@ namespace quadraft::sparql {
 namespace {
 
 constexpr std::string_view kKilometre = "http://www.opengis.net/def/uom/OGC/1.0/kilometre";
+constexpr std::string_view kDegree = "http://www.opengis.net/def/uom/OGC/1.0/degree";
 constexpr double kLatitudeMax = 90, kLongitudeMax = 180;
 constexpr double kMetresPerLatitudeMin = 110'500;
 // An xsd:float is compared by its binary value, but placed by its digits, which differ by less.
@@ -33,13 +34,6 @@ std::unique_ptr<Path> AnyOf(std::span<const std::string_view> names) {
 }
 
 std::unique_ptr<Path> ToGeometry() { return AnyOf(std::array{kHasDefaultGeometry, kHasGeometry}); }
-
-template <typename... Arguments>
-OwnedExpression NewCall(std::string function, Arguments... arguments) {
-  OwnedExpression call = NewExpression(ExpressionKind::kFunction, std::move(arguments)...);
-  call->function = std::move(function);
-  return call;
-}
 
 OwnedExpression NewTest(ExpressionKind kind, TriplePattern triple) {
   OwnedExpression test = NewExpression(kind);
@@ -109,9 +103,12 @@ StatusOr<std::optional<uint64_t>> CheckJenaArguments(SearchForm form,
   return std::optional(static_cast<uint64_t>(limit.AsDouble()));
 }
 
-// A box whose western edge lies east of its eastern one crosses the 180th meridian.
-OwnedExpression BoxOf(std::span<const VarOrTerm> corners) {
-  const auto& [south, west, north, east] = std::tie(corners[0], corners[1], corners[2], corners[3]);
+// Returns the centre of a circle, or a box. One whose western edge lies east of its eastern one
+// crosses the 180th meridian.
+OwnedExpression PlaceOf(SearchForm form, std::span<const VarOrTerm> arguments) {
+  const auto& [south, west, north, east] =
+      std::tie(arguments[0], arguments[1], arguments[2], arguments[3]);
+  if (form == SearchForm::kCircle) return WktOf("POINT(# #)", std::array{west, south});
   return NewCall("IF",
                  NewExpression(ExpressionKind::kLessEqual, ExpressionOf(west), ExpressionOf(east)),
                  WktOf("POLYGON((# #,# #,# #,# #,# #))",
@@ -266,23 +263,40 @@ StatusOr<OwnedPattern> SearchRewriter::RewriteRelation(const Group& group, size_
   return DistinctValues(std::move(pairs), MakeSet(columns));
 }
 
-// As in Jena, a feature's place is one of its geometries, or its WGS 84 latitude and longitude.
-OwnedPattern SearchRewriter::PlacesOf(const VarOrTerm& feature, Var geometry,
-                                      const Pattern& supplier, const Expression& condition,
-                                      std::optional<std::array<double, 2>> latitudes) {
-  const Var holder = NewHiddenVariable(), north = NewHiddenVariable(), east = NewHiddenVariable();
-  OwnedPattern shapes = PatternOfTriple({feature, {}, holder, ToGeometry()});
-  shapes->triples.push_back({holder, {}, geometry, AnyOf(kSerializations)});
-  OwnedPattern points = PatternOfTriple({feature, rdf::Term::Iri(kLatitude), north});
-  if (latitudes) points = WithinBand(std::move(points), north, *latitudes);
-  points = Conjoin(std::move(points), PatternOfTriple({feature, rdf::Term::Iri(kLongitude), east}));
-  points = NewExtension(std::move(points), geometry,
-                        WktOf("POINT(# #)", std::array<VarOrTerm, 2>{east, north}));
-  OwnedPattern both = NewPattern(PatternKind::kUnion, std::move(shapes), std::move(points));
-  for (OwnedPattern& branch : both->children)
-    branch =
-        NewFilter(Conjoin(ClonePattern(supplier), std::move(branch)), CloneExpression(condition));
-  return both;
+StatusOr<OwnedPattern> SearchRewriter::PointsOf(const VarOrTerm& feature,
+                                                std::array<Var, 2> coordinates,
+                                                const Pattern& supplier, SearchForm form,
+                                                std::span<const VarOrTerm> arguments) {
+  const std::array predicates = {rdf::Term::Iri(kLatitude), rdf::Term::Iri(kLongitude)};
+  // Without an index, a search indexes the predicates in memory, which only many places repay.
+  const bool searches =
+      std::holds_alternative<Var>(feature) && !limits_.has_older_nodes &&
+      limits_.fast_paths.column_scans &&
+      (HasIndex(search::IndexKind::kGeo, predicates) || !InScope(supplier).empty());
+  if (!searches) {
+    OwnedPattern points = PatternOfTriple({feature, predicates[0], coordinates[0]});
+    if (const auto band = LatitudesOf(form, arguments))
+      points = WithinBand(std::move(points), coordinates[0], *band);
+    points = Conjoin(std::move(points), PatternOfTriple({feature, predicates[1], coordinates[1]}));
+    return Conjoin(ClonePattern(supplier), std::move(points));
+  }
+  OwnedPattern points;
+  for (const size_t axis : {0, 1}) {
+    const Var place = NewHiddenVariable();
+    SearchPattern search{
+        .kind = SearchKind::kSpatial,
+        .arguments = {place, rdf::Term::Literal("0", rdf::kXsdInteger), rdf::Term::Iri(kDegree)},
+        .predicates = {predicates[axis]},
+        .function = std::string(axis == 0 ? kLatitudesNear : kLongitudesNear)};
+    if (form == SearchForm::kCircle) search.arguments = {place, arguments[2], arguments[3]};
+    search.outputs[kFoundSubject] = feature;
+    search.outputs[kFoundLiteral] = coordinates[axis];
+    QR_ASSIGN_OR_RETURN(OwnedPattern band,
+                        NewSearch(std::move(search), NewExtension(ClonePattern(supplier), place,
+                                                                  PlaceOf(form, arguments))));
+    points = Conjoin(std::move(points), std::move(band));
+  }
+  return points;
 }
 
 StatusOr<OwnedPattern> SearchRewriter::RewriteJenaSearch(Group* group, size_t number,
@@ -305,19 +319,28 @@ StatusOr<OwnedPattern> SearchRewriter::RewriteJenaSearch(Group* group, size_t nu
   OwnedExpression distance, condition;
   if (form == SearchForm::kCircle) {
     distance = NewCall(StrCat(kGeoFunctions, "distance"), NewVariable(geometry),
-                       WktOf("POINT(# #)", std::array{arguments[1], arguments[0]}),
-                       ExpressionOf(arguments[3]));
+                       PlaceOf(form, arguments), ExpressionOf(arguments[3]));
     condition = NewExpression(ExpressionKind::kLessEqual, CloneExpression(*distance),
                               ExpressionOf(arguments[2]));
   } else {
     condition = NewCall(StrCat(kGeoFunctions, local == "withinBox" ? "sfWithin" : "sfIntersects"),
-                        NewVariable(geometry), BoxOf(arguments));
+                        NewVariable(geometry), PlaceOf(form, arguments));
   }
   const Var* const variable = std::get_if<Var>(&triple.subject);
   // A limit comes before the test of a constant subject.
   const VarOrTerm feature = variable == nullptr && *limit ? NewHiddenVariable() : triple.subject;
+  // As in Jena, a feature's place is one of its geometries, or its WGS 84 latitude and longitude.
+  const Var holder = NewHiddenVariable(), north = NewHiddenVariable(), east = NewHiddenVariable();
+  OwnedPattern shapes = PatternOfTriple({feature, {}, holder, ToGeometry()});
+  shapes->triples.push_back({holder, {}, geometry, AnyOf(kSerializations)});
+  QR_ASSIGN_OR_RETURN(OwnedPattern points,
+                      PointsOf(feature, {north, east}, *supplier, form, arguments));
   OwnedPattern places =
-      PlacesOf(feature, geometry, *supplier, *condition, LatitudesOf(form, arguments));
+      NewPattern(PatternKind::kUnion, Conjoin(ClonePattern(*supplier), std::move(shapes)),
+                 NewExtension(std::move(points), geometry,
+                              WktOf("POINT(# #)", std::array<VarOrTerm, 2>{east, north})));
+  for (OwnedPattern& branch : places->children)
+    branch = NewFilter(std::move(branch), CloneExpression(*condition));
   QR_RETURN_IF_ERROR(UseSpatialIndexes(places->children.data()));
   if (!*limit) {
     return DistinctValues(std::move(places),

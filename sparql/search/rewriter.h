@@ -90,9 +90,11 @@ class SearchRewriter {
   StatusOr<std::vector<OwnedPattern>> GeometriesOf(const Group& group, const VarOrTerm& side,
                                                    Var geometry);
   StatusOr<OwnedPattern> RewriteJenaSearch(Group* group, size_t number, SearchForm form);
-  OwnedPattern PlacesOf(const VarOrTerm& feature, Var geometry, const Pattern& supplier,
-                        const Expression& condition,
-                        std::optional<std::array<double, 2>> latitudes);
+  // Returns the features whose latitude and longitude may match a Jena search, with those two and
+  // with the values of the supplier.
+  StatusOr<OwnedPattern> PointsOf(const VarOrTerm& feature, std::array<Var, 2> coordinates,
+                                  const Pattern& supplier, SearchForm form,
+                                  std::span<const VarOrTerm> arguments);
 
   Status UseSpatialIndexes(OwnedPattern* slot);
   // Returns true if the search makes the conjunct unnecessary.

@@ -145,12 +145,15 @@ std::optional<SearchCall> ParseExpressionCall(const SearchPattern& pattern, Term
   }
   geo::GeoRequest request{.indexed_first = pattern.indexed_first, .other = arguments[0]};
   arguments = arguments.subspan(1);
+  using enum geo::GeoRequest::Kind;
+  const bool of_latitudes = pattern.function == kLatitudesNear;
+  const bool of_coordinates = of_latitudes || pattern.function == kLongitudesNear;
   if (pattern.kind == SearchKind::kRank) {
-    request.kind = geo::GeoRequest::Kind::kNearest;
-  } else if (IsDistanceFunction(pattern.function)) {
+    request.kind = kNearest;
+  } else if (of_coordinates || IsDistanceFunction(pattern.function)) {
     const Value radius = arguments.empty() ? Value() : ValueFromTerm(arguments[0]);
     if (!radius.is_numeric() || std::isnan(radius.AsDouble())) return std::nullopt;
-    request.kind = geo::GeoRequest::Kind::kWithinDistance;
+    request.kind = !of_coordinates ? kWithinDistance : of_latitudes ? kLatitudes : kLongitudes;
     request.radius = radius.AsDouble();
     request.inclusive = pattern.inclusive;
     arguments = arguments.subspan(1);

@@ -19,6 +19,12 @@
 
 namespace quadraft::sparql {
 
+// As the function of a spatial search, these find the coordinates of points near a geometry. They
+// take the arguments of a distance. No parser produces them, and no node of an older release knows
+// them.
+inline constexpr std::string_view kLatitudesNear = "latitudes near",
+                                  kLongitudesNear = "longitudes near";
+
 // Searched predicates with one definition. Each group has its own statistics.
 struct PredicateGroup {
   // This points into the pattern, and is null if the predicates have no index.

@@ -450,6 +450,41 @@ TEST_F(SearchTest, JenaSearchesTestOnlyTheBandOfLatitudes) {
               testing::ContainsRegex("extend [^\n]* rows 26 "));
 }
 
+TEST_F(SearchTest, TheIndexFindsPointsByBothCoordinates) {
+  std::string data =
+      ":text wgs:lat '0.5' ; wgs:long ' +0.000000001' . :edge wgs:lat 1 ; wgs:long 1e0 . "
+      ":turned wgs:lat -17.0 ; wgs:long 180.5 . :pole wgs:lat 89.9 ; wgs:long -100.0 . "
+      ":float wgs:lat '0.1'^^<http://www.w3.org/2001/XMLSchema#float> ; wgs:long -0.1 . ";
+  for (int i = 0; i < 2000; ++i)
+    StrAppend(&data, ":p", i, " wgs:lat '", i / 25, ".25' ; wgs:long ", i % 25, " . ");
+  Load(data);
+  constexpr std::string_view kNear = "SELECT ?f { ?f spatial:nearby (0 0 60) }";
+  for (const bool has_older_nodes : {true, false}) {
+    limits_.has_older_nodes = has_older_nodes;
+    Index({{.name = "places", .kind = search::IndexKind::kGeo}});
+    EXPECT_EQ(Ask(kNear), "float p0 text");
+    EXPECT_EQ(Ask("SELECT ?f { ?f spatial:intersectBox (0 -1 1 1) }"), "edge float p0 p1 text");
+    EXPECT_EQ(Ask("SELECT ?f { ?f spatial:nearby (80.25 3 1.01 uom:degree) }"), "p1978");
+    EXPECT_EQ(Ask("SELECT ?f { ?f spatial:nearby (-17 -179.5 5) }"), "turned");
+    EXPECT_EQ(Ask("SELECT ?f { ?f spatial:nearby (89.9 80 30) }"), "pole");
+    EXPECT_EQ(Ask("SELECT ?c ?f { VALUES (?c ?y ?x) { (1 3.25 4) (2 70.25 '9') (3 91 0) } "
+                  "?f spatial:nearby (?y ?x 1) }"),
+              "1,p79 2,p1759");
+    EXPECT_EQ(Explain(kNear).contains("latitudes near"), !has_older_nodes);
+  }
+  EXPECT_THAT(Explain(kNear), testing::ContainsRegex("extend [^\n]* rows 3 "));
+}
+
+TEST_F(SearchTest, AMiswrittenCoordinateIsNotedWithAndWithoutTheIndex) {
+  Load(":comma wgs:lat '0,1' ; wgs:long '0,1' . :point wgs:lat 0.1 ; wgs:long 0.1 .");
+  for (int indexed = 0; indexed < 2; ++indexed) {
+    limits_.skipped_geometry = std::make_shared<std::atomic<bool>>();
+    EXPECT_EQ(Ask("SELECT ?f { ?f spatial:nearby (0 0 60) }"), "point");
+    EXPECT_TRUE(limits_.skipped_geometry->load());
+    Index({{.name = "places", .kind = search::IndexKind::kGeo}});
+  }
+}
+
 TEST_F(SearchTest, SkippedGeometryIsNotedUnlessItIsHidden) {
   const auto notes = [this](const std::function<void()>& ask) {
     limits_.skipped_geometry = std::make_shared<std::atomic<bool>>();

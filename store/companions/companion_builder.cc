@@ -89,7 +89,8 @@ Status CompanionBuilder::List(const KvSnapshot& snapshot, const Dictionary& dict
   const size_t before = literals_.size();
   const size_t count =
       std::min(part_literals_max_ - before, limits_.slice_bytes / kListedLiteralBytes + 1);
-  RunLiterals literals(*run_, snapshot, /*blocks=*/nullptr, predicates);
+  RunLiterals literals(*run_, snapshot, /*blocks=*/nullptr, predicates,
+                       indexer_->indexes_numbers());
   QR_ASSIGN_OR_RETURN(listed_all_, literals.Read(next_literal_, count, &literals_));
   if (!listed_all_) next_literal_ = TermId(literals_.back().value() + 1);
   work_ += (literals_.size() - before) * kListedLiteralBytes;

@@ -36,7 +36,7 @@ Status CompanionCheck::ReadStored(const KvSnapshot& snapshot) {
   const auto add = [&](const search::PostingList& list) -> Status {
     for (size_t i = 0; i < list.ids.size(); ++i) {
       const TermId id = list.ids[i];
-      if (indexer_->regroups() && !MayHavePostings(id)) continue;
+      if (indexer_->regroups() && !IsIndexedId(id, indexer_->indexes_numbers())) continue;
       if (id < part.low || id > part.high)
         return DataLoss(DescribeCompanion(companion_->name), " has a literal in the wrong part");
       Add(list.key, id, {list.payload(i), list.payload_bytes}, &stored_);
@@ -53,7 +53,8 @@ Status CompanionCheck::ReadStored(const KvSnapshot& snapshot) {
 Status CompanionCheck::ReadRun(const KvSnapshot& snapshot, const Dictionary& dictionary) {
   if (literals_.empty() && !listed_all_) {
     QR_ASSIGN_OR_RETURN(const Predicates predicates, PredicatesOf(*indexer_, dictionary));
-    RunLiterals literals(*run_, snapshot, /*blocks=*/nullptr, predicates);
+    RunLiterals literals(*run_, snapshot, /*blocks=*/nullptr, predicates,
+                         indexer_->indexes_numbers());
     QR_ASSIGN_OR_RETURN(listed_all_,
                         literals.Read(next_literal_, kCheckedLiteralsPerListing, &literals_));
     if (!listed_all_) next_literal_ = TermId(literals_.back().value() + 1);

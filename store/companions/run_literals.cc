@@ -29,14 +29,16 @@ StatusOr<Predicates> PredicatesOf(const search::Indexer& indexer, const Dictiona
   return Predicates(std::move(ids));
 }
 
-RunLiterals::RunLiterals(const RecentRun& run, const Predicates& predicates) {
+RunLiterals::RunLiterals(const RecentRun& run, const Predicates& predicates, bool with_numbers)
+    : with_numbers_(with_numbers) {
   AddSources(predicates, [&run](Permutation order, const KeyPrefix& prefix) {
     return RunCursor(run, order, prefix);
   });
 }
 
 RunLiterals::RunLiterals(const StoredRun& run, const KvSnapshot& snapshot, BlockCache* blocks,
-                         const Predicates& predicates) {
+                         const Predicates& predicates, bool with_numbers)
+    : with_numbers_(with_numbers) {
   AddSources(predicates, [&](Permutation order, const KeyPrefix& prefix) {
     return RunCursor(run, snapshot, order, prefix, blocks);
   });
@@ -61,7 +63,7 @@ Status RunLiterals::Advance(size_t source, uint64_t from) {
     if (object.value() < from) {
       QR_RETURN_IF_ERROR(stepped ? SeekObject(cursor, prefix, from) : cursor.Next());
       stepped = true;
-    } else if (MayHavePostings(object)) {
+    } else if (IsIndexedId(object, with_numbers_)) {
       if (TagOf(object) == IdTag::kString && QR_MUTANT("inline-string-not-indexed")) break;
       queue_.emplace_back(object.value(), source);
       std::ranges::push_heap(queue_, std::greater());

@@ -29,10 +29,11 @@ StatusOr<Predicates> PredicatesOf(const search::Indexer& indexer, const Dictiona
 // The run, the snapshot and the cache outlive this object. Errors are those of RunCursor.
 class RunLiterals {
  public:
-  RunLiterals(const RecentRun& run, const Predicates& predicates);
+  // `with_numbers` is Indexer::indexes_numbers.
+  RunLiterals(const RecentRun& run, const Predicates& predicates, bool with_numbers = false);
   // `blocks` may be null. Of a share it reads only the rows of the share's buckets.
   RunLiterals(const StoredRun& run, const KvSnapshot& snapshot, BlockCache* blocks,
-              const Predicates& predicates);
+              const Predicates& predicates, bool with_numbers = false);
 
   // Appends the next `count` distinct objects that may have postings and are not below `from`, in
   // ascending order. Returns true if none is left. Only the first call heeds `from`.
@@ -51,6 +52,7 @@ class RunLiterals {
   // Moves a source to its first such object from `from` on, and queues it unless it has ended.
   Status Advance(size_t source, uint64_t from);
 
+  bool with_numbers_;
   std::vector<Source> sources_;
   // This heap has the object at hand and the index of each source, with the lowest object on top.
   std::vector<Queued> queue_;

@@ -93,10 +93,11 @@ class StoredPart final : public search::Companion {
           Message(damage), ")");
     }
     QR_ASSIGN_OR_RETURN(const Predicates predicates, PredicatesOf(*indexer, source_.dictionary));
-    QR_ASSIGN_OR_RETURN(
-        substitute_, PostingsOf(RunLiterals(*run_, source_.snapshot, &source_.blocks, predicates),
-                                reader_.part().low, reader_.part().high, *indexer,
-                                source_.dictionary, [](size_t) { return true; }));
+    RunLiterals literals(*run_, source_.snapshot, &source_.blocks, predicates,
+                         indexer->indexes_numbers());
+    QR_ASSIGN_OR_RETURN(substitute_,
+                        PostingsOf(std::move(literals), reader_.part().low, reader_.part().high,
+                                   *indexer, source_.dictionary, [](size_t) { return true; }));
     return substitute_;
   }
 
@@ -170,9 +171,10 @@ StatusOr<OwnedTable> CachedPostingsOf(const CompanionSource& source, const Recen
   };
   QR_ASSIGN_OR_RETURN(const Predicates predicates,
                       PredicatesOf(request.indexer, source.dictionary));
-  QR_ASSIGN_OR_RETURN(OwnedTable postings,
-                      PostingsOf(RunLiterals(run, predicates), kFirstLiteral, TermId(UINT64_MAX),
-                                 request.indexer, source.dictionary, go_on));
+  QR_ASSIGN_OR_RETURN(
+      OwnedTable postings,
+      PostingsOf(RunLiterals(run, predicates, request.indexer.indexes_numbers()), kFirstLiteral,
+                 TermId(UINT64_MAX), request.indexer, source.dictionary, go_on));
   lock.lock();
   run.companions = std::make_shared<const RecentCompanion>(
       RecentCompanion{fingerprint, postings, run.companions});
@@ -206,18 +208,21 @@ Status AppendCompanions(const CompanionSource& source, const CompanionRequest& r
   Predicates predicates;
   if (!request.predicates.empty())
     predicates.emplace(request.predicates.begin(), request.predicates.end());
+  const bool numbers = request.indexer.indexes_numbers();
   std::vector<TermId> scanned;
   for (const auto& run : source.runs.stored) {
     if (IsInternal(*run)) continue;
     QR_ASSIGN_OR_RETURN(const bool covered, AppendStored(source, *run, request.indexer, out));
     if (covered || QR_MUTANT("unindexed-run-skipped")) continue;
     QR_RETURN_IF_ERROR(
-        ListAll(RunLiterals(*run, source.snapshot, &source.blocks, predicates), request, &scanned));
+        ListAll(RunLiterals(*run, source.snapshot, &source.blocks, predicates, numbers), request,
+                &scanned));
   }
   for (const auto& run : source.runs.recent) {
     if (IsInternal(*run)) continue;
     QR_ASSIGN_OR_RETURN(const bool covered, AppendRecent(source, *run, request, out));
-    if (!covered) QR_RETURN_IF_ERROR(ListAll(RunLiterals(*run, predicates), request, &scanned));
+    if (!covered)
+      QR_RETURN_IF_ERROR(ListAll(RunLiterals(*run, predicates, numbers), request, &scanned));
   }
   return IndexLiterals(source.view, std::move(scanned), request, out);
 }

@@ -14,11 +14,12 @@ Status AddObjects(const ReadView& view, const ScanSpec& spec, const CompanionReq
                   std::vector<TermId>* literals) {
   const std::unique_ptr<QuadScan> scan = view.Scan(spec);
   QR_RETURN_IF_ERROR(scan->SeekTo({MakeTermId(IdTag::kLiteral, 0)}));
+  const bool with_numbers = request.indexer.indexes_numbers();
   for (ColumnBatch batch;;) {
     QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
     if (rows == 0) return OkStatus();
     for (const TermId id : batch.columns[0]) {
-      if (MayHavePostings(id) && (literals->empty() || literals->back() != id))
+      if (IsIndexedId(id, with_numbers) && (literals->empty() || literals->back() != id))
         literals->push_back(id);
     }
     QR_RETURN_IF_ERROR(request.progress(literals->size() * sizeof(TermId)));
@@ -29,7 +30,8 @@ Status AddObjects(const ReadView& view, const ScanSpec& spec, const CompanionReq
 
 Status IndexLiterals(const ReadView& view, std::vector<TermId> literals,
                      const CompanionRequest& request, search::Companions* out) {
-  std::erase_if(literals, [](TermId id) { return !MayHavePostings(id); });
+  const bool with_numbers = request.indexer.indexes_numbers();
+  std::erase_if(literals, [with_numbers](TermId id) { return !IsIndexedId(id, with_numbers); });
   if (!std::ranges::is_sorted(literals)) std::ranges::sort(literals);
   literals.erase(std::ranges::unique(literals).begin(), literals.end());
   search::PostingTable::Builder builder(request.indexer.payload_bytes());

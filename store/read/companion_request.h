@@ -35,9 +35,14 @@ struct CompanionRequest {
 constexpr bool IsLiteralId(TermId id) {
   return TagOf(id) >= IdTag::kLiteral && TagOf(id) <= IdTag::kDate;
 }
-// Returns false for the inline values that no kind of index has keys for.
+// Returns false for the inline values other than strings.
 constexpr bool MayHavePostings(TermId id) {
   return TagOf(id) == IdTag::kLiteral || TagOf(id) == IdTag::kString;
+}
+// Returns false for the ids that an indexer has no keys for, given its `indexes_numbers`.
+constexpr bool IsIndexedId(TermId id, bool with_numbers) {
+  return MayHavePostings(id) ||
+         (with_numbers && TagOf(id) >= IdTag::kInteger && TagOf(id) <= IdTag::kDouble);
 }
 
 // Reads the terms of `literals` from `view`, and appends a companion with their needed postings.

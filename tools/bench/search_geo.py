@@ -7,6 +7,9 @@ Both load the same points and polygons, and index them. Half of the points lie i
 rest are spread over a region of 20 by 10 degrees. Both then count the points in boxes and circles
 of several sizes, and the pairs of a polygon and a point inside it.
 
+With --coordinates, QuadRaft stores each point as wgs84_pos:lat and wgs84_pos:long, which are decimals,
+floats or plain strings, and answers Jena's searches. There is no join then.
+
 The counts must agree, or the exit code is 1. The goal for each ratio is at most 1. Without
 --quadraft, only PostGIS runs.
 """
@@ -33,11 +36,15 @@ BOX_DEGREES = (0.05, 0.2, 1.0)
 CIRCLE_METRES = (2000, 10_000, 50_000)
 WKT = "<http://www.opengis.net/ont/geosparql#wktLiteral>"
 COUNT = "PREFIX geof: <http://www.opengis.net/def/function/geosparql/> SELECT (COUNT(*) AS ?n)"
+WGS84 = "http://www.w3.org/2003/01/geo/wgs84_pos#"
+JENA = "http://jena.apache.org/spatial#"
+COORDINATE_TYPES = ("^^<http://www.w3.org/2001/XMLSchema#decimal>", "^^<http://www.w3.org/2001/XMLSchema#float>", "")
 
 
 class Search(typing.NamedTuple):
     sparql: str
     sql: str
+    jena: str = ""
 
 
 class System(typing.NamedTuple):
@@ -77,14 +84,17 @@ class Places:
         return Search(
             f'{COUNT} {{ ?s <urn:point> ?p FILTER geof:sfWithin(?p, "{box}"^^{WKT}) }}',
             f"SELECT count(*) FROM points WHERE ST_Within(shape, 'SRID=4326;{box}')",
+            f"{COUNT} {{ ?s <{JENA}withinBox> ({y:.7f} {x:.7f} {y + degrees:.7f} {x + degrees:.7f}) }}",
         )
 
     def circle(self, metres: int) -> Search:
         middle = self.point()
+        x, y = coordinates_of(middle)
         distance = f'geof:metricDistance(?p, "{middle}"^^{WKT})'
         return Search(
             f"{COUNT} {{ ?s <urn:point> ?p FILTER({distance} <= {metres}) }}",
             f"SELECT count(*) FROM places WHERE ST_DWithin(shape, '{middle}'::geography, {metres})",
+            f"{COUNT} {{ ?s <{JENA}nearby> ({y} {x} {metres / 1000}) }}",
         )
 
 
@@ -92,6 +102,10 @@ JOIN = Search(
     f"{COUNT} {{ ?r <urn:polygon> ?a . ?s <urn:point> ?p FILTER geof:sfWithin(?p, ?a) }}",
     "SELECT count(*) FROM polygons JOIN points ON ST_Contains(polygons.shape, points.shape)",
 )
+
+
+def coordinates_of(point: str) -> list[str]:
+    return point.removeprefix("POINT(").removesuffix(")").split()
 
 
 def polygon_text(corners: list[tuple[float, float]]) -> str:
@@ -118,18 +132,26 @@ def load_postgis(
 
 
 def load_quadraft(
-    stack: contextlib.ExitStack, program: str, points: list[str], polygons: list[str]
+    stack: contextlib.ExitStack, options: argparse.Namespace, points: list[str], polygons: list[str]
 ) -> System:
     data = temporary_folder(stack) / "places.nt"
     with open(data, "w", encoding="utf-8") as file:
         for kind, texts in (("point", points), ("polygon", polygons)):
             for number, text in enumerate(texts):
-                file.write(f'<urn:{kind}:{number}> <urn:{kind}> "{text}"^^{WKT} .\n')
-    cluster = Cluster(stack, program).found(1)
+                if kind == "point" and options.coordinates:
+                    datatype = COORDINATE_TYPES[number % len(COORDINATE_TYPES)]
+                    for axis, degrees in zip(("long", "lat"), coordinates_of(text), strict=True):
+                        file.write(f'<urn:point:{number}> <{WGS84}{axis}> "{degrees}"{datatype} .\n')
+                else:
+                    file.write(f'<urn:{kind}:{number}> <urn:{kind}> "{text}"^^{WKT} .\n')
+    cluster = Cluster(stack, options.quadraft).found(1)
     cluster.await_formats()
     cluster.load(data)
     cluster.cli("index", "create", "places", "--geo")
-    return System(lambda search: int(cluster.select(1, search.sparql)[0][0]), cluster.pids())
+    cluster.cli("index", "verify", "places")
+    return System(
+        lambda search: int(cluster.select(1, search.jena if options.coordinates else search.sparql)[0][0]), cluster.pids()
+    )
 
 
 def measure(system: System, searches: list[Search]) -> tuple[list[int], float]:
@@ -159,14 +181,15 @@ def benchmark(stack: contextlib.ExitStack, options: argparse.Namespace) -> None:
     points = [places.point() for _ in range(options.points)]
     polygons = [places.polygon() for _ in range(options.points // POINTS_PER_POLYGON)]
     postgis = load_postgis(stack, options.postgis, points, polygons)
-    quadraft = load_quadraft(stack, options.quadraft, points, polygons) if options.quadraft else None
+    quadraft = load_quadraft(stack, options, points, polygons) if options.quadraft else None
     await_quiet(postgis.pids + (quadraft.pids if quadraft else []), options.settle)
     draws = range(options.draws)
     groups = {
         "boxes": {f"box of {d} deg": [places.box(d) for _ in draws] for d in BOX_DEGREES},
         "circles": {f"circle of {m} m": [places.circle(m) for _ in draws] for m in CIRCLE_METRES},
-        "the join": {"join": [JOIN]},
     }
+    if not options.coordinates:
+        groups["the join"] = {"join": [JOIN]}
     say(f"The data has {len(points):,} points and {len(polygons):,} polygons.")
     say(f"{'search':18} {'mean count':>10} {'PostGIS':>12} {'QuadRaft':>12} {'ratio':>6}")
     ratios = {
@@ -185,6 +208,7 @@ def main() -> None:
     parser.add("--postgis", type=pathlib.Path, default=found, help="the folder with its initdb")
     parser.add("--points", type=int, default=1_000_000, help="with a polygon for each 100 (1,000,000)")
     parser.add("--draws", type=int, default=50, help="the boxes and circles of each size (50)")
+    parser.add("--coordinates", action="store_true", help="stores the points as latitudes and longitudes")
     options = parser.parse(points=POINTS_PER_POLYGON, draws=1)
     if not options.postgis and "TEST_TMPDIR" in os.environ and os.environ.get("CI") != "true":
         say("SKIPPED: PostGIS is not installed")

@@ -120,14 +120,14 @@ for room, below in SPARQL_ROOMS.items():
 # These rows may also use single headers of a folder above them, and the targets that have those headers.
 ENGINE_INTERFACE = ["sparql/engine.h", "sparql/own_limit.h", "//sparql:engine_interface"]
 EXEC_CONTEXT = ["sparql/exec/context.h", "//sparql/exec:context"]
+BUILDERS = ["sparql/fragment/algebra_builders.h", "//sparql/fragment:algebra_builders",
+            "sparql/fragment/pattern_builders.h", "//sparql/fragment:pattern_builders"]
 UPWARD_USES = {
     "sparql/parser": ["sparql/entailment/regimes.h", "//sparql/entailment:regimes"],
     "sparql/functions": [*ENGINE_INTERFACE, *EXEC_CONTEXT, "sparql/exec/batch.h", "sparql/exec/id_cache.h"],
     "sparql/planner": [*EXEC_CONTEXT, "sparql/exec/solution_table.h"],
-    "sparql/search": [*ENGINE_INTERFACE, *EXEC_CONTEXT, "sparql/exec/solution_table.h",
-                      "sparql/fragment/algebra_builders.h", "//sparql/fragment:algebra_builders"],
-    "sparql/graph": [*ENGINE_INTERFACE, *EXEC_CONTEXT, "sparql/exec/procedure.h",
-                     "sparql/fragment/algebra_builders.h", "//sparql/fragment:algebra_builders"],
+    "sparql/search": [*ENGINE_INTERFACE, *EXEC_CONTEXT, "sparql/exec/solution_table.h", *BUILDERS],
+    "sparql/graph": [*ENGINE_INTERFACE, *EXEC_CONTEXT, "sparql/exec/procedure.h", *BUILDERS],
 }
 for room in ("results", "protocol", "exec", "update", "entailment", "federation", "fragment", "shacl", "gather",
              "distributed"):
@@ -135,7 +135,8 @@ for room in ("results", "protocol", "exec", "update", "entailment", "federation"
 
 REGIMES = UPWARD_USES["sparql/parser"]
 INFERENCE = ["sparql/entailment/inferred_view.h", "//sparql/entailment:inference"]
-for room, uses in (("dialect", REGIMES), ("protocol", REGIMES), ("update", INFERENCE), ("federation", INFERENCE)):
+for room, uses in (("dialect", REGIMES), ("protocol", REGIMES), ("update", INFERENCE), ("federation", INFERENCE),
+                   ("entailment", BUILDERS), ("distributed", [*INFERENCE, "sparql/entailment/ontology_cache.h"])):
     UPWARD_USES[f"sparql/{room}"] = UPWARD_USES.get(f"sparql/{room}", []) + uses
 
 # The tests of a room in these folders run a whole node, store or engine, so they may use all of its rooms.
