@@ -266,7 +266,7 @@ Finding FindStoppedFeatures(const ClusterSigns& signs) {
 Finding FindUnenforcedShapes(const ClusterSigns& signs) {
   if (signs.unenforced_shapes.empty()) return {};
   Finding finding{
-      .what = "Some stored SHACL shapes are not enforced.",
+      .what = "Some stored SHACL shapes may not be enforced.",
       .advice = "Validate the data with those shapes, repair it, and store the shapes again.",
       .command = "quadraft validate --help"};
   for (const auto& [dataset, part] : signs.unenforced_shapes)

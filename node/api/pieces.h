@@ -11,6 +11,7 @@
 #define QUADRAFT_NODE_API_PIECES_H_
 
 #include <cstdint>
+#include <cstdlib>
 #include <string_view>
 
 #include "core/base/status.h"
@@ -78,6 +79,8 @@ struct Operation {
   uint8_t audit = 0;
 
   constexpr Operation With(std::string_view keys) const {
+    // A third list would replace the second. In a constant table, this stops the compilation.
+    if (!more_parameters.empty()) std::abort();
     return Set(parameters.empty() ? &Operation::parameters : &Operation::more_parameters, keys);
   }
   constexpr Operation Takes(std::string_view name) const { return Set(&Operation::body, name); }

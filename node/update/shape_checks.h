@@ -44,7 +44,7 @@ class ShapeChecks final : public WriteStage {
   // Returns whether a dataset has KnownSchema::damaged now. It reads only shapes that are in doubt.
   Task<StatusOr<bool>> AnyDamaged(MonotonicTime deadline);
 
-  // Describes a part that is not enforced, for each dataset whose shapes are known to have one.
+  // Describes an unenforced part for each dataset whose shapes have one or cannot be read.
   Task<std::map<std::string, std::string>> Unenforced(MonotonicTime deadline);
 
   void ForgetSchema();

@@ -244,8 +244,11 @@ StatusOr<double> SideOfBox(const GeoCall& call) {
   if (call.first().empty()) return GeoCall::Wrong();
   const geo::Box& box = call.first().box();
   const geo::ReferenceSystem& system = call.first().system();
-  const bool is_turned = geo::NeedsProjection(system) && geo::IsNorthFirst(system).value_or(false);
-  return (is_turned ? geo::Box{box.min_y, box.min_x, box.max_y, box.max_x} : box).*kSide;
+  // A code that PROJ does not know keeps its written axes, but a missing PROJ is an error.
+  const StatusOr<bool> is_turned = geo::NeedsProjection(system) ? geo::IsNorthFirst(system) : false;
+  if (!absl::IsInvalidArgument(is_turned.status())) QR_RETURN_IF_ERROR(is_turned.status());
+  return (is_turned.value_or(false) ? geo::Box{box.min_y, box.min_x, box.max_y, box.max_x} : box).*
+         kSide;
 }
 
 template <bool kHighest>

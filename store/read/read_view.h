@@ -69,8 +69,9 @@ inline constexpr size_t kBatchRows = 1024;
 // fewer (sparql/gather), and any other view ignores it.
 enum class ScanNeed : uint8_t {
   kAllRows,
-  // The caller expects to stop before the end, and any rows will do. Rows still ascend, but the
-  // scan may pass over some. Only a caller that reaches the end is sure to have seen all.
+  // The caller expects to stop before the end, and any rows will do. The scan may pass over some,
+  // and only a caller that reaches the end is sure to have seen all. Stored rows still ascend, but
+  // a view may return derived ones after them, and then ignore seeks.
   kAnyRows,
   // The caller scans kGspo without a prefix to list the graphs, so one row of each is enough.
   kEachGraph,
