@@ -472,7 +472,9 @@ class RunningDescribe : public RunningBase {
 // Pulls every solution and keeps none. For an estimate it pulls nothing.
 class RunningExplain : public RunningQuery {
  public:
-  RunningExplain(Query query, ExplainForm form) : query_(std::move(query)), form_(form) {}
+  // `inferred` may be null.
+  RunningExplain(Query query, ExplainForm form, std::shared_ptr<const InferredView> inferred)
+      : query_(std::move(query)), form_(form), inferred_(std::move(inferred)) {}
 
   std::string_view content_type() const override { return ContentTypeOfPlan(form_); }
   bool done() const override { return done_; }
@@ -486,8 +488,7 @@ class RunningExplain : public RunningQuery {
     QR_ASSIGN_OR_RETURN(solutions_, query_.form == QueryForm::kAsk
                                         ? Solutions::OpenForAny(*query_.pattern, query_.variables, query_.dataset, view, limits)
                                         : Solutions::Open(*query_.pattern, query_.variables, query_.dataset, view, limits, VariablesOfAnswer(query_)));
-    if (const auto* const inferred = dynamic_cast<const InferredView*>(view.get()))
-      solutions_->add_to_report = [inferred](ReportedOperator* root) { inferred->DescribeAxioms(root); };
+    if (inferred_ != nullptr) solutions_->add_to_report = [this](ReportedOperator* root) { inferred_->DescribeAxioms(root); };
     return OkStatus();
   }
 
@@ -508,16 +509,23 @@ class RunningExplain : public RunningQuery {
  private:
   const Query query_;
   const ExplainForm form_;
+  const std::shared_ptr<const InferredView> inferred_;
   std::unique_ptr<Solutions> solutions_;
   bool estimate_only_ = false;
   bool done_ = false;
 };
 
-// Returns the view in which the query's patterns match, and brings the query into its terms.
-StatusOr<std::shared_ptr<const store::ReadView>> UnderRegime(std::shared_ptr<const store::ReadView> view, Query* query, const QueryLimits& limits) {
+// Returns the view in which the query's patterns match, and brings the query into its terms. Under
+// inference on demand it sets *inferred, even if the query has been rewritten for `view` itself.
+StatusOr<std::shared_ptr<const store::ReadView>> UnderRegime(std::shared_ptr<const store::ReadView> view, Query* query, const QueryLimits& limits,
+                                                             std::shared_ptr<const InferredView>* inferred) {
   if (!IsOnDemand(query->entailment)) return Entail(std::move(view), query, limits);
-  QR_ASSIGN_OR_RETURN(view, InferredView::Open(view, {query->entailment, query->pattern.get()}, &query->dataset, limits));
-  return view;
+  Dataset dataset = query->dataset;
+  QR_ASSIGN_OR_RETURN(*inferred, InferredView::Open(view, {query->entailment, query->pattern.get()}, &dataset, limits));
+  QR_ASSIGN_OR_RETURN(const bool unfolded, (*inferred)->UnfoldInto(query));
+  if (unfolded) return view;
+  query->dataset = std::move(dataset);
+  return std::shared_ptr<const store::ReadView>(*inferred);
 }
 
 template <typename Running>
@@ -534,11 +542,13 @@ StatusOr<std::unique_ptr<RunningQuery>> StartExplain(Query query, std::shared_pt
                                                      const QueryLimits& limits) {
   QueryLimits measured = limits;
   measured.measure = true;
+  // A caller may have opened the inferred view itself.
+  auto inferred = std::dynamic_pointer_cast<const InferredView>(view);
   // An estimate must stay cheap, so it does not compute the closure.
   if (query.entailment != Entailment::kSimple && !limits.estimate_only) {
-    QR_ASSIGN_OR_RETURN(view, UnderRegime(std::move(view), &query, measured));
+    QR_ASSIGN_OR_RETURN(view, UnderRegime(std::move(view), &query, measured, &inferred));
   }
-  auto running = std::make_unique<RunningExplain>(std::move(query), form);
+  auto running = std::make_unique<RunningExplain>(std::move(query), form, std::move(inferred));
   QR_RETURN_IF_ERROR(running->Open(view, measured));
   return std::unique_ptr<RunningQuery>(std::move(running));
 }
@@ -546,7 +556,8 @@ StatusOr<std::unique_ptr<RunningQuery>> StartExplain(Query query, std::shared_pt
 StatusOr<std::unique_ptr<RunningQuery>> StartQuery(Query query, std::shared_ptr<const store::ReadView> view,
                                                    ResultFormat format, const QueryLimits& limits) {
   if (query.entailment != Entailment::kSimple) {
-    QR_ASSIGN_OR_RETURN(view, UnderRegime(std::move(view), &query, limits));
+    std::shared_ptr<const InferredView> inferred;
+    QR_ASSIGN_OR_RETURN(view, UnderRegime(std::move(view), &query, limits, &inferred));
   }
   switch (query.form) {
     case QueryForm::kSelect: return StartAs<RunningSelect>(std::move(query), std::move(view), format, limits);

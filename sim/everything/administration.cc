@@ -120,7 +120,7 @@ Task<void> Workload::ChangeEntailment(Client& client) {
   const Caller admin{.dataset = DrawDataset(client.random())};
   if (!metadata_.now().datasets.contains(admin.dataset)) co_return;
   const bool infers = !metadata_.now().datasets.at(admin.dataset).infers;
-  const std::string regime = infers ? "rdfs" : "none";
+  const std::string regime = !infers ? "none" : client.random().OneIn(2) ? "rdfs" : "owl2-rl";
   if (admin.dataset == "ds") {
     size_t changed = metadata_.newest();
     const Answer set = co_await AsAdmin(client, "PUT", "/settings/entailment", regime);

@@ -7,6 +7,11 @@
 namespace quadraft::sim::everything {
 namespace {
 
+// The workload's axioms have the same consequences under both regimes.
+bool NamesInference(std::string_view record) {
+  return record.ends_with("rdfs") || record.ends_with("owl2-rl");
+}
+
 bool TakePrefix(std::string_view prefix, std::string* name) {
   if (!name->starts_with(prefix)) return false;
   name->erase(0, prefix.size());
@@ -53,7 +58,7 @@ Status MetadataLog::Take(const raft::Entry& entry) {
   Metadata state{.users = now().users, .tokens = now().tokens};
   for (const txn::RecordChange& change : changes) QR_RETURN_IF_ERROR(ChangeAccount(change, &state));
   const std::string* const setting = records_.Find("setting/entailment");
-  const bool cluster_infers = setting != nullptr && setting->ends_with("rdfs");
+  const bool cluster_infers = setting != nullptr && NamesInference(*setting);
   state.datasets["ds"].infers = cluster_infers;
   for (const auto& [record, value] : records_.records()) {
     for (const char* folder : {"saga/trigger/", "ledger/", "feed/"})
@@ -66,7 +71,7 @@ Status MetadataLog::Take(const raft::Entry& entry) {
     if (std::string name = record; TakePrefix("dataset/named/", &name)) {
       state.datasets[name] = {
           .id = value.substr(0, value.find(' ')),
-          .infers = value.ends_with(' ') ? cluster_infers : value.ends_with("rdfs")};
+          .infers = value.ends_with(' ') ? cluster_infers : NamesInference(value)};
     }
   }
   if (state != now()) states_.push_back(std::move(state));

@@ -16,10 +16,11 @@ std::string Anywhere(std::string_view triples) {
   return StrCat("{ { ", triples, " } UNION { GRAPH ?g { ", triples, " } } }");
 }
 
-// This is what `?s a :Top` means under RDFS, as no class lies more than one step below :Top.
+// This is what `?s a :Top` means under inference, as no class lies more than one step below :Top.
 std::string InferredInstances(std::string_view graph) {
-  return StrCat(In(graph, "?s a ?c"), "FILTER(?c = :Top || EXISTS ",
-                Anywhere("?c rdfs:subClassOf :Top"), ")");
+  return StrCat("{", In(graph, "?s a ?c"), "FILTER(?c = :Top || EXISTS ",
+                Anywhere("?c rdfs:subClassOf :Top"), ") } UNION {", In(graph, "?from :link ?s"),
+                "FILTER EXISTS ", Anywhere(":link rdfs:range :Top"), "}");
 }
 
 std::string DrawTriple(const std::string& subject, Random& random) {
@@ -35,7 +36,7 @@ std::string DrawTriple(const std::string& subject, Random& random) {
       if (random.OneIn(4)) return StrCat(s, "rdfs:label 'known'@en");
       return StrCat(s, ":label '", kLabels[random.Below(std::size(kLabels))], "'");
     case 3:
-      return ":A rdfs:subClassOf :Top";
+      return random.OneIn(3) ? ":link rdfs:range :Top" : ":A rdfs:subClassOf :Top";
     default:
       return StrCat(s, "a ", kClasses[random.Below(std::size(kClasses))]);
   }

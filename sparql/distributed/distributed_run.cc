@@ -170,7 +170,7 @@ Task<Status> DistributedRun::Run() {
     } else {
       co_return OkStatus();
     }
-    Closure advance = [self = shared_from_this()] { self->status_ = self->Advance(); };
+    quadraft::Closure advance = [self = shared_from_this()] { self->status_ = self->Advance(); };
     co_await RunOffloaded(*options_.executor, std::move(advance));
   }
 }

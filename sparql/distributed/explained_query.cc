@@ -25,13 +25,12 @@ ReportedOperator LineOfKeyIndex(const ShardSource& source, bool estimated) {
 
 class ExplainedQuery : public GatheredQuery, public std::enable_shared_from_this<ExplainedQuery> {
  public:
-  ExplainedQuery(std::shared_ptr<GatheredQuery> query, std::string method, GatherOptions options,
-                 ExplainForm form, std::optional<Duration> learned_time)
+  ExplainedQuery(std::shared_ptr<GatheredQuery> query, ReportedOperator given,
+                 GatherOptions options, ExplainForm form)
       : options_(std::move(options)),
         query_(std::move(query)),
-        method_(std::move(method)),
-        form_(form),
-        learned_time_(learned_time) {}
+        given_(std::move(given)),
+        form_(form) {}
 
   std::string_view content_type() const override { return ContentTypeOfPlan(form_); }
   bool done() const override { return done_; }
@@ -45,7 +44,7 @@ class ExplainedQuery : public GatheredQuery, public std::enable_shared_from_this
     const MonotonicTime start = Now();
     while (!query_->done()) {
       QR_CO_RETURN_IF_ERROR(co_await query_->Fill());
-      Closure discard = [self = shared_from_this()] {
+      quadraft::Closure discard = [self = shared_from_this()] {
         self->status_ = self->query_->NextPiece(kDiscardedPieceBytes).status();
       };
       co_await RunOffloaded(*options_.executor, std::move(discard));
@@ -60,14 +59,15 @@ class ExplainedQuery : public GatheredQuery, public std::enable_shared_from_this
   StatusOr<std::string> NextPiece(size_t) override {
     if (std::exchange(done_, true)) return std::string();
     ReportedOperator root{.name = "distributed",
-                          .details = method_,
+                          .details = given_.details,
                           .time = time_,
                           .own_time = time_,
                           .estimated = options_.limits.estimate_only};
     query_->Describe(&root);
     if (options_.shards->located_keys() != nullptr)
       root.children.insert(root.children.begin(), LineOfKeyIndex(*options_.shards, root.estimated));
-    if (learned_time_) root.expected_time = learned_time_;
+    root.children.append_range(given_.children);
+    if (given_.expected_time) root.expected_time = given_.expected_time;
     for (const ReportedOperator& child : root.children)
       root.own_time -= std::min(root.own_time, child.time);
     return FormatPlan(root, form_);
@@ -80,9 +80,8 @@ class ExplainedQuery : public GatheredQuery, public std::enable_shared_from_this
 
   const GatherOptions options_;
   const std::shared_ptr<GatheredQuery> query_;
-  const std::string method_;
+  const ReportedOperator given_;
   const ExplainForm form_;
-  const std::optional<Duration> learned_time_;
   Status status_;
   Duration time_{0};
   bool done_ = false;
@@ -94,8 +93,16 @@ std::shared_ptr<GatheredQuery> ExplainGathered(std::shared_ptr<GatheredQuery> qu
                                                std::string method, GatherOptions options,
                                                ExplainForm form,
                                                std::optional<Duration> learned_time) {
-  return std::make_shared<ExplainedQuery>(std::move(query), std::move(method), std::move(options),
-                                          form, learned_time);
+  return ExplainWith(std::move(query),
+                     {.details = std::move(method), .expected_time = learned_time},
+                     std::move(options), form);
+}
+
+std::shared_ptr<GatheredQuery> ExplainWith(std::shared_ptr<GatheredQuery> query,
+                                           ReportedOperator given, GatherOptions options,
+                                           ExplainForm form) {
+  return std::make_shared<ExplainedQuery>(std::move(query), std::move(given), std::move(options),
+                                          form);
 }
 
 }  // namespace quadraft::sparql

@@ -17,6 +17,11 @@ std::shared_ptr<GatheredQuery> ExplainGathered(std::shared_ptr<GatheredQuery> qu
                                                std::string method, GatherOptions options,
                                                ExplainForm form,
                                                std::optional<Duration> learned_time = std::nullopt);
+// This takes both from the details and the expected time of `given`, whose children become the last
+// lines of the plan.
+std::shared_ptr<GatheredQuery> ExplainWith(std::shared_ptr<GatheredQuery> query,
+                                           ReportedOperator given, GatherOptions options,
+                                           ExplainForm form);
 
 }  // namespace quadraft::sparql
 

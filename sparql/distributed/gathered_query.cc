@@ -9,6 +9,7 @@
 #include "sparql/algebra/walk.h"
 #include "sparql/distributed/distributed_run.h"
 #include "sparql/distributed/explained_query.h"
+#include "sparql/distributed/remote_inference.h"
 #include "sparql/distributed/remote_procedures.h"
 #include "sparql/distributed/simple_patterns.h"
 #include "sparql/distributed/solution_writer.h"
@@ -35,14 +36,18 @@ using StreamablePatterns = std::optional<std::vector<SimplePattern>>;
 struct AnswerForm {
   ResultFormat format;
   std::optional<ExplainForm> explain;
+  // This is null without inference on demand.
+  std::shared_ptr<const RemoteInference> inference = nullptr;
 
   bool IsEstimate(const GatherOptions& options) const {
     return explain && options.limits.estimate_only;
   }
 
   StatusOr<std::unique_ptr<RunningQuery>> Start(const Query& query, const GatherRun& run) const {
-    if (explain) return StartExplain(CloneQuery(query), run.view, *explain, run.limits);
-    return StartQuery(CloneQuery(query), run.view, format, run.limits);
+    QueryLimits limits = run.limits;
+    if (inference != nullptr) limits.ontologies = inference->ontologies;
+    if (explain) return StartExplain(CloneQuery(query), run.view, *explain, limits);
+    return StartQuery(CloneQuery(query), run.view, format, limits);
   }
 };
 
@@ -57,7 +62,7 @@ class QueryInSteps : public GatheredQuery, public std::enable_shared_from_this<Q
       : gatherer_(std::move(gatherer)),
         budget_(gatherer_->budget()),
         steps_(std::move(steps)),
-        form_(form),
+        form_(std::move(form)),
         streamed_(std::move(streamed)) {}
 
   std::string_view content_type() const override { return ContentType(form_.format); }
@@ -215,7 +220,8 @@ std::optional<Stage> TakeStreamedFragment(const GatherOptions& options, Query* q
 StatusOr<std::shared_ptr<GatheredQuery>> PlanAndStart(Query query, StreamablePatterns patterns,
                                                       const std::shared_ptr<Gatherer>& gatherer,
                                                       const std::shared_ptr<DistributedRun>& steps,
-                                                      AnswerForm form, const ShapeMemory* memory) {
+                                                      const AnswerForm& form,
+                                                      const ShapeMemory* memory) {
   const GatherOptions& options = gatherer->options();
   const bool estimates = form.IsEstimate(options);
   Query residual = estimates ? CloneQuery(query) : Query();
@@ -237,8 +243,10 @@ StatusOr<std::shared_ptr<GatheredQuery>> PlanAndStart(Query query, StreamablePat
     running = std::make_shared<QueryInSteps>(steps, gatherer, form, std::move(patterns));
   }
   if (!form.explain) return running;
-  return ExplainGathered(std::move(running), std::move(method), options, *form.explain,
-                         memory != nullptr ? memory->PredictTime() : std::nullopt);
+  ReportedOperator root{.details = std::move(method)};
+  if (memory != nullptr) root.expected_time = memory->PredictTime();
+  if (form.inference != nullptr) root.children = form.inference->axioms;
+  return ExplainWith(std::move(running), std::move(root), options, *form.explain);
 }
 
 // Plans a query at the first call of Fill, on a worker, and then stands for the query that runs.
@@ -249,7 +257,7 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
       : query_(std::move(query)),
         patterns_(std::move(patterns)),
         gatherer_(std::move(gatherer)),
-        form_(form) {}
+        form_(std::move(form)) {}
 
   // It plans with the estimates that are at hand, so call it before Fill.
   double cost() const override {
@@ -287,10 +295,14 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
   }
 
   Task<Status> PlanAndFill() {
+    const GatherOptions& options = gatherer_->options();
+    const std::shared_ptr<Query> query(shared_from_this(), &query_);
     // The queries of a procedure would lack the entailed quads, and an estimate runs none.
-    if (query_.entailment == Entailment::kSimple && !gatherer_->options().limits.estimate_only) {
-      const std::shared_ptr<Query> query(shared_from_this(), &query_);
+    if (query_.entailment == Entailment::kSimple && !options.limits.estimate_only)
       QR_CO_RETURN_IF_ERROR(co_await RunRemoteProcedures(query, gatherer_));
+    if (IsOnDemand(query_.entailment) && options.pushes && !options.limits.estimate_only) {
+      QR_CO_ASSIGN_OR_RETURN(
+          form_.inference, co_await PrepareInference(query, gatherer_, form_.explain.has_value()));
     }
     QR_CO_RETURN_IF_ERROR(co_await RewriteForShards());
     steps_ = std::make_shared<DistributedRun>(gatherer_, form_.explain.has_value());
@@ -328,7 +340,7 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
   const StreamablePatterns patterns_;
   const std::shared_ptr<Gatherer> gatherer_;
   std::shared_ptr<DistributedRun> steps_;
-  const AnswerForm form_;
+  AnswerForm form_;
   std::optional<ShapeMemory> memory_;
   // This excludes the waits for the client.
   Duration time_{0};

@@ -194,7 +194,7 @@ Task<Status> JoinSite::Run(std::shared_ptr<Call> call) {
   if (!call->request.drops_output || QR_MUTANT("slice-read-twice")) step.filling = step.output;
   call->dropped.push_back(std::exchange(step.output, nullptr));
   while (true) {
-    Closure advance = [call] { call->Advance(); };
+    quadraft::Closure advance = [call] { call->Advance(); };
     co_await RunOffloaded(*executor_, std::move(advance));
     if (!call->NeedsPages()) co_return OkStatus();
     const std::vector<PageCursor>& cursors = step.evaluation->cursors();
@@ -222,7 +222,7 @@ Task<StatusOr<std::string>> JoinSite::ReadPages(std::string question) {
   // Pages in memory do not wait for a worker, since all of those may be busy with long steps.
   if (output->budget().spilled_bytes() == 0) co_return output->Read(request, output->page_bytes());
   const auto pages = std::make_shared<StatusOr<std::string>>();
-  Closure read = [pages, site = data_, output, request] {
+  quadraft::Closure read = [pages, site = data_, output, request] {
     *pages = output->Read(request, output->page_bytes());
   };
   co_await RunOffloaded(*executor_, std::move(read));

@@ -36,7 +36,7 @@ Task<StatusOr<RowsPtr>> Answer(Query query, GatherOptions options,
   question->gatherer = std::make_shared<Gatherer>(std::move(options));
   QR_CO_RETURN_IF_ERROR(co_await RunRemoteProcedures(question->query, question->gatherer));
   question->steps = std::make_shared<DistributedRun>(question->gatherer);
-  Closure plan = [question] {
+  quadraft::Closure plan = [question] {
     Query& whole = *question->query;
     // Sites sort only for a projection right above ORDER BY. A second one keeps the rows a table.
     whole.pattern = NewProjection(std::move(whole.pattern), whole.projection);

@@ -65,7 +65,7 @@ class StreamedFragment : public GatheredQuery,
     while (WantsMore() && waiting_bytes_ < kFilledPageBytes) {
       std::vector<ShardMessage> questions = std::exchange(questions_, {});
       QR_CO_ASSIGN_OR_RETURN(auto replies, co_await gatherer_->link().Ask(std::move(questions)));
-      Closure take = [self = shared_from_this(), replies = std::move(replies)] {
+      quadraft::Closure take = [self = shared_from_this(), replies = std::move(replies)] {
         self->status_ = self->Take(replies);
       };
       co_await RunOffloaded(*options().executor, std::move(take));

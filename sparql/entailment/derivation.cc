@@ -5,6 +5,7 @@
 
 #include "core/base/mutant.h"
 #include "sparql/entailment/axioms.h"
+#include "sparql/entailment/unfolded_goal.h"
 #include "sparql/own_limit.h"
 
 namespace quadraft::sparql {
@@ -13,8 +14,6 @@ namespace {
 // These include the entries in the hash tables.
 constexpr size_t kBytesPerFact = 200, kBytesPerGoal = 96, kBytesPerWaiter = 160;
 constexpr size_t kChargeStepBytes = 16u << 10;
-// One step of a rule counts as this much work (ExecContext::CountWork).
-constexpr size_t kWorkPerRuleStep = 32;
 // Facts, goals and waiters have numbers of 32 bits.
 constexpr size_t kDerivationBytesMax = size_t{UINT32_MAX} * kBytesPerGoal;
 
@@ -144,74 +143,6 @@ StatusOr<std::vector<TermId>> Derivation::TermsWithAliases() {
   return terms;
 }
 
-StatusOr<std::vector<IdTriple>> Derivation::NewAxioms(size_t facts_max) {
-  facts_max_ = facts_max;
-  seeks_axioms_ = true;
-  for (const Ontology::AxiomSource& source : ontology_.axiom_sources()) {
-    RuleBindings bindings{};
-    for (size_t i = 0; i < bindings.size(); ++i) {
-      if (source.bindings[i] == store::kNoTerm) continue;
-      QR_ASSIGN_OR_RETURN(bindings[i], terms_.FromOntology(source.bindings[i]));
-    }
-    const uint32_t open = ((1u << source.rule.body.size()) - 1) & ~source.rule.ontology_premises;
-    if (status_.ok()) status_ = Continue(source.rule, open, bindings, kAxioms);
-  }
-  if (status_.ok()) status_ = Saturate({});
-  seeks_axioms_ = false;
-  QR_RETURN_IF_ERROR(status_);
-  std::vector<IdTriple> axioms;
-  for (const IdTriple& axiom : axioms_) {
-    QR_ASSIGN_OR_RETURN(const bool is_known, IsInOntology(axiom));
-    if (!is_known) axioms.push_back(axiom);
-  }
-  return axioms;
-}
-
-// q:same is not transitive by itself, so this follows it from each alias.
-StatusOr<std::vector<IdTriple>> Derivation::NewAliases() {
-  const TermId same = ontology_.names().same;
-  QR_RETURN_IF_ERROR(Solve({store::kNoTerm, same, store::kNoTerm}));
-  std::vector<IdTriple> aliases;
-  QR_RETURN_IF_ERROR(ForEachFact({store::kNoTerm, same, store::kNoTerm}, [&](const IdTriple& fact) {
-    const StatusOr<bool> is_new = IsNewAlias(fact, /*of_any_term=*/true);
-    if (is_new.value_or(false)) aliases.push_back(fact);
-    return is_new.status();
-  }));
-  absl::flat_hash_set<TermId> reached;
-  for (const IdTriple& alias : aliases) reached.insert(alias[2]);
-  // NOLINTNEXTLINE(modernize-loop-convert): the loop appends to `aliases`.
-  for (size_t i = 0; i < aliases.size(); ++i) {
-    QR_RETURN_IF_ERROR(stored_->context()->CountWork(kWorkPerRuleStep));
-    QR_RETURN_IF_ERROR(
-        ForEachFact({aliases[i][2], same, store::kNoTerm}, [&](const IdTriple& fact) {
-          if (reached.insert(fact[2]).second) aliases.push_back(fact);
-          return OkStatus();
-        }));
-  }
-  return aliases;
-}
-
-StatusOr<bool> Derivation::IsInOntology(const IdTriple& triple) {
-  IdTriple own;
-  for (size_t i = 0; i < 3; ++i) {
-    QR_ASSIGN_OR_RETURN(own[i], terms_.ToOntology(triple[i]));
-    if (own[i] == store::kNoTerm) return false;
-  }
-  return !ontology_.Match(own).empty();
-}
-
-StatusOr<bool> Derivation::IsNewAlias(const IdTriple& triple, bool of_any_term) {
-  if (triple[1] != ontology_.names().same || triple[0] == triple[2]) return false;
-  QR_ASSIGN_OR_RETURN(const TermId one, terms_.ToOntology(triple[0]));
-  QR_ASSIGN_OR_RETURN(const TermId other, terms_.ToOntology(triple[2]));
-  const auto counts = [&](TermId own) {
-    return of_any_term ? own != store::kNoTerm : ontology_.IsAxiomTerm(own);
-  };
-  if (!counts(one) && !counts(other)) return false;
-  QR_ASSIGN_OR_RETURN(const bool is_known, IsInOntology(triple));
-  return !is_known;
-}
-
 Status Derivation::Saturate(const IdTriple& pattern) {
   // Goals come first, so that a wide one can spare the narrow ones that facts would raise.
   while (expanded_ < goals_.size() || taken_ < facts_.size()) {
@@ -268,6 +199,11 @@ StatusOr<bool> Derivation::Demand(const IdTriple& pattern, Wanted wanted) {
   }
   if (const uint32_t goal = GoalOver({pattern, wanted}, /*strictly=*/false); goal != kEnd)
     return goal < solved_;
+  for (const TermId node : {subject, object}) {
+    if (!needs_node || node == store::kNoTerm) continue;
+    QR_ASSIGN_OR_RETURN(const bool may_have_alias, terms_.MayHaveAlias(node));
+    if (!may_have_alias) return true;
+  }
   QR_RETURN_IF_ERROR(Charge(kBytesPerGoal));
   goal_numbers_[wanted].emplace(pattern, static_cast<uint32_t>(goals_.size()));
   goals_.push_back({pattern, wanted});
@@ -297,7 +233,29 @@ Status Derivation::AddGivenFacts(const IdTriple& goal) {
   });
 }
 
+// The rules would raise a goal for each node on the way, and each of those for its own ways.
+StatusOr<bool> Derivation::FollowAutomaton(const IdTriple& goal) {
+  if (store::TagOf(goal[1]) != store::IdTag::kIri || ShapeOf(goal) == kWithPredicate ||
+      ontology_.regime() != Entailment::kOwlRlOnDemand) {
+    return false;
+  }
+  QR_ASSIGN_OR_RETURN(const TermId own, terms_.ToOntology(goal[1]));
+  if (own == store::kNoTerm || own == ontology_.names().type) return false;
+  QR_ASSIGN_OR_RETURN(auto unfolding, Unfold(ontology_, {own}, stored_->context()));
+  if (unfolding == nullptr || unfolding->automaton == nullptr) return false;
+  QR_RETURN_IF_ERROR(UnfoldedGoal(std::move(unfolding), stored_, terms_, graphs_)
+                         .ForEachPair(goal, [this](const IdTriple& triple) {
+                           has_read_any_ = true;
+                           return AddFact(triple);
+                         }));
+  return true;
+}
+
 Status Derivation::Expand(const IdTriple& goal, Wanted wanted) {
+  if (wanted == kTriples) {
+    QR_ASSIGN_OR_RETURN(const bool is_answered, FollowAutomaton(goal));
+    if (is_answered) return OkStatus();
+  }
   QR_RETURN_IF_ERROR(AddGivenFacts(goal));
   // A goal without variables needs no second proof.
   if (goal[1] == ontology_.names().stored_same_as || known_.contains(goal)) return OkStatus();

@@ -71,6 +71,8 @@ class Derivation {
   static constexpr uint32_t kEnd = UINT32_MAX;
   // The SHAPE of a pattern has bit i set if position i is given.
   static constexpr size_t kShapes = 8;
+  // One step of a rule counts as this much work (ExecContext::CountWork).
+  static constexpr size_t kWorkPerRuleStep = 32;
 
   // No goal wants kAxioms. A rule that does keeps its conclusions for NewAxioms.
   enum Wanted : uint8_t { kTriples, kLinks, kAxioms };
@@ -107,6 +109,8 @@ class Derivation {
   // Returns true if all matches of the pattern are known already.
   StatusOr<bool> Demand(const IdTriple& pattern, Wanted wanted);
   Status Expand(const IdTriple& goal, Wanted wanted);
+  // Returns false unless the goal has a subject or an object, and a predicate with an automaton.
+  StatusOr<bool> FollowAutomaton(const IdTriple& goal);
   Status AddGivenFacts(const IdTriple& goal);
   Status AddFact(const IdTriple& triple);
   Status TakeNextFact();

@@ -8,9 +8,11 @@
 
 #include "core/base/bytes.h"
 #include "core/base/mutant.h"
+#include "sparql/entailment/alias_candidates.h"
 #include "sparql/entailment/derivation.h"
 #include "sparql/entailment/ontology_compiler.h"
 #include "sparql/entailment/ontology_reader.h"
+#include "sparql/exec/fetching_view.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -31,18 +33,28 @@ Hash128 ContentKeyOf(const StoredOntology& stored, const OntologySource& source)
   return Fingerprint(bytes);
 }
 
-// `part` tells apart the ontologies of one version. A gathered view has no key, because it may lack
-// triples in a run that does not count.
+// `part` tells apart the ontologies of one version. The wrapper of a gathered view has no key,
+// because it does not say whether a run has missed triples.
 std::optional<Hash128> VersionKeyOf(Entailment regime, std::string_view part,
                                     const OntologySource* source, StoredTriples* triples) {
   if (source == nullptr || source->cache == nullptr || !source->version) return std::nullopt;
-  if (triples->terms().base()->is_gathered()) return std::nullopt;
+  const store::ReadView& view = *triples->terms().base();
+  if (view.is_gathered() && FetchingView::Of(view) == nullptr) return std::nullopt;
   std::string bytes = StrCat(static_cast<int>(regime));
   PutLengthPrefixed(&bytes, source->scope);
   PutLengthPrefixed(&bytes, part);
   if (!QR_MUTANT("schema-outlives-change")) bytes += source->version->ToHex();
   if (!QR_MUTANT("hidden-premise-used")) bytes += source->rights;
   return Fingerprint(bytes);
+}
+
+// A run that has missed triples does not count, and neither does its ontology.
+void KeepForVersion(const std::optional<Hash128>& version, OntologyPtr ontology,
+                    const OntologySource* source, StoredTriples* triples) {
+  const FetchingView* const fetching = FetchingView::Of(*triples->terms().base());
+  if (fetching != nullptr && fetching->misses() > 0 && !QR_MUTANT("ontology-of-missed-run-kept"))
+    return;
+  if (version) source->cache->AddVersion(*version, std::move(ontology));
 }
 
 StatusOr<OntologyPtr> CompileOrFind(StoredOntology stored, const OntologySource* source,
@@ -61,17 +73,10 @@ StatusOr<OntologyPtr> CompileOrFind(StoredOntology stored, const OntologySource*
 }
 
 // Any functional property or key makes a query seek the aliases of each term that it meets, unless
-// the property is known to have no triples. An update would have to lock all those properties, and
-// remote shards would have to be asked about them for each query.
-StatusOr<OntologyPtr> ReadOntology(OntologyReader* reader, const OntologySource* source,
-                                   StoredTriples* triples) {
-  QR_ASSIGN_OR_RETURN(StoredOntology stored, reader->Read());
-  const bool has_same_as = stored.has_same_as;
-  QR_ASSIGN_OR_RETURN(OntologyPtr ontology,
-                      CompileOrFind(std::move(stored), source, triples->context()));
-  if (ontology->alias_predicates().empty() || triples->remembers_reads() ||
-      triples->terms().base()->is_gathered())
-    return ontology;
+// the property is known to have no triples.
+StatusOr<OntologyPtr> NoteAliasPredicates(OntologyPtr ontology, bool has_same_as,
+                                          StoredTriples* triples) {
+  if (ontology->alias_predicates().empty()) return ontology;
   OntologyTerms& terms = triples->TermsOf(ontology);
   QR_ASSIGN_OR_RETURN(const TermId same_as, terms.FromOntology(ontology->names().same_as));
   std::vector<TermId> used;
@@ -86,6 +91,21 @@ StatusOr<OntologyPtr> ReadOntology(OntologyReader* reader, const OntologySource*
     }
   }
   return std::make_shared<const Ontology>(ontology->WithAliasPredicates(used));
+}
+
+// An update would have to lock all triples that can make aliases, so it assumes that there are
+// some. Remote shards are asked only whether there are any, and only if the answer can be kept.
+StatusOr<OntologyPtr> ReadOntology(OntologyReader* reader, bool has_version,
+                                   const OntologySource* source, StoredTriples* triples) {
+  QR_ASSIGN_OR_RETURN(StoredOntology stored, reader->Read());
+  const bool has_same_as = stored.has_same_as;
+  QR_ASSIGN_OR_RETURN(OntologyPtr ontology,
+                      CompileOrFind(std::move(stored), source, triples->context()));
+  const bool is_gathered = triples->terms().base()->is_gathered();
+  if (triples->remembers_reads() || (is_gathered && !has_version)) return ontology;
+  QR_ASSIGN_OR_RETURN(ontology, NoteAliasPredicates(std::move(ontology), has_same_as, triples));
+  if (is_gathered) return ontology;
+  return NoteAliasCandidates(std::move(ontology), triples);
 }
 
 // The ids of graphs differ between the views of one version.
@@ -108,7 +128,8 @@ StatusOr<OntologyPtr> FindOntology(Entailment regime, const OntologySource* sour
   const std::optional<Hash128> version = VersionKeyOf(regime, {}, source, triples);
   if (OntologyPtr known = version ? source->cache->OfVersion(*version) : nullptr) return known;
   OntologyReader reader(regime, triples);
-  QR_ASSIGN_OR_RETURN(OntologyPtr ontology, ReadOntology(&reader, source, triples));
+  QR_ASSIGN_OR_RETURN(OntologyPtr ontology,
+                      ReadOntology(&reader, version.has_value(), source, triples));
   if (ontology->depends_on_data()) {
     // Whatever follows in one graph also follows in the merge of all.
     Derivation derivation(triples, ontology, GraphMerge::All());
@@ -117,7 +138,7 @@ StatusOr<OntologyPtr> FindOntology(Entailment regime, const OntologySource* sour
     if (axioms.ok() && axioms->empty() && !derivation.has_met_new_alias())
       ontology = std::make_shared<const Ontology>(ontology->WithoutAxiomSources());
   }
-  if (version) source->cache->AddVersion(*version, ontology);
+  KeepForVersion(version, ontology, source, triples);
   return ontology;
 }
 
@@ -144,10 +165,10 @@ StatusOr<OntologyPtr> CompleteOntology(OntologyPtr ontology, const GraphMerge& g
       return derivation.ForEach(pattern, use);
     };
     QR_RETURN_IF_ERROR(reader.AddDerived(axioms, facts));
-    QR_ASSIGN_OR_RETURN(ontology, ReadOntology(&reader, source, triples));
+    QR_ASSIGN_OR_RETURN(ontology, ReadOntology(&reader, version.has_value(), source, triples));
     if (QR_MUTANT("derived-axiom-derives-none")) break;
   }
-  if (version) source->cache->AddVersion(*version, ontology);
+  KeepForVersion(version, ontology, source, triples);
   return ontology;
 }
 

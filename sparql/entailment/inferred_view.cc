@@ -1,47 +1,32 @@
 #include "sparql/entailment/inferred_view.h"
 
 #include <algorithm>
-#include <array>
 #include <functional>
 #include <map>
 #include <optional>
 #include <utility>
 
 #include "core/base/mutant.h"
-#include "core/rdf/syntax.h"
 #include "sparql/algebra/graph_sets.h"
 #include "sparql/algebra/search_vocabulary.h"
 #include "sparql/algebra/walk.h"
+#include "sparql/entailment/axiom_costs.h"
 #include "sparql/entailment/collected_scan.h"
 #include "sparql/entailment/derivation.h"
 #include "sparql/entailment/graph_ontology.h"
 #include "sparql/entailment/regimes.h"
 #include "sparql/entailment/stored_triples.h"
+#include "sparql/entailment/unfolded_algebra.h"
 #include "sparql/entailment/unfolded_goal.h"
-#include "sparql/exec/explain.h"
 #include "store/read/companion_request.h"
 
 namespace quadraft::sparql {
 namespace {
 
-// An estimate adds up the stored triples of at most this many subclasses or subproperties.
-constexpr size_t kEstimatedSourcesMax = 32;
-// EXPLAIN names so many axioms.
-constexpr size_t kReportedAxiomsMax = 3;
 // Deriving the triples of one alias costs about as much as deriving so many stored ones.
 constexpr uint64_t kRowsPerAlias = 8;
 // A subject is taken to have this many derived triples.
 constexpr uint64_t kDerivedRowsOfSubject = 2;
-
-// Returns false for the axioms that the regime gives every ontology, or every term of one.
-bool IsWorthReporting(const std::array<rdf::Term, 3>& axiom) {
-  const std::string_view subject = axiom[0].value, object = axiom[2].value;
-  return axiom[0] != axiom[2] &&
-         !subject.starts_with("http://www.w3.org/1999/02/22-rdf-syntax-ns#") &&
-         !subject.starts_with("http://www.w3.org/2000/01/rdf-schema#") &&
-         object != "http://www.w3.org/2000/01/rdf-schema#Resource" &&
-         object != "http://www.w3.org/2002/07/owl#Thing";
-}
 
 // A scan's pattern, and the position with which its order of triples begins.
 struct ScannedPattern {
@@ -86,23 +71,12 @@ class OnDemandView : public InferredView {
 
   StatusOr<std::vector<txn::ReadPattern>> Reads() const override { return stored_.Reads(); }
 
+  StatusOr<bool> UnfoldInto(Query* query) const override {
+    return UnfoldIntoAlgebra(*own_terms_, &stored_, query);
+  }
+
   void DescribeAxioms(ReportedOperator* parent) const override {
-    std::vector<std::pair<IdTriple, uint64_t>> counts(stored_.axiom_counts().begin(),
-                                                      stored_.axiom_counts().end());
-    std::ranges::stable_sort(counts, std::greater(), [](const auto& one) { return one.second; });
-    size_t reported = 0;
-    for (const auto& [axiom, triples] : counts) {
-      std::array<rdf::Term, 3> terms;
-      for (size_t i = 0; i < 3; ++i) terms[i] = Lookup(axiom[i]).value_or(rdf::Term::Literal("?"));
-      if (!IsWorthReporting(terms)) continue;
-      ReportedOperator line{.name = "axiom", .expected_rows = triples, .rows = triples};
-      for (const rdf::Term& term : terms) {
-        if (!line.details.empty()) line.details += ' ';
-        rdf::AppendNTerm(&line.details, term);
-      }
-      parent->children.push_back(std::move(line));
-      if (++reported == kReportedAxiomsMax) break;
-    }
+    ReportCostliestAxioms(&stored_, parent);
   }
 
   bool is_gathered() const override { return true; }
@@ -177,7 +151,8 @@ class OnDemandView : public InferredView {
     if (stored_only) return std::max<uint64_t>(stored, 1);
     if (pattern.triple[0] != store::kNoTerm) return stored + kDerivedRowsOfSubject;
     if (pattern.triple[1] == store::kNoTerm) return 2 * stored + 1;
-    QR_ASSIGN_OR_RETURN(const uint64_t derived, EstimateDerived(graphs, pattern.triple));
+    QR_ASSIGN_OR_RETURN(const uint64_t derived,
+                        EstimateDerived(*own_terms_, stored_, graphs, pattern.triple));
     return stored + derived + 1;
   }
 
@@ -442,45 +417,6 @@ class OnDemandView : public InferredView {
         if (graph > last) graphs.push_back(last = graph);
       }
     }
-  }
-
-  // Adds up the stored triples of `shape`, with each subject of the axioms of `link` to `target`
-  // in the position `at`.
-  StatusOr<uint64_t> EstimateSources(const GraphMerge& graphs, TermId link, TermId target,
-                                     IdTriple shape, size_t at) const {
-    QR_ASSIGN_OR_RETURN(const TermId own, own_terms_->ToOntology(target));
-    if (own == store::kNoTerm || link == store::kNoTerm) return uint64_t{0};
-    const auto axioms = ontology_->MatchPremise({store::kNoTerm, link, own});
-    const size_t counted = std::min(axioms.size(), kEstimatedSourcesMax);
-    uint64_t rows = 0;
-    for (const IdTriple& axiom : axioms.first(counted)) {
-      if (axiom[0] == own) continue;
-      QR_ASSIGN_OR_RETURN(shape[at], own_terms_->FromOntology(axiom[0]));
-      QR_ASSIGN_OR_RETURN(const uint64_t more, stored_.Estimate(graphs, shape));
-      rows += more;
-    }
-    return counted == 0 ? 0 : rows * axioms.size() / counted;
-  }
-
-  // The pattern has a predicate and no subject.
-  StatusOr<uint64_t> EstimateDerived(const GraphMerge& graphs, const IdTriple& pattern) const {
-    const Ontology::Names& names = ontology_->names();
-    QR_ASSIGN_OR_RETURN(const TermId predicate, own_terms_->ToOntology(pattern[1]));
-    if (predicate != names.type || pattern[2] == store::kNoTerm) {
-      const TermId inverse_of = ontology_->IdOfName("owl:inverseOf");
-      QR_ASSIGN_OR_RETURN(const uint64_t inverse,
-                          EstimateSources(graphs, inverse_of, pattern[1], {pattern[2]}, 1));
-      QR_ASSIGN_OR_RETURN(const uint64_t narrower,
-                          EstimateSources(graphs, names.sub_property, pattern[1], pattern, 1));
-      return inverse + narrower;
-    }
-    QR_ASSIGN_OR_RETURN(uint64_t rows,
-                        EstimateSources(graphs, names.sub_class, pattern[2], pattern, 2));
-    for (const TermId link : {names.domain, names.range}) {
-      QR_ASSIGN_OR_RETURN(const uint64_t typed, EstimateSources(graphs, link, pattern[2], {}, 1));
-      rows += typed;
-    }
-    return rows;
   }
 
   mutable StoredTriples stored_;

@@ -36,6 +36,9 @@ class InferredView : public store::RowScanView {
 
   // Returns patterns for all stored quads that have decided the ontology and the scans so far.
   virtual StatusOr<std::vector<txn::ReadPattern>> Reads() const = 0;
+  // Tries to rewrite the query for which the view was opened, so that it has the same answer over
+  // the view's base, with the dataset that it had before Open. Returns false if it is unchanged.
+  virtual StatusOr<bool> UnfoldInto(Query* query) const { return false; }
   // If its limits had `measure`, this adds a line for each of the axioms that have cost most.
   virtual void DescribeAxioms(ReportedOperator* parent) const {}
 

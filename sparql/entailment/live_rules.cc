@@ -3,13 +3,11 @@
 #include <bit>
 #include <utility>
 
+#include "sparql/entailment/alias_candidates.h"
 #include "sparql/entailment/ontology_compiler.h"
 
 namespace quadraft::sparql {
 namespace {
-
-// One match of a premise counts as this much work (ExecContext::CountWork).
-constexpr size_t kWorkPerPremise = 16;
 
 // Without its first premise, prp-one would search all neighbours of a term for its aliases.
 constexpr Rule kGuardedSingleValue = {
@@ -45,18 +43,10 @@ constexpr std::string_view kDisjointnessRules[] = {
     "?c owl:disjointWith ?d, ?s rdfs:subClassOf ?c, ?t rdfs:subClassOf ?d -> ?s owl:disjointWith "
     "?t"};
 
-TermId BoundTo(const Slot& slot, const RuleBindings& bindings) {
-  return slot.variable < 0 ? slot.constant : bindings[static_cast<size_t>(slot.variable)];
-}
-
-IdTriple PatternOf(const Atom& atom, const RuleBindings& bindings) {
-  return {BoundTo(atom[0], bindings), BoundTo(atom[1], bindings), BoundTo(atom[2], bindings)};
-}
-
-bool IsSameAtom(const Atom& a, const Atom& b, const RuleBindings& bindings) {
+bool IsSameAtom(const Atom& a, const Atom& b, const RuleInstance& instance) {
   for (size_t i = 0; i < 3; ++i) {
-    const TermId value = BoundTo(a[i], bindings);
-    if (value != BoundTo(b[i], bindings)) return false;
+    const TermId value = instance.ValueOf(a[i]);
+    if (value != instance.ValueOf(b[i])) return false;
     if (value == store::kNoTerm && a[i].variable != b[i].variable) return false;
   }
   return true;
@@ -97,6 +87,8 @@ Status OntologyCompiler::FindLiveRules(ExecContext* query) {
   if (is_owl()) QR_RETURN_IF_ERROR(KeepRulesOfEquality(query));
   for (const IdTriple& triple : tables_.sorted[0]) tables_.derived_predicates.insert(triple[1]);
   out_.depends_on_data_ = !tables_.axiom_sources.empty();
+  if (!out_.HasRulesOfEquality()) return OkStatus();
+  QR_ASSIGN_OR_RETURN(tables_.alias_origins, FindAliasOrigins(out_, query));
   return OkStatus();
 }
 
@@ -106,7 +98,9 @@ StatusOr<std::vector<OntologyCompiler::NamedRule>> OntologyCompiler::RulesOf(
   QR_ASSIGN_OR_RETURN(const ParsedRule parsed, ParseRule(rule, id_of));
   uint32_t of_ontology = reads_only_first ? 1 : 0;
   for (size_t i = 0; !reads_only_first && i < parsed.body.size(); ++i) {
-    if (IsReadFromClosure(PatternOf(parsed.body[i], {}))) of_ontology |= 1u << i;
+    const auto& [subject, predicate, object] = parsed.body[i];
+    if (IsReadFromClosure({subject.constant, predicate.constant, object.constant}))
+      of_ontology |= 1u << i;
   }
   std::vector<NamedRule> rules;
   if (static_cast<size_t>(std::popcount(of_ontology)) == parsed.body.size()) return rules;
@@ -192,73 +186,49 @@ Status OntologyCompiler::KeepRulesOfEquality(ExecContext* query) {
 
 StatusOr<bool> OntologyCompiler::NoteInstances(const NamedRule& named, ExecContext* query) {
   bool is_live = false;
-  const auto note = [&](const RuleBindings& bindings) { is_live |= NoteInstance(named, bindings); };
-  QR_RETURN_IF_ERROR(ForEachInstance(named.rule, named.rule.ontology_premises, {}, query, note));
+  const auto note = [&](const RuleInstance& instance) {
+    is_live |= NoteInstance(named.name, instance);
+    return true;
+  };
+  QR_RETURN_IF_ERROR(ForEachInstance(out_, {named.rule}, query, note));
   return is_live;
 }
 
-// Visits each match of the premises in `open`. It is as deep as a rule's body is long.
-Status OntologyCompiler::ForEachInstance(const DemandRule& rule, uint32_t open,
-                                         const RuleBindings& bindings, ExecContext* query,
-                                         Visitor visit) const {
-  if (open == 0) {
-    visit(bindings);
-    return OkStatus();
-  }
-  size_t best = rule.body.size();
-  std::span<const IdTriple> matches;
-  for (size_t i = 0; i < rule.body.size(); ++i) {
-    if ((open >> i & 1) == 0) continue;
-    const auto found = out_.MatchPremise(PatternOf(rule.body[i], bindings));
-    if (best < rule.body.size() && found.size() >= matches.size()) continue;
-    best = i;
-    matches = found;
-  }
-  for (const IdTriple& triple : matches) {
-    QR_RETURN_IF_ERROR(query->CountWork(kWorkPerPremise));
-    RuleBindings deeper = bindings;
-    for (size_t i = 0; i < 3; ++i) {
-      const int variable = rule.body[best][i].variable;
-      if (variable >= 0) deeper[static_cast<size_t>(variable)] = triple[i];
-    }
-    QR_RETURN_IF_ERROR(ForEachInstance(rule, open & ~(1u << best), deeper, query, visit));
-  }
-  return OkStatus();
-}
-
 // Notes what one instance of a rule may derive, and from what.
-bool OntologyCompiler::NoteInstance(const NamedRule& named, const RuleBindings& bindings) {
-  const DemandRule& rule = named.rule;
+bool OntologyCompiler::NoteInstance(std::string_view name, const RuleInstance& instance) {
+  const DemandRule& rule = instance.rule;
   const auto is_conclusion = [&](const Atom& atom) {
-    return IsSameAtom(atom, rule.head, bindings);
+    return IsSameAtom(atom, rule.head, instance);
   };
   if (std::ranges::any_of(rule.body, is_conclusion)) return false;
-  const IdTriple head = PatternOf(rule.head, bindings);
+  const IdTriple head = instance.PatternOf(rule.head);
   const TermId type = out_.names_.type;
   tables_.derived_predicates.insert(head[1]);
   // Under OWL, the closure has all axioms, and so all that follows from them alone.
   bool reads_data = !is_owl();
   // Any graph is taken to have types, and eq-ref makes no two terms equal.
-  const bool may_lead_to_aliases = is_owl() && head[1] != type && named.name != "eq-ref";
+  const bool may_lead_to_aliases = is_owl() && head[1] != type && name != "eq-ref";
   Ontology::Dependency dependency{.derived = head[1]};
   for (size_t i = 0; i < rule.body.size(); ++i) {
     if ((rule.ontology_premises >> i & 1) != 0) continue;
-    const IdTriple premise = PatternOf(rule.body[i], bindings);
+    const IdTriple premise = instance.PatternOf(rule.body[i]);
     reads_data |= !IsAxiomForm(premise);
     if (may_lead_to_aliases && premise[1] != type) dependency.premises.push_back(premise[1]);
   }
   if (may_lead_to_aliases) dependencies_.insert(std::move(dependency));
 
-  const bool harmless = std::ranges::count(kHarmlessRules, named.name) > 0;
+  const bool harmless = std::ranges::count(kHarmlessRules, name) > 0;
   // An instance of kMembership may still derive types, through a superproperty of rdfs:member.
   const bool of_members = rule.needs_membership && rule.head[1].variable >= 0;
-  if (reads_data && (!harmless || of_members)) NoteAxiomSource(rule, bindings);
+  if (reads_data && (!harmless || of_members)) NoteAxiomSource(instance);
   return true;
 }
 
 // A subproperty of rdf:type is a source only for the few classes that make axioms.
-void OntologyCompiler::NoteAxiomSource(const DemandRule& rule, RuleBindings bindings) {
-  const IdTriple head = PatternOf(rule.head, bindings);
+void OntologyCompiler::NoteAxiomSource(const RuleInstance& instance) {
+  const DemandRule& rule = instance.rule;
+  RuleBindings bindings = instance.bindings;
+  const IdTriple head = instance.PatternOf(rule.head);
   if (IsReadFromClosure(head)) return tables_.axiom_sources.push_back({rule, bindings});
   if (head[1] != out_.names_.type || head[2] != store::kNoTerm) return;
   for (const TermId axiom_class : classes_) {

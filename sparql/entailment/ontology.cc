@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "sparql/entailment/unfolding.h"
+#include "core/base/bytes.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -110,6 +110,12 @@ Ontology Ontology::WithoutAxiomSources() const {
   return copy;
 }
 
+Ontology Ontology::WithAliasCandidates(std::vector<uint64_t> keys) const {
+  Ontology copy = *this;
+  copy.alias_candidates_ = std::make_shared<const std::vector<uint64_t>>(std::move(keys));
+  return copy;
+}
+
 Ontology Ontology::WithAliasPredicates(std::span<const TermId> stored) const {
   absl::flat_hash_set<TermId> used(stored.begin(), stored.end());
   const auto is_used = [&used](TermId predicate) { return used.contains(predicate); };
@@ -121,7 +127,9 @@ Ontology Ontology::WithAliasPredicates(std::span<const TermId> stored) const {
     }
   }
   Ontology copy = *this;
-  copy.unfoldings_ = std::make_shared<UnfoldingCache>();
+  std::string bytes = "stored";
+  for (const TermId predicate : stored) PutFixed(&bytes, predicate.value());
+  copy.fitting_ = Fingerprint(bytes);
   if (!is_used(names_.same)) copy.rules_.resize(tables_->rules_besides_equality);
   for (const Dependency& dependency : dependencies) {
     for (const TermId premise : dependency.premises) {

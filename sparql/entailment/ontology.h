@@ -9,6 +9,7 @@
 #define QUADRAFT_SPARQL_ENTAILMENT_ONTOLOGY_H_
 
 #include <array>
+#include <cstdint>
 #include <memory>
 #include <span>
 #include <string>
@@ -17,6 +18,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
+#include "core/base/hash.h"
 #include "sparql/entailment/closure.h"
 #include "sparql/entailment/rules.h"
 #include "store/read/term_id.h"
@@ -24,6 +26,7 @@
 namespace quadraft::sparql {
 
 class UnfoldingCache;  // unfolding.h
+struct AliasOrigins;   // alias_candidates.h
 
 // In a pattern, kNoTerm stands for any term.
 using IdTriple = Closure::Triple;
@@ -124,8 +127,17 @@ class Ontology {
   std::span<const TermId> alias_predicates() const { return tables_->alias_predicates; }
   // Returns this ontology for graphs that store only the given ones of those predicates.
   Ontology WithAliasPredicates(std::span<const TermId> stored) const;
+  // Copies of one ontology have the same value if they were given the same such predicates.
+  const Hash128& fitting() const { return fitting_; }
   // Returns true for one of those predicates that is neither stored nor derived.
   bool IsUnused(TermId predicate) const { return unused_predicates_.contains(predicate); }
+
+  // Returns null if any term may get an alias, or if none can.
+  const AliasOrigins* alias_origins() const { return tables_->alias_origins.get(); }
+  // Returns this ontology for graphs in which only terms with these ascending keys have aliases.
+  Ontology WithAliasCandidates(std::vector<uint64_t> keys) const;
+  // Returns null unless the ontology was made by that method.
+  const std::vector<uint64_t>* alias_candidates() const { return alias_candidates_.get(); }
 
   // Returns true for a class, a property or a word of the rules. An alias of such a term may also
   // give further axioms.
@@ -163,6 +175,7 @@ class Ontology {
     std::vector<AxiomSource> axiom_sources;
     std::vector<TermId> alias_predicates;
     std::vector<Dependency> alias_dependencies;
+    std::shared_ptr<const AliasOrigins> alias_origins;
     // None of these is ever iterated. The first two have encoded terms and names as their keys.
     absl::flat_hash_map<std::string, TermId> ids, ids_of_names;
     absl::flat_hash_set<TermId> axiom_terms, derived_predicates;
@@ -174,6 +187,8 @@ class Ontology {
   std::vector<DemandRule> rules_;
   bool depends_on_data_ = false;
   std::shared_ptr<UnfoldingCache> unfoldings_;
+  Hash128 fitting_;
+  std::shared_ptr<const std::vector<uint64_t>> alias_candidates_;
   // This is never iterated.
   absl::flat_hash_set<TermId> unused_predicates_;
 };

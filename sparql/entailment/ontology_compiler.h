@@ -14,9 +14,9 @@
 #include <utility>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "sparql/entailment/class_merger.h"
 #include "sparql/entailment/ontology.h"
+#include "sparql/entailment/rule_instance.h"
 
 namespace quadraft::sparql {
 
@@ -35,7 +35,6 @@ class OntologyCompiler {
     std::string_view name;
     DemandRule rule;
   };
-  using Visitor = absl::FunctionRef<void(const RuleBindings&)>;
 
   bool is_owl() const { return stored_.regime == Entailment::kOwlRlOnDemand; }
   TermId Append(store::IdTag tag, rdf::Term term);
@@ -59,10 +58,8 @@ class OntologyCompiler {
   Status KeepRulesOfEquality(ExecContext* query);
   // Returns false if no instance of the rule derives anything that the closure lacks.
   StatusOr<bool> NoteInstances(const NamedRule& named, ExecContext* query);
-  Status ForEachInstance(const DemandRule& rule, uint32_t open, const RuleBindings& bindings,
-                         ExecContext* query, Visitor visit) const;
-  bool NoteInstance(const NamedRule& named, const RuleBindings& bindings);
-  void NoteAxiomSource(const DemandRule& rule, RuleBindings bindings);
+  bool NoteInstance(std::string_view name, const RuleInstance& instance);
+  void NoteAxiomSource(const RuleInstance& instance);
   void KeepDependenciesOfAliases();
 
   const StoredOntology stored_;

@@ -38,6 +38,8 @@ StatusOr<std::vector<TermId>> StoredAliases::Connected(TermId term) {
 StatusOr<const StoredAliases::Group*> StoredAliases::GroupOf(TermId term) {
   if (!merges_ || !IsNodeId(term)) return &apart_;
   if (const auto known = groups_.find(term); known != groups_.end()) return known->second;
+  QR_ASSIGN_OR_RETURN(const bool may_have_alias, terms_.MayHaveAlias(term));
+  if (!may_have_alias) return &alone_;
   QR_RETURN_IF_ERROR(charge_.Add(kBytesPerGroupedTerm));
   QR_ASSIGN_OR_RETURN(const std::vector<TermId> members, Connected(term));
   const Group* group = members.size() == 1 ? &alone_ : nullptr;

@@ -184,4 +184,14 @@ StatusOr<TermId> OntologyTerms::ToOntology(TermId id) {
   return own;
 }
 
+StatusOr<bool> OntologyTerms::MayHaveAlias(TermId node) {
+  const std::vector<uint64_t>* const candidates = ontology_->alias_candidates();
+  if (candidates == nullptr) return true;
+  if (const auto known = may_have_alias_.find(node); known != may_have_alias_.end())
+    return known->second;
+  QR_RETURN_IF_ERROR(charge_.Add(kBytesPerTranslation));
+  QR_ASSIGN_OR_RETURN(const rdf::Term term, terms_->Lookup(node));
+  return may_have_alias_[node] = std::ranges::binary_search(*candidates, AliasKeyOf(term));
+}
+
 }  // namespace quadraft::sparql

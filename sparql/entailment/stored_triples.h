@@ -4,6 +4,7 @@
 #define QUADRAFT_SPARQL_ENTAILMENT_STORED_TRIPLES_H_
 
 #include <array>
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
@@ -30,6 +31,9 @@ struct GraphMerge {
   bool Has(TermId graph) const;
 };
 
+// Returns what stands for a term in Ontology::alias_candidates. Two terms may have the same key.
+inline uint64_t AliasKeyOf(const rdf::Term& term) { return Fingerprint(term.value).low; }
+
 // Translates between the ids of an ontology and those of a view.
 class OntologyTerms {
  public:
@@ -41,13 +45,16 @@ class OntologyTerms {
   StatusOr<TermId> FromOntology(TermId id);
   // Returns kNoTerm if the ontology lacks the term.
   StatusOr<TermId> ToOntology(TermId id);
+  // Returns false if the node with this id of the view is known to equal no other one.
+  StatusOr<bool> MayHaveAlias(TermId node);
 
  private:
   const std::shared_ptr<const Ontology> ontology_;
   OverlayTerms* const terms_;
   MemoryCharge charge_;
-  // Neither is ever iterated.
+  // None of these is ever iterated.
   absl::flat_hash_map<TermId, TermId> from_ontology_, to_ontology_;
+  absl::flat_hash_map<TermId, bool> may_have_alias_;
 };
 
 class StoredTriples {

@@ -1,9 +1,11 @@
 #include "sparql/entailment/unfolded_goal.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "absl/container/flat_hash_set.h"
 #include "core/base/mutant.h"
+#include "sparql/entailment/property_automaton.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -14,7 +16,7 @@ constexpr size_t kSourcesLookedUpMax = 3;
 constexpr uint64_t kRowsPerLookUp = 64;
 // A failed test inside a cycle cannot be remembered, so tests are bounded in number too.
 constexpr size_t kTestDepthMax = 64, kTestStepsMax = 1u << 16;
-constexpr size_t kBytesPerVerdict = 40, kBytesPerReachedNode = 32;
+constexpr size_t kBytesPerVerdict = 40, kBytesPerReachedNode = 48;
 
 void SortDistinctIds(std::vector<TermId>* ids) {
   std::ranges::sort(*ids);
@@ -28,6 +30,15 @@ Status AppendId(TermId id, std::vector<TermId>* ids, MemoryCharge* charge) {
   ids->push_back(id);
   return before == ids->capacity() ? OkStatus()
                                    : charge->Add((ids->capacity() - before) * sizeof(TermId));
+}
+
+// Returns the steps that have the state on one side, in groups that read the same triples.
+auto StepsAt(const PropertyAutomaton& automaton, size_t side, uint32_t state) {
+  using Step = PropertyAutomaton::Step;
+  return std::ranges::equal_range(automaton.steps[side], state, {},
+                                  [side](const Step& step) { return step.states[side]; }) |
+         std::views::chunk_by(
+             [](const Step& a, const Step& b) { return a.source.relation == b.source.relation; });
 }
 
 }  // namespace
@@ -61,20 +72,32 @@ Status UnfoldedGoal::ScanUnion(uint32_t number, TermId x, TermId y, UsePair use)
 Status UnfoldedGoal::FollowChains(TermId start, bool backwards,
                                   absl::FunctionRef<Status(TermId end)> use) {
   MemoryCharge charge(stored_->context());
-  absl::flat_hash_set<TermId> reached;
-  std::vector<TermId> open = {start};
-  const auto reach = [&](TermId x, TermId y) -> Status {
-    const TermId end = backwards ? x : y;
-    if (!reached.insert(end).second) return OkStatus();
-    if (IsNodeId(end) && !QR_MUTANT("chain-one-link")) open.push_back(end);
+  const PropertyAutomaton& automaton = *unfolding_->automaton;
+  const size_t side = backwards ? 1 : 0;
+  absl::flat_hash_set<std::pair<uint32_t, TermId>> reached;
+  std::vector<std::pair<uint32_t, TermId>> open;
+  for (uint32_t state = 0; state < automaton.accepts.size(); ++state) {
+    if (backwards ? automaton.accepts[state] : state == 0) open.emplace_back(state, start);
+  }
+  const auto reach = [&](uint32_t state, TermId end) -> Status {
+    if (!reached.emplace(state, end).second) return OkStatus();
+    if (IsNodeId(end) && !QR_MUTANT("chain-one-link")) open.emplace_back(state, end);
     QR_RETURN_IF_ERROR(charge.Add(kBytesPerReachedNode));
-    return use(end);
+    return (backwards ? state == 0 : automaton.accepts[state]) ? use(end) : OkStatus();
   };
   while (!open.empty()) {
-    const TermId node = open.back();
+    const auto [state, node] = open.back();
     open.pop_back();
-    QR_RETURN_IF_ERROR(backwards ? ScanUnion(0, store::kNoTerm, node, reach)
-                                 : ScanUnion(0, node, store::kNoTerm, reach));
+    for (const auto steps : StepsAt(automaton, side, state)) {
+      QR_RETURN_IF_ERROR(stored_->context()->CountWork(kRowsPerLookUp));
+      const auto take = [&](TermId x, TermId y) -> Status {
+        for (const PropertyAutomaton::Step& step : steps)
+          QR_RETURN_IF_ERROR(reach(step.states[1 - side], backwards ? x : y));
+        return OkStatus();
+      };
+      QR_RETURN_IF_ERROR(backwards ? ScanSource(steps[0].source, store::kNoTerm, node, take)
+                                   : ScanSource(steps[0].source, node, store::kNoTerm, take));
+    }
   }
   return OkStatus();
 }
@@ -82,7 +105,7 @@ Status UnfoldedGoal::FollowChains(TermId start, bool backwards,
 Status UnfoldedGoal::ForEachPair(const IdTriple& pattern, StoredTriples::Use use) {
   const auto [subject, predicate, object] = pattern;
   if (subject != store::kNoTerm && !IsNodeId(subject)) return OkStatus();
-  if (!unfolding_->is_transitive)
+  if (unfolding_->automaton == nullptr)
     return ScanUnion(0, subject, object,
                      [&](TermId x, TermId y) { return use({x, predicate, y}); });
   if (subject == store::kNoTerm && object != store::kNoTerm) {
@@ -92,8 +115,11 @@ Status UnfoldedGoal::ForEachPair(const IdTriple& pattern, StoredTriples::Use use
   MemoryCharge charge(stored_->context());
   std::vector<TermId> starts = {subject};
   if (subject == store::kNoTerm) {
-    QR_ASSIGN_OR_RETURN(starts, StoredMembers(0));
-    QR_RETURN_IF_ERROR(charge.Set(starts.capacity() * sizeof(TermId)));
+    starts.clear();
+    const auto add = [&](TermId x, TermId) { return AppendId(x, &starts, &charge); };
+    for (const auto steps : StepsAt(*unfolding_->automaton, 0, 0))
+      QR_RETURN_IF_ERROR(ScanSource(steps[0].source, store::kNoTerm, store::kNoTerm, add));
+    SortDistinctIds(&starts);
   }
   for (const TermId start : starts) {
     QR_RETURN_IF_ERROR(FollowChains(start, /*backwards=*/false, [&](TermId end) {

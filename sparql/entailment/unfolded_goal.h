@@ -44,7 +44,8 @@ class UnfoldedGoal {
   // `x` and `y` may be kNoTerm, which stands for any term.
   Status ScanSource(const Source& source, TermId x, TermId y, UsePair use);
   Status ScanUnion(uint32_t number, TermId x, TermId y, UsePair use);
-  // Calls `use` for each end of a chain that begins at `start`, or ends there if it goes backwards.
+  // Calls `use` for the other end of each pair of the automaton that begins at `start`, or ends
+  // there if it goes backwards.
   Status FollowChains(TermId start, bool backwards, absl::FunctionRef<Status(TermId end)> use);
 
   // Returns the ascending members of the union's sources.

@@ -1,7 +1,8 @@
 // Unfolds the rules for one class or property against the ontology, until only patterns of stored
 // triples are left. Hierarchies, inverses, domains and ranges become a union of such patterns, and
-// intersections and existential restrictions become joins of two unions. unfolded_goal.h evaluates
-// the result without tables of goals and facts, and all other rules are left to derivation.h.
+// intersections and existential restrictions become joins of two unions. unfolded_algebra.h writes
+// the result into a query, unfolded_goal.h evaluates it for one scan, and all other rules are left
+// to derivation.h.
 //
 //   QR_ASSIGN_OR_RETURN(const auto unfolding, Unfold(ontology, {type, student}, &context));
 //
@@ -14,6 +15,7 @@
 #include <memory>
 #include <mutex>  // lint: allow determinism: the queries of a node share the cache
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "sparql/entailment/ontology.h"
@@ -32,6 +34,8 @@ struct RuleRelation {
 
   friend auto operator<=>(const RuleRelation&, const RuleRelation&) = default;
 };
+
+struct PropertyAutomaton;  // property_automaton.h
 
 struct Unfolding {
   struct Source {
@@ -56,17 +60,24 @@ struct Unfolding {
   std::vector<Union> unions;
   // Its pairs are the chains of those of the first union.
   bool is_transitive = false;
+  // A property has this if it follows from transitivity or from chains. It has no unions then,
+  // unless it `is_transitive`.
+  std::shared_ptr<const PropertyAutomaton> automaton;
 };
 
+// All copies of a compiled ontology share one, so it outlives the writes that change no axiom.
 class UnfoldingCache {
  public:
+  // The first part is Ontology::fitting.
+  using Key = std::pair<Hash128, RuleRelation>;
+
   // Returns nullopt if the relation has not been unfolded yet.
-  std::optional<std::shared_ptr<const Unfolding>> Find(const RuleRelation& relation);
-  void Add(const RuleRelation& relation, std::shared_ptr<const Unfolding> unfolding);
+  std::optional<std::shared_ptr<const Unfolding>> Find(const Key& key);
+  void Add(const Key& key, std::shared_ptr<const Unfolding> unfolding);
 
  private:
   std::mutex mutex_;
-  std::map<RuleRelation, std::shared_ptr<const Unfolding>> kept_;
+  std::map<Key, std::shared_ptr<const Unfolding>> kept_;
   size_t sources_ = 0;
 };
 

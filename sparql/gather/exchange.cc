@@ -172,6 +172,7 @@ Status Exchange::TakeReply(const ShardMessage& message, Pending* pending, Gather
   if (pending->restarts == 0 && SIM_MAYBE("fragment-lost-midway")) return Restart(pending);
   if (reply.kind == Kind::kMoreRows) return OkStatus();
   pending->complete = true;
+  unit.version = reply.version;
   counts->units += pending->shard_count();
   if (options_.cache == nullptr) return OkStatus();
   options_.cache->CountUse(reply.kind == Kind::kUnchanged);

@@ -56,6 +56,8 @@ class Exchange {
     ReportedShard report;
     // These are the ids of the shards that ran together with that of `report`.
     std::vector<uint64_t> further_shards;
+    // This is FragmentReply::version of the last page.
+    std::optional<Hash128> version;
   };
 
   // `options` and `budget` must outlive the exchange and its units. If `nodes` has the node of each

@@ -74,6 +74,15 @@ const std::vector<std::string> kRareAxioms = {"P rdfs:subPropertyOf rdfs:subClas
                                               "P rdfs:subPropertyOf owl:sameAs",
                                               "C rdfs:subClassOf owl:TransitiveProperty",
                                               "P rdfs:range rdfs:Class"};
+// An ontology of only these has many chains that meet, and no aliases.
+const std::vector<std::string> kPropertyAxioms = {"P rdfs:subPropertyOf P",
+                                                  "P owl:inverseOf P",
+                                                  "P a owl:SymmetricProperty",
+                                                  "P a owl:TransitiveProperty",
+                                                  "P owl:propertyChainAxiom ( P P )",
+                                                  "P owl:propertyChainAxiom ( P P )",
+                                                  "P owl:propertyChainAxiom ( P P P )",
+                                                  "P rdfs:range C"};
 const std::vector<std::string> kFacts = {"X a C", "X P X", "X P X", "X P X"};
 const std::vector<std::string> kRareRdfsFacts = {"X P 'text'", "X rdf:_2 X", "X a :unknown",
                                                  "C P C", "X :other X"};
@@ -99,6 +108,12 @@ class Generator {
     std::string text;
     for (int i = 0; i < count; ++i)
       text += Fill(!random_.OneIn(8) ? kFacts : owl_ ? kRareOwlFacts : kRareRdfsFacts);
+    return text;
+  }
+  std::string OnlyProperties(uint64_t axioms, int facts) {
+    std::string text;
+    for (uint64_t i = 0; i < axioms; ++i) text += Fill(kPropertyAxioms);
+    for (int i = 0; i < facts; ++i) text += Fill({"X P X", "X P X", "X P X", "X P 'text'"});
     return text;
   }
   // Returns a pattern that the triple matches, or one with another subject. A variable is empty.
@@ -156,19 +171,23 @@ std::string QueryFor(const Words& pattern, std::string_view from, std::string_vi
                 " FILTER(!isBlank(?s) && !isBlank(?o) && ?s != rdf:nil) }");
 }
 
+std::vector<Words> TriplesOf(const Rows& rows) {
+  std::vector<Words> triples;
+  for (const std::string& row : rows) {
+    // With a symmetric superproperty of rdf:type, the keyword shows the classes of its own rules.
+    if (row.starts_with("urn:quadraft:entailment:")) continue;
+    Words& words = triples.emplace_back();
+    std::istringstream(row) >> words[0] >> words[1] >> words[2];
+  }
+  return triples;
+}
+
 // The result is empty for contradictory triples, which the keyword refuses.
 std::vector<Words> WholeClosure(bool owl, const std::string& triples) {
   const BedOptions options{.entailment = owl ? Entailment::kOwlDirect : Entailment::kRdfs};
-  std::vector<Words> closure;
   const StatusOr<Rows> rows = KnowledgeBed(Trig(triples), options).Select(QueryFor({}, "", ""));
-  if (Message(rows.status()).starts_with("the data is inconsistent")) return closure;
-  for (const std::string& row : rows.value()) {
-    // With a symmetric superproperty of rdf:type, the keyword shows the classes of its own rules.
-    if (row.starts_with("urn:quadraft:entailment:")) continue;
-    Words& words = closure.emplace_back();
-    std::istringstream(row) >> words[0] >> words[1] >> words[2];
-  }
-  return closure;
+  if (Message(rows.status()).starts_with("the data is inconsistent")) return {};
+  return TriplesOf(rows.value());
 }
 
 Rows Matches(const std::vector<Words>& closure, const Words& pattern) {
@@ -232,9 +251,11 @@ size_t CompareOntology(uint64_t seed, bool owl,
     const std::vector<Words> closure = WholeClosure(owl, ontology + active.facts);
     for (int i = 0; i < kPatternsPerGraph && !closure.empty(); ++i) {
       const Words pattern = generate.PatternNear(closure);
+      std::string query = QueryFor(pattern, active.from, active.graph);
+      // The variable predicate keeps a query from being rewritten (unfolded_algebra.h).
+      if (i % 2 == 0) query.insert(query.size() - 1, "FILTER NOT EXISTS { :none ?any :none } ");
       // A query with a limit gets the stored matches first.
-      const std::string query =
-          StrCat(QueryFor(pattern, active.from, active.graph), i % 3 == 0 ? " LIMIT 100000" : "");
+      if (i % 3 == 0) query += " LIMIT 100000";
       const StatusOr<Rows> rows = bed.Select(query);
       const Rows differences = Differences(rows, Matches(closure, pattern));
       EXPECT_EQ(differences, Rows()) << "seed " << seed << ": " << query << "\n" << text;
@@ -258,6 +279,29 @@ TEST(InferenceGeneratedTest, RdfsGivesTheMatchesOfTheWholeClosure) { CompareOnto
 
 TEST(InferenceGeneratedTest, OwlGivesTheMatchesOfTheWholeClosure) { CompareOntologies(true); }
 
+// The keyword lets a literal be a subject, so the rules are the judge here. An unrelated alias
+// keeps them from unfolding anything.
+TEST(InferenceGeneratedTest, ChainsGiveTheMatchesOfTheRules) {
+  constexpr Entailment kOwl = Entailment::kOwlRlOnDemand;
+  size_t compared = 0;
+  for (uint64_t seed = 1; seed <= 2 * kOntologies; ++seed) {
+    Generator generate(seed, /*owl=*/true);
+    const std::string text = generate.OnlyProperties(2 + seed % 4, 12);
+    KnowledgeBed rules(Trig(text + ":g { :one owl:sameAs :other }"), {.entailment = kOwl});
+    const std::vector<Words> closure = TriplesOf(rules.Select(QueryFor({}, "", "")).value());
+    KnowledgeBed bed(Trig(text), {.seed = seed, .entailment = kOwl});
+    for (int i = 0; i < kPatternsPerGraph; ++i) {
+      const Words pattern = generate.PatternNear(closure);
+      const Rows expected = Matches(closure, pattern);
+      ASSERT_EQ(Differences(bed.Select(QueryFor(pattern, "", "")), expected), Rows())
+          << "seed " << seed << ": " << QueryFor(pattern, "", "") << "\n"
+          << text;
+      compared += expected.size();
+    }
+  }
+  EXPECT_GT(compared, 100 * kOntologies);
+}
+
 // One query makes many scans, and the later ones use what the earlier ones have derived.
 TEST(InferenceGeneratedTest, JoinsAndPathsEqualThoseOfTheWholeClosure) {
   const char* const queries[] = {
@@ -266,7 +310,11 @@ TEST(InferenceGeneratedTest, JoinsAndPathsEqualThoseOfTheWholeClosure) {
       "}",
       "SELECT * { ?x :p1 ?y FILTER NOT EXISTS { ?y a :c1 } ?z :p3 ?x FILTER(isIRI(?x) && isIRI(?y) "
       "&& isIRI(?z)) }",
-      "SELECT * { VALUES ?x { :x1 :x2 :x3 } ?x ?p ?y . ?y a :c2 FILTER(!isBlank(?y)) }"};
+      "SELECT * { VALUES ?x { :x1 :x2 :x3 } ?x ?p ?y . ?y a :c2 FILTER(!isBlank(?y)) }",
+      "SELECT * { ?x a :c0 , :c1 ; :p0 ?y . ?y a :c2 FILTER(isIRI(?x) && !isBlank(?y)) }",
+      "SELECT * { ?x :p2 ?x OPTIONAL { ?z :p3 ?x ; a :c4 FILTER(isIRI(?z)) } MINUS { ?x a :c3 } "
+      "FILTER(isIRI(?x)) }",
+      "SELECT * { ?x a :c3 FILTER(isIRI(?x) && EXISTS { ?x :p1 ?y . ?y a :c4 }) }"};
   size_t compared = 0;
   for (uint64_t seed = 1; seed <= kOntologies; ++seed) {
     const bool owl = seed % 4 != 0;

@@ -1,41 +1,16 @@
-// Directed tests of inference on demand. They kill the bugs of core/base/inference_mutants.inc.
+// Directed tests of inference on demand. They kill most bugs of core/base/inference_mutants.inc.
 #include <algorithm>
 #include <atomic>
-#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "core/base/mutant.h"
 #include "gtest/gtest.h"
-#include "sim/oracle/knowledge/knowledge_bed.h"
+#include "sim/oracle/knowledge/inference_testing.h"
 #include "sparql/entailment/ontology_cache.h"
 
-namespace quadraft::sim::oracle {
+namespace quadraft::sim::oracle::inference {
 namespace {
-
-constexpr auto kRdfs = sparql::Entailment::kRdfsOnDemand, kOwl = sparql::Entailment::kOwlRlOnDemand;
-constexpr size_t kLayouts[] = {0, 5};
-
-const char* const kPets =
-    ":ontology { :Cat rdfs:subClassOf :Pet . :owns rdfs:range :Pet } :tom a :Cat . ";
-
-Rows Sorted(const StatusOr<Rows>& answer) {
-  Rows rows = answer.ok() ? *answer : Rows{std::string(Message(answer.status()))};
-  std::ranges::sort(rows);
-  return rows;
-}
-
-Rows Ask(std::string_view data, std::string_view query, const BedOptions& options) {
-  return Sorted(KnowledgeBed(Trig(data), options).Select(query));
-}
-
-void ExpectKilled(const std::string& bug, const std::function<bool()>& is_right) {
-  EXPECT_TRUE(is_right());
-  SetActiveMutants({bug});
-  EXPECT_FALSE(is_right()) << bug;
-  SetActiveMutants({});
-}
 
 // Answers queries like a node, with one cache for all versions of the data and all users.
 class CachingNode {
@@ -174,12 +149,6 @@ TEST(InferenceTest, AnAliasOfAClassJoinsItsAxioms) {
   EXPECT_EQ(Ask(":A rdfs:subClassOf :B . :B owl:sameAs :C . :C rdfs:subClassOf :D .",
                 "SELECT ?c { :A rdfs:subClassOf ?c }", {.entailment = kOwl}),
             Rows({"B", "C", "D"}));
-}
-
-// Returns a source with which a node would answer all queries of one version of the data.
-std::shared_ptr<const sparql::OntologySource> OneVersion() {
-  return std::make_shared<const sparql::OntologySource>(sparql::OntologySource{
-      .cache = std::make_shared<sparql::OntologyCache>(), .version = Fingerprint("one")});
 }
 
 TEST(InferenceTest, AnAxiomFollowsFromTheFactsOfItsGraphAlone) {
@@ -473,8 +442,10 @@ TEST(InferenceTest, ThePlanNamesTheCostliestAxiomFirst) {
   std::string data = ":Cat rdfs:subClassOf :Pet . :owns rdfs:range :Pet . :tom a :Cat . ";
   for (int i = 0; i < 50; ++i) StrAppend(&data, ":ann :owns :c", i, " . ");
   KnowledgeBed bed(Trig(data), {.entailment = kRdfs});
-  // The first pattern is unfolded, and the second one is derived.
-  for (const char* const query : {"SELECT * { ?x a :Pet }", "SELECT * { ?x a ?c }"}) {
+  // The first query is rewritten. The view unfolds the second one, and derives the third.
+  for (const char* const query :
+       {"SELECT * { ?x a :Pet }", "SELECT * { :ann :owns ?y . ?x a :Pet }",
+        "SELECT * { ?x a ?c }"}) {
     const std::string plan = bed.Explain(query).value();
     EXPECT_EQ(plan.find("axiom"),
               plan.find("axiom <urn:q:owns> <http://www.w3.org/2000/01/rdf-schema#range>"))
@@ -505,4 +476,4 @@ TEST(ImplicitGraphTest, IsRefusedUnderInference) {
 
 }  // namespace
 
-}  // namespace quadraft::sim::oracle
+}  // namespace quadraft::sim::oracle::inference
