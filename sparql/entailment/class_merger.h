@@ -12,6 +12,7 @@
 #define QUADRAFT_SPARQL_ENTAILMENT_CLASS_MERGER_H_
 
 #include <array>
+#include <cstdint>
 #include <span>
 #include <string_view>
 #include <vector>

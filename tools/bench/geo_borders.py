@@ -51,7 +51,8 @@ def main() -> None:
             require(sides[side]() == expected, f"{side} has other pairs")
             return clock() - before
 
-        ours, *theirs = map(statistics.median, take_turns(list(sides), seconds_of, options.rounds))
+        turns = take_turns(list(sides), seconds_of, options.rounds)
+        ours, *theirs = (statistics.median(times) for times in turns)
     say(f"{len(texts)} countries have {len(expected)} pairs. Shapely has GEOS {shapely.geos_version_string}.")
     for side, seconds in zip(list(sides)[1:], theirs, strict=True):
         say(f"QuadRaft takes {ours * 1e3:.0f} ms, or {ours / seconds:.1f} times as long as {side}.")

@@ -62,7 +62,7 @@ def main() -> None:
             expected, derived = (answer(cluster, side) for side in sides)
             require(derived == expected, f"{name}: {len(derived) - 1} rows instead of {len(expected) - 1}")
             turns = take_turns(sides, functools.partial(seconds_of, cluster, options.queries), options.rounds)
-            plain, inferring = map(statistics.median, turns)
+            plain, inferring = (statistics.median(times) for times in turns)
             say(f"{name:26} {len(expected) - 1:6} {plain * 1e6:8.0f} {inferring / plain:6.1f}")
 
 
