@@ -440,6 +440,13 @@ test("no rows: the page knows where the data are", async () => {
   await answer(page).getByText("1 row").waitFor();
 });
 
+test("the node's warning stands above the answer", async () => {
+  const page = await open("#/query");
+  const point = '"POINT(1"^^<http://www.opengis.net/ont/geosparql#wktLiteral>';
+  await run(page, `SELECT * { VALUES ?w { ${point} } FILTER <http://www.opengis.net/def/function/geosparql/sfIntersects>(?w, ?w) }`);
+  await answer(page).getByText("Some geometries were skipped").waitFor();
+});
+
 test("the licences of the console's packages are served with it", async () => {
   const text = await (await fetch(new URL("licenses.txt", base))).text();
   for (const name of ["preact", "@codemirror/view", "@lezer/lr", "cytoscape"]) assert.match(text, new RegExp(`^== ${name} [^=]*Copyright`, "m"));

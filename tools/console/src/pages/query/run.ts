@@ -27,6 +27,7 @@ export interface Run {
   sent?: boolean; // The update itself is under way, and cannot be called back.
   changes?: Changes | undefined; // Made, or to be made. Without them the node does not tell.
   message?: string;
+  warning?: string | null; // The node's warnings about the answer of a query.
   place?: { line: number; column: number; offset: number } | undefined;
 }
 
@@ -129,6 +130,7 @@ async function ask(run: Run, signal: AbortSignal): Promise<void> {
   const response = await send("POST", `/sparql${parameters(run.options)}`, {
     body: run.text, signal, headers: { "content-type": "application/sparql-query", accept },
   });
+  run.warning = response.headers.get("quadraft-warning");
   run.triples = response.headers.get("content-type")?.startsWith(graphType) ?? false;
   const rows = new Rows(run.triples ? ["subject", "predicate", "object", ...(run.quads ? ["graph"] : [])] : undefined);
   run.rows = rows;

@@ -61,6 +61,7 @@ export function Result({ tab, run, runInAll, show }: Props) {
         </span>
       </div>
       {run.phase === "broken" && <Notice kind="error"><strong>This answer is incomplete.</strong> {run.message}</Notice>}
+      {run.warning && <Notice><strong>Warning:</strong> {run.warning}</Notice>}
       {run.phase === "cancelled" && <Notice>Cancelled. These are only the results that had arrived by then.</Notice>}
       {run.answer !== undefined && <p class="q-answer">{run.answer ? "Yes, the data have a match for this pattern." : "No, nothing in the data matches this pattern."}</p>}
       {run.answer === undefined && run.seen === 0 && whole && <Empty run={run} runInAll={runInAll} />}
