@@ -53,12 +53,15 @@ Task<StatusOr<std::optional<Hash128>>> VersionOfShards(Gatherer& gatherer) {
 
 Task<StatusOr<std::shared_ptr<const RemoteInference>>> PrepareInference(
     std::shared_ptr<Query> query, std::shared_ptr<Gatherer> gatherer, bool explains) {
-  const GatherOptions& options = gatherer->options();
+  const GatherOptions options = gatherer->options();
   const auto prepared = std::make_shared<RemoteInference>(options.limits.ontologies);
   // A transaction must read the axioms, in order to lock them.
   if (prepared->ontologies != nullptr && LayeredShards::Of(options.shards.get()) == nullptr) {
     OntologySource source = *prepared->ontologies;
     QR_CO_ASSIGN_OR_RETURN(source.version, co_await VersionOfShards(*gatherer));
+    // Fetched terms get their ids as they arrive, and ids decide the order of rows. So that pages
+    // fit together, the query's own runs never have the axioms, whether they were cached or not.
+    if (source.version) gatherer = std::make_shared<Gatherer>(options);
     prepared->ontologies = std::make_shared<const OntologySource>(std::move(source));
   }
   Gatherer::Work unfold = [query, prepared, explains](const GatherRun& run) -> Status {

@@ -34,12 +34,14 @@ Hash128 ContentKeyOf(const StoredOntology& stored, const OntologySource& source)
 }
 
 // `part` tells apart the ontologies of one version. The wrapper of a gathered view has no key,
-// because it does not say whether a run has missed triples.
+// because it does not say whether a run has missed triples. Nor has a part over remote shards,
+// because only the page that derived it would fetch its triples, and so get another order of rows.
 std::optional<Hash128> VersionKeyOf(Entailment regime, std::string_view part,
                                     const OntologySource* source, StoredTriples* triples) {
   if (source == nullptr || source->cache == nullptr || !source->version) return std::nullopt;
   const store::ReadView& view = *triples->terms().base();
-  if (view.is_gathered() && FetchingView::Of(view) == nullptr) return std::nullopt;
+  if (view.is_gathered() && (FetchingView::Of(view) == nullptr || !part.empty()))
+    return std::nullopt;
   std::string bytes = StrCat(static_cast<int>(regime));
   PutLengthPrefixed(&bytes, source->scope);
   PutLengthPrefixed(&bytes, part);
@@ -73,10 +75,11 @@ StatusOr<OntologyPtr> CompileOrFind(StoredOntology stored, const OntologySource*
 }
 
 // Any functional property or key makes a query seek the aliases of each term that it meets, unless
-// the property is known to have no triples.
-StatusOr<OntologyPtr> NoteAliasPredicates(OntologyPtr ontology, bool has_same_as,
+// the property is known to have no triples. A reader that `locks` what it scans takes a predicate
+// with a higher estimate for used, because its lock would conflict with every write of it.
+StatusOr<OntologyPtr> NoteAliasPredicates(OntologyPtr ontology, bool has_same_as, bool locks,
                                           StoredTriples* triples) {
-  if (ontology->alias_predicates().empty()) return ontology;
+  if (ontology->alias_predicates().empty() || (locks && has_same_as)) return ontology;
   OntologyTerms& terms = triples->TermsOf(ontology);
   QR_ASSIGN_OR_RETURN(const TermId same_as, terms.FromOntology(ontology->names().same_as));
   std::vector<TermId> used;
@@ -85,16 +88,21 @@ StatusOr<OntologyPtr> NoteAliasPredicates(OntologyPtr ontology, bool has_same_as
     const IdTriple uses[] = {{store::kNoTerm, predicate, store::kNoTerm},
                              {predicate, same_as, store::kNoTerm},
                              {store::kNoTerm, same_as, predicate}};
+    // A gathered view estimates at least one row.
+    QR_ASSIGN_OR_RETURN(const uint64_t expected,
+                        locks ? triples->Estimate(GraphMerge::All(), uses[0]) : uint64_t{0});
+    bool is_used = expected > 1;
     for (const IdTriple& use : std::span(uses).first(has_same_as ? 3 : 1)) {
+      if (is_used) break;
       QR_ASSIGN_OR_RETURN(const auto any, triples->AnyOf(GraphMerge::All(), use));
-      if (any && !QR_MUTANT("stored-key-taken-for-unused")) used.push_back(own);
+      is_used = any && !QR_MUTANT("stored-key-taken-for-unused");
     }
+    if (is_used) used.push_back(own);
   }
   return std::make_shared<const Ontology>(ontology->WithAliasPredicates(used));
 }
 
-// An update would have to lock all triples that can make aliases, so it assumes that there are
-// some. Remote shards are asked only whether there are any, and only if the answer can be kept.
+// The view of a transaction calls itself gathered, and has no version.
 StatusOr<OntologyPtr> ReadOntology(OntologyReader* reader, bool has_version,
                                    const OntologySource* source, StoredTriples* triples) {
   QR_ASSIGN_OR_RETURN(StoredOntology stored, reader->Read());
@@ -102,9 +110,10 @@ StatusOr<OntologyPtr> ReadOntology(OntologyReader* reader, bool has_version,
   QR_ASSIGN_OR_RETURN(OntologyPtr ontology,
                       CompileOrFind(std::move(stored), source, triples->context()));
   const bool is_gathered = triples->terms().base()->is_gathered();
-  if (triples->remembers_reads() || (is_gathered && !has_version)) return ontology;
-  QR_ASSIGN_OR_RETURN(ontology, NoteAliasPredicates(std::move(ontology), has_same_as, triples));
-  if (is_gathered) return ontology;
+  const bool locks = triples->remembers_reads() || (is_gathered && !has_version);
+  QR_ASSIGN_OR_RETURN(ontology,
+                      NoteAliasPredicates(std::move(ontology), has_same_as, locks, triples));
+  if (locks || is_gathered) return ontology;
   return NoteAliasCandidates(std::move(ontology), triples);
 }
 

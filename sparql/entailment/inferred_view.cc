@@ -18,6 +18,7 @@
 #include "sparql/entailment/stored_triples.h"
 #include "sparql/entailment/unfolded_algebra.h"
 #include "sparql/entailment/unfolded_goal.h"
+#include "sparql/exec/fetching_view.h"
 #include "store/read/companion_request.h"
 
 namespace quadraft::sparql {
@@ -47,6 +48,10 @@ struct ScannedPattern {
   }
 };
 
+bool IsPage(const Pattern& pattern) {
+  return pattern.kind == PatternKind::kSlice && (pattern.offset > 0 || pattern.limit > 1);
+}
+
 class OnDemandView : public InferredView {
  public:
   OnDemandView(const std::shared_ptr<const store::ReadView>& view, const InferenceRequest& request,
@@ -54,7 +59,14 @@ class OnDemandView : public InferredView {
       : InferredView(view),
         stored_(view, limits, request.locks),
         locks_(request.locks),
-        searches_(request.pattern != nullptr && MaySearch(*request.pattern)) {}
+        searches_(request.pattern != nullptr && MaySearch(*request.pattern)) {
+    // The quads that a run has fetched depend on its OFFSET and LIMIT, so the pages of an answer
+    // would not fit together if they began with those.
+    const FetchingView* const fetching = FetchingView::Of(*view);
+    if (fetching == nullptr || request.pattern == nullptr || !AnyPattern(*request.pattern, IsPage))
+      return;
+    if (const auto local = fetching->LocalPart()) first_of_pages_.emplace(local, limits, false);
+  }
 
   Status Prepare(const InferenceRequest& request, Dataset* dataset,
                  std::shared_ptr<const OntologySource> source) {
@@ -120,12 +132,12 @@ class OnDemandView : public InferredView {
     // A search reads a merged default graph without naming it, so the base's rows do not serve it.
     const bool has_stored_rows =
         pattern.may_match && (pattern.graph != store::kNoTerm || !(searches_ && merges()));
-    const auto stored_rows = [&](store::ScanNeed need) {
+    const auto stored_rows = [&](StoredTriples& source) {
       if (pattern.graph != store::kNoTerm)
-        return stored_.Scan(MergeOf(pattern.graph), pattern.triple, pattern.first, spec.first_rows,
-                            need);
-      stored_.NoteRead(pattern.triple, store::kNoTerm);
-      return base()->Scan({spec.permutation, spec.prefix, spec.first_rows, need});
+        return source.Scan(MergeOf(pattern.graph), pattern.triple, pattern.first, spec.first_rows,
+                           spec.need);
+      source.NoteRead(pattern.triple, store::kNoTerm);
+      return source.terms().base()->Scan(spec);
     };
     // ASK and LIMIT need no order, and derive nothing if the stored triples are enough for them.
     const bool stops_early = has_stored_rows && spec.need == store::ScanNeed::kAnyRows;
@@ -133,13 +145,14 @@ class OnDemandView : public InferredView {
       CollectQuads of_aliases = [this, pattern](AddQuad add) {
         return CollectOfAliases(pattern, add);
       };
-      return NewMergedScan(spec, stored_.context(), std::move(of_aliases), stored_rows(spec.need));
+      return NewMergedScan(spec, stored_.context(), std::move(of_aliases), stored_rows(stored_));
     }
     CollectQuads collect = [this, pattern](AddQuad add) {
       return pattern.may_match ? CollectIn(pattern.graph, pattern.triple, add) : OkStatus();
     };
-    return NewCollectedScan(spec, stored_.context(), std::move(collect),
-                            stops_early ? stored_rows(spec.need) : nullptr);
+    return NewCollectedScan(
+        spec, stored_.context(), std::move(collect),
+        stops_early ? stored_rows(first_of_pages_ ? *first_of_pages_ : stored_) : nullptr);
   }
 
   StatusOr<uint64_t> EstimateRows(const store::ScanSpec& spec) const override {
@@ -420,6 +433,8 @@ class OnDemandView : public InferredView {
   }
 
   mutable StoredTriples stored_;
+  // A page over remote shards begins with these triples of the local shards, not with all stored.
+  mutable std::optional<StoredTriples> first_of_pages_;
   const bool locks_, searches_;
   std::shared_ptr<const OntologySource> source_;
   // This has the stored axioms of all graphs. The facts of a graph may add further ones.

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 
 #include "store/read/read_view.h"
@@ -33,6 +34,9 @@ class FetchingView : public store::ReadView {
   // Says that the runs evaluate `pattern`, so that its quads can be fetched ahead of them. Each run
   // may repeat the call with the same object.
   virtual void Announce(const Pattern& pattern) const = 0;
+  // Returns a view with the same ids that has only the quads of this node's own shards, and so is
+  // the same in every run. It may return null.
+  virtual std::shared_ptr<const store::ReadView> LocalPart() const { return nullptr; }
 };
 
 }  // namespace quadraft::sparql

@@ -7,6 +7,7 @@
 #include "core/base/sim_points.h"
 #include "sparql/exec/fetching_view.h"
 #include "sparql/gather/id_patterns.h"
+#include "store/read/forwarding_view.h"
 #include "store/read/gathered_ids.h"
 #include "store/read/merged_scan.h"
 #include "store/read/shard_search.h"
@@ -109,11 +110,44 @@ class WatchedScan : public store::QuadScan {
   size_t misses_before_ = 0;
 };
 
+// Returns the scans of the local shards, none of which has a term that the node does not know.
+std::vector<std::unique_ptr<store::QuadScan>> LocalScans(const GatheredData& data,
+                                                         const store::ScanSpec& spec) {
+  std::vector<std::unique_ptr<store::QuadScan>> scans;
+  if (std::ranges::any_of(spec.prefix, &store::IsGatheredId)) return scans;
+  for (const auto& [shard, view] : data.local) scans.push_back(view->Scan(spec));
+  return scans;
+}
+
+class LocalPartView : public store::RowScanView {
+ public:
+  LocalPartView(std::shared_ptr<const store::ReadView> whole, std::shared_ptr<GatheredData> data)
+      : RowScanView(std::move(whole)), data_(std::move(data)) {}
+
+  std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override {
+    return store::MergeScans(LocalScans(*data_, spec), 4 - spec.prefix.size());
+  }
+
+ private:
+  const std::shared_ptr<GatheredData> data_;
+};
+
 class GatheredView : public FetchingView, public SearchableShards {
  public:
-  // `visible` is null if no graph is hidden.
-  GatheredView(std::shared_ptr<GatheredData> data, std::shared_ptr<store::VisibleGraphs> visible)
-      : data_(std::move(data)), visible_(std::move(visible)) {}
+  // Without `rights`, no graph is hidden.
+  explicit GatheredView(std::shared_ptr<GatheredData> data,
+                        std::optional<auth::GraphRights> rights = std::nullopt)
+      : data_(std::move(data)),
+        rights_(std::move(rights)),
+        visible_(rights_ ? std::make_shared<store::VisibleGraphs>(
+                               std::make_shared<GatheredView>(data_), *rights_, nullptr)
+                         : nullptr) {}
+
+  std::shared_ptr<const store::ReadView> LocalPart() const override {
+    auto all = std::make_shared<LocalPartView>(std::make_shared<GatheredView>(data_), data_);
+    if (!rights_) return all;
+    return store::ViewOfVisible(std::make_shared<store::VisibleGraphs>(all, *rights_, nullptr));
+  }
 
   Timestamp timestamp() const override { return data_->shards->timestamp(); }
   size_t misses() const override { return data_->coverage.misses(); }
@@ -207,13 +241,10 @@ class GatheredView : public FetchingView, public SearchableShards {
     if (!fetched.ok()) return data_->NamePattern(fetched.status(), pattern);
     const bool spans_families =
         pattern[kPredicateAt] == kNoTerm && data_->shards->partitioner().has_families();
-    if ((pattern[kSubjectAt] != kNoTerm && !spans_families) ||
-        std::any_of(pattern.begin(), pattern.end(), &store::IsGatheredId)) {
-      return fetched;
-    }
-    std::vector<std::unique_ptr<store::QuadScan>> scans;
-    scans.push_back(*std::move(fetched));
-    for (const auto& [shard, view] : data_->local) scans.push_back(view->Scan(spec));
+    if (pattern[kSubjectAt] != kNoTerm && !spans_families) return fetched;
+    std::vector<std::unique_ptr<store::QuadScan>> scans = LocalScans(*data_, spec);
+    if (scans.empty()) return fetched;
+    scans.insert(scans.begin(), *std::move(fetched));
     return store::MergeScans(std::move(scans), 4 - spec.prefix.size());
   }
 
@@ -224,6 +255,7 @@ class GatheredView : public FetchingView, public SearchableShards {
   }
 
   const std::shared_ptr<GatheredData> data_;
+  const std::optional<auth::GraphRights> rights_;
   const std::shared_ptr<store::VisibleGraphs> visible_;
 };
 
@@ -275,12 +307,11 @@ std::shared_ptr<const store::ReadView> NewTermsView(std::shared_ptr<const Gather
 
 std::shared_ptr<const store::ReadView> NewGatheredView(
     std::shared_ptr<GatheredData> data, const std::optional<std::vector<auth::Grant>>& grants) {
-  auto all = std::make_shared<GatheredView>(data, nullptr);
+  std::optional<auth::GraphRights> rights;
+  if (grants) rights.emplace(*grants);
   // The shards have applied the dataset already.
-  if (!grants || auth::GraphRights(*grants).Everywhere(auth::kRead)) return all;
-  auto visible =
-      std::make_shared<store::VisibleGraphs>(std::move(all), auth::GraphRights(*grants), nullptr);
-  return std::make_shared<GatheredView>(std::move(data), std::move(visible));
+  if (rights && rights->Everywhere(auth::kRead)) rights.reset();
+  return std::make_shared<GatheredView>(std::move(data), std::move(rights));
 }
 
 }  // namespace quadraft::sparql

@@ -7,6 +7,7 @@
 #ifndef QUADRAFT_STORE_COMPANIONS_RUN_LITERALS_H_
 #define QUADRAFT_STORE_COMPANIONS_RUN_LITERALS_H_
 
+#include <cstdint>
 #include <optional>
 #include <span>
 #include <utility>

@@ -1,5 +1,6 @@
 // Directed tests of what spares a query the derivation of triples: the rewriting for stored
 // triples, the automata of chains, the ontology of remote shards, and the candidates for aliases.
+#include <algorithm>
 #include <memory>
 #include <string>
 
@@ -177,6 +178,50 @@ TEST(RemoteOntologyTest, IsKeptOnlyFromARunThatCounts) {
     return AskRemotely(":has a owl:FunctionalProperty . :x :has :a , :b . :b :age 41 .",
                        "SELECT ?n { :a :age ?n }", OnlyACache()) == Rows({"41"});
   });
+}
+
+TEST(RemoteOntologyTest, PagesFitTogetherWhetherItIsCachedOrNot) {
+  std::string data = ":p rdfs:domain :C . :hidden { :secret a :D } ";
+  for (int i = 0; i < 40; ++i) StrAppend(&data, ":s", i, " :p :o ; a :D", i % 3, " . ");
+  for (const uint64_t seed : {1, 2, 4, 7}) {
+    for (const char* const pattern : {"?s a ?t", "?s :p :o ; a ?t"}) {
+      KnowledgeBed bed(Trig(data), {.shards = 5,
+                                    .seed = seed,
+                                    .hides_graph = true,
+                                    .entailment = kRdfs,
+                                    .union_default_graph = true});
+      const std::string query = StrCat("SELECT * { ", pattern, " }");
+      const Rows all = Sorted(bed.Select(query));
+      Rows pages;
+      for (size_t offset = 0; offset < all.size(); offset += 7) {
+        if (offset % 3 == 0) bed.limits().ontologies = OnlyACache();
+        pages.append_range(bed.Select(StrCat(query, " LIMIT 7 OFFSET ", offset)).value());
+      }
+      EXPECT_EQ(Sorted(pages), all) << pattern << ", seed " << seed;
+    }
+  }
+}
+
+// The limit on memory leaves no room for seeking the aliases of all parts.
+TEST(UnusedKeysTest, CostAnUpdateOnlyTheirLock) {
+  std::string data = ":in a owl:TransitiveProperty . :id a owl:InverseFunctionalProperty . ";
+  for (int i = 0; i < 3000; ++i) StrAppend(&data, ":n", i, " :in :n", i + 1, " . ");
+  const auto locks_predicate = [](const sparql::UpdateEffect& effect) {
+    return std::ranges::any_of(effect.reads, [](const txn::ReadPattern& read) {
+      return !read.subject && !read.object && read.predicate == rdf::Term::Iri("urn:q:id");
+    });
+  };
+  constexpr std::string_view kUpdate = "INSERT { :log :saw ?y } WHERE { :n2990 :in ?y }";
+  for (const size_t shards : kLayouts) {
+    KnowledgeBed bed(Trig(data), {.shards = shards, .entailment = kOwl});
+    const sparql::UpdateEffect effect = bed.Evaluate(kUpdate).value();
+    EXPECT_EQ(effect.writes.inserts.size(), 10u);
+    EXPECT_TRUE(locks_predicate(effect));
+  }
+  KnowledgeBed small(Trig(data), {.memory_bytes_max = 2 << 20, .entailment = kOwl});
+  EXPECT_TRUE(small.Evaluate("INSERT {} WHERE { ?x :in :n3000 }").ok());
+  KnowledgeBed used(Trig(data + ":a :id 1 . :b :id 2 . :c :id 3 ."), {.entailment = kOwl});
+  EXPECT_FALSE(locks_predicate(used.Evaluate(kUpdate).value()));
 }
 
 TEST(AliasCandidatesTest, IncludeTheValuesThatOnlyAxiomsName) {
