@@ -14,8 +14,6 @@ import contextlib
 import pathlib
 import shutil
 import statistics
-import subprocess
-import sys
 
 from harness import QUERY_HEADERS, Arguments, Cluster, Failure, await_quiet, require, run_checks, say
 from lib.suites import QUIET_SECONDS_MAX, queries_in
@@ -40,19 +38,12 @@ class LoadedNode(Cluster):
             shutil.rmtree(self.store, ignore_errors=True)
         self.found(1)
         if not loaded.exists():
-            self.load_from_pipe(options, suite)
+            syntax = suites.data_name(suite).rpartition(".")[2]
+            self.load_generated([options.generate, suite, "--triples", str(options.triples)], syntax)
             loaded.touch()
 
     def data(self, node: int) -> pathlib.Path:
         return self.store
-
-    def load_from_pipe(self, options: argparse.Namespace, suite: str) -> None:
-        syntax = suites.data_name(suite).rpartition(".")[2]
-        load = [self.program, "load", "-", "--syntax", syntax, "--quiet", "-e", self.endpoints()]
-        command = [options.generate, suite, "--triples", str(options.triples)]
-        with subprocess.Popen(command, stdout=subprocess.PIPE) as generator:
-            done = subprocess.run(load, stdin=generator.stdout, stdout=sys.stderr, check=False)
-        require(done.returncode == 0 and generator.returncode == 0, f"loading {suite} failed")
 
     def milliseconds(self, query: str, options: argparse.Namespace) -> list[float]:
         """Returns the processor time of each run."""

@@ -41,7 +41,7 @@ from lib.everything_clients import RETRY_SECONDS, TRANSIENT, Login, Servers
 from lib.everything_workload import FEATURES, Operation, Workload, protection_flags
 from lib.machines import Machines, system
 from lib.small_disks import enter_mount_namespace
-from lib.works import SCHEMA, Works, load_works
+from lib.works import SCHEMA, Works
 
 NODES, SHARDS = 6, 12
 # These nodes are neither killed nor decommissioned, so a leak adds up in them.
@@ -84,7 +84,7 @@ class Run:
         # A client does not know which nodes are down, so it asks all members. A full disk gives 507.
         servers = Servers(lambda: [cluster.http_address(node) for node in self.members], tls, (*TRANSIENT, 507))
         self.workload = Workload(cluster, Login(servers, timeout=ATTEMPT_SECONDS))
-        load_works(cluster, options.generate, options.triples)
+        cluster.load_generated([options.generate, "scattered", "--triples", str(options.triples)])
         self.workload.open_banks()
         self.start_backups()
         self.upgraded = threading.Event()

@@ -12,10 +12,9 @@ import pathlib
 import subprocess
 import time
 
-from harness import MB, Arguments, Cluster, await_quiet, expect, require, run_checks, running, say
+from harness import MB, Arguments, Cluster, await_quiet, expect, run_checks, running, say
 
 RDF_TYPE = "<http://www.w3.org/1999/02/22-rdf-syntax-ns#type>"
-POLL_SECONDS = 1
 # A count over a billion triples outlasts the default timeout of a query.
 QUERY_SECONDS = 1800
 
@@ -29,22 +28,19 @@ def usage(cluster: Cluster) -> str:
 
 def load(cluster: Cluster, options: argparse.Namespace, counts: pathlib.Path) -> None:
     """Prints a line for each tenth of the load."""
-    generate = [options.generate, options.data, "--triples", str(options.triples), "--counts", counts]
-    send = [cluster.program, "load", "-", "--syntax", "nt", "--quiet", "-e", cluster.endpoints()]
     begun = last_time = time.monotonic()
     last_quads = peak_disk = 0
-    with subprocess.Popen(generate, stdout=subprocess.PIPE) as source, subprocess.Popen(send, stdin=source.stdout) as sender:
-        # The generator would otherwise wait for ever after a failed load.
-        assert source.stdout is not None
-        source.stdout.close()
-        while sender.poll() is None:
-            time.sleep(POLL_SECONDS)
-            quads, now = cluster.get(1, "/status")["quads"], time.monotonic()
-            peak_disk = max(peak_disk, cluster.disk_bytes(1))
-            if quads * 10 // options.triples > last_quads * 10 // options.triples:
-                say(f"{quads:,} quads after {now - begun:,.0f} s, at {(quads - last_quads) / (now - last_time):,.0f} a second; {usage(cluster)}")
-                last_quads, last_time = quads, now
-    require(source.returncode == 0 and sender.returncode == 0, "the load has failed")
+
+    def watch() -> None:
+        nonlocal last_time, last_quads, peak_disk
+        quads, now = cluster.get(1, "/status")["quads"], time.monotonic()
+        peak_disk = max(peak_disk, cluster.disk_bytes(1))
+        if quads * 10 // options.triples > last_quads * 10 // options.triples:
+            say(f"{quads:,} quads after {now - begun:,.0f} s, at {(quads - last_quads) / (now - last_time):,.0f} a second; {usage(cluster)}")
+            last_quads, last_time = quads, now
+
+    cluster.load_generated([options.generate, options.data, "--triples", str(options.triples), "--counts", str(counts)], watch=watch)
+    watch()
     say(f"Loaded in {time.monotonic() - begun:,.0f} s, with at most {peak_disk / MB:,.0f} MB in the folder")
 
 

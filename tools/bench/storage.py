@@ -238,19 +238,11 @@ class Benchmark:
     def load_piped(self, stack: contextlib.ExitStack, triples: int) -> tuple[Cluster, float]:
         """Returns the node, and the quads that it took a second."""
         cluster = self.found(stack, self.options.quadraft, 1)
-        load = [cluster.program, "load", "-", "--syntax", "nt", "--quiet", "-e", cluster.endpoints()]
         start = time.monotonic()
-        generator = subprocess.Popen(
-            self.data.generator("lubm", triples), stdout=subprocess.PIPE, stderr=subprocess.PIPE
-        )
-        stack.callback(generator.wait)
-        stack.callback(generator.kill)
-        done = subprocess.run(load, stdin=generator.stdout, capture_output=True, check=False)
+        lines = cluster.load_generated(self.data.generator("lubm", triples))
         seconds = time.monotonic() - start
-        require(done.returncode == 0, f"the load failed: {done.stderr.decode(errors='replace')}")
-        said = re.search(rb"(\d+) triples", generator.communicate()[1])
         quads = count_quads(cluster.http_ports[1])
-        check_count("the piped load", quads, int(said[1]) if said else 0)
+        check_count("the piped load", quads, lines)
         say(f"program, piped: {quads:,} quads in {seconds:.1f} s")
         return cluster, quads / seconds
 

@@ -19,6 +19,7 @@ from .machine import HOST, Result, cpu_seconds, free_ports, temporary_folder
 ZONES = "abc"
 NODES_MAX = 8
 POLL_SECONDS = 0.1
+WATCH_SECONDS = 1
 LOG_TAIL_LINES = 15
 PASSWORD = "a password that is long enough"
 
@@ -94,9 +95,12 @@ class Cluster:
 
     def stop(self, node: int) -> None:
         """Ends the node as its service manager would."""
-        self.processes[node].terminate()
-        self.processes[node].wait(WAIT_SECONDS)
-        del self.processes[node]
+        process = self.processes.pop(node)
+        try:
+            process.terminate()
+            process.wait(WAIT_SECONDS)
+        finally:
+            process.kill()
 
     def restart(self, *nodes: int) -> None:
         """Stops each node if it runs, and starts it with `program`. Then waits until all are ready."""
@@ -147,7 +151,7 @@ class Cluster:
 
     def check_alive(self) -> None:
         for node, process in list(self.processes.items()):
-            # A crash on purpose takes the node out of `processes` first.
+            # Another thread that stops or kills a node takes it out of `processes` first.
             if process.poll() is not None and self.processes.get(node) is process:
                 raise Failure(f"node {node} ended by itself with {process.returncode}")
 
@@ -257,6 +261,29 @@ class Cluster:
 
     def load(self, path: pathlib.Path) -> None:
         self.cli("load", str(path), "--quiet")
+
+    def load_generated(self, generate: list[str], syntax: str = "nt", watch: Callable[[], None] = lambda: None) -> int:
+        """Loads the output of the command `generate` through a pipe, and calls `watch` every second.
+
+        Returns the number of triples that the generator reports, which may include repeated ones.
+        """
+        send = [self.program, "load", "-", "--syntax", syntax, "--quiet", "-e", self.endpoints()]
+        with contextlib.ExitStack() as stack:
+            source = stack.enter_context(subprocess.Popen(generate, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True))
+            stack.callback(source.kill)
+            sender = stack.enter_context(subprocess.Popen(send, stdin=source.stdout, stderr=subprocess.PIPE, text=True))
+            stack.callback(sender.kill)
+            while True:
+                try:
+                    errors = sender.communicate(timeout=WATCH_SECONDS)[1]
+                    break
+                except subprocess.TimeoutExpired:
+                    watch()
+            require(sender.returncode == 0, f"the load has failed: {errors}")
+            report = source.communicate()[1]
+        counts = re.findall(r"(\d+) triples", report)
+        require(source.returncode == 0 and counts, f"the generator has failed: {report}")
+        return int(counts[0])
 
     def secret_file(self, name: str, text: str) -> pathlib.Path:
         """Writes a file that only its owner can read, as the program demands for keys."""

@@ -11,7 +11,7 @@ import shutil
 import subprocess
 from collections.abc import Iterable, Iterator
 
-from harness import MB, WAIT_SECONDS, Cluster, require
+from harness import MB, Cluster, require
 
 NETWORK = "10.99.0"
 BRIDGE = "nodes"
@@ -69,13 +69,6 @@ class Machines(Cluster):
         own = f"{self.folder}/certificates/node{node}"
         tls = ["--tls-cert", f"{own}.crt", "--tls-key", f"{own}.key", "--peer-ca", str(self.authority)]
         return super().spawn(node, ["nsenter", f"--net=/run/netns/node{node}", *command, *tls])
-
-    def stop(self, node: int) -> None:
-        """Forgets the process first, so that `check_alive` in another thread does not take its end for a crash."""
-        process = self.processes.pop(node)
-        self.stack.callback(process.kill)
-        process.terminate()
-        process.wait(WAIT_SECONDS)
 
     @contextlib.contextmanager
     def links_cut(self, node: int, peers: Iterable[int]) -> Iterator[None]:

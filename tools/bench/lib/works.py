@@ -1,24 +1,17 @@
-"""Loads the bibliography of `generate scattered`, and checks queries against a sample of it."""
+"""Checks queries against a sample of the bibliography that `generate scattered` writes."""
 
 import collections
 import itertools
 import random
 import subprocess
 
-from harness import Cluster, expect, require
+from harness import expect, require
 
 from .everything_clients import Login
 
 SCHEMA = "http://localhost/scattered/schema#"
 TRIPLES_OF_WORK, CITATIONS = 10, 5
 SAMPLE_WORKS_MAX = 20_000
-
-
-def load_works(cluster: Cluster, generate: str, triples: int) -> None:
-    send = [cluster.program, "load", "-", "--syntax", "nt", "--quiet", "-e", cluster.endpoints()]
-    with subprocess.Popen([generate, "scattered", "--triples", str(triples)], stdout=subprocess.PIPE) as source:
-        done = subprocess.run(send, stdin=source.stdout, capture_output=True, text=True, check=False)
-    require(done.returncode == 0 and source.returncode == 0, f"the load has failed: {done.stderr}")
 
 
 class Works:
