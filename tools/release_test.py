@@ -10,6 +10,7 @@ import unittest
 
 RELEASE = pathlib.Path(__file__).with_name("release")
 CHECK = """#!/bin/bash
+[ "${0##*/} $*" != "fuzz --list" ] || exec echo '| turtle (`core/rdf`) | 0.0 | 0 | 0 |'
 echo "${0##*/} $*" >>"$CALLS"
 [ "${0##*/}" != "${FAILING:-}" ] || { echo the reason; exit 1; }
 [ "${0##*/}" != "${INTERRUPTING:-}" ] || { kill -INT 0; sleep 60; }
@@ -36,7 +37,7 @@ class ReleaseTest(unittest.TestCase):
         self.top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir=os.environ.get("TEST_TMPDIR"))))
         self.tree = self.top / "tree"
         files = {path: CHECK + more for path, more in CHECKS.items()}
-        files |= {"tree/.gitignore": ".quadraft", "tree/README.md": "", "tree/core/rdf/testdata/fuzz/turtle_fuzz/seed": ""}
+        files |= {"tree/.gitignore": ".quadraft", "tree/README.md": "", "tree/tools/bench/figures.txt": "page README.md"}
         for name, text in files.items():
             (self.top / name).parent.mkdir(parents=True, exist_ok=True)
             (self.top / name).write_text(text)
@@ -111,7 +112,7 @@ class ReleaseTest(unittest.TestCase):
         self.commit()
         self.release(1, "figures", FIGURES_FAIL="yes")
         self.release(0, "figures")
-        (self.tree / "new.cc").touch()
+        (self.tree / "CHANGELOG.md").touch()
         self.assertEqual(self.release(2), [])
 
 
