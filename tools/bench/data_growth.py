@@ -15,7 +15,7 @@ import pathlib
 import shutil
 import statistics
 
-from harness import QUERY_HEADERS, Arguments, Cluster, Failure, await_quiet, require, run_checks, say
+from harness import QUERY_HEADERS, Arguments, Cluster, Failure, await_quiet, run_checks, say
 from lib.suites import QUIET_SECONDS_MAX, queries_in
 from peers import suites
 

@@ -47,7 +47,10 @@ class Cluster:
         if error is None:
             return
         for log in sorted(self.folder.glob("node*.log")):
-            tail = log.read_text(errors="replace").splitlines()[-LOG_TAIL_LINES:]
+            lines = log.read_text(errors="replace").splitlines()
+            # A sanitizer's report begins with what matters most.
+            reports = (number for number, line in enumerate(lines) if re.search(r"(WARNING|ERROR): \w+Sanitizer", line))
+            tail = lines[next(reports, -LOG_TAIL_LINES):]
             error.add_note("\n".join([f"== the end of {log.name}", *tail]))
 
     def nodes(self) -> list[int]:
