@@ -16,9 +16,6 @@
 #include "sparql/w3c/live_node.h"
 #include "store/kv/kv_store.h"
 
-// The system's LevelDB is not built for the thread sanitizer, which therefore misses how its memtables are handed over.
-extern "C" const char* __tsan_default_suppressions() { return "race:leveldb::\n"; }
-
 namespace quadraft {
 namespace {
 
