@@ -5,7 +5,8 @@
 
 Clusters without TLS, with TLS for clients, with TLS between nodes and with both take turns under
 small writes and point reads. The clients keep their connections, and share the machine with the
-nodes, so their own encryption counts too. Each ratio is the median over the turns.
+nodes, so their own encryption counts too. Each ratio is the median over the turns, for the
+rate and for the 99th percentile of the latency.
 
 Then two clusters take turns at handshakes between nodes, one with CECPQ2 and one with X25519. A
 change of the peer secret makes the nodes reconnect. The figure is the time that the event loops of
@@ -18,7 +19,7 @@ import secrets
 import statistics
 from collections.abc import Iterable
 
-from harness import HOST, Arguments, Cluster, Comparison, bench_http, compare, require, run_checks, say, take_turns
+from harness import HOST, Arguments, Cluster, Comparison, Json, bench_http, compare, require, run_checks, say, take_turns
 
 NODES = 3
 # Each variant says whether the clients use TLS, and whether the nodes do.
@@ -63,25 +64,27 @@ class TlsCluster(Cluster):
         self.secret_file("secret.new", "\n".join(self.secrets)).rename(self.folder / "secret")
 
 
-def rates_of(variant: str, options: argparse.Namespace) -> dict[str, float]:
-    """Returns the writes and the reads per second."""
+def measure(variant: str, options: argparse.Namespace) -> dict[str, Json]:
+    """Returns the rows of bench-http for the writes and the reads."""
     https, between_nodes = VARIANTS[variant]
     with contextlib.ExitStack() as stack:
         cluster = TlsCluster(stack, options.quadraft, https, "CECPQ2" if between_nodes else None)
         load = {"clients": options.clients, "seconds": options.seconds, "warm_up": options.seconds / 4}
         rows = bench_http(options.bench_http, cluster, strict=False, **load)
         require((cluster.total(POST_QUANTUM) > 0) == between_nodes, f"the nodes of '{variant}' do not talk as that name says")
-    return {row["what"]: row["per_second"] for row in rows}
+    return {row["what"]: row for row in rows}
 
 
 def compare_rates(options: argparse.Namespace) -> None:
-    turns = take_turns(list(VARIANTS), lambda variant: rates_of(variant, options), options.rounds)
+    turns = take_turns(list(VARIANTS), lambda variant: measure(variant, options), options.rounds)
     for what in ("write", "read"):
-        plain, *others = ([turn[what] for turn in side] for side in turns)
-        say(f"{what}s without TLS: {statistics.median(plain):,.0f} a second")
-        for variant, rates in zip(list(VARIANTS)[1:], others):
-            both = Comparison(f"{what}s with {variant}", plain, rates)
-            say(f"  with {variant}: {both.median_ratio:.2f} of that (turns: {both.spread()})")
+        rates, p99s = ([[turn[what][column] for turn in side] for side in turns] for column in ("per_second", "p99_ms"))
+        say(f"{what}s without TLS: {statistics.median(rates[0]):,.0f} a second; p99 {statistics.median(p99s[0]):.2f} ms")
+        for number, variant in list(enumerate(VARIANTS))[1:]:
+            rate = Comparison(f"{what}s with {variant}", rates[0], rates[number])
+            p99 = Comparison(f"p99 of {what}s with {variant}", p99s[0], p99s[number])
+            say(f"  with {variant}: {rate.median_ratio:.2f} of that (turns: {rate.spread()}); "
+                f"p99 {p99.b:.2f} ms, {p99.median_ratio:.2f} times that (turns: {p99.spread()})")
 
 
 def seconds_of_a_handshake(cluster: TlsCluster) -> float:
