@@ -41,7 +41,7 @@ from lib.everything_clients import RETRY_SECONDS, TRANSIENT, Login, Servers
 from lib.everything_workload import FEATURES, Operation, Workload, protection_flags
 from lib.machines import Machines, system
 from lib.small_disks import enter_mount_namespace
-from lib.works import SCHEMA, Works
+from lib.works import KEY_INDEX, SCHEMA, Works
 
 NODES, SHARDS = 6, 12
 # These nodes are neither killed nor decommissioned, so a leak adds up in them.
@@ -91,7 +91,8 @@ class Run:
         self.followed: set[str] = set()
         # The moment at which the clients were stopped, unless an error has stopped them.
         self.end = 0.0
-        self.record = Record()
+        reader = dataclasses.replace(self.workload.admin, timeout=ATTEMPT_SECONDS)
+        self.works = Works(reader, options.generate, options.triples)
 
     def keep_logs(self) -> None:
         for log in self.cluster.folder.glob("*.log"):
@@ -143,9 +144,7 @@ class Run:
                         self.record.samples[resource][node].append((self.record.now(), value))
 
     def start_clients(self) -> None:
-        reader = dataclasses.replace(self.workload.admin, timeout=ATTEMPT_SECONDS)
-        works = Works(reader, self.options.generate, self.options.triples)
-        operations = self.workload.operations(self.draw) + WORK_READERS * [functools.partial(works.read, self.draw)]
+        operations = self.workload.operations(self.draw) + WORK_READERS * [functools.partial(self.works.read, self.draw)]
         jobs: list[Callable[[threading.Event], None]] = [self.sample, self.administer]
         jobs += [functools.partial(self.send_steadily, operation) for operation in operations]
         self.record = Record()
@@ -171,7 +170,7 @@ class Run:
         self.stop_backups()
         self.start_backups()
         self.cluster.finalize()
-        self.cluster.cli("index", "create", "titles", "--key", "--predicate", f"{SCHEMA}title")
+        self.cluster.cli("index", "create", KEY_INDEX, "--key", "--predicate", f"{SCHEMA}title")
         self.upgraded.set()
         return "all nodes"
 
@@ -244,6 +243,7 @@ class Run:
         require(not missing, f"these never succeeded: {missing}")
         self.workload.check_banks()
         self.workload.check_background_work()
+        self.works.check_key_index(self.cluster)
         self.stop_backups()
         digests = ", ".join(f"{name} {digest}" for name, digest in self.workload.check_restore(self.stack).items())
         return f"No answer was wrong, and the last backup restores to equal digests: {digests}"

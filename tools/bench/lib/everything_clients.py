@@ -57,6 +57,10 @@ RECEIPT_PATTERNS = {
 }
 
 
+def log_retry(failure: Answer) -> None:
+    logging.info("%s: %d %s", failure.request, failure.status, " ".join(failure.text.split()))
+
+
 class Servers:
     """Hands out the servers in turn, but avoids one for a while after it has failed a request.
 
@@ -76,7 +80,7 @@ class Servers:
         return healthy[next(self.turns) % len(healthy)]
 
     def avoid(self, address: str, failure: Answer) -> None:
-        logging.info("%s: %d %s", failure.request, failure.status, " ".join(failure.text.split()))
+        log_retry(failure)
         self.avoided_until[address] = time.monotonic() + AVOID_SECONDS
 
 
@@ -127,7 +131,8 @@ class Session:
         self.sequence = 0
 
     def close(self) -> None:
-        self.client.insist("DELETE", f"/sessions/{self.name}")
+        # A repeated request finds the session closed.
+        self.client.insist("DELETE", f"/sessions/{self.name}").must(204, 410)
 
     def write(self, path: str, body: str = "") -> Answer:
         """Returns the outcome that the session keeps."""
@@ -144,8 +149,9 @@ class Session:
                 return reply
             require(time.monotonic() < deadline, f"{body} keeps getting {reply}")
 
-    def update(self, text: str) -> None:
-        self.write("/update", PROLOGUE + text).must(200)
+    def update(self, text: str) -> int:
+        """Returns the timestamp of the commit."""
+        return int(self.write("/update", PROLOGUE + text).json()["log_index"])
 
 
 class Bank:
@@ -160,6 +166,8 @@ class Bank:
         self.committed: dict[str, int] = {}
         # These receipts may be deleted, because `opening` includes their amounts.
         self.closed: set[str] = set()
+        # The timestamps of the acknowledged deletions of closed receipts.
+        self.deleted: dict[str, int] = {}
         self.opening = collections.Counter({f"urn:e:a{n}": OPENING_BALANCE for n in range(ACCOUNTS)})
         self.reading = threading.Lock()
         self.refused: set[str] = set()
@@ -236,7 +244,7 @@ class Bank:
         return kind
 
     def check_read(self, kind: str, draw: random.Random) -> None:
-        committed, pattern = dict(self.committed), RECEIPT_PATTERNS[kind]
+        committed, deleted, pattern = dict(self.committed), dict(self.deleted), RECEIPT_PATTERNS[kind]
         at = max(committed.values(), default=0)
         parameters = ""
         if kind == "past" and committed:
@@ -247,8 +255,11 @@ class Bank:
         regime = "ENTAILMENT <http://www.w3.org/ns/entailment/RDFS>" if kind == "inference" else ""
         query = f"{regime} SELECT ?s ?b {{ GRAPH ?g {{ {{ ?s :balance ?b }} UNION {{ {pattern} }} }} }}"
         earlier = {receipt for receipt, timestamp in committed.items() if timestamp <= at}
-        receipts = self.check_state(self.tenant.select(query, parameters).rows(), earlier)
+        rows = self.tenant.select(query, parameters).rows()
+        receipts = self.check_state(rows, earlier)
         require(receipts & set(committed) == earlier, f"a read at {at} has later receipts")
+        revived = {subject for subject, _ in rows if subject in deleted and (not parameters or deleted[subject] <= at)}
+        require(not revived, f"a read of the kind '{kind}' has deleted receipts: {revived}")
 
     def follow_feed(self) -> str:
         start = f"since={self.cursor}" if self.cursor else "initial=true"
@@ -289,6 +300,9 @@ class Bank:
                     failure.text += line.decode()
         except CONNECTION_ERRORS as error:
             failure.text += repr(error)
+        # A stream that waits for a change may simply time out, which is no reason to avoid its node.
         if answers == 0:
             self.tenant.servers.avoid(client.name, failure.must(*self.tenant.servers.transient))
+        else:
+            log_retry(failure)
         return False

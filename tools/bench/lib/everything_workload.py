@@ -79,10 +79,12 @@ class Workload:
             operations += [functools.partial(bank.read, draw), bank.follow_feed, bank.open_live_query]
         return operations
 
-    def update_as_admin(self, dataset: str, text: str) -> None:
+    def update_as_admin(self, dataset: str, text: str) -> int:
+        """Returns the timestamp of the commit."""
         session = Session(self.admins[dataset])
-        session.update(text)
+        timestamp = session.update(text)
         session.close()
+        return timestamp
 
     def erase_person(self) -> None:
         """Both datasets get a person, whom one of them loses."""
@@ -117,14 +119,15 @@ class Workload:
             if name == "ds":
                 self.await_bookings(receipts, values)
             quads = "GRAPH ?g { ?s ?p ?o }"
-            self.update_as_admin(name, f"DELETE {{ {quads} }} WHERE {{ {values} {quads} }}")
+            timestamp = self.update_as_admin(name, f"DELETE {{ {quads} }} WHERE {{ {values} {quads} }}")
+            bank.deleted.update(dict.fromkeys(receipts, timestamp))
 
     def check_banks(self) -> None:
         for name, bank in self.banks.items():
             query = "SELECT ?s ?b { GRAPH :bank { { ?s :balance ?b } UNION { ?s :amount [] } } }"
-            rows = bank.tenant.select(query).rows()
-            bank.check_state(rows, set(bank.committed))
-            require(bank.closed.isdisjoint(row[0] for row in rows), f"{name} has deleted receipts")
+            bank.check_state(bank.tenant.select(query).rows(), set(bank.committed))
+            for kind in RECEIPT_PATTERNS:
+                bank.check_read(kind, random.Random(0))
             bank.follow_feed()
             require(bank.mirror == bank.tenant.export(), f"the feed of {name} differs from its export")
             stranger = dataclasses.replace(bank.tenant, dataset=DATASETS[name == "ds"])

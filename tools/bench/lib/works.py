@@ -5,11 +5,12 @@ import itertools
 import random
 import subprocess
 
-from harness import expect, require
+from harness import Cluster, expect, require
 
 from .everything_clients import Login
 
 SCHEMA = "http://localhost/scattered/schema#"
+KEY_INDEX = "titles"
 TRIPLES_OF_WORK, CITATIONS = 10, 5
 SAMPLE_WORKS_MAX = 20_000
 
@@ -26,6 +27,13 @@ class Works:
                 self.properties[work].append((predicate, value))
             source.kill()
         self.works = list(self.properties)
+
+    def check_key_index(self, cluster: Cluster) -> None:
+        """The index must become complete, have exactly the entries of the data, and serve look-ups."""
+        title = next(value for predicate, value in self.properties[self.works[0]] if predicate.endswith("title>"))
+        query = f"SELECT ?s {{ ?s <{SCHEMA}title> {title} }}"
+        cluster.wait_for("a look-up uses the key index", lambda: "key index" in self.reader.select(query, "explain=text").text)
+        cluster.cli("index", "verify", KEY_INDEX)
 
     def read(self, draw: random.Random) -> str:
         work, kind = draw.choice(self.works), draw.choice(("by subject", "by object", "two hops"))
