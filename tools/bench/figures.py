@@ -7,19 +7,25 @@ Use an idle machine. The commands are those that the pages show, and figures.txt
 result goes. The folder keeps each command's output, so an interrupted run continues where it
 stopped. Take an empty one after a change of the programs. A group that fails changes no page.
 
-Without --outputs, the script only checks that the pages have all those commands and places.
+Without --outputs, the script only checks that the pages have all those commands and places, and
+that the chart shows the pages' figures.
 """
 
+import collections
+import itertools
 import pathlib
 import re
+import statistics
 import subprocess
 from collections.abc import Iterator
 
 from harness import Arguments, Failure, Json, require, run_checks, say
+from lib.ratio_chart import Ratio, ratio_chart
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 NUMBER = r"\d+(?:,\d{3})*(?:\.\d+)?(?:e-\d+)?"
-FIELD = re.compile(r"\{(.*?)(?::(\d+))?\}")
+FIELD = re.compile(r"\{(.*?)(?::(\d+|range|text))?\}")
+FORMS = {None: NUMBER, "range": rf"{NUMBER} \({NUMBER} to {NUMBER}\)", "text": r"[\w.]+"}
 WILDCARDS = {"#": NUMBER, "...": r"[\s\S]*?", " ": r"\s+"}
 
 
@@ -43,7 +49,7 @@ def regex_of(pattern: str) -> str:
     """Each field becomes a group. One with a width includes the spaces before its number."""
     def translate(part: str) -> str:
         if field := FIELD.fullmatch(part):
-            return f"({' +' if field[2] else ''}{NUMBER})"
+            return f"({FORMS.get(field[2], ' +' + NUMBER)})"
         return WILDCARDS.get(part, re.escape(part))
 
     return "".join(map(translate, re.split(r"(\{.*?\}|\.\.\.|#| )", pattern)))
@@ -55,6 +61,18 @@ def spelled_like(old: str, value: float, width: str) -> str:
     while value and not round(value, places):
         places += 1
     return f"{value:{width or ','}.{places}f}"
+
+
+def spelled(old: str, rounds: list[Json], form: str) -> str:
+    """Returns the text of a field that has these values in the rounds."""
+    if form == "text":
+        require(len(set(rounds)) == 1, f"the rounds differ in a text: {rounds}")
+        return str(rounds[0])
+    if form != "range":
+        return spelled_like(old, statistics.median(rounds), form)
+    require(len(rounds) > 1, "a range needs several rounds; correct figures.txt")
+    figures = statistics.median(rounds), min(rounds), max(rounds)
+    return "{} ({} to {})".format(*(spelled_like(old.split()[0], value, "") for value in figures))
 
 
 def output_of(command: str, kept: pathlib.Path, may_fail: bool) -> str:
@@ -75,40 +93,75 @@ def command_in(page: str, wanted: str) -> str:
     return found[0]
 
 
-def filled(page: str, target: str, values: dict[str, Json]) -> str:
-    """Without values, this only checks that the page has the place."""
+def place_of(page: str, target: str) -> re.Match[str]:
     places = list(re.finditer(regex_of(target), page))
     require(len(places) == 1, f"the page has '{target}' {len(places)} times; correct figures.txt")
-    for number, (expression, width) in reversed(list(enumerate(FIELD.findall(target), 1))) if values else ():
-        start, end = places[0].span(number)
-        page = page[:start] + spelled_like(page[start:end], eval(expression, {}, values), width) + page[end:]
-    return page
+    return places[0]
 
 
-def renew(name: str, lines: list[str], outputs: pathlib.Path | None) -> None:
-    pages: dict[str, str] = {}
-    values: dict[str, Json] = {}
-    runs = 0
-    for line in lines:
-        verb, _, rest = line.partition(" ")
-        if verb == "page":
-            path = rest
-            pages.setdefault(path, (ROOT / path).read_text())
-        elif verb in ("run", "run?"):
-            command, runs = command_in(pages[path], rest), runs + 1
-            output = output_of(command, outputs / f"{name}-{runs}.txt", verb == "run?") if outputs else ""
-        else:
-            source, _, target = (side.strip() for side in line.partition("=>"))
-            if outputs:
+class Group:
+    """Renews the figures of one group. Without `outputs`, it only checks that its rules fit the pages."""
+
+    def __init__(self, name: str, lines: list[str], outputs: pathlib.Path | None) -> None:
+        self.name, self.outputs = name, outputs
+        self.pages: dict[str, str] = {}
+        self.rounds = 1
+        # These are the verb, the rest of the line, and the page of each rule.
+        self.rules: list[tuple[str, str, str]] = []
+        for verb, _, rest in (line.partition(" ") for line in lines):
+            if verb == "page":
+                self.pages.setdefault(path := rest, (ROOT / rest).read_text())
+            elif verb == "rounds":
+                self.rounds = int(rest)
+            elif verb in ("run", "run?"):
+                self.rules.append((verb, command_in(self.pages[path], rest), path))
+            else:
+                self.rules.append((verb, rest, path) if verb in ("speed", "time", "chart") else ("=>", f"{verb} {rest}", path))
+
+    def measure(self, folder: pathlib.Path) -> Iterator[tuple[int, list[Json]]]:
+        """Runs one round, and yields the number of each rule with the values of its fields in the page."""
+        values: dict[str, Json] = {}
+        files = (folder / f"{self.name}-{run}.txt" for run in itertools.count(1))
+        for number, (verb, rest, _) in enumerate(self.rules):
+            if verb in ("run", "run?"):
+                output = output_of(rest, kept := next(files), verb == "run?")
+            elif verb == "=>":
+                source, _, target = (side.strip() for side in rest.partition("=>"))
                 if not (found := re.search(regex_of(source), output)):
-                    raise Failure(f"{outputs}/{name}-{runs}.txt lacks '{source}'; remove it to measure again")
-                for (field, _), number in zip(FIELD.findall(source), found.groups()):
-                    values[field] = float(number.replace(",", ""))
+                    raise Failure(f"{kept} lacks '{source}'; remove it to measure again")
+                for (field, form), text in zip(FIELD.findall(source), found.groups()):
+                    values[field] = text if form == "text" else float(text.replace(",", ""))
                     values.setdefault(f"all_{field}", []).append(values[field])
-            if target:
-                pages[path] = filled(pages[path], target, values)
-    for path in pages if outputs else ():
-        (ROOT / path).write_text(pages[path])
+                yield number, [eval(expression, {}, values) for expression, _ in FIELD.findall(target)]
+
+    def fill(self, path: str, target: str, rounds: list[list[Json]]) -> None:
+        page = self.pages[path]
+        place = place_of(page, target)
+        for number, ((_, form), values) in reversed(list(enumerate(zip(FIELD.findall(target), zip(*rounds)), 1))):
+            start, end = place.span(number)
+            page = page[:start] + spelled(page[start:end], list(values), form) + page[end:]
+        self.pages[path] = page
+
+    def renew(self) -> None:
+        measured: dict[int, list[list[Json]]] = collections.defaultdict(list)
+        for folder in [self.outputs / f"round-{n + 1}" for n in range(self.rounds)] if self.outputs else ():
+            for number, values in self.measure(folder):
+                measured[number].append(values)
+        ratios = []
+        for number, (verb, rest, path) in enumerate(self.rules):
+            label, _, target = (side.strip() for side in rest.partition("=>"))
+            if verb == "=>" and target:
+                self.fill(path, target, measured[number])
+            elif verb in ("speed", "time"):
+                figures = [float(one.replace(",", "")) for one in re.findall(NUMBER, place_of(self.pages[path], target)[1])]
+                middle, *ends = figures if verb == "speed" else [1 / one for one in figures]
+                ratios.append(Ratio(label, middle, min(ends, default=middle), max(ends, default=middle)))
+            elif verb == "chart":
+                self.pages[rest] = ratio_chart(ratios)
+        for path, text in self.pages.items():
+            if self.outputs:
+                (ROOT / path).write_text(text)
+            require((ROOT / path).read_text() == text, f"{path} is out of date; renew the group {self.name}")
 
 
 def main() -> None:
@@ -121,7 +174,7 @@ def main() -> None:
         parser.error(f"there is no group {unknown}; choose from {', '.join(groups)}")
     for name in options.groups or groups:
         try:
-            renew(name, groups[name], options.outputs)
+            Group(name, groups[name], options.outputs).renew()
         except Failure as failure:
             say(f"{name}: {failure}")
             failed.append(name)
