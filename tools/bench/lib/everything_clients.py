@@ -151,7 +151,7 @@ class Session:
 
     def update(self, text: str) -> int:
         """Returns the timestamp of the commit."""
-        return int(self.write("/update", PROLOGUE + text).json()["log_index"])
+        return int(self.write("/update", PROLOGUE + text).must(200).json()["log_index"])
 
 
 class Bank:

@@ -125,7 +125,9 @@ class Workload:
     def check_banks(self) -> None:
         for name, bank in self.banks.items():
             query = "SELECT ?s ?b { GRAPH :bank { { ?s :balance ?b } UNION { ?s :amount [] } } }"
-            bank.check_state(bank.tenant.select(query).rows(), set(bank.committed))
+            rows = bank.tenant.select(query).rows()
+            bank.check_state(rows, set(bank.committed))
+            require(bank.closed.isdisjoint(row[0] for row in rows), f"{name} has deleted receipts")
             for kind in RECEIPT_PATTERNS:
                 bank.check_read(kind, random.Random(0))
             bank.follow_feed()
