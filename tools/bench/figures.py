@@ -108,6 +108,7 @@ class Group:
         self.rounds = 1
         # These are the verb, the rest of the line, and the page of each rule.
         self.rules: list[tuple[str, str, str]] = []
+        self.chart_rules: list[tuple[str, str, str]] = []
         for verb, _, rest in (line.partition(" ") for line in lines):
             if verb == "page":
                 self.pages.setdefault(path := rest, (ROOT / rest).read_text())
@@ -115,8 +116,10 @@ class Group:
                 self.rounds = int(rest)
             elif verb in ("run", "run?"):
                 self.rules.append((verb, command_in(self.pages[path], rest), path))
+            elif verb in ("heading", "speed", "time", "chart"):
+                self.chart_rules.append((verb, rest, path))
             else:
-                self.rules.append((verb, rest, path) if verb in ("speed", "time", "chart") else ("=>", f"{verb} {rest}", path))
+                self.rules.append(("=>", f"{verb} {rest}", path))
 
     def measure(self, folder: pathlib.Path) -> Iterator[tuple[int, list[Json]]]:
         """Runs one round, and yields the number of each rule with the values of its fields in the page."""
@@ -142,22 +145,28 @@ class Group:
             page = page[:start] + spelled(page[start:end], list(values), form) + page[end:]
         self.pages[path] = page
 
+    def draw(self) -> None:
+        rows: list[Ratio | str] = []
+        for verb, rest, path in self.chart_rules:
+            if verb == "heading":
+                rows.append(rest)
+            elif verb == "chart":
+                self.pages[rest] = ratio_chart(rows)
+            else:
+                label, _, target = (side.strip() for side in rest.partition("=>"))
+                figures = [float(one.replace(",", "")) for one in re.findall(NUMBER, place_of(self.pages[path], target)[1])]
+                middle, *ends = figures if verb == "speed" else [1 / one for one in figures]
+                rows.append(Ratio(label, middle, min(ends, default=middle), max(ends, default=middle)))
+
     def renew(self) -> None:
         measured: dict[int, list[list[Json]]] = collections.defaultdict(list)
         for folder in [self.outputs / f"round-{n + 1}" for n in range(self.rounds)] if self.outputs else ():
             for number, values in self.measure(folder):
                 measured[number].append(values)
-        ratios = []
         for number, (verb, rest, path) in enumerate(self.rules):
-            label, _, target = (side.strip() for side in rest.partition("=>"))
-            if verb == "=>" and target:
+            if verb == "=>" and (target := rest.partition("=>")[2].strip()):
                 self.fill(path, target, measured[number])
-            elif verb in ("speed", "time"):
-                figures = [float(one.replace(",", "")) for one in re.findall(NUMBER, place_of(self.pages[path], target)[1])]
-                middle, *ends = figures if verb == "speed" else [1 / one for one in figures]
-                ratios.append(Ratio(label, middle, min(ends, default=middle), max(ends, default=middle)))
-            elif verb == "chart":
-                self.pages[rest] = ratio_chart(ratios)
+        self.draw()
         for path, text in self.pages.items():
             if self.outputs:
                 (ROOT / path).write_text(text)

@@ -51,9 +51,11 @@ class FiguresTest(unittest.TestCase):
         self.assertEqual(self.renewed(command, rules, "3.4.23"), PAGE % (command, "3.10.0", "    2.5"))
 
     def test_the_chart_follows_the_page(self):
-        rules = ["page page.md", "time a loss => rate | {:range}", "speed a win => at best {}", "chart chart.svg"]
+        rules = ["page page.md", "heading CPU time", "time a loss => rate | {:range}", "speed a win => at best {}", "chart chart.svg"]
         self.renewed("", rules, "4.0 (2.0 to 8.0)")
-        self.assertEqual((self.folder / "chart.svg").read_text(), ratio_chart([Ratio("a loss", 0.25, 0.125, 0.5), Ratio("a win", 2.5, 2.5, 2.5)]))
+        chart = (self.folder / "chart.svg").read_text()
+        self.assertEqual(chart, ratio_chart(["CPU time", Ratio("a loss", 0.25, 0.125, 0.5), Ratio("a win", 2.5, 2.5, 2.5)]))
+        self.assertRegex(chart, "(?s)>CPU time<.*>a loss<.*>0.25<.*>a win<.*>2.5<")
         figures.Group("group", rules, None).renew()
         self.page.write_text(self.page.read_text().replace("2.5", "2.6"))
         self.assertRaises(Failure, figures.Group("group", rules, None).renew)

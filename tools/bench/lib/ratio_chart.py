@@ -7,7 +7,7 @@ from . import svg
 
 WIDTH, LABELS_WIDTH, FIGURES_WIDTH = 760, 330, 60
 ROW_HEIGHT, BAR_HEIGHT, AXIS_HEIGHT = 22, 14, 44
-INK = 'stroke="black"'
+INK, HEADING_COLOUR = 'stroke="black"', "#eee"
 
 
 class Ratio(typing.NamedTuple):
@@ -19,11 +19,15 @@ class Ratio(typing.NamedTuple):
     high: float
 
 
-def ratio_chart(ratios: list[Ratio]) -> str:
-    """The scale is logarithmic, so that twice as fast and twice as slow have bars of equal length."""
+def ratio_chart(rows: list[Ratio | str]) -> str:
+    """Draws a bar for each ratio, and a heading for each string.
+
+    The scale is logarithmic, so that twice as fast and twice as slow have bars of equal length.
+    """
+    ratios = [row for row in rows if isinstance(row, Ratio)]
     first = math.floor(math.log2(min(0.5, *(ratio.low for ratio in ratios))))
     last = math.ceil(math.log2(max(2, *(ratio.high for ratio in ratios))))
-    bottom = ROW_HEIGHT * len(ratios) + ROW_HEIGHT // 2
+    bottom = ROW_HEIGHT * len(rows) + ROW_HEIGHT // 2
 
     def x_of(value: float) -> float:
         return LABELS_WIDTH + (WIDTH - LABELS_WIDTH - FIGURES_WIDTH) * (math.log2(value) - first) / (last - first)
@@ -32,13 +36,16 @@ def ratio_chart(ratios: list[Ratio]) -> str:
     for power in range(first, last + 1):
         x = x_of(2**power)
         parts += [svg.line([(x, 0), (x, bottom)]), svg.text(x, bottom + 16, 2**power if power >= 0 else f"1/{2**-power}")]
-    for number, ratio in enumerate(ratios):
+    parts.append(svg.line([(x_of(1), 0), (x_of(1), bottom)], INK))
+    for number, ratio in enumerate(rows):
         y = ROW_HEIGHT * (number + 0.75)
+        if isinstance(ratio, str):
+            parts += [svg.box(0, y - ROW_HEIGHT / 2 + 2, WIDTH, ROW_HEIGHT - 4, HEADING_COLOUR), svg.text(8, y + 4, ratio, "start")]
+            continue
         left, right = sorted((x_of(1), x_of(ratio.median)))
         parts.append(svg.box(left, y - BAR_HEIGHT / 2, right - left, BAR_HEIGHT, svg.SKY if ratio.median >= 1 else svg.ORANGE))
         parts.append(svg.line([(x_of(ratio.low), y), (x_of(ratio.high), y)], INK))
         parts.append(svg.text(LABELS_WIDTH - 16, y + 4, ratio.label, "end"))
         parts.append(svg.text(WIDTH - 8, y + 4, f"{ratio.median:.{2 if ratio.median < 1 else 1 if ratio.median < 10 else 0}f}", "end"))
-    parts.append(svg.line([(x_of(1), 0), (x_of(1), bottom)], INK))
     caption = "QuadRaft's speed over that of the other system. A black line is the range of several rounds, where they were run."
     return svg.picture(WIDTH, bottom + AXIS_HEIGHT, [*parts, svg.text(WIDTH / 2, bottom + 36, caption)])
