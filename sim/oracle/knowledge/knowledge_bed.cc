@@ -29,7 +29,7 @@ std::string_view CellOf(const std::optional<rdf::Term>& term) {
   return value.starts_with(kExampleSpace) ? value.substr(kExampleSpace.size()) : value;
 }
 
-StatusOr<std::string> WholeAnswer(const StatusOr<std::unique_ptr<sparql::RunningQuery>>& run) {
+StatusOr<std::string> ReadAllPieces(const StatusOr<std::unique_ptr<sparql::RunningQuery>>& run) {
   QR_RETURN_IF_ERROR(run.status());
   std::string answer;
   while (!(*run)->done()) {
@@ -79,7 +79,7 @@ StatusOr<std::string> KnowledgeBed::Answer(sparql::Query query, sparql::ResultFo
     options.pushes = true;
     return shards_->Answer(std::move(query), options, format);
   }
-  return WholeAnswer(sparql::StartQuery(std::move(query), view_, format, limits_));
+  return ReadAllPieces(sparql::StartQuery(std::move(query), view_, format, limits_));
 }
 
 StatusOr<sparql::Query> KnowledgeBed::Parse(std::string_view text) const {
@@ -91,7 +91,7 @@ StatusOr<sparql::Query> KnowledgeBed::Parse(std::string_view text) const {
 
 StatusOr<std::string> KnowledgeBed::Explain(std::string_view text) {
   QR_ASSIGN_OR_RETURN(sparql::Query query, Parse(text));
-  return WholeAnswer(
+  return ReadAllPieces(
       sparql::StartExplain(std::move(query), view_, sparql::ExplainForm::kText, limits_));
 }
 
