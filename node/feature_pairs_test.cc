@@ -428,6 +428,18 @@ TEST(FeaturePairsOfRights, ExportOfASubjectObeysDenialsInFurtherAndDroppedDatase
   EXPECT_FALSE(Says(after_drop, 200, "secret"));
 }
 
+TEST(FeaturePairsOfRights, ExportOfASubjectDoesNotTakeADamagedDatasetForADroppedOne) {
+  ComplianceBed bed;
+  bed.Must("POST", "/$/datasets?dbName=b");
+  http::Headers in_b = bed.root;
+  in_b.emplace_back("quadraft-dataset", "b");
+  ASSERT_EQ(bed.Update(in_b, InsertionOf(":s :p :secret")), 200);
+  Shard& system = bed.cluster.node(*bed.cluster.leader())->shards().system();
+  system.Propose(txn::EncodeRecordChanges({{"dataset/named/b", "?"}}), [](const auto&) {});
+  bed.cluster.world().RunFor(seconds(1));
+  EXPECT_TRUE(Says(bed.Ask(bed.root, "POST", "/export", "subject=urn:s"), 500, "is damaged"));
+}
+
 TEST(FeaturePairsOfRights, AuditHasReadsUnderInference) {
   ComplianceBed bed;
   bed.Select(bed.AddUser("kim", "reader"),

@@ -133,6 +133,14 @@ HttpAnswer ReportErasures(const Call& call) {
   co_return JsonTextResponse(ErasuresJson(stored, places, service.store().cluster_id(), sites));
 }
 
+bool HasDamagedDatasetRecord(const txn::RecordTable& records) {
+  bool damaged = false;
+  VisitRecords(records, kDatasetRecords, [&damaged](std::string_view, const std::string& value) {
+    damaged |= !DatasetRecord::Decode(value).has_value();
+  });
+  return damaged;
+}
+
 HttpAnswer ExportSubject(const Call& call) {
   Privacy& service = call.Get<Privacy>();
   QR_CO_ASSIGN_OR_RETURN(const std::string dataset, ErasedDatasetOf(call));
@@ -157,9 +165,11 @@ HttpAnswer ExportSubject(const Call& call) {
     if (call.by() != nullptr) held = call.node.access.RightsOf(*InDataset(call.by(), name));
   }
   // Nobody may read a dropped dataset, whose quads are deleted in the background.
-  std::erase_if(selected.quads, [&rights](const rdf::Quad& quad) {
+  const size_t omitted = std::erase_if(selected.quads, [&rights](const rdf::Quad& quad) {
     return !rights.contains(rdf::DatasetOfGraph(quad.graph));
   });
+  if (omitted > 0 && HasDamagedDatasetRecord(service.store().records()))
+    co_return DataLoss("the record of a dataset is damaged, so the export could be incomplete");
   std::string text;
   for (rdf::Quad& quad : selected.quads) {
     const auto held = rights.find(rdf::DatasetOfGraph(quad.graph));
