@@ -79,6 +79,9 @@ def check_files():
     says("the union is empty", "validate", "shapes.ttl", "--data", "people.ttl", "--graph", "union")
     says("does not conform", "validate", "shapes.ttl", "--named", "people.ttl", "--graph", "people.ttl", code=1)
     says("disagree on the prefix :", "query", "--data", "people.ttl", "other.ttl", "ASK {}")
+    # The first input fills the table of 256 prefixes.
+    many = "".join(f"@prefix {name}: <urn:many:> . " for name in ["", *(f"p{number}" for number in range(255))])
+    says("disagree on the prefix :", "query", "--data-syntax", "ttl", "--data", "-", "other.ttl", "ASK {}", stdin=many + ":a :b :c .")
     says("redefine the prefix rdfs:", "query", "--data-syntax", "ttl", "--data", "-", "ASK {}", stdin="@prefix rdfs: <urn:x:> . [] a rdfs:T .")
     run("shell", "--data", "people.ttl", stdin="\ufeffBEGIN;\nCOMMIT;\n")
     says("files is required", "validate", "--data", "people.ttl", code=2)

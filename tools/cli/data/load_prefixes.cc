@@ -17,9 +17,8 @@ constexpr Duration kFirstRecordWait = seconds(3), kFirstRecordPause = millisecon
 }  // namespace
 
 void LoadPrefixes::Note(const std::string& prefix, const std::string& space) {
-  if (prefixes_.size() < kLoadedPrefixesMax &&
-      prefixes_.try_emplace(prefix, space).first->second != space)
-    ambiguous_.insert(prefix);
+  if (prefixes_.size() >= kLoadedPrefixesMax && !prefixes_.contains(prefix)) return;
+  if (prefixes_.try_emplace(prefix, space).first->second != space) ambiguous_.insert(prefix);
 }
 
 std::vector<std::string> LoadPrefixes::Surprises() const {
