@@ -462,7 +462,7 @@ struct AllOptions {
 
 void AddCommands(CLI::App* app, AllOptions* all) {
   AddStart(app, &all->start);
-  app->get_subcommand("start")->add_option("--load", all->start_load, "Load these RDF files or folders into ds before any client is answered; the node stops if that fails")
+  app->get_subcommand("start")->add_option("--load", all->start_load, "Load these RDF files or folders into ds while clients get 503; the node stops if that fails")
       ->group("Files to serve");
   AddLoad(app, &all->load);
   AddConvert(app, &all->convert);
