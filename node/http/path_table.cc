@@ -242,8 +242,8 @@ constexpr Path kPaths[] = {
         .In(kAll),
     Spec("/backup/ranges", kAdmin,
          "Streams a full or incremental backup of a cluster that is elastic or has several shards.",
-         {OnGet(StreamBackup).With("cluster since until bucket").Returns("Backup 400 412 501 504")
-              .See("backups.md")}).In(kAll),
+         {OnGet(StreamBackup).With("cluster since until bucket")
+              .Returns("Backup 400 404 412 501 504").See("backups.md")}).In(kAll),
     Spec("/backup/times", kAdmin,
          "Streams the times of such a cluster's timestamps, for a restore to a point in time.",
          {OnGet(StreamBackup).Returns("Backup 400 501").See("backups.md")}).In(kAll),
