@@ -35,6 +35,10 @@ constexpr uint32_t kFormatsWithShapeDigests = 17;
 // kShapesRecord ends with this if the shapes graph of `ds` was empty when the record was set.
 constexpr std::string_view kNoOlderShapes = "-from-empty";
 
+Timestamp TimestampOfShapesDigest(const std::string& record) {
+  return Timestamp(std::strtoull(record.c_str(), nullptr, 10));
+}
+
 std::string JoinedVersions(std::vector<std::string> versions) {
   std::ranges::sort(versions);
   std::string joined;
@@ -248,8 +252,7 @@ std::string SchemaCache::DigestRecord() const {
 
 bool SchemaCache::IsInDoubt() const {
   const std::string* const noted = records().Find(DigestRecord());
-  return noted != nullptr &&
-         Timestamp(std::strtoull(noted->c_str(), nullptr, 10)) <= LastRecoveryIn(records());
+  return noted != nullptr && TimestampOfShapesDigest(*noted) <= LastRecoveryIn(records());
 }
 
 // The timestamp stays below the recovery, so the damage still counts if the commit fails.
@@ -267,7 +270,7 @@ Task<Status> SchemaCache::CompareDigest(KnownSchema* known, MonotonicTime deadli
   const std::string digest = known->schema->Digest().ToHex();
   const Timestamp recovery = LastRecoveryIn(records());
   if (const std::string* const noted = records().Find(DigestRecord())) {
-    const Timestamp at(std::strtoull(noted->c_str(), nullptr, 10));
+    const Timestamp at = TimestampOfShapesDigest(*noted);
     const bool agrees = noted->ends_with(digest);
     if (known->seen_at <= std::max(at, recovery) || (agrees && at > recovery)) co_return OkStatus();
     known->damaged = !agrees && at <= recovery;
