@@ -80,6 +80,8 @@ Task<Status> ClusterTarget::CheckFormats(uint32_t needed, std::string_view featu
       co_return Unavailable("nothing was restored; check that the cluster has a quorum: ",
                             Message(list.status()));
     }
+    if (absl::IsPermissionDenied(list.status()) || absl::IsUnauthenticated(list.status()))
+      co_return Annotate(list.status(), "nothing was restored");
     if (!list.ok()) co_return offered;
   }
 }
