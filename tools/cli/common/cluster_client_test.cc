@@ -10,6 +10,7 @@
 #include "tools/cli/backup/cluster_target.h"
 #include "tools/cli/common/json_request.h"
 #include "tools/cli/common/world.h"
+#include "tools/cli/data/shard_spread.h"
 
 namespace quadraft::cli {
 namespace {
@@ -69,6 +70,16 @@ Task<std::string> CheckStubsFormats(Env& env, std::vector<std::string> endpoints
 TEST(ClusterClientTest, ARestoreWithoutTheRightBlamesNoUpgrade) {
   EXPECT_TRUE(SaidOfStub(403, CheckStubsFormats).contains("the stub refuses"));
   EXPECT_TRUE(SaidOfStub(404, CheckStubsFormats).contains("upgrade"));
+}
+
+Task<std::string> SpreadStubsShards(Env& env, std::vector<std::string> endpoints) {
+  return SpreadShards(env, std::move(endpoints), kSpreadLoadQuadsMin);
+}
+
+TEST(ClusterClientTest, ALoadSaysWhyItCannotAskTheBalancer) {
+  for (const int status : {403, 429, 500})
+    EXPECT_TRUE(SaidOfStub(status, SpreadStubsShards).contains("the stub refuses")) << status;
+  for (const int status : {404, 412}) EXPECT_EQ(SaidOfStub(status, SpreadStubsShards), "");
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/shard/bucket.h"
+#include "sparql/protocol/errors.h"
 #include "tools/cli/common/dry_run.h"
 #include "tools/cli/common/json_output.h"
 #include "tools/cli/common/json_request.h"
@@ -83,10 +84,10 @@ Task<StatusOr<bool>> SplitAtBorders(ClusterClient& client, const std::vector<uin
 Task<StatusOr<uint64_t>> SplitAndAwaitBalance(Env& env, ClusterClient& client, uint64_t quads,
                                               uint64_t stored_max) {
   const StatusOr<nlohmann::json> before = co_await FetchPlacementPage(client, "/balance");
-  if (absl::IsUnavailable(before.status()) || absl::IsDeadlineExceeded(before.status()))
-    co_return before.status();
-  // A classic cluster has no balancer.
-  if (!before.ok()) co_return uint64_t{0};
+  // A classic cluster has no balancer, and an older release has no such page.
+  const int status = sparql::HttpStatusFor(before.status());
+  if (status == 412 || status == 404) co_return uint64_t{0};
+  QR_CO_RETURN_IF_ERROR(before.status());
   QR_CO_ASSIGN_OR_RETURN(const nlohmann::json shards,
                          co_await FetchPlacementPage(client, "/shards"));
   const std::vector<uint64_t> borders = PlanSpreadBorders(*before, shards, quads, stored_max);
