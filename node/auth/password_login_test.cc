@@ -196,5 +196,19 @@ TEST_F(PasswordLoginTest, RolesLimitWhatQueriesTake) {
     EXPECT_EQ(role["limits"], json::object());
 }
 
+TEST_F(PasswordLoginTest, MemoryLimitOfRoleIsNotBlamedOnTheNode) {
+  ASSERT_EQ(Call("PUT", "/roles/reader", Root(), R"({"memory_mb":1})").status, 200);
+  // Each step doubles the text, which ends with 10 MB.
+  std::string query = "SELECT (STRLEN(?v20) AS ?n) { BIND('0123456789' AS ?v0)";
+  for (int i = 0; i < 20; ++i)
+    StrAppend(&query, " BIND(CONCAT(?v", i, ", ?v", i, ") AS ?v", i + 1, ")");
+  http::Headers headers = Basic("rita");
+  headers.emplace_back("content-type", "application/sparql-query");
+  const http::Response refused = Call("POST", "/sparql", headers, query + " }");
+  EXPECT_EQ(refused.status, 422) << refused.body;
+  EXPECT_TRUE(refused.body.contains("the 1 MB that the roles of rita allow")) << refused.body;
+  EXPECT_FALSE(refused.body.contains("--query-memory-mb")) << refused.body;
+}
+
 }  // namespace
 }  // namespace quadraft::node

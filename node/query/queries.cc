@@ -15,6 +15,7 @@
 #include "sparql/distributed/gathered_query.h"
 #include "sparql/exec/context.h"
 #include "sparql/federation/federation.h"
+#include "sparql/own_limit.h"
 #include "sparql/protocol/vendor_errors.h"
 #include "sparql/planner/query_traits.h"
 #include "store/read/dataset_view.h"
@@ -26,6 +27,12 @@ constexpr size_t kShortPieceBytes = 16;
 constexpr size_t kLookupBytes = 4u << 10;  // Of a lookup's answer are made on the loop.
 constexpr double kCheapCost = 20'000;      // Rows touched: such a query takes some milliseconds, and waits for nobody.
 constexpr size_t kFreedOnLoopBytes = 1u << 20;
+
+// The engine gives the size of a limit, but names the node's flag even if a role has set it.
+bool ExceedsMemoryOfRole(const Status& status, uint64_t allowed_mb) {
+  return allowed_mb != 0 && absl::IsResourceExhausted(status) &&
+         Message(status).contains(StrCat("_bytes_max = ", allowed_mb << 20, " bytes"));
+}
 
 }  // namespace
 
@@ -91,10 +98,18 @@ Task<void> Queries::Serve(sparql::Query query, QueryRequest request, http::Respo
   metrics_.query_seconds.Observe(env_.clock().Now() - start);
   if (status.ok()) co_return;
   metrics_.query_errors_total.Add();
+  const auth::Limits of_roles = resources_.access->LimitsOf(request.by);
+  if (ExceedsMemoryOfRole(status, of_roles.memory_mb)) {
+    status = sparql::WithAdvice(
+        sparql::OverOwnLimit("the query's intermediate results would need more than the ",
+                             of_roles.memory_mb, " MB that the roles of ", request.by->name,
+                             " allow"),
+        "Nothing was changed. Ask for less, or an administrator for more.");
+  }
   if (begun) {
     writer.Abort(Message(status));
   } else {
-    const uint64_t allowed = resources_.access->LimitsOf(request.by).seconds;
+    const uint64_t allowed = of_roles.seconds;
     const bool by_role = allowed != 0 && env_.clock().Now() - start >= seconds(allowed);
     if (absl::IsDeadlineExceeded(status) && by_role) {
       status = sparql::WithAdvice(std::move(status), StrCat("Nothing was changed. The roles of ", request.by->name, " allow ", allowed,
