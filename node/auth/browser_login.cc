@@ -15,6 +15,7 @@
 #include "node/base/errors.h"
 #include "node/base/service.h"
 #include "node/base/small_json.h"
+#include "sparql/protocol/errors.h"
 #include "sparql/protocol/protocol.h"
 
 namespace quadraft::node {
@@ -415,10 +416,13 @@ StatusOr<PrincipalPtr> BrowserLogin::Identify(const http::Request& request) cons
   // A browser adds a cookie to the requests of other sites, but never that header.
   const bool is_safe =
       request.method == "GET" || request.method == "HEAD" || !GraphDbTokenOf(request).empty();
-  if (!is_safe && !auth::SameSecret(http::Find(request.headers, kCsrfHeader), CsrfToken(request)))
-    return Refused(StrCat("nothing was done: in a browser's session ", request.method,
-                          " needs the header ", kCsrfHeader,
-                          " with the `csrf` that GET /whoami returns"));
+  if (!is_safe && !auth::SameSecret(http::Find(request.headers, kCsrfHeader), CsrfToken(request))) {
+    return sparql::WithAdvice(
+        Refused(StrCat("nothing was done: in a browser's session ", request.method,
+                       " needs the header ", kCsrfHeader,
+                       " with the `csrf` that GET /whoami returns")),
+        "Send the request again with that header. In the console, reload the page.");
+  }
   return std::make_shared<const auth::Principal>(*std::move(by));
 }
 

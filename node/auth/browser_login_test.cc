@@ -229,6 +229,7 @@ TEST_F(BrowserLoginTest, ChangesNeedWhatOtherSitesCannotKnow) {
   const http::Response refused = Update({});
   EXPECT_EQ(refused.status, 403);
   EXPECT_NE(refused.body.find("quadraft-csrf"), std::string::npos) << refused.body;
+  EXPECT_FALSE(refused.body.contains("Ask an administrator")) << refused.body;
   EXPECT_EQ(Update({{"quadraft-csrf", csrf + "x"}}).status, 403);
   EXPECT_EQ(Update({{"quadraft-csrf", csrf}}, NodeId{2}).status, 200);
   // Another session has another one.
