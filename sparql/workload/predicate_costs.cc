@@ -5,6 +5,8 @@
 #include <set>
 #include <utility>
 
+#include "core/base/strings.h"
+
 namespace quadraft::sparql {
 namespace {
 
@@ -33,12 +35,21 @@ bool ReturnsAllMatches(std::string_view text) {
          text.find("SELECT ", text.find("{ ")) == text.npos;
 }
 
+// A shape has "VALUES ( ?v1 ?v2 ) { _ }" for a table of constants.
+bool IsConstantIn(std::string_view text, std::string_view term) {
+  constexpr std::string_view kValues = " VALUES (";
+  for (size_t at = text.find(kValues); at != text.npos; at = text.find(kValues, at + 1)) {
+    if (text.substr(at, text.find(')', at) - at).contains(StrCat(" ", term, " "))) return true;
+  }
+  return term == kConstant;
+}
+
 // With further constants, the counts do not tell which of them has selected the rows.
 std::string LookedUpPredicateOf(const QueryShape& shape) {
   std::set<std::string> predicates;
   for (const auto& [subject, predicate, object] : shape.patterns) {
-    if (subject == kConstant) return "";
-    if (object == kConstant) predicates.insert(predicate);
+    if (IsConstantIn(shape.text, subject)) return "";
+    if (IsConstantIn(shape.text, object)) predicates.insert(predicate);
   }
   if (predicates.size() != 1 || shape.truncated || !ReturnsAllMatches(shape.text)) return "";
   const std::vector<std::string> iris = IrisIn(*predicates.begin());

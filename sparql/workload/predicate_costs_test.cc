@@ -38,6 +38,9 @@ TEST(PredicateCosts, LookUpHasItsObjectAsTheOnlyConstant) {
   EXPECT_EQ(looked_up(":a :id 'x'"), "");
   EXPECT_EQ(looked_up("?s :id+ 'x'"), "");
   EXPECT_EQ(looked_up("?s :id ?k"), "");
+  EXPECT_EQ(looked_up("VALUES ?k { 'x' 'y' } ?s :id ?k ; :name ?n"), "urn:id");
+  EXPECT_EQ(looked_up("VALUES ?s { :a } ?s :id 'x'"), "");
+  EXPECT_EQ(looked_up("VALUES (?other ?n) { (1 2) } ?s :id 'x' ; :name ?n"), "");
 }
 
 TEST(PredicateCosts, QueryThatHidesItsNumberOfMatchesIsNoLookUp) {
