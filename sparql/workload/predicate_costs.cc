@@ -84,7 +84,9 @@ std::vector<PredicateCost> CostsByPredicate(const ShapeReport& report) {
 
 bool KeyIndexWouldPay(const PredicateCost& cost, const ShapeCounts& total, size_t cover_nodes) {
   const ShapeCounts& lookups = cost.lookups;
-  return cover_nodes > kIndexedLookupNodes && lookups.calls >= kLookupsMin &&
+  // A shape hides the query string and the login of an IRI, and no quad has what remains.
+  const bool is_redacted = cost.iri.ends_with("?_") || cost.iri.contains("://_@");
+  return !is_redacted && cover_nodes > kIndexedLookupNodes && lookups.calls >= kLookupsMin &&
          lookups.time_us * 100 >= total.time_us * kLookupTimePercentMin &&
          std::max(lookups.rows, lookups.moved_rows) <= lookups.calls * kLookupRowsMax;
 }

@@ -64,5 +64,16 @@ TEST(PredicateCosts, IndexPaysForFrequentSelectiveLookUpsOverManyNodes) {
   EXPECT_FALSE(pays({.calls = 100, .time_us = 50, .rows = 1000}, 3));
 }
 
+TEST(PredicateCosts, NoIndexIsAdvisedForRedactedIri) {
+  const auto pays = [](const std::string& predicate) {
+    const ShapeCounts counts{.calls = 100, .time_us = 50, .rows = 100};
+    const auto costs = CostsByPredicate({.rows = {RowOf("?s " + predicate + " 'x'", counts)}});
+    return KeyIndexWouldPay(costs.at(0), counts, 3);
+  };
+  EXPECT_TRUE(pays("<http://e/get>"));
+  EXPECT_FALSE(pays("<http://e/get?id>"));
+  EXPECT_FALSE(pays("<http://ada@e/get>"));
+}
+
 }  // namespace
 }  // namespace quadraft::sparql
