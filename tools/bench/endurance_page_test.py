@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
-"""Checks the goals and the page of an endurance run with records that are made up."""
+"""Checks the goals, the page and the clients of an endurance run with records and answers that are made up."""
 
 import re
 import unittest
+import unittest.mock
 import xml.etree.ElementTree
 
+from harness import Answer, Failure
 from lib.endurance_page import fault_rows, page
 from lib.endurance_record import RESOURCES, Fault, Record, Request
+from lib.everything_clients import ACCOUNTS, OPENING_BALANCE, Bank, Login, Servers, Session
 
 
 def record_with(late=0, memory=lambda share: 100):
@@ -51,6 +54,36 @@ class EndurancePageTest(unittest.TestCase):
 
     def test_a_run_that_fails_at_once_has_a_page_with_the_error_as_text(self):
         self.assertIn("FAILED: &lt;urn:a&gt;", page(Record(), ["FAILED: <urn:a>"]))
+
+
+class ClientsTest(unittest.TestCase):
+    def setUp(self):
+        self.client = unittest.mock.MagicMock()
+        self.client.__enter__.return_value = self.client
+        self.enterContext(unittest.mock.patch.object(Login, "connect", return_value=self.client))
+        self.login = Login(Servers(list, None))
+
+    def close_session(self, *statuses):
+        self.client.attempt.side_effect = [Answer(201, '{"session": "1-2"}'), *(Answer(status, "") for status in statuses)]
+        Session(self.login).close()
+
+    def test_only_a_repeated_request_may_find_its_session_closed(self):
+        self.close_session(204)
+        self.close_session(504, 410)
+        self.assertRaises(Failure, self.close_session, 410)
+
+    def follow_live_query(self, end_status):
+        stream = self.client.request.return_value.__enter__.return_value
+        stream.status = 200
+        stream.__iter__.return_value = [
+            b'data: {"added": [{"sum": {"value": "%d"}}]}' % (ACCOUNTS * OPENING_BALANCE),
+            b'data: {"status": %d, "reason": "a test"}' % end_status,
+        ]
+        return Bank(self.login).follow_live_query()
+
+    def test_a_live_query_may_end_only_with_a_transient_status(self):
+        self.assertEqual(self.follow_live_query(503), "")
+        self.assertRaises(Failure, self.follow_live_query, 500)
 
 
 if __name__ == "__main__":

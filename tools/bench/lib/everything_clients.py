@@ -131,8 +131,12 @@ class Session:
         self.sequence = 0
 
     def close(self) -> None:
-        # A repeated request finds the session closed.
-        self.client.insist("DELETE", f"/sessions/{self.name}").must(204, 410)
+        path = f"/sessions/{self.name}"
+        if (first := self.client.send("DELETE", path)).status in self.client.servers.transient:
+            # Only a repeated request may find the session closed.
+            self.client.insist("DELETE", path).must(204, 410)
+        else:
+            first.must(204)
 
     def write(self, path: str, body: str = "") -> Answer:
         """Returns the outcome that the session keeps."""
@@ -297,12 +301,15 @@ class Bank:
                         require(totals == [ACCOUNTS * OPENING_BALANCE], f"a live query has the totals {totals}")
                         if (answers := answers + 1) == wanted:
                             return True
+                    # Only the event `end` has a status.
+                    failure.status = event.get("status", failure.status)
                     failure.text += line.decode()
         except CONNECTION_ERRORS as error:
             failure.text += repr(error)
+        failure.must(*self.tenant.servers.transient)
         # A stream that waits for a change may simply time out, which is no reason to avoid its node.
         if answers == 0:
-            self.tenant.servers.avoid(client.name, failure.must(*self.tenant.servers.transient))
+            self.tenant.servers.avoid(client.name, failure)
         else:
             log_retry(failure)
         return False
