@@ -180,6 +180,11 @@ std::optional<int> ParseCommandLine(CLI::App* app, int argc, char** argv) {
     if (!ExplainMissingVerb(*app)) app->exit(error);
     return 2;
   } catch (const CLI::ParseError& error) {
+    // CLI11 takes the value of an unknown flag for a positional argument, and refuses that first.
+    if (error.get_exit_code() != 0 && app->remaining_size(/*recurse=*/true) > 0) {
+      app->exit(CLI::ExtrasError(app->remaining(/*recurse=*/true)));
+      return 2;
+    }
     return app->exit(error) == 0 ? 0 : 2;
   }
   return std::nullopt;
