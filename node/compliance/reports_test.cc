@@ -1,6 +1,8 @@
 // Audit reports over all nodes, and the series for the alerts on security.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <cstdlib>
 #include <map>
 
 #include "node/testing/compliance_bed.h"
@@ -68,6 +70,27 @@ TEST(AuditReportsTest, SaysWhoReadAndChangedAGraphOnAnyNode) {
   for (const std::string query : {"graph=urn:a", "graph=a&since=2020-01-01", "graph=urn:a&since=1",
                                   "graph=urn:a&since=2020-01-02&until=2020-01-01"})
     EXPECT_EQ(bed.Ask(bed.root, "GET", "/audit/report?" + query).status, 400) << query;
+}
+
+TEST(AuditReportsTest, RecordOfBrokenAnswerCountsTheRowsThatWereSent) {
+  ComplianceBed bed;
+  const http::Headers bob = bed.AddUser("bob", "reader");
+  bed.Must("PUT", "/roles/reader", R"({"rows": 200000})");
+  // The answer would have a million rows, of which the first piece holds about 5,000.
+  std::string query = "SELECT * {";
+  for (int i = 0; i < 6; ++i) StrAppend(&query, " VALUES ?v", i, " { 0 1 2 3 4 5 6 7 8 9 }");
+  bed.Select(bob, query + " }");
+  bed.cluster.world().RunFor(seconds(5));
+  constexpr std::string_view kRows = "\"rows\":";
+  const sim::SimDisk& disk = bed.cluster.process(bed.node).disk();
+  int64_t most = 0;
+  for (const sim::SimDisk::FileInfo& file : disk.DurableFiles()) {
+    const std::string log = file.path.starts_with("audit/") ? disk.Peek(file.path) : "";
+    for (size_t at = log.find(kRows); at != log.npos; at = log.find(kRows, at + 1))
+      most = std::max<int64_t>(most, std::strtoll(&log[at + kRows.size()], nullptr, 10));
+  }
+  EXPECT_GT(most, 50'000);
+  EXPECT_LE(most, 200'000);
 }
 
 TEST(AuditReportsTest, AStreamCountsWhileItIsOpenAndForAllOfItsTime) {

@@ -303,7 +303,6 @@ Task<Status> Queries::Answer(sparql::Query& query, bool lookup, Answering& a) {
     metrics_.SecondsOf(QueryPhase::kStream).Observe(env_.clock().Now() - began - a.running.waited);
     QR_CO_RETURN_IF_ERROR(streamed);
   }
-  a.writer.notes().rows = a.running.progress->rows.load();
   a.writer.Finish().IgnoreError();
   co_return OkStatus();
 }

@@ -48,6 +48,8 @@ Task<Status> Queries::Stream(size_t piece_bytes, Answering& a) {
   HeldBytes held(resources_.memory.get());
   size_t next_bytes = piece_bytes;
   while (true) {
+    // The audit log needs the count also if the stream breaks after this piece.
+    a.writer.notes().rows = a.running.progress->rows.load();
     if (!a.step->piece->empty() && !a.writer.Write(*std::move(a.step->piece)).ok())
       co_return OkStatus();
     if (a.step->done) co_return OkStatus();
