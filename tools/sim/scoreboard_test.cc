@@ -2,6 +2,8 @@
 
 #include <sstream>
 
+#include "core/base/mutant.h"
+#include "core/base/mutant_table.h"
 #include "core/base/strings.h"
 #include "gtest/gtest.h"
 #include "tools/sim/arguments.h"
@@ -114,6 +116,12 @@ TEST(ScoreboardTest, ManualHasARowForEveryPlantedBug) {
   const auto board = MakeScoreboard(*page, {.mutants = {"replay none of them"}}, progress);
   ASSERT_TRUE(board.ok()) << board.status();
   EXPECT_EQ(board->page, *page) << "run: quadraft-sim mutants --file docs/mutants.md --rewrite";
+}
+
+// A hunt with an unknown fault runs for minutes without finding anything.
+TEST(ScoreboardTest, PlantedBugsNameOnlyKnownFaults) {
+  for (const MutantRow& bug : MutantTable())
+    EXPECT_EQ(CheckOptions({.faults = FaultsOfMutant(bug.name)}), OkStatus()) << bug.name;
 }
 
 TEST(ScoreboardTest, PageWithoutMarkersIsRefused) {
