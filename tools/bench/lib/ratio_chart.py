@@ -37,15 +37,15 @@ def ratio_chart(rows: list[Ratio | str]) -> str:
         x = x_of(2**power)
         parts += [svg.line([(x, 0), (x, bottom)]), svg.text(x, bottom + 16, 2**power if power >= 0 else f"1/{2**-power}")]
     parts.append(svg.line([(x_of(1), 0), (x_of(1), bottom)], INK))
-    for number, ratio in enumerate(rows):
+    for number, row in enumerate(rows):
         y = ROW_HEIGHT * (number + 0.75)
-        if isinstance(ratio, str):
-            parts += [svg.box(0, y - ROW_HEIGHT / 2 + 2, WIDTH, ROW_HEIGHT - 4, HEADING_COLOUR), svg.text(8, y + 4, ratio, "start")]
+        if isinstance(row, str):
+            parts += [svg.box(0, y - ROW_HEIGHT / 2 + 2, WIDTH, ROW_HEIGHT - 4, HEADING_COLOUR), svg.text(8, y + 4, row, "start")]
             continue
-        left, right = sorted((x_of(1), x_of(ratio.median)))
-        parts.append(svg.box(left, y - BAR_HEIGHT / 2, right - left, BAR_HEIGHT, svg.SKY if ratio.median >= 1 else svg.ORANGE))
-        parts.append(svg.line([(x_of(ratio.low), y), (x_of(ratio.high), y)], INK))
-        parts.append(svg.text(LABELS_WIDTH - 16, y + 4, ratio.label, "end"))
-        parts.append(svg.text(WIDTH - 8, y + 4, f"{ratio.median:.{2 if ratio.median < 1 else 1 if ratio.median < 10 else 0}f}", "end"))
+        left, right = sorted((x_of(1), x_of(row.median)))
+        parts.append(svg.box(left, y - BAR_HEIGHT / 2, right - left, BAR_HEIGHT, svg.SKY if row.median >= 1 else svg.ORANGE))
+        parts.append(svg.line([(x_of(row.low), y), (x_of(row.high), y)], INK))
+        parts.append(svg.text(LABELS_WIDTH - 16, y + 4, row.label, "end"))
+        parts.append(svg.text(WIDTH - 8, y + 4, f"{row.median:.{2 if row.median < 1 else 1 if row.median < 10 else 0}f}", "end"))
     caption = "QuadRaft's speed over that of the other system. A black line is the range of several rounds, where they were run."
     return svg.picture(WIDTH, bottom + AXIS_HEIGHT, [*parts, svg.text(WIDTH / 2, bottom + 36, caption)])
