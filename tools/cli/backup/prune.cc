@@ -154,6 +154,16 @@ bool IsDroppedObject(const std::string& name, const KeptBackups& kept) {
   return !one.increments.empty() && one.increments.begin()->first.until <= kept.oldest_index;
 }
 
+// Another command may be deleting the backup, and with it all older ones. It removes the closing
+// note first, so a backup that still has its note is damaged.
+Task<Status> RefuseUnlessPruned(BackupStore& store, uint64_t number, Status damage) {
+  const StatusOr<std::string> note = co_await store.Get(EndName(number));
+  if (absl::IsNotFound(note.status())) co_return OkStatus();
+  co_return FailedPrecondition("nothing was deleted, because backup ", number,
+                               " cannot be restored: ", Message(damage),
+                               "; take a full backup, or keep an older one");
+}
+
 }  // namespace
 
 Task<StatusOr<PrunePlan>> PlanPrune(BackupStore& store, Retention retention) {
@@ -188,24 +198,19 @@ Task<StatusOr<PrunePlan>> PlanPrune(BackupStore& store, Retention retention) {
 Task<Status> CheckFirstWantedBackup(BackupStore& store, const PrunePlan& plan) {
   if (plan.backups.empty()) co_return OkStatus();
   QR_CO_ASSIGN_OR_RETURN(const Catalog catalog, co_await ReadCatalog(store));
-  // The plan has found the backup whole. If a part is gone now, another command is deleting it, and
-  // with it all that this plan deletes.
   const auto chain = catalog.ChainOf(plan.first_wanted);
-  if (!chain.ok()) co_return OkStatus();
+  if (!chain.ok()) co_return co_await RefuseUnlessPruned(store, plan.first_wanted, chain.status());
   for (const Backup* const backup : *chain) {
     const BackupEnd end = backup->end.value_or(BackupEnd());
     for (uint64_t piece = end.first_piece; piece < end.pieces; ++piece) {
       const std::string name = PieceName(backup->number, piece);
       const StatusOr<std::string> bytes = co_await store.Get(name);
-      if (absl::IsNotFound(bytes.status())) co_return OkStatus();
-      if (!absl::IsDataLoss(bytes.status())) QR_CO_RETURN_IF_ERROR(bytes.status());
+      if (!absl::IsDataLoss(bytes.status()) && !absl::IsNotFound(bytes.status()))
+        QR_CO_RETURN_IF_ERROR(bytes.status());
       const Status intact = bytes.ok()
                                 ? Annotate(store::DecodeBackupPiece(*bytes, piece).status(), name)
                                 : bytes.status();
-      if (intact.ok()) continue;
-      co_return FailedPrecondition("nothing was deleted, because backup ", plan.first_wanted,
-                                   " cannot be restored: ", Message(intact),
-                                   "; take a full backup, or keep an older one");
+      if (!intact.ok()) co_return co_await RefuseUnlessPruned(store, plan.first_wanted, intact);
     }
   }
   co_return OkStatus();

@@ -121,6 +121,18 @@ TEST_F(PruneTest, DamagedPieceOfTheFirstWantedBackupOrItsBaseIsFound) {
   }
 }
 
+TEST_F(PruneTest, MissingPieceIsDamageUnlessAnotherCommandDeletesItsBackup) {
+  AddBackup(1, 0, 10);
+  AddBackup(2, 0, 20);
+  const PrunePlan plan = *ResultOf(PlanPrune(store_, {.keep = 1}));
+  // The first check finds the piece in its listing, and the second does not.
+  store_.after_listing = [this] { store_.objects.erase(PieceName(2, 0)); };
+  EXPECT_TRUE(absl::IsFailedPrecondition(ResultOf(CheckFirstWantedBackup(store_, plan))));
+  EXPECT_TRUE(absl::IsFailedPrecondition(ResultOf(CheckFirstWantedBackup(store_, plan))));
+  store_.objects.erase(EndName(2));
+  EXPECT_TRUE(ResultOf(CheckFirstWantedBackup(store_, plan)).ok());
+}
+
 TEST_F(PruneTest, KeepsWhatAWantedBackupBuildsUpon) {
   AddBackup(1, 0, 10);
   AddBackup(2, 0, 20);
