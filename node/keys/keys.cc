@@ -92,19 +92,20 @@ Task<void> Keys::SetForCluster() {
     co_await Sleep(env_.executor(), delay);
     delay = std::clamp(delay * 2, kKeysRetryDelayMin, kKeysRetryDelayMax);
     if (!policy_.HasSettingForCluster()) break;
-    const Status tried = co_await TryMasterKeys(Members());
-    if (absl::IsFailedPrecondition(tried)) {
-      const Status obstacle = Annotate(tried, "`encryption on` holds for this node only");
-      if (obstacle != obstacle_) env_.Log(LogLevel::kWarning, Message(obstacle));
-      obstacle_ = obstacle;
+    Status tried = co_await TryMasterKeys(Members());
+    // Only a member without a key is logged, because silent ones are usual while a cluster starts.
+    const bool lacks_key = absl::IsFailedPrecondition(tried);
+    if (tried.ok()) {
+      std::vector<txn::RecordChange> changes;
+      changes.push_back(
+          {std::string(kEncryptionRecord), EncodeSettingValue({"on"}), Fingerprint("")});
+      const MonotonicTime deadline = env_.clock().Now() + kKeysCallTimeout;
+      // The condition of the loop shows whether this node or another has succeeded.
+      tried = co_await context_.metadata.Change(std::move(changes), deadline);
     }
-    if (!tried.ok()) continue;
-    std::vector<txn::RecordChange> changes;
-    changes.push_back(
-        {std::string(kEncryptionRecord), EncodeSettingValue({"on"}), Fingerprint("")});
-    const MonotonicTime deadline = env_.clock().Now() + kKeysCallTimeout;
-    // The condition of the loop shows whether this node or another has succeeded.
-    (co_await context_.metadata.Change(std::move(changes), deadline)).IgnoreError();
+    const Status obstacle = Annotate(tried, "`encryption on` holds for this node only");
+    if (lacks_key && obstacle != obstacle_) env_.Log(LogLevel::kWarning, Message(obstacle));
+    obstacle_ = obstacle;
   }
   setting_for_cluster_ = false;
   obstacle_ = OkStatus();

@@ -213,6 +213,18 @@ TEST_F(KeysTest, TheFlagOfOneNodeBecomesTheSettingOfTheCluster) {
   EXPECT_TRUE(Has(AwaitDone(), "\"encryption\": \"on\""));
 }
 
+TEST_F(KeysTest, NamesTheSilentMemberThatKeepsTheFlagFromBecomingTheSetting) {
+  Found();
+  Insert();
+  cluster_->world().RunFor(seconds(5));
+  cluster_->process(NodeId{3}).Crash();
+  own_setting_ = "on";
+  Restart(NodeId{1});
+  cluster_->world().RunFor(seconds(20));
+  const std::string page = Ask("GET", "/keys", "", "", NodeId{2});
+  EXPECT_TRUE(Has(page, "this node only: an encrypted cluster must know that node 3 ")) << page;
+}
+
 TEST_F(KeysTest, WrongKeysOnAllNodesChangeNothing) {
   own_setting_ = "on";
   Found();
