@@ -10,7 +10,8 @@ begin_test privacy "$1"
 place=$folder/place
 mkdir -p "$folder/scratch"
 schedule=
-trap 'end_processes $schedule' EXIT
+proxies=()
+trap 'end_processes $schedule "${proxies[@]}"' EXIT
 (umask 077 && od -An -N32 -tx1 /dev/urandom | tr -d ' \n' >"$folder/key")
 sealed=()
 [ -z "$elastic" ] || sealed=(--backup-key "file:$folder/key")
@@ -29,6 +30,14 @@ dump() { curl -fsS -H 'Accept: application/n-quads' "$(url "$1")/store?all" | so
 has_text() { # TEXT FOLDER...
   python3 "$here/privacy_check.py" search "$@" >"$folder/found" || fail "the search has failed"
   [ -s "$folder/found" ]
+}
+# Starts a proxy before a node, and sets `proxy` to its URL. The file `mode` makes requests fail.
+start_proxy() { # NODE
+  : >"$folder/mode"
+  python3 "$here/lib/cutting_proxy.py" "${spare_ports[$1]}" "${http_ports[$1]}" "$folder/mode" >>"$folder/proxy.log" 2>&1 &
+  proxies+=($!)
+  proxy=http://127.0.0.1:${spare_ports[$1]}
+  ready "$proxy"
 }
 
 # Compares what node 5 serves with a dump, and searches its folder once it has stopped.
@@ -95,6 +104,12 @@ ends_with 1 "The nodes still have traces" erase status
 ! grep -q "has not confirmed" "$folder/out" || fail "the schedule has not copied the list"
 works status
 says "1 erasure is unfinished"
+start_proxy 1
+for page in /whoami /erasures; do
+  echo "fail-once $page" >"$folder/mode"
+  all=$proxy works status
+  says "cannot tell whether all erasures are finished"
+done
 ends_with 1 "compact --erase" backup expire "$place" --erased "${sealed[@]}"
 
 echo "An erasure that the place has not heard of"

@@ -188,9 +188,15 @@ Task<void> PrintPrivacyProblems(Env& env, const json& nodes, const std::vector<s
   if (asked.empty() || !health.is_object() || Cell(health, "state") == "unavailable") co_return;
   ClusterClient client(env, std::move(asked));
   const auto me = co_await AskForStatusPage(client, "/whoami", timeout);
-  if (!me.ok() || std::ranges::count(ArrayAt(*me, "rights"), json("admin")) == 0) co_return;
-  const auto erasures = co_await AskForStatusPage(client, "/erasures", timeout);
-  const uint64_t unfinished = erasures.ok() ? NumberAt(*erasures, "unfinished") : 0;
+  if (me.ok() && std::ranges::count(ArrayAt(*me, "rights"), json("admin")) == 0) co_return;
+  StatusOr<json> erasures = me;
+  if (me.ok()) erasures = co_await AskForStatusPage(client, "/erasures", timeout);
+  if (!erasures.ok()) {
+    std::cerr << "quadraft: cannot tell whether all erasures are finished: "
+              << Printable(Message(erasures.status()), TextLayout::kLines) << "\n";
+    co_return;
+  }
+  const uint64_t unfinished = NumberAt(*erasures, "unfinished");
   if (unfinished == 0) co_return;
   std::cerr << "quadraft: " << unfinished << (unfinished == 1 ? " erasure is" : " erasures are")
             << " unfinished. See `quadraft erase status`.\n";

@@ -6,6 +6,7 @@ The proxy reads MODE_FILE at each request, and prints the mode whenever it damag
 
     cut-once         The next listing of a bucket ends in the middle of its XML.
     empty            Every listing is well-formed and has no objects.
+    fail-once PATH   The next request for this path gets the status 500.
     stall BYTES      The stream of a backup stops after so many bytes, and stays open.
 """
 
@@ -29,6 +30,11 @@ class Handler(BaseHTTPRequestHandler):
     def relay(self) -> None:
         mode, _, argument = MODE_FILE.read_text().strip().partition(" ")
         request = self.rfile.read(int(self.headers.get("Content-Length") or 0))
+        if mode == "fail-once" and self.path == argument:
+            MODE_FILE.write_text("")
+            print(mode, flush=True)
+            self.send_error(500)
+            return
         target = http.client.HTTPConnection("127.0.0.1", TARGET_PORT)
         target.request(self.command, self.path, request or None, dict(self.headers))
         answer = target.getresponse()
