@@ -136,6 +136,16 @@ into_folder middle --to-index "$middle" --shards 2
 into_folder last
 into_cluster first --number 1
 into_cluster middle --to-index "$middle"
+if [ -n "$elastic" ]; then
+  # The target of a sealed backup does not say whether it is encrypted.
+  start_alone 5 "$folder/restored" --peers "1=$(peer 5)" --replicas 1 --shards 2
+  eventually is_finalized 5
+  start_proxy 5
+  echo "fail-once /status" >"$folder/mode"
+  backup restore --into "$proxy" --number 1
+  says "the restored cluster may not be encrypted"
+  check_restored first
+fi
 
 echo "A damaged list"
 list=("$place"/erasures-*.list)

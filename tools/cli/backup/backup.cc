@@ -27,6 +27,7 @@
 #include "tools/cli/common/datasets.h"
 #include "tools/cli/common/signal_watch.h"
 #include "tools/cli/common/table.h"
+#include "tools/cli/common/terminal.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/keys/providers.h"
 
@@ -263,25 +264,34 @@ void PrintRestored(const RestoreResult& result) {
 }
 
 void WarnOfPlainCopy(const BackupOptions& options, const RestoreResult& result,
-                     std::string_view target, std::string_view advice) {
+                     const StatusOr<bool>& is_encrypted, std::string_view target,
+                     std::string_view advice) {
+  if (is_encrypted.value_or(false)) return;
   if (options.backup_key.empty() && !result.restored.needs_master_key) return;
   std::cerr << "Warning: the backup is "
             << (options.backup_key.empty() ? "of an encrypted cluster" : "sealed")
-            << ", and the restored " << target
-            << " is not encrypted. To keep the data off the disk in plain text, " << advice
-            << ".\n";
+            << ", and the restored " << target;
+  if (is_encrypted.ok()) {
+    std::cerr << " is not encrypted. To keep the data off the disk in plain text, " << advice
+              << ".\n";
+  } else {
+    std::cerr << " may not be encrypted; check that with `quadraft keys status`. No node gave its "
+                 "status before the restore: "
+              << Printable(Message(is_encrypted.status()), TextLayout::kLines) << "\n";
+  }
 }
 
 // The restore reports a cluster that does not answer.
-Task<int> AskIfEncrypted(Env& env, std::vector<std::string> endpoints, bool* encrypted) {
+Task<int> AskIfEncrypted(Env& env, std::vector<std::string> endpoints, StatusOr<bool>* encrypted) {
   const Catalog none;
   const StatusOr<BackupSources> nodes = co_await SourcesOf(env, std::move(endpoints), none);
-  *encrypted = nodes.ok() && nodes->encrypted;
+  *encrypted = nodes.ok() ? StatusOr<bool>(nodes->encrypted) : StatusOr<bool>(nodes.status());
   co_return 0;
 }
 
 int RestoreOneDataset(const BackupOptions& options, const RestoreRequest& request,
-                      const std::vector<std::string>& endpoints, bool is_encrypted) {
+                      const std::vector<std::string>& endpoints,
+                      const StatusOr<bool>& is_encrypted) {
   const std::string& name = options.new_dataset.empty() ? options.dataset : options.new_dataset;
   const auto result = RestoreDataset(request, {.endpoints = endpoints,
                                                .name = options.dataset,
@@ -301,8 +311,8 @@ int RestoreOneDataset(const BackupOptions& options, const RestoreRequest& reques
         << "Mergeable graphs, and others with reserved names, are ordinary graphs there, with "
         << kRestoredGraphPrefix << " before their names.\n";
   }
-  if (!is_encrypted)
-    WarnOfPlainCopy(options, result->backup, "dataset", "restore into an encrypted cluster");
+  WarnOfPlainCopy(options, result->backup, is_encrypted, "dataset",
+                  "restore into an encrypted cluster");
   for (const Status& refusal : result->refused) ComplainOfRead(refusal);
   if (result->half_done_updates > 0) {
     return ComplainOfRead(
@@ -324,7 +334,7 @@ int RestoreInto(const BackupOptions& options, const RestoreRequest& request) {
            2;
   }
   // The login for this cluster ends with the restore.
-  bool is_encrypted = false;
+  StatusOr<bool> is_encrypted = false;
   const int asked = RunFlow(
       options.common, [&](Env& env) { return AskIfEncrypted(env, *endpoints, &is_encrypted); });
   if (asked != 0) return asked;
@@ -335,7 +345,7 @@ int RestoreInto(const BackupOptions& options, const RestoreRequest& request) {
   PrintRestored(*result);
   std::cout << "The cluster serves this data now, with the accounts, sessions and settings of the "
                "backup.\n";
-  if (!is_encrypted) WarnOfPlainCopy(options, *result, "cluster", "restore into an encrypted one");
+  WarnOfPlainCopy(options, *result, is_encrypted, "cluster", "restore into an encrypted one");
   return 0;
 }
 
@@ -352,7 +362,7 @@ void PrintHowToStart(const BackupOptions& options, const RestoreResult& result) 
     std::cerr << "Warning: the backup has accounts, but its settings do not require a login. Start "
                  "every node with --auth required, or the data is open to everyone.\n";
   }
-  if (!is_encrypted) WarnOfPlainCopy(options, result, "folder", "restore with --master-key");
+  WarnOfPlainCopy(options, result, is_encrypted, "folder", "restore with --master-key");
 }
 
 int Restore(const BackupOptions& options) {
