@@ -31,6 +31,8 @@ must_print 0 'Shard 1 serves again' shard recover 1 --last
 # The system group is lost while shard 2 still is.
 stop 3 4 5
 for node in 3 4 5; do must_print 0 'Wrote the report' recover --data "$folder/data$node" --report "$folder/$node.report"; done
+cp "$folder/4.report" "$folder/shared.report"
+must_print 0 'held the report of node 4' recover --data "$folder/data5" --report "$folder/shared.report"
 must_print 1 'report of node 3 is missing' recover --data "$folder/data3" --with "$folder/4.report"
 must_print 1 'no file that' recover --data "$folder/data3" --with "$folder/3.log"
 must_print 1 'start them as they are' recover --data "$folder/data3" --with "$folder"/{3,4,5}.report --yes

@@ -6,6 +6,7 @@
 #include <iostream>
 #include <iterator>
 #include <string>
+#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -87,10 +88,18 @@ void PrintSystemPlan(const node::SystemRecoveryPlan& plan, const SurvivorReports
 int WriteSurvivorReport(const node::QuorumLossRecovery& survivor, const FolderOptions& options) {
   const StatusOr<proto::SurvivorReport> report = survivor.Report();
   if (!report.ok()) return Complain(report.status());
+  // Reading a pipe or a terminal would block.
+  StatusOr<SurvivorReports> replaced;
+  if (std::error_code error; std::filesystem::is_regular_file(options.report, error))
+    replaced = ReadSurvivorReports({options.report});
   std::ofstream file(options.report, std::ios::binary | std::ios::trunc);
   file << node::EncodeSurvivorReport(*report);
   file.close();
   if (!file) return Complain(InvalidArgument(options.report, " could not be written"));
+  if (replaced.ok() && replaced->front().node() != report->node()) {
+    std::cerr << "quadraft: " << options.report << " held the report of node "
+              << replaced->front().node() << "; write that one again, under another name\n";
+  }
   std::cout << "Wrote the report of node " << survivor.id() << " to " << options.report
             << ". Leave the node stopped, copy the reports of all survivors to each, and run:\n"
             << "  quadraft recover --data " << options.data << " --with REPORT...\n";
