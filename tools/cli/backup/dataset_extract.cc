@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <optional>
 
-#include "core/base/bytes.h"
 #include "core/base/strings.h"
 #include "core/rdf/dataset_graph.h"
 #include "core/rdf/internal_graph.h"
@@ -11,12 +10,11 @@
 #include "node/batched/state.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/cluster/dataset_records.h"
+#include "node/indexes/index_records.h"
 #include "sparql/shacl/commit/shapes_root.h"
 
 namespace quadraft::cli {
 namespace {
-
-constexpr std::string_view kFirstDatasetIndexRecords = "index/named/";
 
 Status MissingDataset(const txn::RecordTable& records, std::string_view name) {
   std::string names(rdf::kFirstDataset);
@@ -25,19 +23,6 @@ Status MissingDataset(const txn::RecordTable& records, std::string_view name) {
       [&names](std::string_view other, const std::string&) { StrAppend(&names, ", ", other); });
   return NotFound("the backup has no dataset ", name, " at that moment, only ", names,
                   "; --number and --to-time choose an earlier moment");
-}
-
-// The record has the index's number, followed by its definition.
-StatusOr<search::IndexDefinition> IndexInRecord(std::string_view name, std::string_view value) {
-  uint64_t number = 0;
-  if (GetVarint(&value, &number)) {
-    StatusOr<search::IndexDefinition> definition = search::DecodeDefinition(value);
-    if (definition.ok()) {
-      definition->name = name;
-      return definition;
-    }
-  }
-  return DataLoss("this program cannot read the definition of the index ", name);
 }
 
 // The backup of an earlier release may have ordinary graphs with any of these names.
@@ -51,25 +36,23 @@ bool IsRefusedInNewDataset(const rdf::Term& graph) {
 StatusOr<DatasetOutline> OutlineOfDataset(const txn::RecordTable& records, std::string_view name) {
   DatasetOutline outline;
   std::string prefixes(node::kPrefixRecords);
-  std::string indexes(kFirstDatasetIndexRecords);
   if (name != rdf::kFirstDataset) {
     const std::optional<node::DatasetRecord> record = node::FindDataset(records, name);
     if (!record) return MissingDataset(records, name);
     outline.id = record->id;
     outline.entailment = record->entailment;
     prefixes = StrCat(node::kDatasetPrefixRecords, record->id, "/");
-    indexes = StrCat(node::kDatasetIndexRecords, record->id, "/");
   }
   node::VisitRecords(records, prefixes, [&](std::string_view prefix, const std::string& iri) {
     outline.prefixes.emplace(prefix, iri);
   });
-  Status readable;
-  node::VisitRecords(records, indexes, [&](std::string_view index, const std::string& value) {
-    StatusOr<search::IndexDefinition> definition = IndexInRecord(index, value);
-    readable.Update(definition.status());
-    if (definition.ok()) outline.indexes.push_back(*std::move(definition));
-  });
-  QR_RETURN_IF_ERROR(readable);
+  const node::IndexRecords stored(records, outline.id);
+  if (!stored.unreadable().empty()) {
+    return DataLoss("this program cannot read the definition of the index ",
+                    stored.unreadable().front());
+  }
+  for (const node::StoredIndex& index : stored.indexes())
+    outline.indexes.push_back(index.definition);
   return outline;
 }
 
