@@ -155,9 +155,11 @@ void ClusterView::Ask() {
 }
 
 Task<void> ClusterView::AskForVerdict(RoundPtr round) {
-  if (parts_.shards.has_many_nodes() && VerdictOfReports(parts_).has_leader) {
-    round->verdict = VerdictOfReports(parts_);
-    co_return CloseOne(round);
+  if (parts_.shards.has_many_nodes()) {
+    if (Verdict reported = VerdictOfReports(parts_); reported.has_leader) {
+      round->verdict = std::move(reported);
+      co_return CloseOne(round);
+    }
   }
   const std::vector<KnownGroup> system = SystemGroups(parts_.shards, parts_.replicas),
                                 shards = ShardGroups(parts_.shards, parts_.replicas);
