@@ -6,8 +6,29 @@
 #include "core/base/bytes.h"
 
 namespace quadraft::node {
+namespace {
 
-// A request is the number of a group. The answer is a term and its leader, or empty.
+// A request is the number of a group.
+std::string EncodeLeaderLookup(GroupId group) {
+  std::string request;
+  PutVarint(&request, group.value());
+  return request;
+}
+
+struct LeaderOfTerm {
+  RaftTerm term;
+  NodeId leader;
+};
+
+// An answer is a term and its leader, or empty.
+std::optional<LeaderOfTerm> DecodeLeaderOfTerm(std::string_view answer) {
+  uint64_t term = 0, leader = 0;
+  if (!GetVarint(&answer, &term) || !GetVarint(&answer, &leader)) return std::nullopt;
+  return LeaderOfTerm{RaftTerm(term), NodeId(leader)};
+}
+
+}  // namespace
+
 void AnswerLeaderLookups(RpcEndpoint& rpc, const replica::ReplicaHost& replicas) {
   rpc.Handle(RpcMethod::kFindLeader,
              [&replicas](NodeId, std::string_view request, RpcEndpoint::Reply reply) {
@@ -25,17 +46,14 @@ void AnswerLeaderLookups(RpcEndpoint& rpc, const replica::ReplicaHost& replicas)
 
 Task<std::optional<NodeId>> LookUpLeader(RpcEndpoint& rpc, NodeId node, GroupId group,
                                          Duration timeout) {
-  std::string request;
-  PutVarint(&request, group.value());
   auto call = [&](auto done) {
-    rpc.Call(node, RpcMethod::kFindLeader, std::move(request), timeout, std::move(done));
+    rpc.Call(node, RpcMethod::kFindLeader, EncodeLeaderLookup(group), timeout, std::move(done));
   };
   const auto answer = co_await Callback<StatusOr<std::string>>(std::move(call));
   if (!answer.ok()) co_return std::nullopt;
-  std::string_view bytes = *answer;
-  uint64_t term = 0, leader = 0;
-  if (!GetVarint(&bytes, &term) || !GetVarint(&bytes, &leader)) co_return std::nullopt;
-  co_return NodeId(leader);
+  const std::optional<LeaderOfTerm> named = DecodeLeaderOfTerm(*answer);
+  if (!named) co_return std::nullopt;
+  co_return named->leader;
 }
 
 void LeaderHint::SetHolders(std::vector<NodeId> holders) {
@@ -71,20 +89,18 @@ void LeaderHint::Renew() {
 }
 
 void LeaderHint::Ask(NodeId node) {
-  std::string request;
-  PutVarint(&request, group_.value());
-  rpc_.Call(node, RpcMethod::kFindLeader, std::move(request), kLookupTimeout,
+  rpc_.Call(node, RpcMethod::kFindLeader, EncodeLeaderLookup(group_), kLookupTimeout,
             [this, node, alive = std::weak_ptr<bool>(alive_)](const StatusOr<std::string>& said) {
               if (!alive.expired() && said.ok()) OnAnswer(node, *said);
             });
 }
 
 void LeaderHint::OnAnswer(NodeId from, std::string_view answer) {
-  uint64_t term = 0, named = 0;
-  if (!GetVarint(&answer, &term) || !GetVarint(&answer, &named) || RaftTerm(term) < term_) return;
-  const NodeId leader(named);
+  const std::optional<LeaderOfTerm> named = DecodeLeaderOfTerm(answer);
+  if (!named || named->term < term_) return;
+  const NodeId leader = named->leader;
   if (leader == self_) return;  // The local replica knows that better.
-  term_ = RaftTerm(term);
+  term_ = named->term;
   if (std::exchange(leader_, leader) != leader) {
     trusted_ = false;
     confirmed_until_ = {};
