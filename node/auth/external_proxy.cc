@@ -8,6 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "core/base/bytes.h"
 #include "node/auth/external_names.h"
+#include "sparql/protocol/errors.h"
 
 namespace quadraft::node {
 namespace {
@@ -61,10 +62,11 @@ StatusOr<auth::Principal> UserOfProxy(const ProxyLoginOptions& options,
   if (const Status usable = CheckExternalNames(by); !usable.ok())
     return UnusableProxyHeader(Message(usable));
   if (!IsForgedByPage(request)) return by;
-  return Status(absl::StatusCode::kPermissionDenied,
-                "nothing was done: a page of another origin sent this request with the browser's "
-                "login at the proxy; a page that cors-origin allows must add the header "
-                "X-Requested-With");
+  return sparql::WithAdvice(
+      Status(absl::StatusCode::kPermissionDenied,
+             "nothing was done: a page of another origin sent this request with the browser's "
+             "login at the proxy"),
+      "A page that cors-origin allows must add the header X-Requested-With.");
 }
 
 std::string PackCredentials(const ProxyLoginOptions& options, const http::Request& request) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "node/auth/external_names.h"
+#include "node/base/errors.h"
 
 namespace quadraft::node {
 namespace {
@@ -69,6 +70,9 @@ TEST(ProxyLoginTest, PagesOfOtherOriginsChangeNothingWithTheBrowsersLogin) {
   EXPECT_FALSE(allows("POST", "same-site", {{"authorization", "Basic YTpi"}}));
   EXPECT_TRUE(allows("POST", "cross-site", {{"authorization", "Bearer x"}}));
   EXPECT_TRUE(allows("POST", "cross-site", {{"x-requested-with", "fetch"}}));
+  const auto forged = FromGateway({{"x-user", "alice"}, {"sec-fetch-site", "cross-site"}}, "POST");
+  const std::string body = ErrorResponse(UserOfProxy(Gateway(), forged).status(), "").body;
+  EXPECT_TRUE(body.contains("X-Requested-With") && !body.contains("Ask an administrator")) << body;
 }
 
 TEST(ProxyLoginTest, LeaderJudgesPackedCredentialsAsTheWitnessWould) {

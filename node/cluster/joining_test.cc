@@ -131,6 +131,7 @@ TEST_F(JoiningTest, WitnessRefusesChangesThatItCannotAudit) {
       cluster_->Call(kJoiner, {.method = "PUT", .path = "/settings/slow-query", .body = "2345"});
   ASSERT_EQ(StatusOf(set), 503);
   EXPECT_NE(set->body.find("keeps no audit log"), std::string::npos) << set->body;
+  EXPECT_TRUE(set->body.contains("Send the request to another node.")) << set->body;
   EXPECT_EQ(StatusOf(cluster_->Update(kJoiner, "DELETE WHERE { ?s ?p ?o }")), 503);
   EXPECT_EQ(cluster_->Select(kFirst, kCount), "40\n");
   EXPECT_EQ(StatusOf(cluster_->Call(kJoiner, {.method = "POST", .path = "/drain"})), 200);

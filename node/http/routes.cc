@@ -16,6 +16,7 @@
 #include "node/http/query_relay.h"
 #include "node/http/transaction_handler.h"
 #include "node/http/transaction_requests.h"
+#include "sparql/protocol/errors.h"
 #include "sparql/protocol/preconditions.h"
 
 namespace quadraft::node {
@@ -32,6 +33,11 @@ bool MayChangeCluster(const Path& path, std::string_view method) {
 // A node that has left its cluster still describes itself, but neither reads nor changes the rest.
 bool NeedsMembership(const Path& path, auth::Right right, std::string_view method) {
   return IsOnData(right) || MayChangeCluster(path, method) || path.pattern.starts_with("/backup");
+}
+
+// The usual advice of a 503 is to try the same node again, which would never help.
+Status LastingRefusal(std::string_view why) {
+  return sparql::WithAdvice(Unavailable("nothing was done: ", why), "Send the request to another node.");
 }
 
 // Each field is decoded by itself, so that a broken one, or too many, cannot hide the dry run.
@@ -135,10 +141,10 @@ void Routes::HandleIn(std::optional<DatasetInPath> named, http::Request&& reques
   request.path = std::move(found.plain);
   const auth::Right right = RightFor(*found.path, request.method);
   if (parts_.lacks_audit && MayChangeCluster(*found.path, request.method)) {
-    return RespondError(writer, Unavailable("nothing was done: this node is a witness, which keeps no audit log; ask another node"), accept);
+    return RespondError(writer, LastingRefusal("this node is a witness, which keeps no audit log"), accept);
   }
   if (parts_.shards != nullptr && parts_.shards->has_left() && NeedsMembership(*found.path, right, request.method)) {
-    return RespondError(writer, Unavailable("nothing was done: this node was decommissioned and has left the cluster; ask another node"), accept);
+    return RespondError(writer, LastingRefusal("this node was decommissioned and has left the cluster"), accept);
   }
   if (parts_.disk_guard != nullptr && IsOnData(right) && parts_.disk_guard->DefersToOthers()) {
     return RespondError(writer, Unavailable("nothing was done: the disk of this node is full; make room on it, or ask another node"), accept);
