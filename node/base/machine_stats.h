@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "core/base/ids.h"
@@ -49,6 +50,10 @@ struct MachineStats {
   // The key exchange groups for clients and for other nodes, in order of preference and separated
   // by commas. Each is empty where the node uses no TLS.
   std::string tls_groups = {}, peer_groups = {};
+
+  // The processor time that the control group allows, in cores. It may be less than `cores`, which
+  // is rounded up.
+  std::optional<double> processor_quota = {};
 };
 
 }  // namespace quadraft::node

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cmath>
 #include <fstream>
 
 namespace quadraft::cli {
@@ -28,19 +29,26 @@ std::vector<std::string> ControlGroupFolders(const std::string& root,
   return folders;
 }
 
+std::optional<double> ProcessorQuota(const std::string& root) {
+  std::optional<double> least;
+  for (const std::string& folder : ControlGroupFolders(root, "cpu")) {
+    double quota = 0, period = 0;  // A group without a quota has "max" or -1.
+    if (!(std::ifstream(folder + "/cpu.max") >> quota >> period)) {
+      std::ifstream(folder + "/cpu.cfs_quota_us") >> quota;
+      std::ifstream(folder + "/cpu.cfs_period_us") >> period;
+    }
+    if (quota > 0 && period > 0 && (!least || quota / period < *least)) least = quota / period;
+  }
+  return least;
+}
+
 uint64_t CoreLimit(const std::string& root) {
   cpu_set_t allowed;
   int64_t cores = sched_getaffinity(0, sizeof(allowed), &allowed) == 0
                       ? CPU_COUNT(&allowed)
                       : sysconf(_SC_NPROCESSORS_ONLN);
-  for (const std::string& folder : ControlGroupFolders(root, "cpu")) {
-    int64_t quota = 0, period = 0;  // A group without a quota has "max" or -1.
-    if (!(std::ifstream(folder + "/cpu.max") >> quota >> period)) {
-      std::ifstream(folder + "/cpu.cfs_quota_us") >> quota;
-      std::ifstream(folder + "/cpu.cfs_period_us") >> period;
-    }
-    if (quota > 0 && period > 0) cores = std::min(cores, (quota - 1) / period + 1);
-  }
+  if (const std::optional<double> quota = ProcessorQuota(root))
+    cores = std::min(cores, static_cast<int64_t>(std::ceil(*quota)));
   return static_cast<uint64_t>(std::max<int64_t>(cores, 1));
 }
 

@@ -3,6 +3,7 @@
 #define QUADRAFT_TOOLS_CLI_COMMON_CONTROL_GROUP_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,9 @@ namespace quadraft::cli {
 // need not be. `root` is the folder that holds /proc and /sys.
 std::vector<std::string> ControlGroupFolders(const std::string& root,
                                              const std::string& controller);
+
+// Returns the smallest processor quota of the process's control groups in cores, such as 0.5.
+std::optional<double> ProcessorQuota(const std::string& root = "");
 
 // Returns how many cores this process may keep busy: those that it may run on, or the quota of its
 // control group rounded up, whichever is less.

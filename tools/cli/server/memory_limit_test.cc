@@ -46,13 +46,16 @@ TEST(MemoryLimitTest, CoresFollowTheQuotaOfEitherVersion) {
   write("proc/self/cgroup", "0::/a/b\n");
   write("sys/fs/cgroup/a/b/cpu.max", "max 100000\n");
   EXPECT_EQ(CoreLimit(root.string()), machine);
+  EXPECT_EQ(ProcessorQuota(root.string()), std::nullopt);
   write("sys/fs/cgroup/a/cpu.max", "150000 100000\n");
+  EXPECT_EQ(ProcessorQuota(root.string()), 1.5);
   EXPECT_EQ(CoreLimit(root.string()), std::min<uint64_t>(machine, 2));
   write("proc/self/cgroup", "7:cpu,cpuacct:/not/seen/here\n");
   write("sys/fs/cgroup/cpu/cpu.cfs_period_us", "100000\n");
   write("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "-1\n");
   EXPECT_EQ(CoreLimit(root.string()), machine);
   write("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "50000\n");
+  EXPECT_EQ(ProcessorQuota(root.string()), 0.5);
   EXPECT_EQ(CoreLimit(root.string()), 1u);
 }
 

@@ -20,6 +20,7 @@
 #include "node/cluster/runtime_settings.h"
 #include "node/keys/sealed_env.h"
 #include "tools/cli/common/commands.h"
+#include "tools/cli/common/control_group.h"
 #include "tools/cli/common/inner_link.h"
 #include "tools/cli/common/login.h"
 #include "tools/cli/common/signal_watch.h"
@@ -178,6 +179,7 @@ node::MachineStats Running::Machine() const {
   stats.process_started = began_;
   stats.memory_limit_bytes = memory_limit_;
   stats.cores = cores_;
+  stats.processor_quota = ProcessorQuota();
   stats.tls_groups = tls_groups_;
   stats.peer_groups = peer_groups_;
   if (const auto* disk = dynamic_cast<const net::FileDisk*>(&env_->disk())) {
