@@ -81,16 +81,47 @@ void FollowDisksIfSooner(const MemberCalls::Replies& replies, proto::NodeForecas
   all.mutable_trend()->set_per_second_error(error * nodes / disks);
 }
 
+// The requests of all nodes in their busiest hours.
+struct RequestRates {
+  double all = 0, updates = 0;
+};
+
+// Returns the processor time of a small request, as a multiple of that on a single node.
+// sim/scale/README.md has the measurements to which the costs are fitted.
+double CostOfRequest(const RequestRates& rates, double nodes, double replicas) {
+  constexpr double kReplicaCostOfQuery = 0.05, kReplicaCostOfUpdate = 0.45, kForwardingCost = 1;
+  const double copies = std::min(nodes, replicas);
+  const double update_share = rates.all > 0 ? rates.updates / rates.all : 0;
+  return 1 + (copies - 1) * std::lerp(kReplicaCostOfQuery, kReplicaCostOfUpdate, update_share) +
+         (1 - copies / nodes) * kForwardingCost;
+}
+
+proto::ResourceUse ScaledUse(proto::ResourceUse use, double factor) {
+  use.set_used(factor * use.used());
+  use.set_peak(factor * use.peak());
+  if (!use.has_trend()) return use;
+  proto::ResourceTrend& trend = *use.mutable_trend();
+  trend.set_level(factor * trend.level());
+  trend.set_per_second(factor * trend.per_second());
+  trend.set_per_second_error(factor * trend.per_second_error());
+  return use;
+}
+
 // Describes the cluster with `added` more nodes that are like the present ones on average.
-Json ClusterSizeJson(const proto::NodeForecast& totals, double requests, uint64_t added) {
-  const proto::ResourceUse &disk = totals.cluster_disk(), &busy = totals.cluster_processor();
-  const double nodes = busy.limit() + static_cast<double>(added);
+Json ClusterSizeJson(const proto::NodeForecast& totals, const RequestRates& rates, double replicas,
+                     uint64_t added) {
+  const double present = totals.cluster_processor().limit();
+  const double nodes = present + static_cast<double>(added);
+  const proto::ResourceUse& disk = totals.cluster_disk();
+  const proto::ResourceUse busy =
+      ScaledUse(totals.cluster_processor(),
+                CostOfRequest(rates, nodes, replicas) / CostOfRequest(rates, present, replicas));
   Json out = {{"added", added},
               {"nodes", static_cast<uint64_t>(nodes)},
-              {"disk", ResourceJson(disk, disk.limit() * nodes / busy.limit(), true)},
+              {"disk", ResourceJson(disk, disk.limit() * nodes / present, true)},
               {"processor", ResourceJson(busy, nodes, false)}};
-  if (busy.peak() >= kTellingShareMin * busy.limit() && requests > 0)
-    out["requests_per_second"] = RawJson(JsonNumber(requests * nodes / busy.peak(), 3));
+  if (totals.cluster_processor().peak() >= kTellingShareMin * present && rates.all > 0)
+    out["requests_per_second"] = RawJson(JsonNumber(rates.all * nodes / busy.peak(), 3));
   return out;
 }
 
@@ -163,12 +194,13 @@ std::string ForecastJson(const MemberCalls::Replies& replies, const ForecastClus
                          uint64_t added) {
   Json nodes, sizes, idle;
   std::optional<proto::NodeForecast> totals;
-  double requests = 0;
+  RequestRates rates;
   for (const auto& [node, reply] : replies) {
     if (!reply.ok()) continue;
     const proto::NodeForecast& own = reply->forecast();
     nodes.push_back(NodeForecastJson(node, own));
-    requests += own.requests_per_second();
+    rates.all += own.requests_per_second();
+    rates.updates += own.requests_per_second() * own.update_share();
     if (own.has_cluster_disk() && own.has_cluster_processor() &&
         (!totals || own.span_s() > totals->span_s())) {
       totals = own;
@@ -179,7 +211,9 @@ std::string ForecastJson(const MemberCalls::Replies& replies, const ForecastClus
     const auto present = static_cast<uint64_t>(totals->cluster_processor().limit());
     const std::set<uint64_t> steps =
         added != 0 ? std::set<uint64_t>{0, added} : std::set<uint64_t>{0, 1, present / 2, present};
-    for (const uint64_t step : steps) sizes.push_back(ClusterSizeJson(*totals, requests, step));
+    const double replicas = std::max<uint32_t>(cluster.policy.replicas, 1);
+    for (const uint64_t step : steps)
+      sizes.push_back(ClusterSizeJson(*totals, rates, replicas, step));
     AddSpareNodes(*totals, cluster, &idle);
   }
   AddIdleResources(replies, &idle);

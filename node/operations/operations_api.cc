@@ -188,7 +188,7 @@ constexpr openapi::Schema kOperationsSchemas[] = {
      "node:integer samples:integer span_s:integer disk?:Resource memory?:Resource processor?:Resource"},
     {"ClusterSize",
      "The cluster with `added` more nodes. Its processors are counted in nodes. `requests_per_second` is "
-     "an upper bound for requests like the present ones.",
+     "an estimate for small, evenly spread requests.",
      "added:integer nodes:integer disk:Resource processor:Resource requests_per_second?:number"},
     {"Resource",
      "Bytes, or a share of the processors. `peak` is the busiest hour of the last week. The trend is absent "

@@ -234,6 +234,34 @@ TEST(OperationsTest, AForecastCountsTheDiskOfASilentNode) {
   EXPECT_NEAR(capacity(), before, before / 100);
 }
 
+TEST(OperationsTest, AForecastCountsTheQuotaAndTheCostOfDistribution) {
+  // Each node uses a quarter of a core, and may use half of one.
+  OperationsCluster* running = nullptr;
+  OperationsCluster cluster({.nodes = 3}, [&running](NodeId id, NodeOptions* options) {
+    options->machine = [&running, id] {
+      const Duration cpu = running == nullptr ? Duration(0) : running->process(id).local_time() / 4;
+      return MachineStats{.cpu = cpu, .cores = 1, .processor_quota = 0.5};
+    };
+  });
+  running = &cluster;
+  for (int second = 0; second < 400; ++second) {
+    cluster.Select(kAsked, "ASK {}");
+    cluster.Run(seconds(1));
+  }
+  const auto growth = [&cluster] {
+    const json sizes = cluster.Page(kAsked, "/forecast", "add=3")["sizes"];
+    EXPECT_NEAR(sizes[0]["processor"].value("used", 0.0), 1.5, 0.05) << sizes;
+    EXPECT_GT(sizes[1]["processor"]["used"], sizes[0]["processor"]["used"]) << sizes;
+    return sizes[1].value("requests_per_second", 0.0) / sizes[0].value("requests_per_second", 0.0);
+  };
+  const double of_queries = growth();
+  EXPECT_GT(of_queries, 1.2);
+  EXPECT_LT(of_queries, 1.8);
+  for (int update = 0; update < 400; ++update) InsertSubjects(cluster, 1);
+  EXPECT_GT(growth(), of_queries) << "three nodes already replicate each update";
+  running = nullptr;
+}
+
 TEST(OperationsTest, ADamagedHistoryDoesNotStopTheNode) {
   OperationsCluster cluster({.nodes = 1, .shards = 1, .replicas = 1});
   cluster.Run(seconds(30));

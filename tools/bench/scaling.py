@@ -3,18 +3,20 @@
 
     tools/bench/scaling.py STEP... --runs FOLDER [OPTIONS]
 
-fit    Fits the simulator's table of costs to nine real data nodes, writes it to --costs, and
-       compares its predictions with three and six real data nodes.
-curve  Measures simulated clusters of each size, and writes the plot to --svg.
-bends  Checks that the model sees a bottleneck: without relays, and with all sessions in one shard.
-quota  Saturates three, six and twelve real data nodes, each of which may use the same share of a
-       core, and compares their growth with the model's.
+fit       Fits the simulator's table of costs to nine real data nodes, writes it to --costs, and
+          compares its predictions with three and six real data nodes.
+curve     Measures simulated clusters of each size, and writes the plot to --svg.
+bends     Checks that the model sees a bottleneck: without relays, and with all sessions in one shard.
+quota     Saturates three, six and twelve real data nodes, each of which may use the same share of a
+          core, and compares their growth with the model's.
+forecast  Compares such a growth from one and from three nodes with that of `quadraft forecast --add`.
 
 FOLDER keeps the result of each run, so a step that was interrupted goes on where it stopped. Take
 an empty folder after a change of the programs.
 """
 
 import argparse
+import concurrent.futures
 import hashlib
 import itertools
 import json
@@ -25,13 +27,15 @@ from collections.abc import Callable
 
 from harness import Arguments, Json, require, run_checks, say, take_turns
 from scaling_plot import Curves, plot
-from scaling_real import measure_real, measure_under_quota
+from scaling_real import REPLICAS, forecast_growth, measure_real, measure_under_quota
 
 WORK = ("message", "byte", "entry", "sync", "request", "job", "timer")
 LOADS = {"read": "Point reads", "write": "One-shard writes", "two-shards": "Two-shard updates"}
 FITTED_SIZE = 9
 PREDICTED_SIZES = (3, 6)
 QUOTA_SIZES = (3, 6, 12)
+# The sizes that forecast, and the sizes that each forecasts. A single node keeps its one replica.
+FORECASTS = {1: [3], 3: [6, 12]}
 # The requests a second of a whole real cluster. They are low, because processes that wait for one
 # of two cores form larger batches than nodes with a core each.
 REAL_RATES = {
@@ -227,7 +231,27 @@ def step_quota(options: argparse.Namespace) -> None:
     say_table(["requests a second", *(f"{size} data nodes" for size in QUOTA_SIZES), *steps], rows)
 
 
-STEPS = {"fit": step_fit, "curve": step_curve, "bends": step_bends, "quota": step_quota}
+def step_forecast(options: argparse.Namespace) -> None:
+    shapes = {(few, size): (size, min(few, REPLICAS)) for few, larger in FORECASTS.items() for size in (few, *larger)}
+    sides = list(shapes.values())
+    turns = kept(options, sides, lambda: take_turns(sides, lambda side: measure_under_quota(options, *side), options.turns))
+    real = dict(zip(shapes, turns, strict=True))
+    cases = list(itertools.product(("read", "write"), FORECASTS))
+    # These clusters are nearly idle, so they can run together.
+    with concurrent.futures.ThreadPoolExecutor(len(cases)) as pool:
+        forecasts = [pool.submit(forecast_growth, options, few, load, FORECASTS[few]) for load, few in cases]
+    rows: list[list[object]] = []
+    for (load, few), forecast in zip(cases, forecasts, strict=True):
+        for many, predicted in zip(FORECASTS[few], forecast.result(), strict=True):
+            growths = [b[load] / a[load] for a, b in zip(real[few, few], real[few, many], strict=True)]
+            growth = statistics.median(growths)
+            measured = f"{growth:.2f} ({min(growths):.2f} to {max(growths):.2f})"
+            errors = (f"{factor / growth - 1:+.0%}" for factor in (predicted, many / few))
+            rows.append([LOADS[load], f"{few} to {many}", measured, f"{predicted:.2f}", *errors])
+    say_table(["load", "data nodes", "real growth", "forecast", "its error", "error of linear growth"], rows)
+
+
+STEPS = {"fit": step_fit, "curve": step_curve, "bends": step_bends, "quota": step_quota, "forecast": step_forecast}
 
 
 def main() -> None:
@@ -242,13 +266,13 @@ def main() -> None:
     parser.add("--sizes", nargs="+", type=int, default=sizes, help="data nodes, ascending %(default)s")
     parser.add("--logins", action="store_true", help="curve: every request has a token")
     parser.add("--bend-size", type=int, default=99, help="bends: the larger cluster (%(default)s)")
-    parser.add("--bench-http", default="bazel-bin/tools/bench/bench-http", help="quota: (%(default)s)")
-    parser.add("--turns", type=int, default=3, help="quota: how often each size runs (%(default)s)")
-    parser.add("--cores", type=float, default=0.1, help="quota: the share of each node (%(default)s)")
-    parser.add("--cgroup", type=pathlib.Path, help="quota: a control group whose children get the CPU controller")
+    parser.add("--bench-http", default="bazel-bin/tools/bench/bench-http", help="quota, forecast: (%(default)s)")
+    parser.add("--turns", type=int, default=3, help="quota, forecast: how often each size runs (%(default)s)")
+    parser.add("--cores", type=float, default=0.1, help="quota, forecast: the share of each node (%(default)s)")
+    parser.add("--cgroup", type=pathlib.Path, help="quota, forecast: a control group whose children get the CPU controller")
     options = parser.parse()
-    if "quota" in options.steps and options.cgroup is None:
-        parser.error("`quota` needs --cgroup")
+    if {"quota", "forecast"} & set(options.steps) and options.cgroup is None:
+        parser.error("`quota` and `forecast` need --cgroup")
     options.runs.mkdir(parents=True, exist_ok=True)
     for name in options.steps:
         STEPS[name](options)

@@ -13,6 +13,7 @@ import time
 
 from harness import HOST, Cluster, bench_http, cpu_seconds, limit_processor, require
 
+REPLICAS = 3
 SUBJECTS_PER_SHARD = 60
 LONG_LITERAL_BYTES = 8192
 WARM_UP_SECONDS = 0.5
@@ -22,14 +23,16 @@ ROUNDS = 3
 ANSWER_SECONDS = 30
 # A node under a quota runs in bursts, so it needs many waiting requests to use all of it.
 CLIENTS_PER_NODE = 64
+# A node samples its requests once a minute, and a rate needs two samples.
+FORECAST_RATE, FORECAST_SECONDS = 50, 130
 
 
-def found(cluster: Cluster, size: int) -> None:
+def found(cluster: Cluster, size: int, replicas: int = REPLICAS) -> None:
     """Starts `size` data nodes, and a further one that only leads the system group."""
     nodes = range(1, size + 2)
     for node in nodes:
         own = ["--weight", "0", "--priority", "1000"] if node > size else []
-        cluster.flags[node] = [*cluster.peer_flags(nodes), f"--shards={size}", "--replicas=3", *own]
+        cluster.flags[node] = [*cluster.peer_flags(nodes), f"--shards={size}", f"--replicas={replicas}", *own]
         cluster.start(node)
     cluster.wait_until_ready()
 
@@ -138,14 +141,32 @@ def measure_real(program: str, size: int, loads: list[tuple[str, int]]) -> list[
     ]
 
 
-def measure_under_quota(options: argparse.Namespace, size: int) -> dict[str, float]:
+def measure_under_quota(options: argparse.Namespace, size: int, replicas: int = REPLICAS) -> dict[str, float]:
     """Returns the writes and the point reads a second that saturate the nodes."""
     with contextlib.ExitStack() as groups, contextlib.ExitStack() as stack:
         cluster = Cluster(stack, options.quadraft, size + 1)
-        found(cluster, size)
+        found(cluster, size, replicas)
         for pid in cluster.pids():
             limit_processor(groups, options.cgroup, options.cores, pid)
         data_nodes = cluster.endpoints().rpartition(",")[0]
         load = {"clients": CLIENTS_PER_NODE * size, "seconds": options.seconds, "value_bytes": 10}
         rows = bench_http(options.bench_http, cluster, endpoints=data_nodes, **load)
     return {row["what"]: row["per_second"] for row in rows}
+
+
+def forecast_growth(options: argparse.Namespace, size: int, load: str, larger: list[int]) -> list[float]:
+    """Returns how many times its rate a cluster under this load expects of each larger size."""
+    with contextlib.ExitStack() as groups, contextlib.ExitStack() as stack:
+        cluster, clients = Cluster(stack, options.quadraft, size + 1), Clients(stack)
+        found(cluster, size, min(size, REPLICAS))
+        for pid in cluster.pids():
+            limit_processor(groups, options.cgroup, options.cores, pid)
+        shards = populate(cluster, size)
+        schedule = [
+            (slot / FORECAST_RATE, cluster.http_ports[1 + slot % size], request_of(load, shards))
+            for slot in range(FORECAST_RATE * FORECAST_SECONDS)
+        ]
+        clients.run(schedule, FORECAST_SECONDS)
+        pages = [cluster.get(1, f"/forecast?add={nodes - size}")["sizes"] for nodes in larger]
+    rooms = ([row["nodes"] / row["processor"]["peak"] for row in page] for page in pages)
+    return [later / now for now, later in rooms]
