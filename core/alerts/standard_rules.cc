@@ -198,6 +198,10 @@ constexpr StandardRule kAlerts[] = {
      "Keep a copy of the node's folder. Run quadraft audit verify there to find the first bad "
      "record, and compare the log with its copies.",
      "alerts.md#an-audit-chain-is-broken"},
+    {"QuadraftTokensExpireSoon", "max by (job) (quadraft_tokens_expiring) > 0", "1h", "warning",
+     "{{ $value }} tokens expire within seven days",
+     "Find them with quadraft token list. Give their programs new tokens, and remove the old ones.",
+     "alerts.md#logins-are-refused"},
     {"QuadraftKeyRotationStalled", "quadraft_key_rotation_stalled == 1", "5m", "warning",
      "The rotation of keys on NODE makes no progress",
      "Files are still plain or under an old key, so that key cannot be destroyed. Run quadraft "

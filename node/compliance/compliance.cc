@@ -1,10 +1,16 @@
 #include "node/compliance/compliance.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cstdint>
 #include <utility>
 
 namespace quadraft::node {
+namespace {
+
+constexpr uint64_t kTokenWarningSeconds = uint64_t{7} * 24 * 3600;
+
+}  // namespace
 
 Compliance::Compliance(const FeatureContext& context)
     : context_{context, context.services.Get<AuditedFront>(),
@@ -40,6 +46,11 @@ void Compliance::OnRecordsChanged() {
     accounts.Add(context_.records().SummaryOf(folder).digest);
   if (std::exchange(accounts_, accounts) == accounts) return;
   ends_.Review();
+  token_ends_.clear();
+  VisitAccounts(context_.records(), [this](const std::string& name, const std::string& text) {
+    if (name.starts_with(auth::kTokenRecords))
+      token_ends_.push_back(auth::Account::Decode(text).value_or(auth::Account()).ends);
+  });
   if (context_.follow_rights) context_.follow_rights();
 }
 
@@ -57,6 +68,12 @@ void Compliance::AddGauges(std::vector<Gauge>* out) const {
                          "1 if this node's audit log failed its verification, at the start or in "
                          "a report.",
                          scans_.chain_is_broken() ? 1 : 0));
+  const auto now_s = static_cast<uint64_t>(context_.WallNow().unix_us / 1'000'000);
+  const auto expiring = std::ranges::count_if(token_ends_, [now_s](uint64_t end) {
+    return now_s < end && end <= now_s + kTokenWarningSeconds;
+  });
+  out->push_back(GaugeOf("quadraft_tokens_expiring", "Tokens that expire within seven days.",
+                         static_cast<double>(expiring)));
 }
 
 }  // namespace quadraft::node

@@ -3,6 +3,7 @@
 #ifndef QUADRAFT_NODE_COMPLIANCE_COMPLIANCE_H_
 #define QUADRAFT_NODE_COMPLIANCE_COMPLIANCE_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -40,6 +41,8 @@ class Compliance : public Service {
   AuditReports reports_;
   // The digest of the accounts when they were last reviewed.
   Hash128 accounts_;
+  // When the tokens expire, in Unix seconds, or zero for one that never does.
+  std::vector<uint64_t> token_ends_;
 };
 
 }  // namespace quadraft::node

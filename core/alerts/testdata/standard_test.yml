@@ -183,6 +183,15 @@ tests:
           - {labels: '{alertname="QuadraftGraphExpiryOverdue"}', value: 1}
       - {expr: 'ALERTS{alertname="QuadraftAdminAdded"}', eval_time: 125m, exp_samples: []}
 
+  - name: a token that two nodes know is about to expire
+    interval: 4m
+    input_series:
+      - {series: 'quadraft_tokens_expiring{job="quadraft",instance="a"}', values: '0x5 1x20'}
+      - {series: 'quadraft_tokens_expiring{job="quadraft",instance="b"}', values: '0x5 1x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 60m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="QuadraftTokensExpireSoon",alertstate="firing"})', eval_time: 100m, exp_samples: [{value: 1}]}
+
   - name: a master key that fails once, and then for good
     interval: 1m
     input_series:
