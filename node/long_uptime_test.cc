@@ -201,7 +201,9 @@ TEST_F(LongUptimeTest, AllThatExpiresIsRenewedOrAnnounced) {
   bed_.cluster.world().RunFor(kAwake);
   EXPECT_EQ(DayAt("now"), StrCat(kDays));
   EXPECT_EQ(bed_.WhoAmI(bed_.LogInBrowser("root")).value("name", ""), "root");
-  EXPECT_EQ(bed_.Report("urn:a").dump().find("broken"), std::string::npos);
+  const nlohmann::json audited = bed_.Report("urn:a")["nodes"];
+  EXPECT_EQ(audited.size(), bed_.cluster.all_nodes().size());
+  for (const nlohmann::json& node : audited) EXPECT_EQ(node["verified"], true) << node;
 }
 
 }  // namespace
