@@ -141,13 +141,21 @@ def measure_real(program: str, size: int, loads: list[tuple[str, int]]) -> list[
     ]
 
 
+def cluster_under_quota(stack: contextlib.ExitStack, options: argparse.Namespace, size: int, replicas: int) -> Cluster:
+    """Founds a cluster whose nodes each have a processor quota."""
+    # A control group can be removed only after its process has ended.
+    groups = stack.enter_context(contextlib.ExitStack())
+    cluster = Cluster(stack, options.quadraft, size + 1)
+    found(cluster, size, replicas)
+    for pid in cluster.pids():
+        limit_processor(groups, options.cgroup, options.cores, pid)
+    return cluster
+
+
 def measure_under_quota(options: argparse.Namespace, size: int, replicas: int = REPLICAS) -> dict[str, float]:
     """Returns the writes and the point reads a second that saturate the nodes."""
-    with contextlib.ExitStack() as groups, contextlib.ExitStack() as stack:
-        cluster = Cluster(stack, options.quadraft, size + 1)
-        found(cluster, size, replicas)
-        for pid in cluster.pids():
-            limit_processor(groups, options.cgroup, options.cores, pid)
+    with contextlib.ExitStack() as stack:
+        cluster = cluster_under_quota(stack, options, size, replicas)
         data_nodes = cluster.endpoints().rpartition(",")[0]
         load = {"clients": CLIENTS_PER_NODE * size, "seconds": options.seconds, "value_bytes": 10}
         rows = bench_http(options.bench_http, cluster, endpoints=data_nodes, **load)
@@ -156,11 +164,8 @@ def measure_under_quota(options: argparse.Namespace, size: int, replicas: int = 
 
 def forecast_growth(options: argparse.Namespace, size: int, load: str, larger: list[int]) -> list[float]:
     """Returns how many times its rate a cluster under this load expects of each larger size."""
-    with contextlib.ExitStack() as groups, contextlib.ExitStack() as stack:
-        cluster, clients = Cluster(stack, options.quadraft, size + 1), Clients(stack)
-        found(cluster, size, min(size, REPLICAS))
-        for pid in cluster.pids():
-            limit_processor(groups, options.cgroup, options.cores, pid)
+    with contextlib.ExitStack() as stack:
+        cluster, clients = cluster_under_quota(stack, options, size, min(size, REPLICAS)), Clients(stack)
         shards = populate(cluster, size)
         schedule = [
             (slot / FORECAST_RATE, cluster.http_ports[1 + slot % size], request_of(load, shards))
