@@ -92,6 +92,7 @@ Task<StatusOr<bool>> BatchedUpdates::AwaitUnfinished(Wait wait) {
           LogLevel::kWarning,
           StrCat("a forced erasure removes the unfinished batched update ", head.name));
       QR_CO_RETURN_IF_ERROR(co_await Abandon(head));
+      if (wait.losses != nullptr) ++wait.losses->removed_batched_updates;
     }
     wait.until = context_.Now() + kBatchedRemovalTime;
   }
@@ -107,7 +108,7 @@ Task<Status> BatchedUpdates::AddToErasure(ErasureAttempt& attempt) {
   // Only an operator may decide to lose an update's insertions, and the cluster repeats by itself.
   const Wait wait{attempt.datasets, &attempt.selected.terms,
                   attempt.dry_run ? context_.Now() : attempt.until,
-                  attempt.force && !attempt.repeats};
+                  attempt.force && !attempt.repeats, &attempt.losses};
   const StatusOr<bool> waited = co_await AwaitUnfinished(wait);
   co_return absl::IsAborted(waited.status()) ? Annotate(waited.status(), "nothing was erased")
                                              : waited.status();

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_join.h"
 #include "core/rdf/internal_graph.h"
 #include "net/http/percent.h"
 #include "node/base/service.h"
@@ -93,6 +94,26 @@ std::vector<std::string> PrefixesThatShow(const EraseRequest& request,
   return paths;
 }
 
+// Adds the losses to the error, and replaces the general advice, which says that nothing changed.
+Status WithErasureLosses(const Status& error, const ErasureLosses& losses) {
+  std::vector<std::string> deeds;
+  const auto add = [&deeds](uint64_t count, std::string_view deed, std::string_view hint = "") {
+    if (count > 0) deeds.push_back(StrCat(deed, " (", count, hint, ")"));
+  };
+  add(losses.removed_batched_updates, "removed unfinished batched updates");
+  add(losses.triggers_without_history, "taken the history of triggers");
+  add(losses.cancelled_sagas, "cancelled unfinished sagas",
+      "; `quadraft saga list --state stuck` shows those whose steps must be undone by hand");
+  add(losses.graph_quads, "deleted quads of the graph");
+  if (deeds.empty()) return error;
+  Status told = sparql::WithAdvice(
+      Status(error.code(), StrCat(error.message(), ". However, the erasure had already ",
+                                  absl::StrJoin(deeds, " and "))),
+      "That cannot be undone. Repeat the erasure to finish it.");
+  error.ForEachPayload([&told](auto type, const auto& value) { told.SetPayload(type, value); });
+  return told;
+}
+
 }  // namespace
 
 Status CheckNotMergeable(std::string_view iri) {
@@ -107,6 +128,8 @@ Status CheckNotMergeable(std::string_view iri) {
 // One transaction of an erasure, with its attempts.
 struct Eraser::Round {
   privacy::TermSet roots;
+  // All rounds of an erasure add to these.
+  ErasureLosses& losses;
   privacy::Selected selected = {};
   privacy::Erasure entry = {};
   uint64_t sagas = 0;
@@ -151,10 +174,11 @@ Task<StatusOr<EraseOutcome>> Eraser::Erase(EraseRequest request) {
   source.Skip(DroppedGraphOf(request));
   privacy::TermSet roots = std::move(request.found);
   if (!request.iri.empty()) roots.insert(rdf::Term::Iri(request.iri));
+  ErasureLosses losses;
   for (int rounds = 0; rounds < kAttemptsMax; ++rounds) {
-    Round round{.roots = std::move(roots)};
+    Round round{.roots = std::move(roots), .losses = losses};
     const Status ran = co_await RunRound(request, source, &round);
-    if (!ran.ok() && rounds == 0) co_return ran;
+    if (!ran.ok() && rounds == 0) co_return WithErasureLosses(ran, losses);
     if (!ran.ok()) break;
     if (rounds == 0) outcome.entry = round.entry;
     outcome.committed = round.committed;
@@ -182,9 +206,11 @@ Task<StatusOr<EraseOutcome>> Eraser::Erase(EraseRequest request) {
     request.rule.reset();
     request.performs.clear();
   }
-  co_return Aborted(
+  const Status unfinished = Aborted(
       "the quads were deleted, but updates in the meantime may have put the IRI into triple terms; "
       "erase it again");
+  co_return WithErasureLosses(sparql::WithAdvice(unfinished, "A repetition deletes what is left."),
+                              losses);
 }
 
 Task<Status> Eraser::RunRound(const EraseRequest& request, ClusterQuads& source, Round* round) {
@@ -234,7 +260,8 @@ Task<Status> Eraser::Attempt(const EraseRequest& request, ClusterQuads& source, 
                          .until = context.Now() + request.saga_wait,
                          .force = request.force,
                          .dry_run = request.dry_run,
-                         .commit = commit};
+                         .commit = commit,
+                         .losses = round->losses};
   for (TermHolder* const holder : TermHoldersIn(context.services.hooks()))
     QR_CO_RETURN_IF_ERROR(co_await holder->AddToErasure(attempt));
   round->sagas = attempt.sagas;
@@ -247,7 +274,8 @@ Task<Status> Eraser::Attempt(const EraseRequest& request, ClusterQuads& source, 
   commit.writes.deletes = round->selected.quads;
   const std::string limited_to = round->entry.dataset.value_or(privacy::ErasedDataset()).id;
   Task<StatusOr<Timestamp>> run =
-      dropped ? store_.CommitWithDrop(std::move(commit), limited_to, request.iri)
+      dropped ? store_.CommitWithDrop(std::move(commit), limited_to, request.iri,
+                                      &round->losses.graph_quads)
               : store_.Commit(std::move(commit));
   QR_CO_ASSIGN_OR_RETURN(round->committed, co_await std::move(run));
   co_return OkStatus();

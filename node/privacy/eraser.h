@@ -86,7 +86,7 @@ class Eraser {
   explicit Eraser(PrivacyStore& store) : store_(store) {}
 
   // Returns Aborted if sagas or conflicts prevent the erasure, and DeadlineExceeded if its outcome
-  // is unknown. An erasure may always be repeated.
+  // is unknown. An erasure may always be repeated. An error names the work that `force` had ended.
   Task<StatusOr<EraseOutcome>> Erase(EraseRequest request);
   // Returns what the erasure of a subject would delete now, and sets `at` to that timestamp.
   Task<StatusOr<privacy::Selected>> Select(std::string iri, std::function<bool()> given_up,

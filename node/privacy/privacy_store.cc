@@ -76,10 +76,12 @@ Task<StatusOr<Timestamp>> PrivacyStore::Commit(OptimisticCommit commit) {
 
 // Only a DROP that comes before all other writes is done without reading the graph.
 Task<StatusOr<Timestamp>> PrivacyStore::CommitWithDrop(OptimisticCommit commit, std::string dataset,
-                                                       std::string graph) {
+                                                       std::string graph,
+                                                       uint64_t* deleted_in_parts) {
   const rdf::Term stored = rdf::StoredGraph(dataset, rdf::Term::Iri(graph));
   InternalQuads::Deletion in_parts;
   in_parts.part_quads = kQuadsPerPart;
+  in_parts.deleted = deleted_in_parts;
   in_parts.commit.snapshot = commit.snapshot;
   in_parts.commit.set_origin(commit.origin() == Origin::kUser ? Origin::kCluster : commit.origin());
   in_parts.commit.reads.push_back(PatternOfExpiryRule(graph, dataset));

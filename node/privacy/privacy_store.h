@@ -63,9 +63,9 @@ class PrivacyStore {
   Task<StatusOr<Timestamp>> Commit(OptimisticCommit commit);
   // The same commit also drops `graph`. If that is too large for one transaction, this deletes its
   // quads in parts instead, each on condition that its expiry rule is unchanged, and then returns a
-  // conflict, so that the caller begins again.
+  // conflict, so that the caller begins again. The parts add their quads to `*deleted_in_parts`.
   Task<StatusOr<Timestamp>> CommitWithDrop(OptimisticCommit commit, std::string dataset,
-                                           std::string graph);
+                                           std::string graph, uint64_t* deleted_in_parts = nullptr);
 
  private:
   Task<StatusOr<StoredErasures>> DecodeErasures(std::vector<rdf::Quad> quads);

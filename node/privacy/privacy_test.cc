@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include "node/feature/term_holder.h"
 #include "node/testing/privacy_bed.h"
 #include "node/testing/saga_bed.h"
 #include "store/testing/file_search.h"
@@ -137,6 +138,30 @@ TEST_F(PrivacyTest, EndedSagasGoAndUnfinishedOnesBlock) {
   ASSERT_EQ(sagas.Await("order/3"), "done: a=done");
   EXPECT_EQ(PrivacyBed::Field(bed_->Erase("subject=urn:alice"), "sagas"), "2");
   EXPECT_EQ(sagas.Ids(""), std::vector<std::string>{"2"});
+}
+
+// Makes every erasure fail after the sagas have taken their part in it.
+class LateErasureObstacle : public TermHolder {
+ public:
+  Holder holder() const override { return Holder::kFurtherFeature; }
+  Task<Status> AddToErasure(ErasureAttempt&) override { co_return Aborted("nothing was erased"); }
+};
+
+TEST_F(PrivacyTest, AForcedErasureThatFailsSaysWhatItHasCancelled) {
+  SagaBed sagas(cluster_.get());
+  sagas.Define("order", {SagaBed::CallStep("a", R"("timeout": 600)")});
+  sagas.answers["/a"] = SagaBed::kHold;
+  sagas.Start("order/1", R"({"x": "<urn:alice>"})");
+  ASSERT_TRUE(sagas.AwaitCalls(1));
+  cluster_->node(bed_->node)->services().Add<LateErasureObstacle>();
+
+  const http::Response harmless = bed_->Erase("subject=urn:bob", "force=true");
+  EXPECT_EQ(harmless.status, 409);
+  EXPECT_TRUE(harmless.body.contains("Nothing was changed")) << harmless.body;
+  const http::Response failed = bed_->Erase("subject=urn:alice", "force=true");
+  EXPECT_EQ(failed.status, 409);
+  EXPECT_TRUE(failed.body.contains("had already cancelled unfinished sagas (1;")) << failed.body;
+  EXPECT_FALSE(failed.body.contains("Nothing was changed")) << failed.body;
 }
 
 TEST_F(PrivacyTest, APlaceIsAskedOnlyForNewEntriesAndCanBeForgotten) {

@@ -43,17 +43,19 @@ Task<Status> Erasure::BeforeCompaction(ErasureRequest request) {
   co_return stripped;
 }
 
-Task<Status> Erasure::AdvanceTriggers(DatasetIds datasets, MonotonicTime until, bool force) {
+Task<Status> Erasure::AdvanceTriggers(DatasetIds datasets, MonotonicTime until, bool force,
+                                      ErasureLosses* losses) {
   const std::vector<TriggerRecord> triggers = catalog_.Triggers();
   for (const TriggerRecord& trigger : triggers) {
     if (std::ranges::count(datasets, trigger.dataset) > 0)
-      QR_CO_RETURN_IF_ERROR(co_await AdvanceTrigger(trigger, until, force));
+      QR_CO_RETURN_IF_ERROR(co_await AdvanceTrigger(trigger, until, force, losses));
   }
   co_return OkStatus();
 }
 
 // This node runs the trigger beside the node that usually does.
-Task<Status> Erasure::AdvanceTrigger(const TriggerRecord& listed, MonotonicTime until, bool force) {
+Task<Status> Erasure::AdvanceTrigger(const TriggerRecord& listed, MonotonicTime until, bool force,
+                                     ErasureLosses* losses) {
   Trigger trigger(context_, catalog_, store_, listed.key());
   while (true) {
     const Status status = co_await trigger.CatchUp(/*renew=*/true);
@@ -70,7 +72,9 @@ Task<Status> Erasure::AdvanceTrigger(const TriggerRecord& listed, MonotonicTime 
     context_.env.Log(LogLevel::kWarning,
                      StrCat("a forced erasure takes the history of ", trigger.Title()));
     record->lost = true;
-    co_return co_await catalog_.WriteTrigger(*record);
+    QR_CO_RETURN_IF_ERROR(co_await catalog_.WriteTrigger(*record));
+    if (losses != nullptr) ++losses->triggers_without_history;
+    co_return OkStatus();
   }
 }
 
