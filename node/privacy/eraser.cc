@@ -183,6 +183,11 @@ Task<StatusOr<EraseOutcome>> Eraser::Erase(EraseRequest request) {
     if (rounds == 0) outcome.entry = round.entry;
     outcome.committed = round.committed;
     outcome.quads += round.selected.quads.size();
+    if (request.kind != privacy::ErasureKind::kSubject) {
+      outcome.in_graph +=
+          std::ranges::count(round.selected.quads, rdf::Term::Iri(request.iri),
+                             [](const rdf::Quad& quad) { return rdf::OwnGraphName(quad.graph); });
+    }
     outcome.blank_nodes = std::ranges::count_if(round.selected.terms, &rdf::Term::is_blank);
     outcome.sagas += round.sagas;
     outcome.violations.insert(outcome.violations.end(), round.violations.begin(),

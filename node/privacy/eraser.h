@@ -67,6 +67,9 @@ struct EraseOutcome {
   privacy::Erasure entry;
   Timestamp committed;
   uint64_t quads = 0, blank_nodes = 0, sagas = 0;
+  // A graph's erasure in all datasets drops only the graph of `ds`. This many of `quads` lay in the
+  // graphs of that name in the other datasets.
+  uint64_t in_graph = 0;
   // Only a dry run and an erasure with `force` can have any.
   std::vector<ViolatedShapes> violations = {};
   // The paths of the stored prefixes whose namespaces show the IRI. An erasure leaves them, because

@@ -102,6 +102,7 @@ std::string EraseOutcomeJson(const EraseOutcome& outcome) {
     out["log_index"] = outcome.committed.value();
   }
   out["quads"] = outcome.quads;
+  if (outcome.in_graph != 0) out["in_graph"] = outcome.in_graph;
   out["blank_nodes"] = outcome.blank_nodes;
   out["sagas"] = outcome.sagas;
   if (!outcome.prefixes.empty()) out["prefixes"] = outcome.prefixes;

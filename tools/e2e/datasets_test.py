@@ -100,6 +100,16 @@ def check_joint_dry_run(cluster):
     must(cluster, "films", "DELETE WHERE { :order :for ?buyer }")
 
 
+def check_counts_of_graph_erasure(cluster):
+    must(cluster, "films", "INSERT DATA { GRAPH :visits { :a :p 1, 2 } :visits :p 3 }")
+    dry_run = ("erase", "--dry-run", "--graph", "urn:e:visits")
+    said = cluster.cli(*dry_run)
+    require("3 quads (2 in the graph in other datasets, 1 outside it)" in said, said)
+    said = cluster.cli(*dry_run, "--dataset", "films")
+    require("the graph, and outside it 1 quad " in said, said)
+    must(cluster, "films", "DELETE DATA { GRAPH :visits { :a :p 1, 2 } :visits :p 3 }")
+
+
 def check_isolation(cluster):
     for name in ("ds", "books", "films"):
         must(cluster, name, f"INSERT DATA {{ :a :title '{name} one' GRAPH :g {{ :b :title '{name} two' }} }}")
@@ -477,6 +487,7 @@ def main():
             for check in (check_creation, check_isolation, check_endpoint_paths, check_history_and_feeds, check_sessions_and_transactions, check_own_schemas):
                 check(cluster)
             check_joint_dry_run(cluster)
+            check_counts_of_graph_erasure(cluster)
             check_erasure_and_backups(cluster.stack, cluster)
             for check in (check_drop, check_merging, check_large_drop, check_graphdb_client, check_restore_of_first_dataset, check_descriptions, check_reserved_names, check_rights):
                 check(cluster)

@@ -146,11 +146,18 @@ std::string ErasedText(const EraseTarget& target, const nlohmann::json& answer, 
     const bool known = answer.contains(name) && answer[name].is_number_unsigned();
     return Quantity(known ? answer[name].get<uint64_t>() : 0, noun);
   };
+  std::string quads = count("quads", "quad");
+  if (const uint64_t inside = NumberAt(answer, "in_graph"); inside != 0) {
+    quads =
+        StrCat("the graph in ds, and ", quads, " (", inside, " in the graph in other datasets, ",
+               NumberAt(answer, "quads") - inside, " outside it)");
+  } else if (target.kind == "graph") {
+    quads = StrCat("the graph, and outside it ", quads);
+  }
   return StrCat(
       dry_run ? "Would delete " : StrCat("Erasure ", ValueAt(answer, "number"), " has deleted "),
-      target.kind == "graph" ? "the graph, and outside it " : "", count("quads", "quad"), " with ",
-      count("blank_nodes", "blank node"), ", and ", count("sagas", "ended saga"), ".",
-      dry_run ? "" : StrCat(" Its hash is ", ValueAt(answer, "hash"), "."),
+      quads, " with ", count("blank_nodes", "blank node"), ", and ", count("sagas", "ended saga"),
+      ".", dry_run ? "" : StrCat(" Its hash is ", ValueAt(answer, "hash"), "."),
       RemainingPrefixesText(answer), ViolationsText(answer, dry_run));
 }
 
