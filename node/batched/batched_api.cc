@@ -11,6 +11,14 @@ std::string_view BatchedStateName(const batched::Progress& progress) {
   return progress.stopped() ? "stopped" : kNames[static_cast<size_t>(progress.phase)];
 }
 
+// The stored error speaks only of the step that has failed.
+std::string BatchedErrorText(const batched::Progress& progress) {
+  if (!progress.stopped() || !progress.has_committed()) return progress.error;
+  return StrCat(progress.error, progress.error.ends_with('.') ? " " : ". ",
+                "The update is half done: its earlier batches stay committed, even if it is "
+                "dropped.");
+}
+
 Json BatchedJson(const batched::Head& head, bool shows_data) {
   const batched::Progress& progress = head.progress;
   Json json = {{"name", head.name},
@@ -23,7 +31,7 @@ Json BatchedJson(const batched::Head& head, bool shows_data) {
   json["deletions"] = progress.deletions;
   json["insertions"] = progress.insertions;
   if (progress.lost_batches > 0) json["lost_batches"] = progress.lost_batches;
-  if (!progress.error.empty()) json["error"] = progress.error;
+  if (!progress.error.empty()) json["error"] = BatchedErrorText(progress);
   return json;
 }
 

@@ -83,10 +83,21 @@ TEST(BatchedUpdatesTest, RefusalsChangeNothing) {
                            "MOVE :g TO <urn:quadraft:merge:none>"}) {
     ASSERT_TRUE(Says(test.Start(text), 202));
     EXPECT_EQ(test.Await(), "stopped");
+    EXPECT_FALSE(test.Ask("GET").body.contains("stay committed"));
     ASSERT_TRUE(Says(test.Ask("DELETE"), 204));
     EXPECT_EQ(test.Await(), "");
   }
   EXPECT_EQ(test.bed.Quads().size(), 2);
+}
+
+TEST(BatchedUpdatesTest, AnUpdateThatStopsInALaterOperationIsHalfDone) {
+  BatchedBed test(kOneShard);
+  ASSERT_EQ(test.bed.Insert(":a :old 1"), 200);
+  ASSERT_TRUE(Says(test.Start(StrCat(kBatchedRename, " ; COPY :none TO :g")), 202));
+  ASSERT_EQ(test.Await(), "stopped");
+  EXPECT_TRUE(Says(test.Ask("GET"), 200, "its earlier batches stay committed"));
+  test.cluster.world().RunFor(seconds(5));
+  EXPECT_TRUE(Says(test.bed.Ask("GET", "/tasks?jobs=all"), 200, "stopped half done"));
 }
 
 TEST(BatchedUpdatesTest, StagedInsertionsSurviveTheLossOfTheLeader) {

@@ -179,7 +179,7 @@ Task<StatusOr<Duration>> Runner::Step(JobRun& run) {
     status = co_await Remove(&head, token);
   } else if (done || head.progress.stopped()) {
     rest = {token, context_.Now() + (done ? left : kRemembered),
-            head.progress.phase == Phase::kCommitting};
+            !done && head.progress.has_committed()};
   } else if (working_ == kWorkingMax) {
     co_return kBusyPause;
   } else {

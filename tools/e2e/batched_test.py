@@ -58,7 +58,8 @@ def check_removal(cluster):
     cluster.stop(1)
     cluster.restart(1)
     for name in "abcd":
-        cluster.cli("batched", "drop", name, "--force", *BOOKS)
+        dropped = cluster.try_cli("batched", "drop", name, "--force", *BOOKS)
+        require(dropped.returncode == 0 and "stay committed" in dropped.stdout, dropped.stdout)
     cluster.cli("update", "--in-batches", "INSERT { <x:s> <x:old> 1, 2 } WHERE {}")
 
 
@@ -89,31 +90,46 @@ def check_rights(cluster):
     expect(cluster.cli("batched", "resume", "mine").splitlines()[-1], "committed 2 deletions and 2 insertions")
 
 
-class NodeWithLostBatches(http.server.BaseHTTPRequestHandler):
-    """Answers as a node does after a recovery, which node/batched/batched_updates_test.cc tests."""
+def resume_at_mock(progress):
+    """Resumes an update at a node that answers with `progress`, and then no longer has the update."""
 
-    def do_POST(self):
-        self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        body = json.dumps({"name": "u", "state": "done", "deletions": 4, "insertions": 2, "lost_batches": 2}).encode()
-        self.send_response(200)
-        self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
+    class Node(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            body = json.dumps({"name": "u", "deletions": 4, "insertions": 2} | progress).encode()
+            self.send_response(200)
+            self.send_header("Content-Type", "application/json")
+            self.send_header("Content-Length", str(len(body)))
+            self.end_headers()
+            self.wfile.write(body)
 
+        def do_GET(self):
+            self.send_error(404)
 
-def check_lost_batches():
-    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), NodeWithLostBatches) as node:
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Node) as node:
         threading.Thread(target=node.serve_forever, daemon=True).start()
         words = [sys.argv[1], "batched", "resume", "u", "-e", f"127.0.0.1:{node.server_port}"]
         resumed = subprocess.run(words, capture_output=True, text=True, check=False)
         node.shutdown()
+    return resumed
+
+
+def check_update_that_vanishes():
+    for state in ("committing", "removing"):
+        resumed = resume_at_mock({"state": state})
+        require(resumed.returncode == 1 and "stay committed (at least 6 changes)" in resumed.stderr, resumed.stderr)
+
+
+def check_lost_batches():
+    """A node answers so after a recovery, which node/batched/batched_updates_test.cc tests."""
+    resumed = resume_at_mock({"state": "done", "lost_batches": 2})
     expect((resumed.returncode, resumed.stdout), (1, "committed 4 deletions and 2 insertions\n"))
     require("INCOMPLETE" in resumed.stderr, resumed.stderr)
 
 
 def main():
     check_lost_batches()
+    check_update_that_vanishes()
     with running(sys.argv[1], 1, "--query-memory-mb", "16") as cluster:
         cluster.await_formats()
         cluster.cli("dataset", "create", "books")

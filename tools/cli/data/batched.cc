@@ -63,6 +63,13 @@ bool HasCommittedNothing(const nlohmann::json& update) {
   return update.contains("deletions") && CommittedQuadsOf(update) == 0;
 }
 
+// Returns a sentence for every way in which an update can end early, because none undoes a batch.
+std::string CommittedBatchesNote(const nlohmann::json& update) {
+  const uint64_t quads = CommittedQuadsOf(update);
+  return StrCat("Any batches that it has committed stay committed",
+                quads == 0 ? "" : StrCat(" (at least ", Thousands(quads), " changes)"), ".");
+}
+
 // `timed` of the committed quads have taken `elapsed`.
 std::string BatchedProgressLine(const nlohmann::json& update, uint64_t timed, Duration elapsed,
                                 bool is_stalled) {
@@ -105,7 +112,16 @@ Task<StatusOr<nlohmann::json>> AwaitBatched(CommandClient& client,
                                                  waits || now - advanced > kBatchedStalledAfter);
     if (shows_progress) std::fputs(("\r\x1b[K" + line).c_str(), stderr);
     co_await Sleep(client.env().executor(), kBatchedPollPause);
-    update = co_await FetchBatched(client, BatchedRequest("GET", TextAt(*update, "name")));
+    StatusOr<nlohmann::json> next =
+        co_await FetchBatched(client, BatchedRequest("GET", TextAt(*update, "name")));
+    if (!next.ok()) {
+      // The advice of the answer, such as "Nothing was done", is about this request alone.
+      const std::string cause = Message(next.status());
+      next = Aborted("the update can no longer be followed: ", cause.substr(0, cause.find('\n')),
+                     "\n", CommittedBatchesNote(*update),
+                     " Unless it was dropped, it goes on, and `quadraft batched list` shows it.");
+    }
+    update = std::move(next);
   }
   if (shows_progress) std::fputs("\r\x1b[K", stderr);
   co_return update;
@@ -128,7 +144,8 @@ Task<StatusOr<int>> FollowBatched(CommandClient& client, http::Request request, 
   const std::string state = TextAt(last, "state");
   const std::string counts = StrCat(Thousands(NumberAt(last, "deletions")), " deletions and ",
                                     Thousands(NumberAt(last, "insertions")), " insertions");
-  if (state == "removing") co_return Aborted("the update was dropped after ", counts);
+  if (state == "removing")
+    co_return Aborted("the update was dropped after ", counts, ". ", CommittedBatchesNote(last));
   if (state != "done" && !(tidies && HasCommittedNothing(last))) {
     co_return Aborted("the update has stopped after ", counts,
                       ", and keeps the rest for `quadraft batched resume ", name, flag,
@@ -163,12 +180,17 @@ Task<StatusOr<int>> ManageBatched(CommandClient& client, const BatchedOptions& o
                          co_await client.FetchObject(std::move(request)));
   if (options.verb == "drop") {
     const std::string state = TextAt(page, "state");
-    if (!options.force && state != "done" && !(state == "stopped" && HasCommittedNothing(page))) {
+    const bool may_be_half_done =
+        state != "done" && !(state == "stopped" && HasCommittedNothing(page));
+    if (!options.force && may_be_half_done) {
       co_return FailedPrecondition(
           "nothing was done: the update is unfinished, so it may have deleted quads without "
           "inserting their replacements; --force drops it all the same");
     }
     QR_CO_RETURN_IF_ERROR((co_await client.Fetch(BatchedRequest("DELETE", options.name))).status());
+    if (may_be_half_done)
+      std::cerr << "quadraft: the unfinished update was dropped. " << CommittedBatchesNote(page)
+                << "\n";
   } else if (!PrintsJson(options.output, page)) {
     const nlohmann::json rows =
         options.verb == "list" ? ArrayAt(page, "updates") : nlohmann::json::array({page});
