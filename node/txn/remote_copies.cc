@@ -80,9 +80,15 @@ Task<void> RemoteShards::CopyFrom(NodeId node, proto::ShardRead read, Duration t
   const Answer answer = co_await AskNode(node, std::move(read), timeout);
   if (node != self_ && answer.ok()) copy->moved_bytes += answer->ByteSizeLong();
   if (absl::IsDeadlineExceeded(answer.status())) Avoid(node);
+  const Status status = answer.ok() ? AppendCopiedQuads(*answer, &copy->quads) : answer.status();
+  // The ordinary read that follows may succeed at another replica, and would hide the damage.
+  if (absl::IsDataLoss(status)) {
+    env_.Log(LogLevel::kWarning,
+             StrCat("the quads that node ", node, " has copied for a query are ",
+                    "damaged, so the query reads them again: ", Message(status)));
+  }
   if (copy->failed) co_return;
-  copy->failed =
-      !answer.ok() || answer->too_many() || !AppendCopiedQuads(*answer, &copy->quads).ok();
+  copy->failed = !status.ok() || answer->too_many();
   if (!answer.ok() && QR_MUTANT("copy-lacks-failed-node")) copy->failed = false;
   if (copy->failed || --copy->nodes_left == 0) copy->outcome.Finish();
 }
