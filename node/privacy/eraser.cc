@@ -23,13 +23,21 @@
 namespace quadraft::node {
 namespace {
 
-Task<Status> CompleteInCluster(ClusterQuads& source, privacy::Selection* selection) {
+constexpr std::string_view kAdviceOnLargeSubject =
+    "If the IRI names a graph, erase it as a graph. Otherwise first delete a part of those quads "
+    "with an update.";
+constexpr std::string_view kAdviceOnLargeGraph =
+    "The quads that name the graph from outside count, so first delete a part of them with an "
+    "update. In an erasure for all datasets, the graph's own quads count too, except in ds: first "
+    "erase it with --dataset and --no-compact in each other dataset where it is large.";
+
+Task<Status> CompleteInCluster(ClusterQuads& source, privacy::Selection* selection,
+                               bool drops_graph) {
   const Status completed = co_await privacy::CompleteSelection(source, selection);
   if (!absl::IsResourceExhausted(completed)) co_return completed;
   co_return sparql::WithAdvice(
       sparql::UnprocessableContent(StrCat("nothing was done: ", completed.message())),
-      "If the IRI names a graph, erase it as a graph. Otherwise first delete a part of those quads "
-      "with an update.");
+      drops_graph ? kAdviceOnLargeGraph : kAdviceOnLargeSubject);
 }
 
 std::string_view ScopeOf(const EraseRequest& request) {
@@ -146,7 +154,7 @@ Task<StatusOr<privacy::Selected>> Eraser::Select(std::string iri, std::function<
     *at = now;
     QR_CO_RETURN_IF_ERROR(co_await source.MoveTo(now));
     privacy::Selection selection({rdf::Term::Iri(iri)}, ClusterQuads::kQuadsMax);
-    QR_CO_RETURN_IF_ERROR(co_await CompleteInCluster(source, &selection));
+    QR_CO_RETURN_IF_ERROR(co_await CompleteInCluster(source, &selection, /*drops_graph=*/false));
     selected = selection.Finish();
     co_return OkStatus();
   };
@@ -252,7 +260,7 @@ Task<Status> Eraser::Attempt(const EraseRequest& request, ClusterQuads& source, 
   QR_CO_RETURN_IF_ERROR(co_await source.MoveTo(commit.snapshot));
   const std::optional<rdf::Term> dropped = DroppedGraphOf(request);
   privacy::Selection selection(round->roots, ClusterQuads::kQuadsMax, dropped);
-  QR_CO_RETURN_IF_ERROR(co_await CompleteInCluster(source, &selection));
+  QR_CO_RETURN_IF_ERROR(co_await CompleteInCluster(source, &selection, dropped.has_value()));
   round->selected = selection.Finish();
   if (!request.dry_run) QR_CO_RETURN_IF_ERROR(co_await AddEntry(request, round, &commit));
   const FeatureContext& context = store_.context();
