@@ -417,6 +417,15 @@ Task<Status> ShapeChecks::RefusalOf(JobPtr job) {
         "nothing was done: the shapes could not be checked, and the reason needs the right to read "
         "further graphs; ask a user who may read all graphs to try this update with dry-run=true");
   }
+  // The shapes that the writer sees may be incomplete, which ShapeRefusal explains by itself.
+  if (!visible.ok() && !absl::IsInvalidArgument(visible.status()) &&
+      !absl::IsUnimplemented(visible.status())) {
+    const std::string why = Message(visible.status());
+    co_return sparql::ShapeRefusal(
+        StrCat("the results that this user may see could not be computed (",
+               why.substr(0, why.find('\n')), "); try the update with dry-run=true"),
+        "");
+  }
   shacl::Violations shown;
   if (visible.ok()) shown = visible->violations.value_or(shown);
   co_return sparql::ShapeRefusal(shown.summary, shown.report);
