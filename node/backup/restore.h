@@ -45,6 +45,8 @@ struct ErasuresApplied {
   // The unfinished sagas that named an erased IRI.
   uint64_t cancelled_sagas = 0;
   uint64_t expired_graphs = 0;
+  // The erasures before that moment which were repeated, because they concern a copy's name.
+  uint64_t earlier_in_copies = 0;
 };
 
 struct Restored {

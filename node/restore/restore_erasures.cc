@@ -66,6 +66,8 @@ class RestoreEraser {
     for (const privacy::Erasure& erasure : own_.list) {
       if (!own_.clean.contains(erasure.number)) AddToScopes(erasure, &InScope::uncompacted);
     }
+    applied_.earlier_in_copies = AddErasuresOfCopies(own_.list);
+    AddErasuresOfCopies(later_);
     own_.list.insert(own_.list.end(), later_.begin(), later_.end());
     applied_.erasures = later_.size();
 
@@ -104,6 +106,21 @@ class RestoreEraser {
     const auto namesake = FindDataset(restore_.state().records(), limit->name);
     if (namesake && std::exchange(limit->id, namesake->id) != namesake->id)
       (by_scope_[{erasure.only_in, limit}].*list).push_back(erasure);
+  }
+
+  // Returns how many entries of `list` are repeated in the copied dataset.
+  uint64_t AddErasuresOfCopies(const privacy::ErasureList& list) {
+    const auto& [name, new_name] = options_.copied;
+    if (name == new_name) return 0;
+    const auto source = FindDataset(restore_.state().records(), name);
+    uint64_t added = 0;
+    for (privacy::Erasure erasure : list) {
+      if (!erasure.dataset || erasure.dataset->name != new_name) continue;
+      erasure.dataset = privacy::ErasedDataset{.name = name, .id = source ? source->id : ""};
+      AddToScopes(erasure, &InScope::later);
+      ++added;
+    }
+    return added;
   }
 
   // The deletes come first, as in one write set.

@@ -27,6 +27,11 @@
 
 namespace quadraft::node {
 
+// A dataset of the backup, and the name of the copy that a restore makes of it.
+struct CopiedDataset {
+  std::string name, new_name;
+};
+
 struct RestoreErasureOptions {
   privacy::ErasureList newest;
   // The graphs whose rules are due by then are dropped. Their rules stay for the new cluster, which
@@ -36,6 +41,9 @@ struct RestoreErasureOptions {
   bool keep_expired = false;
   // These are as in NodeOptions.
   std::vector<const Feature*> further_features = {};
+  // What was ever erased in a dataset of the new name is erased in the copied dataset, so that it
+  // does not come back under that name.
+  CopiedDataset copied = {};
 };
 
 // The caller has checked the state against the backup's digest. Returns Restore::Result with the

@@ -254,6 +254,29 @@ TEST_F(RestoredLeftoversTest, AnErasureInOneDatasetCoversOnlyThoseOfThatName) {
   EXPECT_EQ(bed_.Quads().size(), 2u);
 }
 
+TEST_F(RestoredLeftoversTest, ACopyLosesWhatWasEverErasedUnderItsName) {
+  ASSERT_EQ(bed_.Ask("POST", "/$/datasets?dbName=copy").status, 200);
+  ASSERT_EQ(bed_.Insert(":early :p 1 . :late :p 2 . :kept :p 3"), 200);
+  bed_.headers = {{"quadraft-dataset", "copy"}};
+  ASSERT_EQ(bed_.Insert(":early :p 1 . :late :p 2"), 200);
+  bed_.headers.clear();
+  ASSERT_EQ(bed_.Erase("subject=urn:early", "dataset=copy").status, 200);
+  ASSERT_EQ(ExtendChain(bed_, &chain_), OkStatus());
+  ASSERT_EQ(bed_.Erase("subject=urn:late", "dataset=copy").status, 200);
+  options_.newest = bed_.List();
+  options_.copied = {.name = "ds", .new_name = "copy"};
+
+  sim::ScratchEnv scratch(1);
+  const auto restore = RestoreBackupChain(scratch, chain_);
+  ASSERT_EQ(restore.status(), OkStatus());
+  const auto restored =
+      RunRestoreTask(ApplyErasures(scratch, **restore, options_), scratch, scratch);
+  ASSERT_EQ(restored.status(), OkStatus());
+  EXPECT_EQ((*restore)->state().quad_count(), 1u);
+  EXPECT_EQ(restored->erasures.erasures, 1u);
+  EXPECT_EQ(restored->erasures.earlier_in_copies, 1u);
+}
+
 TEST_F(RestoredLeftoversTest, ExpiredGraphsAreLeftOutUnlessTheOperatorKeepsThem) {
   ASSERT_EQ(bed_.Insert("GRAPH :due { :a :p 'an expired text' } GRAPH :later { :a :p 1 }"), 200);
   ASSERT_EQ(bed_.Ask("PUT", "/expiry?graph=urn:due&after=1000").status, 200);

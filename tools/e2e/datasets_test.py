@@ -360,6 +360,14 @@ def check_restore_of_first_dataset(cluster):
     cluster.run(*restore, f"command:{provider}", "--as", "first")
     expect(rows(cluster, "first", "SELECT ?g { GRAPH ?g { :nail :stock 7 } }"), [])
 
+    # Another cluster learns of that erasure only from the backup location.
+    cluster.cli("backup", "create", backups, "--backup-key", f"command:{provider}")
+    other = Cluster(cluster.stack, cluster.program, 1).found(1)
+    other.finalize()
+    said = other.run("backup", "restore", backups, "--number", "1", "--dataset", "ds", "--as", "first", "--into", other.endpoints(), "--backup-key", f"command:{provider}")
+    require("has 1 erasure after that moment, so" in said, said)
+    expect(rows(other, "first", "SELECT ?g { GRAPH ?g { :nail :stock 7 } }"), [])
+
     # The key's provider runs after the restore has read the cluster's erasure list.
     erase = f"{cluster.program} erase --subject urn:e:nail --no-compact -e {cluster.endpoints()} >/dev/null"
     raced = cluster.command(*restore, f"command:{erase}; {provider}", "--as", "raced")

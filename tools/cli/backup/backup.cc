@@ -253,7 +253,7 @@ void PrintRestored(const RestoreResult& result, std::string_view content) {
                     : ", with the archived log up to " + TimeText(restored.last_time_ms))
             << IncrementsReachText(result) << "\n"
             << ErasuresAppliedText(restored.erasures);
-  if (restored.erasures.erasures == 0) return;
+  if (restored.erasures.erasures == 0 && restored.erasures.earlier_in_copies == 0) return;
   std::cerr << "Erasures do not cover stored prefixes. If you had deleted one that showed an "
                "erased IRI, it is back; `quadraft erase --subject IRI --dry-run` lists it.\n";
 }

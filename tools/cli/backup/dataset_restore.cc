@@ -8,7 +8,6 @@
 #include <string_view>
 #include <utility>
 
-#include "core/rdf/dataset_graph.h"
 #include "net/http/percent.h"
 #include "node/indexes/index_request.h"
 #include "node/restore/restore_erasures.h"
@@ -252,17 +251,7 @@ StatusOr<RestoredDataset> RestoreDataset(const RestoreRequest& request,
   RestoreRequest erasing = request;
   QR_ASSIGN_OR_RETURN(erasing.target_erasures,
                       asking->Run(ErasuresOfTarget(asking->plain(), options, timeout)));
-  // What was erased in an earlier dataset of the new name must not come back under that name.
-  const privacy::ErasureList listed = erasing.target_erasures;
-  for (privacy::Erasure erasure : listed) {
-    if (!erasure.dataset || erasure.dataset->name != options.new_name ||
-        options.name == options.new_name)
-      continue;
-    erasure.dataset->name = options.name;
-    if (options.name == rdf::kFirstDataset) erasure.dataset->id.clear();
-    erasure.id = Fingerprint(erasure.id.ToHex());
-    erasing.target_erasures.push_back(std::move(erasure));
-  }
+  erasing.copied = {.name = options.name, .new_name = options.new_name};
   RestoredDataset result;
   const RestoredStateUse fill = [&](Env& env, const store::GraphState& state) {
     return CreateAndFillDataset(env, state, erasing, options, &result);

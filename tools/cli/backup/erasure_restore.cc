@@ -51,10 +51,15 @@ Task<StatusOr<node::Restored>> StreamWithErasures(Env& scratch, node::RestoreOpt
 
 std::string ErasuresAppliedText(const node::ErasuresApplied& applied) {
   std::string text;
-  if (applied.erasures != 0) {
+  if (applied.erasures != 0 || applied.earlier_in_copies != 0) {
     StrAppend(&text, "The erasure list has ", Quantity(applied.erasures, "erasure"),
-              " after that moment, so the restore has left out ",
-              Quantity(applied.erased_quads, "quad"), ".\n");
+              " after that moment");
+    if (applied.earlier_in_copies != 0) {
+      StrAppend(&text, ", and ", applied.earlier_in_copies,
+                " before it in a dataset of the new name");
+    }
+    StrAppend(&text, ", so the restore has left out ", Quantity(applied.erased_quads, "quad"),
+              ".\n");
   }
   if (applied.cancelled_sagas != 0) {
     StrAppend(&text, "It has cancelled ", Quantity(applied.cancelled_sagas, "unfinished saga"),

@@ -10,6 +10,7 @@
 
 #include "core/privacy/erasure_list.h"
 #include "node/backup/restore.h"
+#include "node/restore/restore_erasures.h"
 #include "store/backup/place_keys.h"
 #include "tools/cli/backup/catalog.h"
 #include "tools/cli/common/commands.h"
@@ -37,6 +38,7 @@ struct RestoreRequest {
   // The erasures of the cluster that receives the data. They apply together with the place's.
   privacy::ErasureList target_erasures = {};
   bool checks_disk = true;
+  node::CopiedDataset copied = {};
 };
 
 struct RestoreResult {

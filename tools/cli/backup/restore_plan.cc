@@ -106,6 +106,7 @@ Task<StatusOr<RestorePlan>> PlanRestore(Env& env, const RestoreRequest& request)
   QR_CO_RETURN_IF_ERROR(co_await PlanIncrements(*store, catalog, request, known_end, &plan));
   QR_CO_ASSIGN_OR_RETURN(plan.erasures, co_await PlanErasures(env, *store, request.keep_expired,
                                                               request.target_erasures));
+  if (plan.erasures) plan.erasures->copied = request.copied;
   co_return plan;
 }
 
