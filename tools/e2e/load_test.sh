@@ -101,6 +101,27 @@ url=$url,$(url 1) load 0 --timeout 2 --in-flight 1 "$last"
 stop_node 5 KILL
 url=$(url 1)
 
+# A batch without an acknowledgement may have been committed, whether it times out or a signal comes.
+for ending in timeout signal; do
+  python3 - "$ending" "$quadraft" load --timeout 2 "$last" 2>"$folder/said" <<'PY'
+import http.server, subprocess, sys, threading
+class Node(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        started.wait()
+        if sys.argv[1] == "signal":
+            load.terminate()
+        self.send_error(504)
+started = threading.Event()
+node = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Node)
+threading.Thread(target=node.serve_forever, daemon=True).start()
+load = subprocess.Popen([*sys.argv[2:], "-e", f"127.0.0.1:{node.server_port}"])
+started.set()
+load.wait()
+PY
+  said 'unacknowledged batches may be'
+done
+
 # One quad of a forbidden graph, in the middle of a large batch, refuses all of it.
 clear_all
 echo a-long-enough-password >"$folder/password"
@@ -114,6 +135,7 @@ export QUADRAFT_PASSWORD_FILE=$folder/password QUADRAFT_USER=root
 seq 3000 | sed 's/.*/<urn:s> <urn:p> "number &" <urn:g0> ./; 1500s/urn:g0/urn:pay/' >"$data"
 if QUADRAFT_USER=carol "$quadraft" load -e "$url" "$data" 2>"$folder/said"; then fail "carol wrote to urn:pay"; fi
 said 'urn:pay'
+! grep -q unacknowledged "$folder/said" || fail "load doubts a refusal: $(cat "$folder/said")"
 said 'next: ask an administrator for the right; then repeat the load'
 ! grep -qi 'nothing was' "$folder/said" || fail "load speaks of one request: $(cat "$folder/said")"
 has 0

@@ -45,6 +45,7 @@ Task<void> RequestPool::SendOne(std::unique_ptr<ClusterClient> client, http::Req
   MonotonicTime deadline = env_.clock().Now() + timeout_;
   size_t silent_endpoints = 0;
   Status status;
+  bool may_be_applied = false;
   for (bool first_try = true; failure_.ok(); first_try = false) {
     auto response = co_await client->Send(request, timeout_);
     if (fallback && response.ok() && !ErrorOf(*response).ok() && fallback(*response, &request)) {
@@ -54,6 +55,7 @@ Task<void> RequestPool::SendOne(std::unique_ptr<ClusterClient> client, http::Req
     reached_any_ = reached_any_ || client->reached_any();
     status = response.ok() ? ErrorOf(*response) : response.status();
     if (status.ok() && on_success) on_success(*response, first_try);
+    may_be_applied = may_be_applied || absl::IsDeadlineExceeded(status);
     const bool again = (absl::IsUnavailable(status) && reached_any_) ||
                        absl::IsDeadlineExceeded(status) || absl::IsAborted(status) ||
                        (response.ok() && response->status == kTooManyRequests);
@@ -65,6 +67,7 @@ Task<void> RequestPool::SendOne(std::unique_ptr<ClusterClient> client, http::Req
     if (status.ok() || !again || env_.clock().Now() >= deadline) break;
     co_await Sleep(env_.executor(), kPoolRetryInterval);
   }
+  if (!status.ok() && may_be_applied) has_unknown_outcome_ = true;
   if (!status.ok() && failure_.ok()) failure_ = status;
   idle_.push_back(std::move(client));
   // The waiter resumes after this frame has ended, so that Finish sees the true number of tasks.

@@ -40,6 +40,8 @@ class RequestPool {
 
   // Returns true once some node has answered. From then on an unreachable node is waited for.
   bool reached_any() const { return reached_any_; }
+  // Returns true if a request that has failed may have been applied all the same.
+  bool has_unknown_outcome() const { return has_unknown_outcome_; }
 
  private:
   Task<void> SendOne(std::unique_ptr<ClusterClient> client, http::Request request,
@@ -50,7 +52,7 @@ class RequestPool {
   std::vector<std::unique_ptr<ClusterClient>> idle_;
   absl::AnyInvocable<void(bool)> waiting_;
   Status failure_;
-  bool reached_any_ = false;
+  bool reached_any_ = false, has_unknown_outcome_ = false;
   // Wake-ups that are posted to the loop do nothing once this has been destroyed.
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   TaskScope tasks_;

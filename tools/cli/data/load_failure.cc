@@ -67,7 +67,7 @@ std::string_view ConsequenceOf(BlankNodeRisk risk) {
 
 // A node's answer speaks of one request: that nothing was done, and how to send it again. Neither
 // is true of the load, so only the cause is kept.
-int ComplainOfLoad(const Status& status, uint64_t stored, BlankNodeRisk risk) {
+int ComplainOfLoad(const Status& status, uint64_t stored, BlankNodeRisk risk, bool may_be_more) {
   const bool answered = status.GetPayload(Absl(sparql::kHttpStatusPayload)).has_value();
   std::string cause(Message(status));
   if (answered) {
@@ -76,6 +76,7 @@ int ComplainOfLoad(const Status& status, uint64_t stored, BlankNodeRisk risk) {
   }
   std::cerr << StrCat("quadraft: loading stopped after ", Thousands(stored),
                       stored == 1 ? " quad was" : " quads were", " stored: ", cause,
+                      may_be_more ? "\nquadraft: unacknowledged batches may be stored too" : "",
                       "\nquadraft: next: ", RemedyForLoad(status, answered),
                       "; then repeat the load", ConsequenceOf(risk), "\n");
   return 1;

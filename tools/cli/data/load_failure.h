@@ -17,8 +17,10 @@ enum class BlankNodeRisk : uint8_t {
   kAlways,
 };
 
-// Prints the cause and the remedy on standard error, and returns the exit code.
-int ComplainOfLoad(const Status& status, uint64_t stored, BlankNodeRisk risk);
+// Prints the cause and the remedy on standard error, and returns the exit code. `may_be_more` says
+// that the outcome of a batch is unknown, so `stored` may be too low.
+int ComplainOfLoad(const Status& status, uint64_t stored, BlankNodeRisk risk,
+                   bool may_be_more = false);
 
 }  // namespace quadraft::cli
 

@@ -46,6 +46,8 @@ class LoadSender {
 
   bool sends_nquads() const { return sends_nquads_; }
   bool reached_any() const { return pool_.reached_any(); }  // Some node has answered something.
+  // Returns true if a batch that stored() does not count may have been committed.
+  bool has_unknown_outcome() const { return pool_.has_unknown_outcome(); }
   // Quads that the cluster has acknowledged, new ones or not.
   const std::atomic<uint64_t>& stored() const { return stored_; }
   // Those among them that were not there before; none: the nodes do not say, or a batch was sent
