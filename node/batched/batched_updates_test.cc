@@ -162,6 +162,27 @@ TEST(BatchedUpdatesTest, AnUpdateThatCannotFitStopsBeforeItChangesAnything) {
   }
 }
 
+TEST(BatchedUpdatesTest, ANewLeaderChecksTheRoomAlthoughANodeDoesNotReport) {
+  BatchedBed test({.nodes = 3, .shards = 1});
+  ASSERT_EQ(test.bed.Insert(OldNumbers(200)), 200);
+  for (const NodeId id : test.cluster.Running()) {
+    sim::SimDisk& disk = test.cluster.process(id).disk();
+    const uint64_t reserve = ReserveFor(disk.Space()->total_bytes);
+    disk.set_capacity_bytes(disk.used_bytes() + 2 * reserve + (400u << 10));
+  }
+  test.cluster.world().RunFor(seconds(20));
+  const NodeId old_leader = test.cluster.leader().value_or(NodeId());
+  test.cluster.process(old_leader).Crash();
+  test.bed.node = NodeId{old_leader.value() % 3 + 1};
+  // The new leader has the reports of the two survivors by now, and still waits for the third.
+  test.cluster.world().RunFor(seconds(4));
+  ASSERT_TRUE(Says(test.Start("INSERT { :a ?p ?y } "
+                              "WHERE { :a :old ?x, ?y BIND(IRI(CONCAT('urn:p', STR(?x))) AS ?p) }"),
+                   202));
+  EXPECT_EQ(test.Await(), "stopped");
+  EXPECT_TRUE(Says(test.Ask("GET"), 200, "provide more space"));
+}
+
 TEST(BatchedUpdatesTest, TheRoomCheckCountsTheBytesOfNewTerms) {
   BatchedBed test(kOneShard);
   ASSERT_EQ(test.bed.Insert(OldNumbers(100)), 200);

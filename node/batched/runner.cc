@@ -71,7 +71,7 @@ std::string ErrorTextOf(const Status& status) {
   return text.substr(0, end) + "...";
 }
 
-// `room` is absent if it is unknown.
+// `room` is absent if a node cannot tell the size of its disk.
 Status CheckRoomForChanges(uint64_t changes, uint64_t staged_bytes, std::optional<uint64_t> room) {
   const uint64_t needed =
       std::max(changes * kDiskBytesPerChange, staged_bytes * kDiskBytesPerStagedByte);
@@ -174,13 +174,16 @@ Task<StatusOr<Duration>> Runner::Step(JobRun& run) {
   const bool done = head.progress.phase == Phase::kDone;
   const Duration left =
       kRemembered - microseconds(context_.WallNow().unix_us - head.progress.changed.unix_us);
+  // An evaluation that ended before the disks were known would escape CheckRoomForChanges.
+  const bool awaits_reports = head.progress.phase == Phase::kEvaluating &&
+                              context_.services.Get<PlacementController>().AwaitsRoom();
   Status status;
   if (!head.quad || head.progress.phase == Phase::kRemoving || (done && left <= Duration(0))) {
     status = co_await Remove(&head, token);
   } else if (done || head.progress.stopped()) {
     rest = {token, context_.Now() + (done ? left : kRemembered),
             !done && head.progress.has_committed()};
-  } else if (working_ == kWorkingMax) {
+  } else if (working_ == kWorkingMax || awaits_reports) {
     co_return kBusyPause;
   } else {
     ++working_;

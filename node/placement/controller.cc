@@ -151,6 +151,10 @@ std::optional<uint64_t> PlacementController::RoomForNewData() const {
   return bytes / std::clamp<uint64_t>(all.reports.policy().replicas, 1, nodes);
 }
 
+bool PlacementController::AwaitsRoom() const {
+  return !components_->reports.Complete() && !RoomForNewData();
+}
+
 std::optional<Timestamp> PlacementController::HeldFrom() const {
   const auto& change = components_->context.shards.directory().repartition;
   return change ? std::optional(change->base.value_or(Timestamp())) : std::nullopt;

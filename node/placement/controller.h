@@ -105,6 +105,9 @@ class PlacementController {
   // Returns how many bytes of new data the disks can take, counting one replica, or nullopt if that
   // is unknown. Call it on the leader of the system group.
   std::optional<uint64_t> RoomForNewData() const;
+  // Returns true while that room is unknown because a new leader still collects the nodes' reports,
+  // which takes a few seconds at most.
+  bool AwaitsRoom() const;
 
   // Drops the terms that the transaction journal holds, for an erasure.
   void ForgetJournaledWrites();
