@@ -56,9 +56,7 @@ class RestoreEraser {
   }
 
   Task<StatusOr<ErasuresApplied>> Run() {
-    const rdf::Term graph = PatternOfErasures().graph.value_or(rdf::Term());
-    QR_CO_ASSIGN_OR_RETURN(const auto list_quads, quads_.InternalQuads(graph));
-    QR_CO_ASSIGN_OR_RETURN(own_, DecodeStoredErasures(list_quads));
+    QR_CO_ASSIGN_OR_RETURN(own_, ErasuresIn(restore_.state()));
     if (!QR_MUTANT("restore-uses-old-list"))
       later_ = privacy::MissingErasures(own_.list, options_.newest);
     for (const auto& erasure : QR_MUTANT("later-quads-erased") ? options_.newest : later_)
@@ -304,6 +302,12 @@ Task<Status> AddCopiedChunk(Env& env, Restore& copy, std::string_view chunk) {
 }
 
 }  // namespace
+
+StatusOr<StoredErasures> ErasuresIn(const store::GraphState& state) {
+  const rdf::Term graph = PatternOfErasures().graph.value_or(rdf::Term());
+  QR_ASSIGN_OR_RETURN(const auto quads, RestoredQuads(state).InternalQuads(graph));
+  return DecodeStoredErasures(quads);
+}
 
 StatusOr<std::vector<ExpiryRule>> ExpiryRulesIn(const store::GraphState& state,
                                                 std::string_view dataset) {

@@ -53,6 +53,7 @@ Task<StatusOr<Restored>> ApplyErasures(Env& env, Restore& restore,
 // Does the same for a state that has only a part of the backup's quads (streamed_erasures.h).
 Task<StatusOr<ErasuresApplied>> ApplyErasuresToPart(Env& env, Restore& restore,
                                                     const RestoreErasureOptions& options);
+StatusOr<StoredErasures> ErasuresIn(const store::GraphState& state);
 StatusOr<std::vector<ExpiryRule>> ExpiryRulesIn(const store::GraphState& state,
                                                 std::string_view dataset);
 // Returns the stored names of the graphs that those functions drop because they have expired.

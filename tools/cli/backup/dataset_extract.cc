@@ -56,6 +56,14 @@ StatusOr<DatasetOutline> OutlineOfDataset(const txn::RecordTable& records, std::
   return outline;
 }
 
+void DatasetQuads::OmitErasedGraphs(privacy::ErasureList list, std::string_view copy) {
+  std::erase_if(list, [copy](const privacy::Erasure& erasure) {
+    const privacy::DatasetLimit limit = privacy::LimitOf(erasure);
+    return limit && limit->name != copy;
+  });
+  erased_ = privacy::ErasedTerms(list);
+}
+
 StatusOr<txn::WriteSetBuilder> DatasetQuads::Take(std::string_view write_set) {
   QR_ASSIGN_OR_RETURN(const txn::WriteSetParts parts, txn::ParseWriteSet(write_set));
   txn::WriteSetBuilder data;
@@ -72,7 +80,8 @@ StatusOr<txn::WriteSetBuilder> DatasetQuads::Take(std::string_view write_set) {
       if (rdf::IsInternalGraph(stored) || rdf::DatasetOfGraph(stored) != id_) target = nullptr;
       if (target != nullptr && IsRefusedInNewDataset(own)) {
         own = rdf::Term::Iri(StrCat(kRestoredGraphPrefix, own.value));
-        has_renamed_ = true;
+        if (erased_.Contains(own)) target = nullptr;
+        has_renamed_ = has_renamed_ || target != nullptr;
       }
       own_name = rdf::EncodeTerm(own);
     }

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "core/base/status.h"
+#include "core/privacy/erasure_list.h"
 #include "core/search/definition.h"
 #include "core/txn/records.h"
 #include "core/txn/write_set_builder.h"
@@ -46,6 +47,10 @@ class DatasetQuads {
 
   explicit DatasetQuads(std::string id) : id_(std::move(id)) {}
 
+  // Leaves out the renamed graphs that `list` has erased in a dataset named `copy`, or in all
+  // datasets. The backup has them under their reserved names, which no such erasure matches.
+  void OmitErasedGraphs(privacy::ErasureList list, std::string_view copy);
+
   // Returns the inserts of an encoded write set that belong to the dataset, under the graph names
   // that they have there. Those of the shapes graph are added to shapes() instead. Internal graphs
   // are left out. Returns ResourceExhausted once the shapes exceed kShapesBytesMax.
@@ -57,6 +62,7 @@ class DatasetQuads {
 
  private:
   const std::string id_;
+  privacy::ErasedTerms erased_{privacy::ErasureList()};
   txn::WriteSetBuilder shapes_;
   size_t half_done_updates_ = 0;
   bool has_renamed_ = false;

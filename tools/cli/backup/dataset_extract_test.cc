@@ -47,6 +47,23 @@ TEST(DatasetExtractTest, TakesOneDatasetUnderItsOwnNamesAndHoldsBackShapes) {
   }
 }
 
+TEST(DatasetExtractTest, OmitsAGraphThatWasErasedUnderItsNameInTheCopy) {
+  const rdf::Term reserved = rdf::Term::Iri("urn:quadraft:merge:stock");
+  const rdf::Term renamed = rdf::Term::Iri(StrCat(kRestoredGraphPrefix, reserved.value));
+  privacy::Erasure erasure;
+  erasure.terms = {privacy::KeyedHashOfTerm(erasure.key, renamed)};
+  erasure.dataset = privacy::ErasedDataset{.name = "copy", .id = std::string(kBooksId)};
+  txn::WriteSet all;
+  all.inserts.push_back(QuadOfDataset("", reserved));
+  for (const std::string_view name : {"copy", "other"}) {
+    DatasetQuads quads{std::string()};
+    quads.OmitErasedGraphs({erasure}, name);
+    const StatusOr<txn::WriteSetBuilder> data = quads.Take(txn::EncodeWriteSet(all));
+    ASSERT_TRUE(data.ok());
+    EXPECT_EQ(data->inserts().size(), name == "copy" ? 0u : 1u) << name;
+  }
+}
+
 txn::RecordTable RecordsOfThreeDatasets() {
   const auto index = [](const char* name) {
     search::IndexDefinition definition;

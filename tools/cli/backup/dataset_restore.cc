@@ -130,6 +130,8 @@ class DatasetFiller {
 
   // All batches share one scope of blank nodes, so each label of the backup stays one node.
   Task<Status> SendData(const store::GraphState& state) {
+    QR_CO_ASSIGN_OR_RETURN(node::StoredErasures erasures, node::ErasuresIn(state));
+    quads_.OmitErasedGraphs(std::move(erasures.list), options_.new_name);
     LoadBatches batches = co_await BatchesForShards();
     node::ChunkTaker take = [&](std::string_view chunk) { return SendChunk(chunk, &batches); };
     QR_CO_RETURN_IF_ERROR(co_await node::SendPresentState(state, std::move(take)));
