@@ -296,6 +296,32 @@ TEST_F_IN(kClassicVariants, WitnessLoginsTest, AWitnessAsksWhoLeads) {
   EXPECT_EQ(Call("GET", "/metrics", rita, "", witness).status, 503);
 }
 
+TEST_F_IN(kClassicVariants, WitnessLoginsTest, AWitnessRefusesToDescribeAccounts) {
+  AddUser("root", "admin");
+  const NodeId witness{3};
+  const std::string root = Basic("root", kPassword);
+  for (const std::string path :
+       {"/whoami", "/users", "/groups", "/tokens", "/roles", "/users/root/check?text=ASK%7B%7D"}) {
+    const http::Response refused = Call("GET", path, root, "", witness);
+    EXPECT_EQ(refused.status, 503) << path;
+    EXPECT_TRUE(refused.body.contains("Send the request to another node.")) << refused.body;
+    EXPECT_EQ(Call("GET", path, root).status, 200) << path;
+  }
+  EXPECT_EQ(Call("GET", "/whoami", "", "", witness).status, 401);
+}
+
+TEST_IN(kClassicVariants, OpenWitnessTest, SaysThatNoLoginIsRequired) {
+  SimCluster cluster(1, 3, {}, 0, [](NodeId id, NodeOptions* options) {
+    options->replica.founding_witness = NodeId{3};
+    options->witness = id == NodeId{3};
+  });
+  ASSERT_TRUE(cluster.WaitForLeader());
+  const auto me = cluster.Call(NodeId{3}, {.method = "GET", .path = "/whoami"});
+  ASSERT_TRUE(me.ok());
+  EXPECT_EQ(me->status, 200);
+  EXPECT_TRUE(me->body.contains(R"("name":"")")) << me->body;
+}
+
 TEST(LoginsLaterTest, NobodyIsLockedOut) {
   SimCluster cluster(1, 3);
   ASSERT_TRUE(cluster.WaitForLeader());

@@ -42,6 +42,8 @@ class WitnessLogins {
   Task<Status> Judge(const http::Request& request, auth::Right needed);
   // Returns true if Judge has just allowed the request for a user who may not read every graph.
   bool HidesGraphsFrom(const http::Request& request, auth::Right needed) const;
+  // Returns true if logins were required when Judge last heard from a leader.
+  bool required() const { return required_; }
 
  private:
   struct Allowed {

@@ -6,6 +6,7 @@
 #include "node/auth/rights_check.h"
 #include "node/auth/role_limits.h"
 #include "node/http/audit_trail.h"
+#include "node/http/authorizer.h"
 #include "node/http/handlers.h"
 #include "node/shard/storage.h"
 
@@ -22,16 +23,19 @@ HttpAnswer ServeLogin(const Call& call) {
 }
 
 HttpAnswer ServeAccounts(const Call& call) {
+  QR_CO_RETURN_IF_ERROR(call.Get<Front>().authorizer.CheckKnowsAccounts());
   call.notes().changes = call.request.method != "GET" && call.request.method != "HEAD";
   co_return co_await call.Get<Front>().accounts.Answer(std::move(call.request),
                                                        &call.notes().reason);
 }
 
 HttpAnswer ServeRoles(const Call& call) {
-  return call.Get<Front>().roles.Answer(std::move(call.request));
+  QR_CO_RETURN_IF_ERROR(call.Get<Front>().authorizer.CheckKnowsAccounts());
+  co_return co_await call.Get<Front>().roles.Answer(std::move(call.request));
 }
 
 HttpAnswer CheckRightsOfText(const Call& call) {
+  QR_CO_RETURN_IF_ERROR(call.Get<Front>().authorizer.CheckKnowsAccounts());
   Access& access = call.node.access;
   if (access.Find(StrCat(auth::kUserRecords, call.segment())) == nullptr)
     co_return NotFound("there is no user ", call.segment());

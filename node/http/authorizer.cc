@@ -10,6 +10,7 @@
 #include "node/base/errors.h"
 #include "node/base/service.h"
 #include "node/shard/shards.h"
+#include "sparql/protocol/errors.h"
 
 namespace quadraft::node {
 namespace {
@@ -103,6 +104,13 @@ Task<Status> Authorizer::AuthorizeByLocalAccounts(auth::Right needed, http::Requ
   const Access::RightsPtr rights = parts_.access.RightsOf(*request->by);
   if (!rights->May(needed)) co_return Refusal(*request->by, *rights, needed);
   co_return OkStatus();
+}
+
+Status Authorizer::CheckKnowsAccounts() const {
+  if (!parts_.witness || !parts_.witness_logins.required()) return OkStatus();
+  return sparql::WithAdvice(
+      Unavailable("nothing was done: this node is a witness, which keeps no accounts"),
+      "Send the request to another node.");
 }
 
 Task<Status> Authorizer::EnterDataset(http::Request* request) {

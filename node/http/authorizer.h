@@ -51,6 +51,9 @@ class Authorizer {
   Task<Status> Authorize(auth::Right needed, http::Request* request, http::Headers* answer);
   bool has_datasets() const { return parts_.access.has_datasets(); }
   bool is_witness() const { return parts_.witness; }
+  // Returns Unavailable on a witness of a cluster that requires logins, where an answer about
+  // accounts would describe a cluster without any. Authorize must have admitted the request.
+  Status CheckKnowsAccounts() const;
   // Gives the request a principal in the dataset that its header names, also where no login is
   // required. Returns NotFound if there is no such dataset for that principal.
   Task<Status> EnterDataset(http::Request* request);
