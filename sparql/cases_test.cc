@@ -8,6 +8,7 @@
 #include "sparql/engine.h"
 #include "sparql/parser/parser.h"
 #include "sparql/testing/memory_view.h"
+#include "sparql/testing/whole_answer.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -30,12 +31,7 @@ StatusOr<std::shared_ptr<const MemoryView>> DataOf(const Case& test) {
 StatusOr<std::vector<std::string>> RowsOf(const Case& test) {
   QR_ASSIGN_OR_RETURN(auto view, DataOf(test));
   QR_ASSIGN_OR_RETURN(Query query, ParseQuery(test.query, {}));
-  QR_ASSIGN_OR_RETURN(auto running, StartQuery(std::move(query), view, ResultFormat::kTsv, {}));
-  std::string text;
-  while (!running->done()) {
-    QR_ASSIGN_OR_RETURN(const std::string piece, running->NextPiece(1 << 16));
-    text += piece;
-  }
+  QR_ASSIGN_OR_RETURN(const std::string text, WholeAnswer(StartQuery(std::move(query), view, ResultFormat::kTsv, {})));
   std::vector<std::string> rows;
   for (size_t at = text.find('\n') + 1; at < text.size();) {  // Behind the names of the columns.
     const size_t end = text.find('\n', at);

@@ -11,6 +11,7 @@
 #include "sparql/exec/solutions.h"
 #include "sparql/parser/parser.h"
 #include "sparql/testing/memory_view.h"
+#include "sparql/testing/whole_answer.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -33,12 +34,7 @@ std::shared_ptr<const MemoryView> Chain(int count) {
 StatusOr<std::string> AnswerTo(std::string_view text, std::shared_ptr<const store::ReadView> view, const QueryLimits& limits = {},
                           ResultFormat format = ResultFormat::kCsv) {
   QR_ASSIGN_OR_RETURN(Query query, ParseQuery(text, {}));
-  QR_ASSIGN_OR_RETURN(auto running, StartQuery(std::move(query), std::move(view), format, limits));
-  std::string answer;
-  while (!running->done()) {
-    QR_ASSIGN_OR_RETURN(const std::string piece, running->NextPiece(4096));
-    answer += piece;
-  }
+  QR_ASSIGN_OR_RETURN(std::string answer, WholeAnswer(StartQuery(std::move(query), std::move(view), format, limits), 4096));
   std::erase(answer, '\r');
   return answer;
 }

@@ -8,6 +8,7 @@
 #include "sparql/exec/solutions.h"
 #include "sparql/parser/parser.h"
 #include "sparql/testing/memory_view.h"
+#include "sparql/testing/whole_answer.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -21,14 +22,9 @@ rdf::Quad Q(std::string_view s, std::string_view p, const rdf::Term& o) {
 std::string Csv(std::string_view text, const View& view) {
   auto query = ParseQuery(text, {});
   if (!query.ok()) return ToString(query.status());
-  auto running = StartQuery(*std::move(query), view, ResultFormat::kCsv, {});
-  if (!running.ok()) return ToString(running.status());
-  std::string answer;
-  while (!(*running)->done()) {
-    const auto piece = (*running)->NextPiece(1 << 16);
-    if (!piece.ok()) return ToString(piece.status());
-    answer += *piece;
-  }
+  const auto whole = WholeAnswer(StartQuery(*std::move(query), view, ResultFormat::kCsv, {}));
+  if (!whole.ok()) return ToString(whole.status());
+  std::string answer = *whole;
   std::erase(answer, '\r');
   return answer;
 }

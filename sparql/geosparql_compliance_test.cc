@@ -16,6 +16,7 @@
 #include "sparql/results/result_reader.h"
 #include "sparql/testing/memory_view.h"
 #include "sparql/testing/w3c.h"
+#include "sparql/testing/whole_answer.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -62,14 +63,7 @@ StatusOr<std::string> ComplianceAnswer(const std::string& text, int requirement,
   // The earlier requirements ask for the relations as they are stored.
   limits.indexes = std::make_shared<search::IndexCatalog>(search::IndexCatalog{
       {{.name = "places", .kind = search::IndexKind::kGeo, .relations = requirement >= 28}}});
-  QR_ASSIGN_OR_RETURN(const auto running,
-                      StartQuery(std::move(query), std::move(view), ResultFormat::kXml, limits));
-  std::string answer;
-  while (!running->done()) {
-    QR_ASSIGN_OR_RETURN(const std::string piece, running->NextPiece(1 << 16));
-    answer += piece;
-  }
-  return answer;
+  return WholeAnswer(StartQuery(std::move(query), std::move(view), ResultFormat::kXml, limits));
 }
 
 // Succeeds if the answer equals the expected one or one of its alternatives.

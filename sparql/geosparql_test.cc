@@ -16,6 +16,7 @@
 #include "sparql/parser/parser.h"
 #include "sparql/results/result_reader.h"
 #include "sparql/testing/memory_view.h"
+#include "sparql/testing/whole_answer.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -33,13 +34,10 @@ constexpr std::string_view kGeoPrologue =
 // Returns the lexical forms in the first column, joined by " | ".
 StatusOr<std::string> GeoAnswer(std::string_view text) {
   QR_ASSIGN_OR_RETURN(Query query, ParseQuery(StrCat(kGeoPrologue, text), {}));
-  QR_ASSIGN_OR_RETURN(const auto running,
-                      StartQuery(std::move(query), MemoryView::Of({}), ResultFormat::kXml, {}));
-  std::string xml, answer;
-  while (!running->done()) {
-    QR_ASSIGN_OR_RETURN(const std::string piece, running->NextPiece(1 << 16));
-    xml += piece;
-  }
+  QR_ASSIGN_OR_RETURN(
+      const std::string xml,
+      WholeAnswer(StartQuery(std::move(query), MemoryView::Of({}), ResultFormat::kXml, {})));
+  std::string answer;
   QR_ASSIGN_OR_RETURN(const Results result, ReadXmlResults(xml));
   for (const auto& row : result.rows) {
     StrAppend(&answer, answer.empty() ? "" : " | ", row[0] ? row[0]->value : "error");

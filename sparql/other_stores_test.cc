@@ -9,6 +9,7 @@
 #include "sparql/engine.h"
 #include "sparql/parser/parser.h"
 #include "sparql/testing/memory_view.h"
+#include "sparql/testing/whole_answer.h"
 #include "store/read/restricted_view.h"
 
 namespace quadraft::sparql {
@@ -34,15 +35,9 @@ SharedView WithoutSecretGraph(SharedView view) {
 }
 
 // The whole answer, or the error as text.
-std::string TextOfRun(const StatusOr<std::unique_ptr<RunningQuery>>& running) {
-  if (!running.ok()) return ToString(running.status());
-  std::string text;
-  while (!(*running)->done()) {
-    const auto piece = (*running)->NextPiece(1 << 16);
-    if (!piece.ok()) return ToString(piece.status());
-    text += *piece;
-  }
-  return text;
+std::string TextOfRun(StatusOr<std::unique_ptr<RunningQuery>> running) {
+  const StatusOr<std::string> text = WholeAnswer(std::move(running));
+  return text.ok() ? *text : ToString(text.status());
 }
 
 Query WithForeignPrefixes(std::string_view text) {

@@ -17,6 +17,7 @@
 #include "sparql/results/json_reader.h"
 #include "sparql/testing/memory_view.h"
 #include "sparql/testing/spill_disk.h"
+#include "sparql/testing/whole_answer.h"
 
 namespace quadraft::sim::oracle {
 namespace {
@@ -30,13 +31,8 @@ uint64_t Cases() {
 
 StatusOr<Answer> AskEngine(sparql::Query query, std::shared_ptr<const store::ReadView> view,
                            const sparql::QueryLimits& limits) {
-  QR_ASSIGN_OR_RETURN(auto running, sparql::StartQuery(std::move(query), std::move(view),
-                                                       sparql::ResultFormat::kJson, limits));
-  std::string text;
-  while (!running->done()) {
-    QR_ASSIGN_OR_RETURN(const std::string piece, running->NextPiece(1 << 16));
-    text += piece;
-  }
+  QR_ASSIGN_OR_RETURN(const std::string text,
+                      sparql::WholeAnswer(sparql::StartQuery(std::move(query), std::move(view), sparql::ResultFormat::kJson, limits)));
   QR_ASSIGN_OR_RETURN(sparql::JsonResults results, sparql::ReadJsonResults(text));
   return Answer{results.boolean, std::move(results.variables), std::move(results.rows), {}};
 }

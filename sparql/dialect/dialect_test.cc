@@ -11,6 +11,7 @@
 #include "sparql/engine.h"
 #include "sparql/parser/parser.h"
 #include "sparql/testing/memory_view.h"
+#include "sparql/testing/whole_answer.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -44,13 +45,7 @@ class DialectTest : public testing::Test {
     QR_RETURN_IF_ERROR(ApplyDialect(dialect, &query));
     const auto format =
         query.form == QueryForm::kSelect ? ResultFormat::kCsv : ResultFormat::kNTriples;
-    QR_ASSIGN_OR_RETURN(const auto run, StartQuery(std::move(query), view_, format, {}));
-    std::string answer;
-    while (!run->done()) {
-      QR_ASSIGN_OR_RETURN(const std::string piece, run->NextPiece(1 << 16));
-      answer += piece;
-    }
-    return answer;
+    return WholeAnswer(StartQuery(std::move(query), view_, format, {}));
   }
 
   StatusOr<UpdateEffect> Evaluate(const Dialect& dialect, std::string_view text) {

@@ -7,6 +7,7 @@
 #include "sparql/parser/parser.h"
 #include "sparql/testing/memory_view.h"
 #include "sparql/testing/w3c.h"
+#include "sparql/testing/whole_answer.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -24,14 +25,9 @@ std::string Csv(std::string_view data, std::string_view query, Entailment entail
   options.entailment = entailment;
   auto parsed = ParseQuery(StrCat(kPrefixes, query), options);
   EXPECT_TRUE(parsed.ok()) << ToString(parsed.status());
-  auto running = StartQuery(*std::move(parsed), MemoryView::Of(*quads), ResultFormat::kCsv, limits);
-  if (!running.ok()) return ToString(running.status());
-  std::string answer;
-  while (!(*running)->done()) {
-    const auto piece = (*running)->NextPiece(4096);
-    if (!piece.ok()) return ToString(piece.status());
-    answer += *piece;
-  }
+  const auto whole = WholeAnswer(StartQuery(*std::move(parsed), MemoryView::Of(*quads), ResultFormat::kCsv, limits), 4096);
+  if (!whole.ok()) return ToString(whole.status());
+  std::string answer = *whole;
   std::erase(answer, '\r');
   return answer;
 }

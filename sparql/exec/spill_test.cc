@@ -11,6 +11,7 @@
 #include "sparql/parser/parser.h"
 #include "sparql/testing/memory_view.h"
 #include "sparql/testing/spill_disk.h"
+#include "sparql/testing/whole_answer.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -36,13 +37,7 @@ std::shared_ptr<const MemoryView> Data(int nodes) {
 
 StatusOr<std::string> Answer(const char* text, std::shared_ptr<const MemoryView> view, const QueryLimits& limits) {
   QR_ASSIGN_OR_RETURN(Query query, ParseQuery(text, {}));
-  QR_ASSIGN_OR_RETURN(auto running, StartQuery(std::move(query), std::move(view), ResultFormat::kTsv, limits));
-  std::string answer;
-  while (!running->done()) {
-    QR_ASSIGN_OR_RETURN(const std::string piece, running->NextPiece(64 << 10));
-    answer += piece;
-  }
-  return answer;
+  return WholeAnswer(StartQuery(std::move(query), std::move(view), ResultFormat::kTsv, limits));
 }
 
 std::vector<std::string> SortedLines(const std::string& text) {

@@ -15,6 +15,7 @@
 #include "sparql/parser/parser.h"
 #include "sparql/testing/memory_view.h"
 #include "sparql/testing/spill_disk.h"
+#include "sparql/testing/whole_answer.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -29,14 +30,10 @@ constexpr std::string_view kPrologue =
 std::string Answer(std::string_view text, const QueryLimits& limits = {}) {
   auto query = ParseQuery(StrCat(kPrologue, text), {});
   if (!query.ok()) return ToString(query.status());
-  auto running = StartQuery(*std::move(query), MemoryView::Of({}), ResultFormat::kCsv, limits);
-  if (!running.ok()) return ToString(running.status());
-  std::string csv;
-  while (!(*running)->done()) {
-    const auto piece = (*running)->NextPiece(1 << 16);
-    if (!piece.ok()) return ToString(piece.status());
-    csv += *piece;
-  }
+  const auto whole =
+      WholeAnswer(StartQuery(*std::move(query), MemoryView::Of({}), ResultFormat::kCsv, limits));
+  if (!whole.ok()) return ToString(whole.status());
+  std::string csv = *whole;
   std::erase(csv, '\r');
   csv.erase(0, csv.find('\n') + 1);
   if (!csv.empty()) csv.pop_back();

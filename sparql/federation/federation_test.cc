@@ -10,6 +10,7 @@
 #include "sparql/federation/documents.h"
 #include "sparql/parser/parser.h"
 #include "sparql/testing/memory_view.h"
+#include "sparql/testing/whole_answer.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -18,13 +19,7 @@ rdf::Term Iri(std::string_view name) { return rdf::Term::Iri(StrCat("http://e/",
 rdf::Quad Triple(std::string_view s, std::string_view p, std::string_view o) { return {Iri(s), Iri(p), Iri(o), {}}; }
 
 StatusOr<std::string> Run(Query query, std::shared_ptr<const store::ReadView> view, ResultFormat format) {
-  QR_ASSIGN_OR_RETURN(auto running, StartQuery(std::move(query), std::move(view), format, {}));
-  std::string answer;
-  while (!running->done()) {
-    QR_ASSIGN_OR_RETURN(const std::string piece, running->NextPiece(1000));
-    answer += piece;
-  }
-  return answer;
+  return WholeAnswer(StartQuery(std::move(query), std::move(view), format, {}), 1000);
 }
 
 // Endpoints in memory; each call is written down.

@@ -7,6 +7,7 @@
 #include "sparql/engine.h"
 #include "sparql/parser/parser.h"
 #include "sparql/testing/memory_view.h"
+#include "sparql/testing/whole_answer.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -26,16 +27,9 @@ std::string Answer(const std::string& text) {
   const rdf::Term s = rdf::Term::Iri("http://e/s"), p = rdf::Term::Iri("http://e/p");
   auto query = ParseQuery(text, {});
   if (!query.ok()) return ToString(query.status());
-  auto running =
-      StartQuery(*std::move(query), MemoryView::Of({{s, p, s, {}}}), ResultFormat::kCsv, {});
-  if (!running.ok()) return ToString(running.status());
-  std::string answer;
-  while (!(*running)->done()) {
-    const auto piece = (*running)->NextPiece(1000);
-    if (!piece.ok()) return ToString(piece.status());
-    answer += *piece;
-  }
-  return answer;
+  const auto answer = WholeAnswer(
+      StartQuery(*std::move(query), MemoryView::Of({{s, p, s, {}}}), ResultFormat::kCsv, {}), 1000);
+  return answer.ok() ? *answer : ToString(answer.status());
 }
 
 TEST(ChainTest, Sums) {

@@ -17,6 +17,7 @@
 #include "sparql/parser/parser.h"
 #include "sparql/testing/memory_shards.h"
 #include "sparql/testing/memory_view.h"
+#include "sparql/testing/whole_answer.h"
 #include "store/read/restricted_view.h"
 
 namespace quadraft::sparql {
@@ -67,16 +68,6 @@ class SearchTest : public testing::Test {
     return query;
   }
 
-  static StatusOr<std::string> Drain(StatusOr<std::unique_ptr<RunningQuery>> run) {
-    QR_RETURN_IF_ERROR(run.status());
-    std::string answer;
-    while (!(*run)->done()) {
-      QR_ASSIGN_OR_RETURN(const std::string piece, (*run)->NextPiece(1u << 16));
-      answer += piece;
-    }
-    return answer;
-  }
-
   // Returns the sorted rows without "urn:" and with a space between them, or the error.
   static std::string RowsOf(const StatusOr<std::string>& csv) {
     if (!csv.ok()) return ToString(csv.status());
@@ -92,10 +83,11 @@ class SearchTest : public testing::Test {
   // Asks one view and remote shards, with and without the fast paths, and expects one answer.
   std::string Ask(std::string_view text) {
     const auto view = MemoryView::Dense(quads_);
-    std::string rows = RowsOf(Drain(StartQuery(Parse(text), view, ResultFormat::kCsv, limits_)));
+    std::string rows =
+        RowsOf(WholeAnswer(StartQuery(Parse(text), view, ResultFormat::kCsv, limits_)));
     QueryLimits eager = limits_;
     eager.fast_paths.eager = true;
-    EXPECT_EQ(RowsOf(Drain(StartQuery(Parse(text), view, ResultFormat::kCsv, eager))), rows)
+    EXPECT_EQ(RowsOf(WholeAnswer(StartQuery(Parse(text), view, ResultFormat::kCsv, eager))), rows)
         << text;
     for (const QueryLimits& limits : {eager, limits_}) {
       shards_ = std::make_shared<MemoryShards>(quads_, ShardLayout{.local = 0});
@@ -107,8 +99,8 @@ class SearchTest : public testing::Test {
   }
 
   std::string Explain(std::string_view text) {
-    const auto plan =
-        Drain(StartExplain(Parse(text), MemoryView::Dense(quads_), ExplainForm::kText, limits_));
+    const auto plan = WholeAnswer(
+        StartExplain(Parse(text), MemoryView::Dense(quads_), ExplainForm::kText, limits_));
     return plan.value_or(ToString(plan.status()));
   }
 
@@ -304,8 +296,8 @@ TEST_F(SearchTest, PlanDoesNotShowHowManyHiddenLiteralsMatch) {
         MemoryView::Dense(quads_), auth::GraphRights({*auth::Grant::Parse("allow read default")}));
     QueryProgress progress;
     const auto plan =
-        Drain(StartExplain(Parse("SELECT * { (?s ?n) text:query (:label 'fox red') }"), view,
-                           ExplainForm::kText, {.progress = &progress}));
+        WholeAnswer(StartExplain(Parse("SELECT * { (?s ?n) text:query (:label 'fox red') }"), view,
+                                 ExplainForm::kText, {.progress = &progress}));
     return StrCat(plan.value(), progress.memory_bytes_peak.load());
   };
   EXPECT_EQ(plan_with("fox"), plan_with("dog"));
@@ -363,7 +355,8 @@ TEST_F(SearchTest, PredicateInHiddenGraphDoesNotStopSearches) {
   EXPECT_EQ(Ask(text), "");
   const auto view = store::Restrict(MemoryView::Dense(quads_),
                                     auth::GraphRights({*auth::Grant::Parse("allow read default")}));
-  EXPECT_EQ(RowsOf(Drain(StartQuery(Parse(text), view, ResultFormat::kCsv, limits_))), "story");
+  EXPECT_EQ(RowsOf(WholeAnswer(StartQuery(Parse(text), view, ResultFormat::kCsv, limits_))),
+            "story");
 }
 
 TEST_F(SearchTest, VariablePredicateNeverSearches) {
@@ -495,7 +488,8 @@ TEST_F(SearchTest, SkippedGeometryIsNotedUnlessItIsHidden) {
       "SELECT ?s { GRAPH ?g { ?s geo:asWKT ?w } "
       "FILTER geof:sfEquals(?w, 'POINT(2 1)'^^geo:wktLiteral) }";
   const auto ask = [&](std::shared_ptr<const store::ReadView> view) {
-    EXPECT_EQ(RowsOf(Drain(StartQuery(Parse(kQuery), view, ResultFormat::kCsv, limits_))), "i2");
+    EXPECT_EQ(RowsOf(WholeAnswer(StartQuery(Parse(kQuery), view, ResultFormat::kCsv, limits_))),
+              "i2");
   };
   std::string readable = "GRAPH :open {";
   for (int i = 0; i < 500; ++i)

@@ -12,6 +12,7 @@
 #include "sparql/testing/memory_view.h"
 #include "sparql/testing/spill_disk.h"
 #include "sparql/testing/w3c_data.h"
+#include "sparql/testing/whole_answer.h"
 #include "sparql/w3c/evaluate.h"
 #include "sparql/w3c/stored_data.h"
 
@@ -21,13 +22,7 @@ namespace {
 StatusOr<std::string> Answer(Query query, std::shared_ptr<const store::ReadView> view, ResultFormat format, QueryLimits limits) {
   limits.now = WallTime{1'700'000'000'000'000};
   limits.random_seed = 7;
-  QR_ASSIGN_OR_RETURN(auto running, StartQuery(std::move(query), std::move(view), format, limits));
-  std::string answer;
-  while (!running->done()) {
-    QR_ASSIGN_OR_RETURN(const std::string piece, running->NextPiece(1000));
-    answer += piece;
-  }
-  return answer;
+  return WholeAnswer(StartQuery(std::move(query), std::move(view), format, limits), 1000);
 }
 
 StatusOr<std::shared_ptr<const store::ReadView>> ViewOf(std::vector<rdf::Quad> data, const World& world) {

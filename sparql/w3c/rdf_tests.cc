@@ -10,6 +10,7 @@
 #include "sparql/entailment/regimes.h"
 #include "sparql/parser/parser.h"
 #include "sparql/testing/memory_view.h"
+#include "sparql/testing/whole_answer.h"
 #include "sparql/w3c/evaluate.h"
 #include "sparql/w3c/stored_data.h"
 
@@ -93,12 +94,7 @@ StatusOr<bool> Entails(const std::vector<rdf::Quad>& data, Query query, const En
   if (IsInconsistency(view.status())) return true;
   QR_RETURN_IF_ERROR(view.status());
   query.entailment = Entailment::kSimple;  // What follows is in the view.
-  QR_ASSIGN_OR_RETURN(auto running, StartQuery(std::move(query), *std::move(view), ResultFormat::kCsv, {}));
-  std::string answer;
-  while (!running->done()) {
-    QR_ASSIGN_OR_RETURN(const std::string piece, running->NextPiece(1000));
-    answer += piece;
-  }
+  QR_ASSIGN_OR_RETURN(const std::string answer, WholeAnswer(StartQuery(std::move(query), *std::move(view), ResultFormat::kCsv, {}), 1000));
   return answer.starts_with("true");
 }
 

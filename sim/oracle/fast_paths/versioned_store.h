@@ -12,6 +12,7 @@
 #include "core/base/check.h"
 #include "sparql/engine.h"
 #include "sparql/parser/parser.h"
+#include "sparql/testing/whole_answer.h"
 #include "store/index/union_view.h"
 #include "store/state/graph_state_testing.h"
 
@@ -64,15 +65,7 @@ class VersionedStore {
   uint64_t version_ = 0;
 };
 
-inline StatusOr<std::string> WholeAnswer(StatusOr<std::unique_ptr<sparql::RunningQuery>> running) {
-  QR_RETURN_IF_ERROR(running.status());
-  std::string text;
-  while (!(*running)->done()) {
-    QR_ASSIGN_OR_RETURN(const std::string piece, (*running)->NextPiece(1 << 16));
-    text += piece;
-  }
-  return text;
-}
+using sparql::WholeAnswer;
 
 inline StatusOr<std::string> AnswerOf(const std::string& query, const StoreView& view,
                                       const sparql::QueryLimits& limits,

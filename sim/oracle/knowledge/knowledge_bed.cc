@@ -9,6 +9,7 @@
 #include "sparql/results/json_reader.h"
 #include "sparql/testing/memory_view.h"
 #include "sparql/testing/w3c.h"
+#include "sparql/testing/whole_answer.h"
 #include "store/read/restricted_view.h"
 
 namespace quadraft::sim::oracle {
@@ -27,16 +28,6 @@ std::string_view CellOf(const std::optional<rdf::Term>& term) {
   if (!term) return "-";
   const std::string_view value = term->value;
   return value.starts_with(kExampleSpace) ? value.substr(kExampleSpace.size()) : value;
-}
-
-StatusOr<std::string> ReadAllPieces(const StatusOr<std::unique_ptr<sparql::RunningQuery>>& run) {
-  QR_RETURN_IF_ERROR(run.status());
-  std::string answer;
-  while (!(*run)->done()) {
-    QR_ASSIGN_OR_RETURN(const std::string piece, (*run)->NextPiece(1u << 16));
-    answer += piece;
-  }
-  return answer;
 }
 
 }  // namespace
@@ -79,7 +70,7 @@ StatusOr<std::string> KnowledgeBed::Answer(sparql::Query query, sparql::ResultFo
     options.pushes = true;
     return shards_->Answer(std::move(query), options, format);
   }
-  return ReadAllPieces(sparql::StartQuery(std::move(query), view_, format, limits_));
+  return sparql::WholeAnswer(sparql::StartQuery(std::move(query), view_, format, limits_));
 }
 
 StatusOr<sparql::Query> KnowledgeBed::Parse(std::string_view text) const {
@@ -91,7 +82,7 @@ StatusOr<sparql::Query> KnowledgeBed::Parse(std::string_view text) const {
 
 StatusOr<std::string> KnowledgeBed::Explain(std::string_view text) {
   QR_ASSIGN_OR_RETURN(sparql::Query query, Parse(text));
-  return ReadAllPieces(
+  return sparql::WholeAnswer(
       sparql::StartExplain(std::move(query), view_, sparql::ExplainForm::kText, limits_));
 }
 

@@ -15,6 +15,7 @@
 #include "sparql/parser/parser.h"
 #include "sparql/testing/memory_shards.h"
 #include "sparql/testing/memory_view.h"
+#include "sparql/testing/whole_answer.h"
 #include "sparql/update/overlay_view.h"
 #include "sparql/update/scan_recorder.h"
 #include "store/read/restricted_view.h"
@@ -41,14 +42,8 @@ class ChangedView : public store::ForwardingView {
 StatusOr<std::string> AnswerOver(const ViewPtr& view, std::string_view text,
                                  const sparql::QueryLimits& limits) {
   QR_ASSIGN_OR_RETURN(sparql::Query query, sparql::ParseQuery(text, {}));
-  QR_ASSIGN_OR_RETURN(const auto run, sparql::StartQuery(std::move(query), view,
-                                                         sparql::ResultFormat::kJson, limits));
-  std::string answer;
-  while (!run->done()) {
-    QR_ASSIGN_OR_RETURN(const std::string piece, run->NextPiece(1u << 16));
-    answer += piece;
-  }
-  return answer;
+  return sparql::WholeAnswer(
+      sparql::StartQuery(std::move(query), view, sparql::ResultFormat::kJson, limits));
 }
 
 // One dataset, as one kind of reader sees it.

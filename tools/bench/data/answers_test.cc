@@ -14,6 +14,7 @@
 #include "sparql/parser/parser.h"
 #include "sparql/results/json_reader.h"
 #include "sparql/testing/memory_view.h"
+#include "sparql/testing/whole_answer.h"
 #include "tools/bench/data/benchmarks.h"
 
 namespace quadraft::bench {
@@ -54,13 +55,8 @@ std::vector<rdf::Quad> Data(const Case& one) {
 
 StatusOr<Answer> AskEngine(sparql::Query query, std::shared_ptr<const store::ReadView> view) {
   const bool triples = query.form == sparql::QueryForm::kConstruct || query.form == sparql::QueryForm::kDescribe;
-  QR_ASSIGN_OR_RETURN(auto running, sparql::StartQuery(std::move(query), std::move(view),
-                                                       triples ? sparql::ResultFormat::kNTriples : sparql::ResultFormat::kJson, {}));
-  std::string text;
-  while (!running->done()) {
-    QR_ASSIGN_OR_RETURN(const std::string piece, running->NextPiece(1 << 16));
-    text += piece;
-  }
+  const auto format = triples ? sparql::ResultFormat::kNTriples : sparql::ResultFormat::kJson;
+  QR_ASSIGN_OR_RETURN(const std::string text, sparql::WholeAnswer(sparql::StartQuery(std::move(query), std::move(view), format, {})));
   if (triples) {
     rdf::Parsed parsed = rdf::Parse(text, rdf::Syntax::kNTriples, {});
     QR_RETURN_IF_ERROR(parsed.status);

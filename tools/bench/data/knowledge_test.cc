@@ -19,6 +19,7 @@
 #include "sparql/parser/parser.h"
 #include "sparql/results/json_reader.h"
 #include "sparql/testing/memory_view.h"
+#include "sparql/testing/whole_answer.h"
 #include "tools/bench/data/knowledge_shape.h"
 
 namespace quadraft::bench::knowledge {
@@ -119,13 +120,9 @@ std::string WithoutDates(std::string query) {
 StatusOr<oracle::Answer> AnswerWithoutDates(const std::string& text,
                                             std::shared_ptr<const store::ReadView> view) {
   QR_ASSIGN_OR_RETURN(sparql::Query query, sparql::ParseQuery(text, {}));
-  QR_ASSIGN_OR_RETURN(auto running, sparql::StartQuery(std::move(query), std::move(view),
-                                                       sparql::ResultFormat::kJson, {}));
-  std::string json;
-  while (!running->done()) {
-    QR_ASSIGN_OR_RETURN(const std::string piece, running->NextPiece(1 << 16));
-    json += piece;
-  }
+  QR_ASSIGN_OR_RETURN(const std::string json,
+                      sparql::WholeAnswer(sparql::StartQuery(std::move(query), std::move(view),
+                                                             sparql::ResultFormat::kJson, {})));
   QR_ASSIGN_OR_RETURN(sparql::JsonResults results, sparql::ReadJsonResults(json));
   for (oracle::Row& row : results.rows) {
     for (auto& term : row) {
