@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/mutant.h"
+#include "core/replica/codec.h"
 #include "core/replica/identity.h"
 #include "node/backup/portable_records.h"
 #include "node/cluster/cluster_metadata.h"
@@ -142,9 +143,25 @@ Status WriteOwnIdentity(Env& env, NodeId node, std::string_view path) {
                                 std::string(path), identity);
 }
 
+Status CheckBackupFormats(const txn::RecordTable& records) {
+  const uint32_t formats = RecordedFormats(records).value_or(0);
+  if (formats <= replica::kWireVersion) return OkStatus();
+  return FailedPrecondition("the backup's cluster was finalized with formats ", formats,
+                            ", and this program knows only ", replica::kWireVersion,
+                            "; run the command with a program that is as new as that cluster");
+}
+
+Status GuardBackupFormats(Disk& disk, const txn::RecordTable& records) {
+  QR_RETURN_IF_ERROR(CheckBackupFormats(records));
+  const uint32_t formats = RecordedFormats(records).value_or(0);
+  if (formats <= kFormatsWithDenseLayout) return OkStatus();
+  return Annotate(GuardFormats(disk, formats),
+                  "the folder cannot be guarded against older programs");
+}
+
 Status UseFinalizedFormats(Disk& disk, const txn::RecordTable& records, store::GraphState* state) {
+  QR_RETURN_IF_ERROR(GuardBackupFormats(disk, records));
   if (RecordedFormats(records).value_or(0) < kFormatsWithRunTables) return OkStatus();
-  QR_RETURN_IF_ERROR(GuardFormats(disk, kFormatsWithRunTables));
   state->AllowDatatypeFilter();
   state->AllowRunTables();
   return OkStatus();

@@ -35,8 +35,11 @@ Task<Status> Reshard(Env& env, ReshardOptions options, const store::GraphState& 
 // Returns FailedPrecondition if the folder holds a log or a state, which a restore must never write
 // into.
 Status CheckFolderIsUnused(Disk& disk);
-// If `records` say that their cluster was finalized with the formats of run tables, this guards the
-// folder against older programs, and lets the store of `state` write those formats.
+// Returns FailedPrecondition if the records of a backup name formats that this program lacks.
+Status CheckBackupFormats(const txn::RecordTable& records);
+// Does the same, and guards the folder against the programs that lack those formats.
+Status GuardBackupFormats(Disk& disk, const txn::RecordTable& records);
+// Does both, and lets the store of `state` write run tables if those formats have them.
 Status UseFinalizedFormats(Disk& disk, const txn::RecordTable& records, store::GraphState* state);
 // The index behind which the log of a restored cluster begins. A session's number is the index of
 // the entry that registered it, so this is at least the number of every restored session.

@@ -209,6 +209,7 @@ Status Restore::MakeOwn(const std::string& cluster) {
 
 StatusOr<Restored> Restore::Result() const {
   if (!whole_) return DataLoss("the backup has no whole state: it was not finished");
+  QR_RETURN_IF_ERROR(CheckBackupFormats(state().records()));
   return Restored{.index = state().applied_index(),
                   .quads = state().whole_content().quads,
                   .digest = state().whole_content().digest,
@@ -222,6 +223,8 @@ StatusOr<Restored> Restore::Result() const {
 
 Task<StatusOr<Restored>> Restore::Finish() {
   QR_CO_ASSIGN_OR_RETURN(const Restored restored, Result());
+  // An increment, the archived log or an erasure list may have raised the formats since Preview.
+  QR_CO_RETURN_IF_ERROR(GuardBackupFormats(env_.disk(), state().records()));
   QR_CO_RETURN_IF_ERROR(MakeOwn(restored.cluster));
   QR_CO_RETURN_IF_ERROR(BeginLogBehind(kGroup, &storage_->state(kGroup), &storage_->log()));
   QR_CO_RETURN_IF_ERROR(

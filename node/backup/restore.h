@@ -75,6 +75,7 @@ class Restore {
 
   // Takes any records of the first backup in advance, because its metadata follows its quads. If
   // they say that the cluster was finalized, the quads are stored in the formats that it allowed.
+  // Like Result and Finish, it returns FailedPrecondition if this program lacks those formats.
   Status Preview(const store::BackupRecord& record);
   // Returns DataLoss if the backup is damaged or records are missing before this one. Returns
   // FailedPrecondition if the archived log cannot tell what was committed at `until_unix_ms`.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <variant>
 
+#include "node/backup/reshard.h"
+
 namespace quadraft::node {
 
 RestoreBatches::RestoreBatches(std::vector<uint32_t> begins, size_t batch_bytes)
@@ -85,6 +87,7 @@ Status RestoreBatches::CompleteTables(const store::SnapshotEnd& end) {
   }
   if (sessions != end.sessions.count || records_.summary() != end.records)
     return DataLoss("backup: its sessions or records are not those that its end describes");
+  QR_RETURN_IF_ERROR(CheckBackupFormats(records_));
   std::vector<txn::RecordChange> records;
   for (const auto& [name, value] : records_.records()) records.push_back({name, value});
   tables.records = txn::EncodeRecordChanges(records);

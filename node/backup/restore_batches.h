@@ -52,7 +52,8 @@ class RestoreBatches {
 
   // Adds the quads of an encoded write set. Returns DataLoss if it is malformed.
   Status AddWrites(std::string_view writes);
-  // Returns DataLoss if the chunk is damaged.
+  // Returns DataLoss if the chunk is damaged, and FailedPrecondition at the end of a stream whose
+  // formats this program lacks.
   Status Add(std::string_view chunk);
   // Closes all open batches. Call it at the end of each stream, also of one that broke off.
   void EndStream();

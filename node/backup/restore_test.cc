@@ -8,8 +8,11 @@
 
 #include "core/env/read_file.h"
 #include "core/env/replace_file.h"
+#include "core/replica/codec.h"
 #include "node/backup/reshard.h"
+#include "node/backup/restore_batches.h"
 #include "node/recovery/quorum_loss_recovery.h"
+#include "node/shard/format_guard.h"
 #include "node/testing/sim_cluster.h"
 #include "sim/world/scratch_env.h"
 #include "store/backup/view_snapshot.h"
@@ -244,6 +247,45 @@ TEST(ReleasedRestoreTest, MiscountedSessionsAreAcceptedOnlyInARestoredFolder) {
   ASSERT_TRUE(storage.ok()) << ToString(storage.status());
   EXPECT_EQ((*storage)->state(kFirstShard).sessions().summary().count, 1u);
   EXPECT_TRUE((*storage)->state(kFirstShard).CheckConsistency().ok());
+}
+
+std::string BackupWithFormats(uint32_t formats) {
+  sim::ScratchEnv env(1);
+  const auto storage = OpenFolder(env, 1);
+  const raft::Entry entries[] = {
+      EntryAt(1, InsertAbout("urn:1")),
+      EntryAt(2, txn::EncodeRecordChanges({{"formats", StrCat(formats)}}))};
+  QR_CHECK(storage->state(kFirstShard).Apply(entries).ok());
+  return BackupRecordsOf(
+      **storage->state(kFirstShard).OpenBackup(replica::StateMachine::kUnknownBase));
+}
+
+TEST(RestoredFormatsTest, FolderIsGuardedWithoutAPreview) {
+  for (const uint32_t formats : {16u, replica::kWireVersion}) {
+    sim::ScratchEnv folder(2);
+    const auto restore = BeginRestore(folder);
+    ASSERT_EQ(AddRecords(*restore, BackupWithFormats(formats)), OkStatus());
+    ASSERT_EQ(RunInScratch(folder, restore->Finish()).status(), OkStatus());
+    EXPECT_EQ(CheckGuardedFormats(folder.disk(), formats), OkStatus());
+    EXPECT_TRUE(absl::IsFailedPrecondition(CheckGuardedFormats(folder.disk(), formats - 1)));
+  }
+}
+
+TEST(RestoredFormatsTest, BackupOfALaterProgramIsRefused) {
+  const std::string backup = BackupWithFormats(replica::kWireVersion + 1);
+  sim::ScratchEnv folder(2);
+  const auto restore = BeginRestore(folder);
+  RestoreBatches batches(std::vector<uint32_t>{0});
+  Status previewed, batched;
+  std::string_view in = backup;
+  for (store::BackupRecord record; *store::GetBackupRecord(&in, &record);) {
+    previewed.Update(restore->Preview(record));
+    if (record.kind == store::BackupRecordKind::kChunk) batched.Update(batches.Add(record.bytes));
+  }
+  EXPECT_TRUE(absl::IsFailedPrecondition(previewed)) << ToString(previewed);
+  EXPECT_TRUE(absl::IsFailedPrecondition(batched)) << ToString(batched);
+  ASSERT_EQ(AddRecords(*restore, backup), OkStatus());
+  EXPECT_TRUE(absl::IsFailedPrecondition(restore->Result().status()));
 }
 
 // The backup is at index 1. Entry N of the archived log inserts one quad.

@@ -7,6 +7,7 @@
 
 #include "core/rdf/internal_graph.h"
 #include "core/txn/write_set_builder.h"
+#include "node/backup/reshard.h"
 #include "node/txn/key_entries.h"
 
 namespace quadraft::node {
@@ -62,7 +63,7 @@ Status StreamedErasures::TakeTables(std::string_view chunk) {
     }
     if (tables_->sessions().summary().count == end->sessions.count &&
         tables_->records().summary() == end->records)
-      return OkStatus();
+      return CheckBackupFormats(tables_->records());
     return DataLoss("backup: its sessions or records are not those that its end describes");
   }
   const std::optional<store::SnapshotTableRows> rows = store::TableRowsOf(std::move(decoded));

@@ -44,7 +44,7 @@ class Restoration {
     }
     QR_CO_ASSIGN_OR_RETURN(store_, OpenRestoreSource(env_, request_));
     QR_CO_ASSIGN_OR_RETURN(restore_, node::Restore::Begin(folder_env_, request_.into));
-    co_await Preview();
+    QR_CO_RETURN_IF_ERROR(co_await Preview());
     Task<Status> read = plan_.links.empty() ? AddStatesAndLog() : AddLinks();
     QR_CO_RETURN_IF_ERROR(co_await std::move(read));
     if (request_.shows_progress) std::fputs("\r\x1b[K", stderr);
@@ -58,17 +58,26 @@ class Restoration {
   node::Restore& restore() { return *restore_; }
 
  private:
-  // A snapshot ends with the cluster's records, and an increment begins with them. An error only
-  // makes the restore slower, and is reported when the piece is read in its turn.
-  Task<void> Preview() {
+  // A snapshot ends with the cluster's records, and an increment begins with them. A missing or
+  // damaged piece is reported when it is read in its turn.
+  Task<Status> Preview() {
     const Backup& first = plan_.chain.front();
     const uint64_t piece = first.end->by_ranges ? first.end->first_piece : first.end->pieces - 1;
     const auto preview = [this](store::BackupRecord record) -> Task<Status> {
-      co_return restore_->Preview(record);
+      previewed_ = restore_->Preview(record);
+      co_return previewed_;
     };
     const auto never = [] { return false; };
     Task<Status> read = ReadPiece(*store_, PieceName(first.number, piece), piece, preview, never);
     (co_await std::move(read)).IgnoreError();
+    co_return absl::IsDataLoss(previewed_) ? OkStatus() : NamingFullDisk(previewed_);
+  }
+
+  Status NamingFullDisk(const Status& written) const {
+    if (written.ok() || RoomOn(folder_env_.disk()) != DiskRoom::kNone) return written;
+    return ResourceExhausted(
+        "the disk of the folder that receives the data is full; make room on it, or choose "
+        "another folder, and run the command again");
   }
 
   Task<Status> AddStatesAndLog() {
@@ -111,13 +120,7 @@ class Restoration {
   }
 
   Task<Status> AddRecord(std::string piece, store::BackupRecord record) {
-    const Status added = restore_->Add(record);
-    if (!added.ok() && RoomOn(folder_env_.disk()) == DiskRoom::kNone) {
-      co_return ResourceExhausted(
-          "the disk of the folder that receives the data is full; make room on it, or choose "
-          "another folder, and run the command again");
-    }
-    QR_CO_RETURN_IF_ERROR(Annotate(added, piece));
+    QR_CO_RETURN_IF_ERROR(NamingFullDisk(Annotate(restore_->Add(record), piece)));
     // The store has work of its own to do in between.
     co_await Sleep(env_.executor(), Duration(0));
     co_return OkStatus();
@@ -190,6 +193,8 @@ class Restoration {
   const RestorePlan& plan_;
   std::unique_ptr<BackupStore> store_;
   std::unique_ptr<node::Restore> restore_;
+  // The result of the last record that Preview has passed on.
+  Status previewed_;
   uint64_t pieces_done_ = 0, pieces_total_ = 0;
   const MonotonicTime begun_ = env_.clock().Now();
   MonotonicTime shown_;
