@@ -15,7 +15,12 @@ namespace quadraft::node {
 // `accept` is the request's: JSON for those who ask for it, else plain text. 429 and 503 say when to come again (Retry-After).
 http::Response ErrorResponse(const Status& status, std::string_view accept);
 
-// Answers with it; nothing may have been sent before.
+// Answers for a node that cannot serve yet: /livez with 200, and every other request with 503 and
+// `why`. /readyz names `check` as the check that failed.
+http::Response InterimResponse(const http::Request& request, std::string_view check,
+                               std::string_view why);
+
+// Answers with ErrorResponse; nothing may have been sent before.
 void RespondError(http::ResponseWriter& writer, const Status& status, std::string_view accept);
 
 // Adds a header Quadraft-Warning for each of the first warnings, and one that counts the others.

@@ -41,14 +41,7 @@ Task<ShardCount> Joining::LearnShards() {
 http::Response Joining::Answer(const http::Request& request) const {
   const std::string why = StrCat("node ", self_, " belongs to no cluster yet: it waits for ",
                                  "`quadraft member add ", self_, " HOST:PORT`");
-  const bool live = request.path == "/livez";
-  if (!live && request.path != "/readyz") {
-    return ErrorResponse(Unavailable("nothing was done: ", why),
-                         http::Find(request.headers, "accept"));
-  }
-  return {.status = live ? 200 : 503,
-          .headers = {{"content-type", "text/plain; charset=utf-8"}},
-          .body = live ? std::string("ok\n") : StrCat("[-]leader failed: ", why, "\n")};
+  return InterimResponse(request, "leader", why);
 }
 
 }  // namespace quadraft::node

@@ -122,14 +122,7 @@ void StorageConversion::Report() const {
 }
 
 http::Response StorageConversion::Answer(const http::Request& request) const {
-  const bool live = request.path == "/livez";
-  if (!live && request.path != "/readyz") {
-    return ErrorResponse(Unavailable("nothing was done: ", ProgressText()),
-                         http::Find(request.headers, "accept"));
-  }
-  return {.status = live ? 200 : 503,
-          .headers = {{"content-type", "text/plain; charset=utf-8"}},
-          .body = live ? std::string("ok\n") : StrCat("[-]serving failed: ", ProgressText(), "\n")};
+  return InterimResponse(request, "serving", ProgressText());
 }
 
 }  // namespace quadraft::node
