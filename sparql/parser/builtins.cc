@@ -74,9 +74,6 @@ constexpr std::array kBuiltIns = std::to_array<BuiltIn>({
 static_assert(std::is_sorted(kBuiltIns.begin(), kBuiltIns.end(),
                              [](const BuiltIn& a, const BuiltIn& b) { return a.name < b.name; }));
 
-constexpr std::array<std::string_view, 7> kAggregates = {"COUNT", "SUM",    "MIN",         "MAX",
-                                                         "AVG",   "SAMPLE", "GROUP_CONCAT"};
-
 struct AggregateSpelling {
   std::string_view written;
   std::string_view function;  // This is the name in the algebra.
@@ -134,8 +131,8 @@ const BuiltIn* FindBuiltIn(std::string_view upper_name) {
 bool IsAggregate(std::string_view upper_name) { return !AggregateOfKeyword(upper_name).empty(); }
 
 std::string_view AggregateOfKeyword(std::string_view upper_name) {
-  const auto it = std::find(kAggregates.begin(), kAggregates.end(), upper_name);
-  return it != kAggregates.end() ? *it : FunctionSpelled(kStatisticKeywords, upper_name);
+  const auto it = std::ranges::find(kStandardAggregates, upper_name);
+  return it != std::end(kStandardAggregates) ? *it : FunctionSpelled(kStatisticKeywords, upper_name);
 }
 
 std::string_view AggregateOfIri(std::string_view iri) {

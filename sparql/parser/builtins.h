@@ -8,6 +8,7 @@
 namespace quadraft::sparql {
 
 inline constexpr int kAnyNumber = 1 << 20;
+inline constexpr std::string_view kStandardAggregates[] = {"COUNT", "SUM", "MIN", "MAX", "AVG", "SAMPLE", "GROUP_CONCAT"};
 
 struct BuiltIn {
   std::string_view name;  // Upper case.

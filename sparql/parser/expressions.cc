@@ -10,8 +10,6 @@ namespace {
 constexpr std::string_view kExpected =
     "an expression: a variable, a literal, an IRI, a function call or '('";
 
-constexpr std::string_view kStandardAggregates[] = {"COUNT", "SUM", "MIN", "MAX", "AVG", "SAMPLE", "GROUP_CONCAT"};
-
 // Levels, loosest first; `kind` as in the algebra.
 constexpr int kOrLevel = 0, kAndLevel = 1, kRelationalLevel = 2, kAdditiveLevel = 3,
               kMultiplicativeLevel = 4;
