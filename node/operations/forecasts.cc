@@ -15,7 +15,6 @@ struct ForecastInput {
   capacity::UsageHistory history;
   capacity::Usage levels, limits;
   int64_t now_s = 0;
-  double update_share = 0;
 };
 
 std::optional<proto::ResourceUse> ResourceUseOf(const ForecastInput& input,
@@ -46,7 +45,6 @@ proto::NodeForecast ForecastOfNode(const ForecastInput& input) {
   out.set_samples(samples.size());
   if (!samples.empty()) out.set_span_s(samples.back().unix_s - samples.front().unix_s);
   out.set_requests_per_second(input.history.Peak(kRequests, input.now_s));
-  out.set_update_share(input.update_share);
   if (const auto use = ResourceUseOf(input, kDisk)) *out.mutable_disk() = *use;
   if (const auto use = ResourceUseOf(input, kMemory)) *out.mutable_memory() = *use;
   if (const auto use = ResourceUseOf(input, kProcessor)) *out.mutable_processor() = *use;
@@ -68,13 +66,13 @@ Forecasts::Forecasts(const OperationsContext& context, MemberCalls& calls, Local
 Task<MemberCalls::Reply> Forecasts::OwnForecast() const {
   const auto reply = std::make_shared<proto::OperationsReply>();
   ForecastInput input{history_.usage(), meter_.Levels(), meter_.Limits(), context_.UnixSeconds()};
-  const auto updates = static_cast<double>(context_.metrics.updates_total.value());
-  const auto queries = static_cast<double>(context_.metrics.queries_total.value());
-  if (updates > 0) input.update_share = updates / (updates + queries);
   Closure work = [reply, input = std::move(input)] {
     *reply->mutable_forecast() = ForecastOfNode(input);
   };
   co_await RunOffloaded(context_.env.executor(), std::move(work));
+  const auto updates = static_cast<double>(context_.metrics.updates_total.value());
+  const auto queries = static_cast<double>(context_.metrics.queries_total.value());
+  reply->mutable_forecast()->set_update_share(updates > 0 ? updates / (updates + queries) : 0);
   co_return std::move(*reply);
 }
 
