@@ -209,6 +209,23 @@ TEST_F(ClusterRestoreTest, AReplacedUserLosesItsTokens) {
   EXPECT_EQ(bed.Ask("DELETE", "/tokens/kept").status, 204);
 }
 
+TEST_F(ClusterRestoreTest, RestoredLoginsAreAcknowledgedOnlyAfterEveryLeaseOfOpenAccess) {
+  ElasticCluster fresh(2, {.nodes = 3, .shards = 1});
+  ASSERT_TRUE(fresh.WaitUntilSettled());
+  const std::vector<RestoreBatches::Batch> batches = BatchesFor(fresh);
+  ASSERT_EQ(Step(fresh, "begin"), 200);
+  for (const RestoreBatches::Batch& batch : batches)
+    ASSERT_EQ(Step(fresh, "quads", batch.writes), 204);
+  ASSERT_EQ(Step(fresh, "verify"), 204);
+  const std::string records = txn::EncodeRecordChanges(
+      {{"user/root", R"({"role": "admin"})"}, {"setting/auth", EncodeSettingValue({"required"})}});
+  const Duration begun = fresh.world().now();
+  ASSERT_EQ(Step(fresh, "finish", records), 204);
+  EXPECT_TRUE(fresh.world().now() - begun >= Shard::kOpenAccessLease);
+  for (const NodeId id : fresh.Running())
+    EXPECT_EQ(fresh.Update(id, "INSERT DATA { <urn:a> <urn:p> 1 }")->status, 401);
+}
+
 TEST_F(ClusterRestoreTest, RefusesDataAndAnotherBackupUntilCancelled) {
   ElasticCluster fresh(3, {.nodes = 3, .shards = 2});
   ASSERT_TRUE(fresh.WaitUntilSettled());

@@ -50,12 +50,10 @@ HttpAnswer ChangeSetting(const Call& call, std::optional<std::string_view> value
     co_return JsonTextResponse(DryRunOfSetting(change, node.settings, node.shards).Json());
   std::vector<txn::RecordChange> changes(1, change);
   QR_CO_RETURN_IF_ERROR(co_await node.metadata.Change(std::move(changes), call.Deadline()));
-  // Other nodes may serve requests without a login under the old value until their leases end. A
-  // tenth more allows for the drift of this node's clock.
+  // Other nodes may serve requests without a login under the old value until their leases end.
   const bool changes_answers = (name == "auth" && node.access.required()) || name == "entailment" ||
                                name == "union-default-graph" || name == "union-in-updates";
-  const std::optional<Duration> lease = node.shards.open_access_lease();
-  if (changes_answers && lease) co_await Sleep(node.env.executor(), *lease * 11 / 10);
+  if (changes_answers) co_await node.shards.OutlastOpenAccessLease();
   co_return co_await ListSettings(call);
 }
 

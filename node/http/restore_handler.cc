@@ -124,8 +124,13 @@ HttpAnswer TakeRestoreStep(const Call& call) {
   if (step == "verify") co_return NoContent(co_await restore.Verify(content));
   if (step == "sessions")
     co_return NoContent(co_await restore.ImportSessions(content, std::move(call.request.body)));
-  if (step == "finish")
-    co_return NoContent(co_await restore.Finish(content, std::move(call.request.body)));
+  if (step == "finish") {
+    const Status finished = co_await restore.Finish(content, std::move(call.request.body));
+    // The backup's settings may have turned logins on, here or in an earlier copy of this request.
+    if (finished.ok() && call.node.access.required())
+      co_await call.Get<Front>().shards.OutlastOpenAccessLease();
+    co_return NoContent(finished);
+  }
   co_return InvalidArgument("step: \"", step,
                             "\" is none of begin, quads, verify, sessions and finish");
 }

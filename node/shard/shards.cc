@@ -230,6 +230,12 @@ bool Shards::LacksRoomForDirectory() const {
   return elastic() && IsExhausted(SpaceOn(system_->env().disk()).value_or(DiskSpace()));
 }
 
+// A tenth more allows for the drift of this node's clock.
+Task<void> Shards::OutlastOpenAccessLease() const {
+  if (const std::optional<Duration> lease = open_access_lease())
+    co_await Sleep(system_->env().executor(), *lease * 11 / 10);
+}
+
 Status Shards::CheckServesData() const {
   return elastic() ? CheckNotRestoring(system_->state().records()) : OkStatus();
 }

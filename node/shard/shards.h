@@ -169,6 +169,8 @@ class Shards {
   std::optional<Duration> open_access_lease() const {
     return stamped() ? std::optional(Shard::kOpenAccessLease) : std::nullopt;
   }
+  // Waits until no node can still serve a request by records that were replaced before the call.
+  Task<void> OutlastOpenAccessLease() const;
 
   size_t size() const { return parts_.size(); }
   bool several() const { return parts_.size() > 1; }
