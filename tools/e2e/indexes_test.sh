@@ -51,6 +51,7 @@ index_says 0 "agrees with the data" verify texts
 index_says 1 "there is no index none" verify none
 if [ -z "${elastic:-}" ]; then
   index_says 0 "only an elastic cluster builds" create keys --key --predicate ex:id
+  expect "the share of an unused index" "$(index list | awk '$1 == "keys" { print $3 }')" "-"
   index_says 1 "nothing was compared: a classic cluster" verify keys
   index_says 0 "Dropped" drop keys
 fi

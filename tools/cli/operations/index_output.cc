@@ -14,7 +14,8 @@ namespace {
 
 std::string IndexPercentText(const nlohmann::json& object) {
   const double progress = std::min(RealAt(object, "progress", -1), 1.0);
-  return progress < 0 ? "-" : StrCat(static_cast<int>(progress * 100), " %");
+  return progress < 0 || object.contains("unused") ? "-"
+                                                   : StrCat(static_cast<int>(progress * 100), " %");
 }
 
 std::string IndexPredicatesText(const nlohmann::json& index) {

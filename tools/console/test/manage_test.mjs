@@ -104,10 +104,17 @@ test("an index is created, built and dropped", async () => {
   await page.goto(`${at}#/manage?part=indexes`);
   const values = { Name: "embeddings", Kind: "vector", Predicates: "urn:test:embedding", Dimensions: "3", Metric: "dot" };
   await act({ title: "Create an index", values, previews: "in the background", says: "The index embeddings was created." });
-  await rowOf("Search indexes", "3 dimensions, dot").getByText("100 %").waitFor();
+  await rowOf("Indexes", "3 dimensions, dot").getByText("100 %").waitFor();
   assert.deepEqual((await named("/indexes", "embeddings")).predicates, [values.Predicates]);
   await act({ title: "Drop the index embeddings", previews: "No quad is deleted.", verb: "Drop", says: "was dropped" });
   await page.getByText("There is no index").waitFor();
+
+  // This is the answer of a classic cluster.
+  await page.route(/\/indexes$/, (route) => route.fulfill({ json: [{ name: "titles", kind: "key", predicates: ["urn:test:title"], progress: 1, unused: true }] }));
+  const unused = rowOf("Indexes", "unused in a classic cluster");
+  await unused.waitFor();
+  assert.equal(await unused.getByText("%").count(), 0);
+  await page.unroute(/\/indexes$/);
 });
 
 test("settings and prefixes are changed, and the audit log names the user", async () => {

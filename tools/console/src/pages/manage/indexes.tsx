@@ -1,4 +1,4 @@
-// Lists the search indexes with their progress and size, and creates and drops them.
+// Lists the search and key indexes with their progress and size, and creates and drops them.
 import { useState } from "preact/hooks";
 import { dryRun } from "../../api/dry_run";
 import { send } from "../../api/http";
@@ -90,8 +90,9 @@ function optionsOf(index: api.Index): string {
   return index.relations ? "computes relations" : "";
 }
 
-function Progress({ index: { name, progress, nodes = [], unknown = [] } }: { index: api.Index }) {
-  if (progress === undefined) return <>—</>;
+function Progress({ index: { name, progress, unused, nodes = [], unknown = [] } }: { index: api.Index }) {
+  // An unused index has the progress 1, so that no client waits for it.
+  if (progress === undefined || unused) return <>—</>;
   return (
     <div class="about">
       {progress < 1 && <progress value={progress} aria-label={`Progress of ${name}`} />} {Math.floor(progress * 100)} %
@@ -108,9 +109,9 @@ export function Indexes() {
   if (!indexes) return <Waiting />;
   return (
     <section aria-labelledby="indexes">
-      <div class="row"><h2 id="indexes">Search indexes</h2><ActionButton needs="admin" action={create} /></div>
+      <div class="row"><h2 id="indexes">Indexes</h2><ActionButton needs="admin" action={create} /></div>
       {indexes.length === 0 ? <p class="soft">There is no index, so searches by words, places and vectors scan the data.</p> : (
-        <Table label="Search indexes" columns={columns}>
+        <Table label="Indexes" columns={columns}>
           {indexes.map((index) => (
             <Row key={index.name}>
               <Cell title="Name" wide><strong class="breaks">{index.name}</strong></Cell>
