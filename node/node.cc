@@ -1,6 +1,7 @@
 #include "node/node.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "core/base/default_shards.h"
@@ -106,13 +107,12 @@ http::Response AnswerWithoutKey(const http::Request& request) {
   return ErrorResponse(Unavailable("nothing was done: ", why), http::Find(request.headers, "accept"));
 }
 
-Task<Status> PrepareMemberChange(Newcomers& newcomers, Keys& keys, const replica::ReplicaHost& replicas, Shard& system, Clock& clock,
-                                 const MembersRequest& request) {
+Task<Status> PrepareMemberChange(Newcomers& newcomers, Keys& keys, const replica::ReplicaHost& replicas,
+                                 std::function<void(NodeId)> record_departure, const MembersRequest& request) {
   QR_CO_RETURN_IF_ERROR(co_await newcomers.Check(request));
   QR_CO_RETURN_IF_ERROR(co_await keys.CheckNewMembers(request.added));
   for (const auto& [kind, node] : request.change.changes) {
-    if (kind == raft::ChangeKind::kRemove && replicas.raft(kSystemGroup).configuration().IsMember(node))
-      ProposeDeparture(system, node, clock.WallNow());
+    if (kind == raft::ChangeKind::kRemove && replicas.raft(kSystemGroup).configuration().IsMember(node)) record_departure(node);
   }
   co_return OkStatus();
 }
@@ -397,7 +397,8 @@ void Node::MakeServices() {
   members_ = std::make_unique<Members>(env_, options_.id, kSystemGroup, *replicas_, same_members_.get(), options_.peer_address);
   newcomers_ = std::make_unique<Newcomers>(env_, options_.id, options_.replica.wire_version, *replicas_, *identity_, *rpc_, tasks_);
   members_->CheckWith([this](const MembersRequest& request) {
-    return PrepareMemberChange(*newcomers_, services_.Get<Keys>(), *replicas_, shards_->system(), env_.clock(), request);
+    const auto record_departure = [this](NodeId node) { tasks_.Spawn(RecordDeparture(env_, shards_->system(), *metadata_, node)); };
+    return PrepareMemberChange(*newcomers_, services_.Get<Keys>(), *replicas_, record_departure, request);
   });
   placement_->TakeOver(*members_);
 }

@@ -7,7 +7,11 @@
 #include <optional>
 #include <string_view>
 
+#include "absl/functional/any_invocable.h"
+#include "core/base/task.h"
+#include "core/env/env.h"
 #include "core/env/time.h"
+#include "node/cluster/cluster_metadata.h"
 #include "node/shard/shard.h"
 
 namespace quadraft::node {
@@ -22,8 +26,15 @@ std::optional<txn::RecordChange> DepartureOf(const txn::RecordTable& records, No
                                              WallTime now);
 
 // The leader calls this in the turn in which it proposes the removal, so that the record comes
-// first in the log. The record of a node that remains a member has no effect.
-void ProposeDeparture(Shard& system, NodeId node, WallTime now);
+// first in the log. The record of a node that remains a member has no effect. `done` gets the
+// outcome, and may be null.
+void ProposeDeparture(Shard& system, NodeId node, WallTime now,
+                      absl::AnyInvocable<void(Status)> done = nullptr);
+
+// Calls ProposeDeparture before it first suspends. If that fails, it retries for kDepartureAgeMax,
+// and then logs a warning. The removal must not wait for this, because it may be what restores the
+// quorum.
+Task<void> RecordDeparture(Env& env, Shard& system, ClusterMetadata& metadata, NodeId node);
 
 }  // namespace quadraft::node
 

@@ -8,6 +8,7 @@
 #include "node/testing/compliance_bed.h"
 #include "node/testing/elastic_cluster.h"
 #include "node/testing/feed_clients.h"
+#include "node/testing/variants.h"
 
 namespace quadraft::node {
 namespace {
@@ -163,6 +164,33 @@ TEST(AuditReportsTest, NamesALeaderThatRemovedItself) {
           .value();
   const std::string gaps = ComplianceBed::GapsIn(nlohmann::json::parse(report.body));
   EXPECT_NE(gaps.find(StrCat(leader, ": it has left the cluster")), gaps.npos) << gaps;
+}
+
+TEST_IN(kOneShardVariant, AuditDeparturesTest, NamesANodeWhoseDepartureWasFirstRefused) {
+  SimCluster cluster(/*seed=*/1);
+  ASSERT_TRUE(cluster.WaitForLeader());
+  cluster.world().RunFor(seconds(2));
+  const NodeId leader = *cluster.node(NodeId{1})->shards().system().leader();
+  const NodeId leaving{leader.value() % 3 + 1};
+  Shard& system = cluster.node(leader)->shards().system();
+  const auto& raft = cluster.node(leader)->replicas().raft(kSystemGroup);
+  system.RefuseProposals(true);
+  StatusOr<http::Response> removed = Unavailable("no answer");
+  cluster.Send(leader, {.method = "POST", .path = "/members", .query = StrCat("remove=", leaving)},
+               [&](StatusOr<http::Response> response) { removed = std::move(response); });
+  ASSERT_TRUE(cluster.world().RunUntilTrue([&] { return !raft.configuration().IsMember(leaving); },
+                                           seconds(10)));
+  system.RefuseProposals(false);
+  cluster.world().RunFor(seconds(30));
+  ASSERT_TRUE(removed.ok());
+  ASSERT_EQ(removed->status, 200) << removed->body;
+  const http::Response report =
+      cluster
+          .Call(leader,
+                {.method = "GET", .path = "/audit/report", .query = "graph=urn:a&since=1970-01-02"})
+          .value();
+  const std::string gaps = ComplianceBed::GapsIn(nlohmann::json::parse(report.body));
+  EXPECT_TRUE(gaps.contains(StrCat(leaving, ": it has left the cluster"))) << gaps;
 }
 
 TEST(AuditReportsTest, AnAlteredLogIsAGapAndRaisesItsGauge) {
