@@ -55,6 +55,17 @@ test("the page shows keys, erasures and expiring graphs, and ends a login", asyn
   await page.setViewportSize({ width: 360, height: 740 });
   assert.equal(await page.evaluate(() => document.getElementById("main").scrollWidth), 360);
 
+  // The other states need a recovery, a restore and a second cluster.
+  const expiry = { number: 2, kind: "expiry", dataset: "books", hash: "00", time: "2027-01-01T00:00:00Z", quads: 0, done: false, nodes_done: true, unconfirmed: ["/old"], holding: [] };
+  const places = [{ name: "/old", foreign: true, unconfirmed: 1, holds: 0 }];
+  const sites = [{ graph: "urn:log", url: "http://hub", unconfirmed: 1 }];
+  await page.route(/\/erasures$/, (route) => route.fulfill({ json: { count: 1, lost: 1, unfinished: 1, on_nodes: 0, erasures: [expiry], places, sites } }));
+  await rowOf(page, "Erasures", "expiry in books").getByText("whole graph").waitFor();
+  await rowOf(page, "Erasures", "with --foreign for /old").waitFor();
+  await page.getByText("A recovery has lost 1 of the entries.").waitFor();
+  await page.getByText("http://hub has not confirmed 1 of the erasures of urn:log.").waitFor();
+  await page.unroute(/\/erasures$/);
+
   await page.getByRole("button", { name: /^End the login of rita/ }).click();
   await page.getByRole("dialog").getByRole("button", { name: "End" }).click();
   await page.getByText("The login of rita has ended.").waitFor();

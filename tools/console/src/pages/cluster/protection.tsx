@@ -54,27 +54,47 @@ function encryption(keys: api.Keys) {
 
 const erasureColumns = [{ title: "Erasure" }, { title: "Kind" }, { title: "Time" }, { title: "Quads", number: true }, { title: "State" }];
 
-function erasureState({ nodes_done: nodesDone, unconfirmed, holding }: api.Erasure) {
+function erasureState({ nodes_done: nodesDone, unconfirmed, holding }: api.Erasure, places: api.BackupPlace[]) {
+  const foreignAmong = (names: string[]) => places.filter(({ name, foreign }) => foreign && names.includes(name)).map(({ name }) => name).join(" and ");
   if (!nodesDone) return <>The nodes still have traces. Run <code>quadraft compact --erase</code>.</>;
-  if (unconfirmed.length > 0) return <>A restore from {unconfirmed.join(" or ")} would bring the data back. Run <code>quadraft backup confirm</code> there.</>;
-  if (holding.length > 0) return <>Older backups in {holding.join(" and ")} hold the text. <code>quadraft backup expire --erased</code> deletes them.</>;
-  return "Done";
+  if (unconfirmed.length > 0) {
+    const foreign = foreignAmong(unconfirmed);
+    return <>A restore from {unconfirmed.join(" or ")} would bring the data back. Run <code>quadraft backup confirm</code> there{foreign && <>, with <code>--foreign</code> for {foreign}</>}.</>;
+  }
+  if (holding.length === 0) return "Done";
+  const foreign = foreignAmong(holding);
+  if (foreign) return <>An earlier cluster's backups in {foreign} hold the text. Delete them, and run <code>quadraft erase forget</code>.</>;
+  return <>Older backups in {holding.join(" and ")} hold the text. <code>quadraft backup expire --erased</code> deletes them.</>;
 }
 
-function erasures({ count: all, unfinished, erasures: listed }: api.Erasures) {
+// An erasure does not count the quads of a graph that it drops.
+const erasedQuads = ({ kind, quads }: api.Erasure): string => (kind === "subject" ? count(quads) : "whole graph");
+
+function SiteNotice({ site: { graph, dataset, url, site, unconfirmed } }: { site: api.UnconfirmedSite }) {
+  return (
+    <p class="attention breaks">
+      {url ?? `Site ${site}`} has not confirmed {count(unconfirmed)} of the erasures of {graph}{dataset && ` in the dataset ${dataset}`}.{" "}
+      {url ? <>Run <code>quadraft merge sync</code>.</> : <>Let it sync, or run <code>quadraft merge leave --visitor</code> if it no longer exists.</>}
+    </p>
+  );
+}
+
+function erasures({ count: all, lost, unfinished, erasures: listed, places, sites = [] }: api.Erasures) {
   if (all === 0) return <p class="soft">Nothing has been erased with <code>quadraft erase</code>.</p>;
   const sorted = [...listed].sort((a, b) => Number(a.done) - Number(b.done) || b.number - a.number);
   return (
     <>
       {unfinished > 0 && <p class="attention">{count(unfinished)} of {count(all)} {unfinished === 1 ? "is" : "are"} unfinished.</p>}
+      {lost > 0 && <p class="attention">A recovery has lost {count(lost)} of the entries. The audit log has their hashes. Erase those IRIs again, unless the list has them under new numbers.</p>}
+      {sites.map((site, i) => <SiteNotice key={i} site={site} />)}
       <Table label="Erasures" columns={erasureColumns}>
         {sorted.map((one) => (
           <Row key={one.number} marked={!one.done}>
             <Cell title="Erasure">{one.number}</Cell>
-            <Cell title="Kind">{one.kind}</Cell>
+            <Cell title="Kind"><span class="breaks">{one.kind}{one.dataset && ` in ${one.dataset}`}{one.from_peer && ", from another site"}</span></Cell>
             <Cell title="Time">{moment(one.time)}</Cell>
-            <Cell title="Quads" number>{count(one.quads)}</Cell>
-            <Cell title="State" wide><span class="breaks">{erasureState(one)}</span></Cell>
+            <Cell title="Quads" number>{erasedQuads(one)}</Cell>
+            <Cell title="State" wide><span class="breaks">{erasureState(one, places)}</span></Cell>
           </Row>
         ))}
       </Table>
