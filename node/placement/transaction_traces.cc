@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "core/rdf/dataset_state.h"
 #include "core/rdf/syntax.h"
 #include "core/txn/clear.h"
 #include "core/txn/session.h"
@@ -51,6 +52,15 @@ std::string NameOfResource(const rdf::Term& term) {
   std::string name;
   rdf::AppendNTerm(&name, term);
   return name;
+}
+
+// No query shows an internal quad, and its subject could be mistaken for one of the user's. The
+// feature is named instead, without the rest of its graph's name, which is of no use to an operator.
+std::string NameOfChanged(const rdf::Quad& quad) {
+  if (!rdf::IsInternalGraph(quad.graph)) return NameOfResource(quad.subject);
+  if (IsGraphOfKeyBuild(quad.graph)) return "KEY-INDEX";
+  const std::string_view name = rdf::SplitInternalGraph(quad.graph).name;
+  return StrCat("INTERNAL(", name.substr(0, name.find_first_of("/@")), ")");
 }
 
 // The subjects that an update removes by emptying graphs are not in the log.
@@ -173,9 +183,7 @@ void AddSubjectsOf(const txn::Prepare& prepare, std::vector<std::string>* subjec
   for (const auto* quads : {&writes.deletes, &writes.inserts}) {
     for (const rdf::Quad& quad : *quads) {
       if (subjects->size() == kTraceSubjectsMax) return;
-      // No query or export shows the subjects of an index's entries.
-      AddSubject(IsGraphOfKeyBuild(quad.graph) ? "KEY-INDEX" : NameOfResource(quad.subject),
-                 subjects);
+      AddSubject(NameOfChanged(quad), subjects);
     }
   }
   if (!prepare.writes.empty() || prepare.session.empty()) return;

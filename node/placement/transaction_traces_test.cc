@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "core/rdf/internal_graph.h"
 #include "core/txn/clear.h"
 #include "core/txn/session.h"
 #include "core/txn/transaction_table.h"
@@ -127,6 +128,9 @@ TEST_F(TransactionTracesTest, EmptiedGraphsAndSessionsAreNamedBesideSubjects) {
   const rdf::Quad entry{rdf::Term::Blank("k1"), graph, graph, GraphOfKeyBuild("1")};
   EXPECT_EQ(named_by({.writes = txn::EncodeWriteSet({.inserts = {entry, KeyFence()}})}),
             Names{"KEY-INDEX"});
+  const rdf::Quad progress{subject, graph, graph, rdf::InternalGraph("batched")};
+  EXPECT_EQ(named_by({.writes = txn::EncodeWriteSet({.inserts = {progress}})}),
+            Names{"INTERNAL(batched)"});
   const std::string session = txn::EncodeSessionCommand(
       {.kind = txn::SessionCommand::Kind::kUpdate, .session = {LogIndex(17), 1}, .sequence = 4});
   EXPECT_EQ(named_by({.session = session}), Names{"SESSION(17-0000000000000001,4)"});
