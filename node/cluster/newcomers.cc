@@ -17,6 +17,10 @@ namespace {
 
 constexpr std::string_view kEmptyFolderAdvice =
     "check the address, or start the node with --join and an empty folder";
+// A refused connection does not tell another cluster from a new node with a mistyped name.
+constexpr std::string_view kRefusedPeerAdvice =
+    "that node's log says what differs; check the address, and that the node has this number and "
+    "this cluster's --cluster-name, or else start it with --join and an empty folder";
 
 // What the leader tells a node about its cluster.
 struct JoinQuestion {
@@ -162,7 +166,7 @@ Task<Status> Newcomers::Ask(NodeId node, std::string address, bool added) {
   if (absl::IsUnimplemented(verdict) && added) verdict = co_await AskOlderProgram(node);
   if (absl::IsDeadlineExceeded(verdict)) {
     const Status refusal = network.CheckPeer(node);
-    verdict = Status(refusal.code(), Absl(StrCat(Message(refusal), "; ", kEmptyFolderAdvice)));
+    verdict = Status(refusal.code(), Absl(StrCat(Message(refusal), "; ", kRefusedPeerAdvice)));
   }
   if (!absl::IsFailedPrecondition(verdict)) co_return OkStatus();
   if (!before.empty()) network.SetAddress(node, before);

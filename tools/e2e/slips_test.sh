@@ -40,6 +40,13 @@ grep -q "node 7 at $(peer 7) cannot be a member: it belongs to another cluster" 
 if "$quadraft" member add 6 "$(peer 2)" -e "$all" >"$folder/said" 2>&1; then fail "a member's address was added again"; fi
 insert "$(url 7)" 1001
 
+# This node is new, and only its name for the cluster is wrong.
+start_node 6 --cluster-name mistyped
+eventually curl -s -o /dev/null "$(url 6)/readyz"
+if "$quadraft" member add 6 "$(peer 6)" -e "$all" >"$folder/said" 2>&1; then fail "a node with another cluster name was added"; fi
+grep -q "this cluster's --cluster-name" "$folder/said" || fail "$(cat "$folder/said")"
+stop_node 6 KILL
+
 # Nothing answers at that address while the node is added.
 stop_node 7
 "$quadraft" member add 7 "$(peer 7)" -e "$all" >/dev/null
