@@ -264,6 +264,19 @@ TEST_F(HealthTest, LeaderThatCannotCommitDoesNotKeepTheClusterAvailable) {
   EXPECT_EQ(Health().at("state"), "well");
 }
 
+TEST_F(HealthTest, LostShardIsForgottenTogetherWithTheSummary) {
+  Found({.nodes = 3, .shards = 1, .replicas = 2});
+  const placement::ShardRow row = cluster_->directory().shards.front();
+  cluster_->process(row.voters.front()).Crash();
+  Pass(seconds(12));
+  const NodeId next = cluster_->follower();
+  const Shards& shards = cluster_->node(next)->shards();
+  ASSERT_FALSE(shards.CheckMajority(row.id).ok());
+  cluster_->ElectBesideFullDisks(next);
+  Pass(seconds(20));
+  EXPECT_EQ(shards.CheckMajority(row.id), OkStatus());
+}
+
 TEST_F(HealthTest, FullDiskIsNamedAndItsFollowerIsReadyOnlyWhileItHasItsReserve) {
   for (const uint32_t replicas : {0, 3}) {
     Found({.nodes = 3, .shards = 1, .replicas = replicas});

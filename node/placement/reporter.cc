@@ -195,10 +195,7 @@ Task<void> PlacementReporter::Run() {
       if (!std::exchange(was_elastic, elastic) && elastic) WarnOfOtherReplicas();
       const Status sent = co_await Send();
       if (sent.ok()) answered = context_.Now();
-      if (context_.Now() > answered + kSummaryKeptIntervals * interval) {
-        summary_ = {};
-        context_.shards.SetWithoutMajority({});
-      }
+      if (context_.Now() > answered + kSummaryKeptIntervals * interval) ForgetSummary();
       if (context_.Now() > std::max(answered, doubted) + kDoubtIntervals * interval &&
           !context_.shards.has_left()) {
         doubted = context_.Now();
@@ -238,7 +235,7 @@ Task<Status> PlacementReporter::Send() {
     // A new leader has not planned yet, so the last summary is the better one. A leader that cannot
     // commit never plans, and the cluster must not look well for that reason.
     if (context_.Now() > summarized_ + kUnplannedIntervalsMax * context_.options.report_interval)
-      summary_ = {};
+      ForgetSummary();
     co_return OkStatus();
   }
   summarized_ = context_.Now();
@@ -262,6 +259,11 @@ Task<Status> PlacementReporter::Send() {
                      .under_replicated_count = totals.under_replicated_shards()};
   context_.shards.SetWithoutMajority({summary_.health.lost.begin(), summary_.health.lost.end()});
   co_return OkStatus();
+}
+
+void PlacementReporter::ForgetSummary() {
+  summary_ = {};
+  context_.shards.SetWithoutMajority({});
 }
 
 // A node that was removed while it was down, or whose last leader has gone, hears from no leader.

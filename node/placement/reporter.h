@@ -60,6 +60,8 @@ class PlacementReporter {
   Task<Status> Send();
   Task<void> AskWhetherMember();
   void NoteMembership(bool member);
+  // This also ends the refusal of requests for the shards that the summary called lost.
+  void ForgetSummary();
   Duration NextInterval() const;
   void WarnOfOtherReplicas() const;
   StatusOr<std::string> Receive(NodeId from, std::string_view request);
