@@ -206,6 +206,8 @@ int64_t TlsContext::authorities_end() const {
   return end;
 }
 
+std::string StampOfTlsFile(const std::string& path) { return StampsOf({path}); }
+
 std::string ExplainTls(const SSL* ssl) {
   const long verdict = SSL_get_verify_result(ssl);
   std::string text = LastReason();

@@ -119,6 +119,9 @@ class TlsContext {
   mutable TlsHandshakes handshakes_;
 };
 
+// Returns a text that differs once the file has changed so that a context would read it again.
+std::string StampOfTlsFile(const std::string& path);
+
 // Why the last call on `ssl` failed, and what was wrong with the other's certificate. Empties the thread's queue of errors.
 std::string ExplainTls(const SSL* ssl);
 

@@ -11,7 +11,7 @@ plan_cluster 3
 old=$(new_secret) new=$(new_secret) third=$(new_secret)
 
 hold() { write_private "$folder/secret$1" "${@:2}"; } # NODE SECRET...
-reload() { hold "$@" && "$quadraft" config reload -e "$(url "$1")" >/dev/null; }
+reload() { hold "$@" && [[ $("$quadraft" config reload -e "$(url "$1")") == $'changed: peer-secret\n'* ]]; }
 ask() { "$quadraft" query -e "$(url "$1")" -o csv "${@:2}"; }
 
 hold 9 "$old"

@@ -57,7 +57,10 @@ reload_fails "n1.crt is not a certificate"
 for part in crt key; do cp "$certs/n2.$part" "$certs/n1.$part"; done
 reload_fails "not for node:1"
 cp "$folder"/n1.{crt,key} "$certs"
-"$quadraft" config reload -e "$(url 1)" >/dev/null || fail "the node's own certificate is refused"
+said=$("$quadraft" config reload -e "$(url 1)") || fail "the node's own certificate is refused"
+[[ $said == changed:*tls-cert*tls-key* ]] || fail "the reload does not name the new files: $said"
+said=$("$quadraft" config reload -e "$(url 1)") || fail "a further reload"
+[[ $said == $'changed: nothing\n'* ]] || fail "a further reload names changes: $said"
 
 # Another machine gets its certificate for an invitation, which is good once, and can talk to the others with it.
 "$quadraft" cert invite "$certs" n5 127.0.0.1 node:5 --at "$invitations" >"$folder/invitation" 2>"$folder/invite.log" &

@@ -6,6 +6,7 @@
 
 #include <csignal>
 #include <filesystem>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "core/settings/usable.h"
 #include "net/env/file_disk.h"
 #include "net/http/percent.h"
+#include "net/tls/context.h"
 #include "node/api/responses.h"
 #include "node/base/errors.h"
 #include "node/cluster/runtime_settings.h"
@@ -88,6 +90,17 @@ std::string FolderOfLoadNotes(const std::string& data) {
   return access(shared.c_str(), W_OK) == 0 ? shared + "/blank-nodes" : data + "/load-notes";
 }
 
+// Returns the stamp of the file of each setting that EpollEnv::ReadCertificates follows.
+std::map<std::string, std::string> StampsOfTlsSettings(const SettingsInForce& settings) {
+  std::map<std::string, std::string> stamps;
+  for (const char* const name : {"tls-cert", "tls-key", "tls-client-ca", "tls-crl", "tls-ca",
+                                 "peer-ca", "peer-cert", "peer-key", "peer-crl", "peer-secret"}) {
+    for (const std::string& path : settings.at(name).value)
+      stamps[name] = net::StampOfTlsFile(path);
+  }
+  return stamps;
+}
+
 // The node of this process, and what it goes by.
 class Running {
  public:
@@ -117,6 +130,8 @@ class Running {
 
   const SettingSources& sources_;
   SettingsInForce settings_;
+  // These are from the last reload, so that the next also names a file that the node has read by itself since.
+  std::map<std::string, std::string> tls_stamps_ = StampsOfTlsSettings(settings_);
   std::shared_ptr<const alerts::Config> alerts_;
   std::unique_ptr<net::EpollEnv> env_;
   // These three are null without --load.
@@ -166,7 +181,14 @@ StatusOr<std::string> Running::Reload() {
   alerts_ = std::move(alerts);
   node_->FollowAlerts(alerts_);
   settings_ = std::move(next);
+  std::map<std::string, std::string> stamps = StampsOfTlsSettings(settings_);
   env_->ReadCertificates();
+  if (env_->certificates().last_read().ok()) {
+    for (const auto& [name, stamp] : stamps) {
+      if (stamp != tls_stamps_[name]) changed.push_back(name);
+    }
+    tls_stamps_ = std::move(stamps);
+  }
   const nlohmann::ordered_json report = {{"changed", changed}, {"need_restart", at_start}};
   const std::string_view what =
       env_->certificates().last_read().ok() ? "settings and certificates" : "settings";
