@@ -19,6 +19,7 @@
 #include "core/env/time.h"
 #include "core/txn/write_set.h"
 #include "sparql/algebra/algebra.h"
+#include "sparql/own_limit.h"
 #include "store/read/read_view.h"
 
 namespace quadraft::search {
@@ -122,6 +123,21 @@ struct QueryLimits {
   // Any thread of the query sets this if a function or a search passes over a geometry that cannot
   // be read or transformed. It may be null.
   std::shared_ptr<std::atomic<bool>> skipped_geometry;
+  // These say where `memory_bytes_max` and `spill_bytes_max` come from.
+  LimitSource memory_source = LimitSource::kNode, spill_source = LimitSource::kNode;
+
+  // Lowers the two limits to these, and notes `source` for each that it has lowered.
+  void LowerTo(uint64_t memory_bytes, uint64_t spill_bytes, LimitSource source) {
+    if (memory_bytes < memory_bytes_max) {
+      memory_bytes_max = memory_bytes;
+      memory_source = source;
+    }
+    if (spill_bytes < spill_bytes_max) {
+      spill_bytes_max = spill_bytes;
+      spill_source = source;
+    }
+  }
+  std::string NameOfMemoryLimit() const { return NameOfLimit(memory_source, "--query-memory-mb"); }
 };
 
 // One query under way. Used from one place at a time (loop or an Offload worker).

@@ -7,6 +7,8 @@
 #ifndef QUADRAFT_SPARQL_OWN_LIMIT_H_
 #define QUADRAFT_SPARQL_OWN_LIMIT_H_
 
+#include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "absl/strings/cord.h"
@@ -17,6 +19,18 @@ namespace quadraft::sparql {
 // A payload of a Status: the HTTP status that fits better than that of its code. Nodes hand it on
 // to each other.
 inline constexpr std::string_view kHttpStatusPayload = "quadraft/http-status";
+
+// Says what has set a limit on the memory or the disk space of a query, so that its error names
+// what to raise. A node that runs a fragment is told only the size of the asking node's limit.
+enum class LimitSource : uint8_t { kNode, kRoles, kAskingNode };
+
+// `flag` is the node's own setting of that limit.
+inline std::string NameOfLimit(LimitSource source, std::string_view flag) {
+  constexpr std::string_view kOfRoles = "memory_mb of the user's roles";
+  if (source == LimitSource::kRoles) return std::string(kOfRoles);
+  if (source == LimitSource::kNode) return StrCat(flag, " of the node");
+  return StrCat(flag, " of the node that was asked, or ", kOfRoles);
+}
 
 template <typename... Pieces>
 Status OverOwnLimit(const Pieces&... pieces) {

@@ -206,7 +206,7 @@ TEST_F(PasswordLoginTest, MemoryLimitOfRoleIsNotBlamedOnTheNode) {
   headers.emplace_back("content-type", "application/sparql-query");
   const http::Response refused = Call("POST", "/sparql", headers, query + " }");
   EXPECT_EQ(refused.status, 422) << refused.body;
-  EXPECT_TRUE(refused.body.contains("the 1 MB that the roles of rita allow")) << refused.body;
+  EXPECT_TRUE(refused.body.contains("(memory_mb of the user's roles)")) << refused.body;
   EXPECT_FALSE(refused.body.contains("--query-memory-mb")) << refused.body;
 }
 

@@ -36,7 +36,7 @@ constexpr uint64_t kMorselTermBit = uint64_t{1} << (store::kIdValueBits - 1);
 bool IsMorselTerm(TermId id) { return store::TagOf(id) == store::IdTag::kLocal && (id.value() & kMorselTermBit) != 0; }
 
 QueryLimits WithinPool(QueryLimits limits) {
-  if (limits.pool != nullptr) limits.memory_bytes_max = std::min(limits.memory_bytes_max, limits.pool->bytes_max());
+  if (limits.pool != nullptr) limits.LowerTo(limits.pool->bytes_max(), limits.spill_bytes_max, LimitSource::kNode);
   return limits;
 }
 
@@ -94,7 +94,7 @@ Status ExecContext::Charge(size_t bytes) {
   }
   if (bytes > limits_.memory_bytes_max || used_bytes_ > limits_.memory_bytes_max - bytes) {
     return OverOwnLimit("the query's intermediate results would need more than memory_bytes_max = ",
-                        limits_.memory_bytes_max, " bytes (--query-memory-mb of the node)");
+                        limits_.memory_bytes_max, " bytes (", limits_.NameOfMemoryLimit(), ")");
   }
   if (limits_.pool != nullptr && used_bytes_ + bytes > pooled_bytes_) {
     QR_RETURN_IF_ERROR(TakeFromPool(used_bytes_ + bytes - pooled_bytes_));
@@ -168,8 +168,8 @@ Status ExecContext::ChargeSpill(uint64_t bytes) {
   }
   if (bytes > limits_.spill_bytes_max || spilled_bytes_ > limits_.spill_bytes_max - bytes) {
     return OverOwnLimit("the query's intermediate results would need more than spill_bytes_max = ", limits_.spill_bytes_max,
-                        " bytes on disk (--query-spill-mb of the node), besides memory_bytes_max = ", limits_.memory_bytes_max,
-                        " in memory (--query-memory-mb)");
+                        " bytes on disk (", NameOfLimit(limits_.spill_source, "--query-spill-mb"), "), besides memory_bytes_max = ",
+                        limits_.memory_bytes_max, " in memory (", limits_.NameOfMemoryLimit(), ")");
   }
   spilled_bytes_ += bytes;
   if (usage_ != nullptr) usage_->spilled_bytes += bytes;

@@ -1,7 +1,5 @@
 #include "sparql/fragment/fragment_limits.h"
 
-#include <algorithm>
-
 #include "sparql/own_limit.h"
 
 namespace quadraft::sparql {
@@ -25,8 +23,7 @@ FragmentRequest RequestWithin(const QueryLimits& limits, std::string_view fragme
 }
 
 QueryLimits LimitsOfFragment(QueryLimits limits, const FragmentRequest& request, WallTime now) {
-  limits.memory_bytes_max = std::min<uint64_t>(limits.memory_bytes_max, request.memory_bytes_max);
-  limits.spill_bytes_max = std::min(limits.spill_bytes_max, request.spill_bytes_max);
+  limits.LowerTo(request.memory_bytes_max, request.spill_bytes_max, LimitSource::kAskingNode);
   if (limits.spill_bytes_max == 0) limits.spill = nullptr;
   if (request.timeout && limits.clock != nullptr)
     limits.deadline = limits.clock->Now() + *request.timeout;

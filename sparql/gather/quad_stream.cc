@@ -76,7 +76,9 @@ class QuadStream::StreamState {
   };
 
   static QueryLimits BudgetOf(const QueryLimits& limits) {
-    return {.memory_bytes_max = limits.memory_bytes_max, .pool = limits.pool};
+    return {.memory_bytes_max = limits.memory_bytes_max,
+            .pool = limits.pool,
+            .memory_source = limits.memory_source};
   }
 
   Status Restart(Shard* shard) {

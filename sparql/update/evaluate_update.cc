@@ -62,7 +62,7 @@ class Evaluation {
         terms_(std::move(view)),
         blank_prefix_(blank_prefix),
         limits_(limits),
-        writes_(limits.memory_bytes_max) {}
+        writes_(limits.memory_bytes_max, limits.memory_source) {}
 
   Status Run(const UpdateOperation& operation) {
     ++operations_;
@@ -162,7 +162,7 @@ class Evaluation {
     SizeForecast forecast(*view, writes_);
     Templates deletes(&operation.deletes, "");
     Templates inserts(&operation.inserts, StrCat(blank_prefix_, "t", operations_));
-    NetWrites inserted(limits_.memory_bytes_max);  // All deletes come before all inserts.
+    NetWrites inserted(limits_.memory_bytes_max, limits_.memory_source);  // All deletes come before all inserts.
     Batch batch;
     BatchSolution solution(columns, operation.variables.size(), &batch, solutions.get());
     while (true) {
@@ -300,7 +300,7 @@ class Evaluation {
     if (operation.kind == UpdateKind::kMove) created_.erase(source);
     reads_.AddGraph(source);
     std::vector<rdf::Quad> moved;
-    NetWrites bound(limits_.memory_bytes_max);
+    NetWrites bound(limits_.memory_bytes_max, limits_.memory_source);
     QR_RETURN_IF_ERROR(
         ForEachQuad(&source, [&bound](rdf::Quad quad) { return bound.Insert(std::move(quad)); }));
     moved = bound.Take().inserts;

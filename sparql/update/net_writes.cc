@@ -22,7 +22,8 @@ size_t NetWrites::quads_max() const { return bytes_max_ / BytesOf(rdf::Quad()); 
 
 Status NetWrites::TooLarge() const {
   return OverOwnLimit("the update changes more quads than fit into ", bytes_max_,
-                      " bytes (memory_bytes_max, from query-memory-mb): send it in parts, or use `quadraft update --in-batches` (over HTTP, in-batches=NAME)");
+                      " bytes (memory_bytes_max, from ", NameOfLimit(source_, "query-memory-mb"),
+                      "): send it in parts, or use `quadraft update --in-batches` (over HTTP, in-batches=NAME)");
 }
 
 Status NetWrites::Set(rdf::Quad quad, bool inserted) {

@@ -16,6 +16,7 @@
 #include "core/base/status.h"
 #include "core/rdf/term.h"
 #include "core/txn/write_set.h"
+#include "sparql/own_limit.h"
 
 namespace quadraft::sparql {
 
@@ -26,7 +27,8 @@ class NetWrites {
     bool inserted = false;  // Else deleted.
   };
 
-  explicit NetWrites(size_t bytes_max) : bytes_max_(bytes_max) {}
+  explicit NetWrites(size_t bytes_max, LimitSource source = LimitSource::kNode)
+      : bytes_max_(bytes_max), source_(source) {}
 
   // ResourceExhausted when the quads mentioned take more than the bound.
   Status Insert(rdf::Quad quad) { return Set(std::move(quad), true); }
@@ -46,6 +48,7 @@ class NetWrites {
   Status Set(rdf::Quad quad, bool inserted);
 
   const size_t bytes_max_;
+  const LimitSource source_;
   size_t bytes_ = 0;
   uint64_t changes_ = 0;
   std::vector<Entry> entries_;

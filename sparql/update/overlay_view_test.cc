@@ -166,6 +166,7 @@ TEST(NetWritesTest, LastOneWinsAndTheBoundHolds) {
   EXPECT_EQ(writes.Take(), (txn::WriteSet{{one}, {two}}));
   NetWrites small(10);
   EXPECT_EQ(small.Insert(one).code(), absl::StatusCode::kResourceExhausted);
+  EXPECT_TRUE(Message(NetWrites(10, LimitSource::kRoles).Insert(one)).contains("of the user's roles"));
 }
 
 }  // namespace
