@@ -5,6 +5,7 @@
 #define QUADRAFT_NODE_BASE_MACHINE_STATS_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -51,9 +52,10 @@ struct MachineStats {
   // by commas. Each is empty where the node uses no TLS.
   std::string tls_groups = {}, peer_groups = {};
 
-  // The processor time that the control group allows, in cores. It may be less than `cores`, which
-  // is rounded up.
-  std::optional<double> processor_quota = {};
+  // Returns the processor time that the control group allows, in cores. It may be less than `cores`,
+  // which is rounded up. The call reads several files, so only a reader that needs the quota makes
+  // it. It may be null.
+  std::function<std::optional<double>()> read_processor_quota = nullptr;
 };
 
 }  // namespace quadraft::node

@@ -240,7 +240,7 @@ TEST(OperationsTest, AForecastCountsTheQuotaAndTheCostOfDistribution) {
   OperationsCluster cluster({.nodes = 3}, [&running](NodeId id, NodeOptions* options) {
     options->machine = [&running, id] {
       const Duration cpu = running == nullptr ? Duration(0) : running->process(id).local_time() / 4;
-      return MachineStats{.cpu = cpu, .cores = 1, .processor_quota = 0.5};
+      return MachineStats{.cpu = cpu, .cores = 1, .read_processor_quota = [] { return 0.5; }};
     };
   });
   running = &cluster;

@@ -20,8 +20,9 @@ void UsageMeter::MeasureProcessors() {
   const double elapsed_s = InSeconds(now - std::exchange(measured_, now));
   if (!before || !machine_ || machine_->cores == 0 || elapsed_s <= 0) return;
   const auto cores = static_cast<double>(machine_->cores);
-  const double all_s = InSeconds(machine_->cpu - before->cpu) /
-                       std::min(cores, machine_->processor_quota.value_or(cores));
+  const auto& read_quota = machine_->read_processor_quota;
+  const double quota = read_quota ? read_quota().value_or(cores) : cores;
+  const double all_s = InSeconds(machine_->cpu - before->cpu) / std::min(cores, quota);
   const double busy_s =
       std::clamp(std::max(all_s, InSeconds(machine_->loop_cpu - before->loop_cpu)), 0.0, elapsed_s);
   busy_s_ += busy_s;

@@ -209,7 +209,7 @@ node::MachineStats Running::Machine() const {
   stats.process_started = began_;
   stats.memory_limit_bytes = memory_limit_;
   stats.cores = cores_;
-  stats.processor_quota = ProcessorQuota();
+  stats.read_processor_quota = [] { return ProcessorQuota(); };
   stats.tls_groups = tls_groups_;
   stats.peer_groups = peer_groups_;
   if (const auto* disk = dynamic_cast<const net::FileDisk*>(&env_->disk())) {
