@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_replace.h"
 #include "net/http/percent.h"
 #include "sparql/protocol/errors.h"
 
@@ -49,6 +50,8 @@ std::string AsHeaderValue(std::string_view warning) {
   std::string value;
   for (const char c : warning.substr(0, kWarningBytesMax))
     value += c >= ' ' && c <= '~' ? std::string(1, c) : http::PercentEncode({&c, 1});
+  // HTTP joins repeated headers with commas, so a client takes "., " for the end of a warning.
+  absl::StrReplaceAll({{"., ", ".%2C "}}, &value);
   return warning.size() > kWarningBytesMax ? value + "..." : value;
 }
 
