@@ -6,6 +6,7 @@
 #include "core/rdf/internal_graph.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/cluster/dataset_records.h"
+#include "node/cluster/live_settings.h"
 #include "node/ledger/records.h"
 #include "node/privacy/stored_forms.h"
 #include "node/restore/record_versions.h"
@@ -108,6 +109,12 @@ std::vector<txn::RecordChange> MomentRecords::Choose(const txn::RecordTable& ear
         continue;
       if (name.starts_with(kDatasetRecords))
         uncertain_.insert("the dataset " + name.substr(kDatasetRecords.size()));
+      if (name.starts_with(kSettingRecords) &&
+          kinds_.OfRecord(name).reach == StateKind::kExactMoment)
+        uncertain_.insert("the setting " + name.substr(kSettingRecords.size()));
+      if (name.starts_with(kPrefixRecords) || name.starts_with(kDatasetPrefixRecords))
+        uncertain_.insert("a stored prefix");
+      if (name.starts_with(kIndexRecords)) uncertain_.insert("an index");
       if (earlier.Find(name) != nullptr && later.Find(name) != nullptr) continue;
       if (name.starts_with(kLedgerRecords))
         uncertain_.insert("the ledger " + name.substr(kLedgerRecords.size()));

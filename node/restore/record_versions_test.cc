@@ -94,5 +94,16 @@ TEST_F(RecordVersionsTest, TheQuadsDecideAfterABackupOfAnOlderProgram) {
   EXPECT_EQ(early.Choose(earlier_, BackedUp(records_)), expected);
 }
 
+TEST_F(RecordVersionsTest, ChangedDefinitionsAreUncertainAfterABackupOfAnOlderProgram) {
+  Change(10, {{"setting/entailment", "rdfs"},
+              {"setting/query-timeout", "9"},
+              {"prefix/a", "urn:a:"},
+              {"index/named/labels", "text"}});
+  MomentRecords chooser(Timestamp(20));
+  EXPECT_TRUE(chooser.Choose({}, BackedUp(records_)).empty());
+  const std::set<std::string> expected = {"the setting entailment", "a stored prefix", "an index"};
+  EXPECT_EQ(chooser.uncertain(), expected);
+}
+
 }  // namespace
 }  // namespace quadraft::node
