@@ -30,7 +30,7 @@ class MomentRecords : public store::ChainReader::RecordChooser {
 
   // Returns true if Choose has found the versions of the moment.
   bool exact() const { return exact_; }
-  // After Choose, this names each dataset, setting or other state that may differ from the moment's.
+  // After Choose, this names each dataset, setting or other state that may be stale.
   const std::set<std::string>& uncertain() const { return uncertain_; }
 
  private:
