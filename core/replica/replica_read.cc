@@ -7,6 +7,7 @@
 
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "core/base/unavailable_here.h"
 #include "core/replica/replica.h"
 
 namespace quadraft::replica {
@@ -17,7 +18,7 @@ Status Replica::WitnessHasNoData() const {
     if (other != NodeId{} && !raft_.configuration().IsWitness(other)) break;
     other = node;
   }
-  return Unavailable("node ", shared_.self, " is a witness and holds no data: ask node ", other);
+  return UnavailableHere("node ", shared_.self, " is a witness and holds no data: ask node ", other);
 }
 
 void Replica::ReadBarrier(ReadCallback done, MonotonicTime deadline) {

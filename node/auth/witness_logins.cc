@@ -5,6 +5,7 @@
 
 #include "core/auth/secrets.h"
 #include "core/base/bytes.h"
+#include "core/base/unavailable_here.h"
 #include "node/auth/external_proxy.h"
 
 namespace quadraft::node {
@@ -83,7 +84,7 @@ Task<Status> WitnessLogins::Judge(const http::Request& request, auth::Right need
   const MonotonicTime deadline = env_.clock().Now() + (required_ ? kTimeout : kOpenTimeout);
   const bool of_data = needed != auth::kSee && needed != auth::kOperate && needed != auth::kAdmin;
   if (of_data && required_)
-    co_return Unavailable("this node is a witness, which has no data: ask another node");
+    co_return UnavailableHere("this node is a witness, which has no data: ask another node");
   // Whoever leads refuses updates of nobody where logins are asked for.
   if (of_data) co_return OkStatus();
   std::string question = EncodeQuestion(logins_, request, needed);

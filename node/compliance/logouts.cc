@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/unavailable_here.h"
 #include "node/auth/owner_name.h"
 #include "node/base/service.h"
 #include "node/compliance/report.h"
@@ -21,7 +22,7 @@ Json LoginJson(const LoginRecord& login) {
 
 Task<Status> Logouts::Admit(PrincipalPtr by) {
   if (context_.system.is_witness())
-    co_return Unavailable("this node is a witness, which keeps no logins: ask another node");
+    co_return UnavailableHere("this node is a witness, which keeps no logins: ask another node");
   QR_CO_RETURN_IF_ERROR(co_await context_.accounts.Freshen(AccountRecords::kTimeout));
   if (by == nullptr && context_.access.required())
     co_return absl::UnauthenticatedError("this request needs a login");

@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "core/audit/chain.h"
 #include "core/base/mutant.h"
+#include "core/base/unavailable_here.h"
 #include "node/base/parallel_steps.h"
 #include "node/base/service.h"
 #include "node/cluster/dataset_records.h"
@@ -45,7 +46,7 @@ std::vector<HeldRight> OnlyInDataset(const std::string& dataset, std::vector<Hel
 Task<StatusOr<std::string>> AuditReports::Make(proto::ScanQuestion question, MonotonicTime deadline,
                                                std::function<bool()> client_gone) {
   if (context_.system.is_witness())
-    co_return Unavailable("this node is a witness, which makes no reports: ask another node");
+    co_return UnavailableHere("this node is a witness, which makes no reports: ask another node");
   if (running_ >= kRunningMax)
     co_return ResourceExhausted("this node already makes ", kRunningMax, " reports; retry later");
   ++running_;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "core/base/unavailable_here.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/query/query_resources.h"
 #include "node/query/stored_graphs.h"
@@ -60,7 +61,7 @@ void Datasets::AddStatusOfData(JsonObject* status) const {
 Task<StatusOr<std::vector<Datasets::Listed>>> Datasets::List(PrincipalPtr by, std::string only) {
   Shard& system = context_.system;
   if (system.is_witness())
-    co_return Unavailable("this node is a witness, which knows no datasets; ask another node");
+    co_return UnavailableHere("this node is a witness, which knows no datasets; ask another node");
   const Status fresh = co_await system.Freshen(context_.Now() + kListTimeout);
   Access& access = context_.access;
   std::vector<Listed> listed;
@@ -84,7 +85,7 @@ Task<StatusOr<std::vector<Datasets::Listed>>> Datasets::List(PrincipalPtr by, st
 Task<Status> Datasets::Freshen() {
   Shard& system = context_.system;
   if (system.is_witness())
-    co_return Unavailable("nothing was done: this node is a witness; ask another node");
+    co_return UnavailableHere("nothing was done: this node is a witness; ask another node");
   const Status fresh = co_await system.Freshen(context_.LeaderDeadline());
   if (!fresh.ok()) co_return Unavailable("nothing was done: ", fresh.message());
   QR_CO_RETURN_IF_ERROR(CheckApplicationFormats(system.formats(), "several datasets"));

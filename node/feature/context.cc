@@ -1,5 +1,6 @@
 #include "node/feature/context.h"
 
+#include "core/base/unavailable_here.h"
 #include "node/audit/audit_log.h"
 #include "node/shard/shards.h"
 
@@ -9,7 +10,7 @@ const txn::RecordTable& FeatureContext::records() const { return system.state().
 
 Task<Status> FeatureContext::Freshen(std::string_view feature, MonotonicTime deadline) const {
   if (system.is_witness())
-    co_return Unavailable("node ", self, " is a witness and holds no data; ask another");
+    co_return UnavailableHere("node ", self, " is a witness and holds no data; ask another");
   QR_CO_RETURN_IF_ERROR(co_await system.Freshen(deadline));
   co_return CheckApplicationFormats(system.formats(), feature);
 }

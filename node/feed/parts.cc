@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/unavailable_here.h"
 #include "node/auth/access.h"
 #include "node/base/service.h"
 #include "node/feature/catalog.h"
@@ -48,7 +49,7 @@ Task<StatusOr<Cursor>> PresentCursor(const FeatureContext& context) {
 Task<StatusOr<Cursor>> PresentCursorForRequest(const FeatureContext& context) {
   Shard& system = context.system;
   if (system.is_witness())
-    co_return Unavailable("this node is a witness, which has no data; ask another node");
+    co_return UnavailableHere("this node is a witness, which has no data; ask another node");
   const Status fresh = co_await system.Freshen(context.Now() + kFeedTimestampTimeout);
   if (!fresh.ok()) co_return Unavailable("this node cannot catch up: ", fresh.message());
   QR_CO_RETURN_IF_ERROR(CheckApplicationFormats(system.formats(), "feeds and live queries"));

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
+#include "core/base/unavailable_here.h"
 #include "core/rdf/patch.h"
 #include "node/auth/request_scope.h"
 #include "node/base/errors.h"
@@ -136,7 +137,7 @@ StatusOr<Diffs::End> Diffs::EndAt(const Running& diff, const sparql::Moment& mom
 Task<Status> Diffs::Resolve(Running& diff) {
   Shard& system = context_.system;
   const MonotonicTime until = std::min(diff.deadline, diff.started + kDiffLeaderTimeout);
-  if (system.is_witness()) co_return Unavailable("this node is a witness, which has no data");
+  if (system.is_witness()) co_return UnavailableHere("this node is a witness, which has no data");
   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await context_.changes.Now(until));
   QR_CO_RETURN_IF_ERROR(co_await system.Freshen(until));
   QR_CO_RETURN_IF_ERROR(context_.shards.CheckServesData());

@@ -1,6 +1,7 @@
 // The paths for logins, users, groups, tokens, roles and the heads of the audit log.
 #include <utility>
 
+#include "core/base/unavailable_here.h"
 #include "node/auth/accounts.h"
 #include "node/auth/browser_login.h"
 #include "node/auth/rights_check.h"
@@ -15,7 +16,8 @@ namespace quadraft::node {
 HttpAnswer ServeLogin(const Call& call) {
   const Front& node = call.Get<Front>();
   if (node.storage.is_witness())
-    co_return Unavailable("this node is a witness, which cannot log users in: ask another node");
+    co_return UnavailableHere(
+        "this node is a witness, which cannot log users in: ask another node");
   http::Response response =
       co_await node.browser_login.Answer(std::move(call.request), &call.notes().user);
   if (response.status == 401 || response.status == 429) node.metrics.logins_refused_total.Add();

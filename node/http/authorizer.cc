@@ -6,11 +6,11 @@
 
 #include "absl/strings/match.h"
 #include "core/base/mutant.h"
+#include "core/base/unavailable_here.h"
 #include "node/api/responses.h"
 #include "node/base/errors.h"
 #include "node/base/service.h"
 #include "node/shard/shards.h"
-#include "sparql/protocol/errors.h"
 
 namespace quadraft::node {
 namespace {
@@ -108,9 +108,7 @@ Task<Status> Authorizer::AuthorizeByLocalAccounts(auth::Right needed, http::Requ
 
 Status Authorizer::CheckKnowsAccounts() const {
   if (!parts_.witness || !parts_.witness_logins.required()) return OkStatus();
-  return sparql::WithAdvice(
-      Unavailable("nothing was done: this node is a witness, which keeps no accounts"),
-      "Send the request to another node.");
+  return UnavailableHere("nothing was done: this node is a witness, which keeps no accounts");
 }
 
 Task<Status> Authorizer::EnterDataset(http::Request* request) {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/base/mutant.h"
+#include "core/base/unavailable_here.h"
 #include "core/rdf/chars.h"
 #include "core/rdf/checked_term.h"
 #include "core/rdf/text.h"
@@ -62,7 +63,7 @@ StatusOr<std::string> StoredPrefixes::FolderOf(const PrincipalPtr& by) {
 Task<StatusOr<StoredPrefixes::Table>> StoredPrefixes::Read(MonotonicTime deadline,
                                                            PrincipalPtr by) {
   if (system_.is_witness()) {
-    co_return Unavailable("this node is a witness, which keeps no prefixes: ask another node");
+    co_return UnavailableHere("this node is a witness, which keeps no prefixes: ask another node");
   }
   QR_CO_RETURN_IF_ERROR(co_await system_.Freshen(deadline));
   QR_CO_ASSIGN_OR_RETURN(const std::string folder, FolderOf(by));
@@ -72,8 +73,9 @@ Task<StatusOr<StoredPrefixes::Table>> StoredPrefixes::Read(MonotonicTime deadlin
 Task<StatusOr<std::shared_ptr<const sparql::PrefixTable>>> StoredPrefixes::ReadIfTheyMatter(
     sparql::PrefixTable implied, bool linearizable, MonotonicTime deadline, PrincipalPtr by) {
   if (system_.is_witness()) {
-    co_return Unavailable("nothing was done: this node is a witness, which keeps no prefixes; ",
-                          "ask another node, or declare ", implied.begin()->first, ": with PREFIX");
+    co_return UnavailableHere("nothing was done: this node is a witness, which keeps no prefixes; ",
+                              "ask another node, or declare ", implied.begin()->first,
+                              ": with PREFIX");
   }
   if (linearizable && !QR_MUTANT("query-keeps-stale-prefix")) {
     const Status fresh = co_await system_.Freshen(deadline);

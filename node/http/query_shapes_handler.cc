@@ -2,6 +2,7 @@
 #include <set>
 #include <utility>
 
+#include "core/base/unavailable_here.h"
 #include "core/replica/replica_host.h"
 #include "node/http/handlers.h"
 #include "node/query/cluster_shapes.h"
@@ -15,9 +16,9 @@ HttpAnswer OnQueryingMember(const Call& call, OperationFunction function) {
   const Front& node = call.Get<Front>();
   // A witness keeps no accounts, so it would take every operator for a reader of all graphs.
   if (node.storage.is_witness())
-    co_return Unavailable("this node is a witness, which runs no queries: ask another node");
+    co_return UnavailableHere("this node is a witness, which runs no queries: ask another node");
   if (!node.replicas.raft(kSystemGroup).configuration().IsMember(node.self))
-    co_return Unavailable("this node is not a member of the cluster: ask another node");
+    co_return UnavailableHere("this node is not a member of the cluster: ask another node");
   co_return co_await function(call);
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/unavailable_here.h"
 #include "node/api/responses.h"
 #include "node/auth/owner_name.h"
 #include "node/base/errors.h"
@@ -71,7 +72,7 @@ void TransactionHandler::ServeRelayedQuery(http::Request request, http::Response
 
 HttpAnswer TransactionHandler::List(const Call& call) {
   if (node_.system.is_witness())
-    co_return Unavailable("this node is a witness, which knows no users; ask another");
+    co_return UnavailableHere("this node is a witness, which knows no users; ask another");
   std::optional<std::string> user;
   if (!call.Check(auth::kOperate).ok()) user = OwnerNameOf(call.by().get());
   std::vector<NodeId> others;

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "core/base/unavailable_here.h"
 #include "node/base/json_text.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/cluster/node_calls.h"
@@ -94,7 +95,7 @@ void Indexes::Follow() {
 
 Task<StatusOr<IndexRecords>> Indexes::Read(Duration timeout, PrincipalPtr by) {
   if (context_.system.is_witness())
-    co_return Unavailable("this node is a witness, which keeps no indexes: ask another node");
+    co_return UnavailableHere("this node is a witness, which keeps no indexes: ask another node");
   const Status fresh = co_await context_.system.Freshen(context_.Now() + timeout);
   if (!fresh.ok()) co_return Unavailable("the indexes cannot be read now: ", Message(fresh));
   QR_CO_ASSIGN_OR_RETURN(std::string dataset, context_.access.DatasetIdOf(by));

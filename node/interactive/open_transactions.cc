@@ -6,6 +6,7 @@
 #include "core/auth/secrets.h"
 #include "core/base/bytes.h"
 #include "core/base/mutant.h"
+#include "core/base/unavailable_here.h"
 #include "node/auth/logins.h"
 #include "node/auth/owner_name.h"
 #include "node/feature/context.h"
@@ -68,7 +69,8 @@ Task<StatusOr<InteractiveId>> OpenTransactions::Begin(InteractiveOptions options
                                                       MonotonicTime deadline) {
   Shard& system = parts_.work.shards.system();
   if (system.is_witness())
-    co_return Unavailable("this node is a witness, which keeps no transactions; ask another node");
+    co_return UnavailableHere(
+        "this node is a witness, which keeps no transactions; ask another node");
   // This node may not have heard yet that the upgrade was finalized.
   if (system.formats() < kFormatsWithApplications)
     QR_CO_RETURN_IF_ERROR(co_await system.Freshen(deadline));

@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/mutant.h"
+#include "core/base/unavailable_here.h"
 #include "node/auth/access.h"
 #include "node/shard/shard.h"
 
@@ -228,7 +229,7 @@ Task<Status> LedgerStore::DeleteMatches(const LedgerView& view,
 Task<Status> LedgerStore::Freshen() const {
   // Released programs word this refusal otherwise than for the other features.
   if (context_.system.is_witness())
-    co_return Unavailable("this node is a witness, which has no data; ask another node");
+    co_return UnavailableHere("this node is a witness, which has no data; ask another node");
   co_return co_await FreshenWithData(context_, "ledgers");
 }
 

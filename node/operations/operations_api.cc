@@ -1,5 +1,6 @@
 // The paths with which one node shows and controls all members, and their description.
 #include "absl/strings/str_split.h"
+#include "core/base/unavailable_here.h"
 #include "node/api/call.h"
 #include "node/feature/context.h"
 #include "node/operations/operations.h"
@@ -12,7 +13,7 @@ using OperationsCall = MemberCalls::Request;
 // A witness keeps no accounts, so it would take every operator for a reader of all graphs.
 HttpAnswer OperateUnlessWitness(const Call& call, OperationFunction function) {
   if (call.Get<OperationsContext>().storage.is_witness())
-    co_return Unavailable("this node is a witness: ask another node");
+    co_return UnavailableHere("this node is a witness: ask another node");
   co_return co_await function(call);
 }
 

@@ -388,7 +388,9 @@ TEST_F(DepartedNodeTest, EndsRequestsThatCameBeforeItHadHeardSo) {
   cluster_.world().RunFor(milliseconds(100));
   ASSERT_FALSE(cluster_.node(kLeaves)->shards().has_left());
   const http::Request query = SimCluster::QueryRequest("ASK { ?s ?p ?o }", "", "text/csv");
-  EXPECT_TRUE(Answers(cluster_.Call(kLeaves, query), 503, "has left the cluster"));
+  const auto refused = cluster_.Call(kLeaves, query);
+  EXPECT_TRUE(Answers(refused, 503, "has left the cluster"));
+  EXPECT_TRUE(Answers(refused, 503, "Send the request to another node."));
 }
 
 // The node's own refusal is switched off, as it is until the node has heard that it has left.

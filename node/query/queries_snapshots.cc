@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "core/base/unavailable_here.h"
 #include "core/rdf/dataset_graph.h"
 #include "node/auth/graph_use.h"
 #include "node/query/inference.h"
@@ -20,6 +21,7 @@ constexpr Duration kShardsTimeout = seconds(5);
 Status NotFreshEnough(const Freshness& freshness, const Status& why) {
   // The moment that the request names has not come yet, or is gone.
   if (absl::IsInvalidArgument(why) || absl::IsFailedPrecondition(why)) return why;
+  if (IsUnavailableHere(why)) return why;
   if (freshness.consistency == sparql::Consistency::kBounded) {
     return Unavailable("what this node has may be more than ", freshness.bound / milliseconds(1),
                        " ms behind: ", why.message(),

@@ -7,6 +7,7 @@
 #include "core/base/bytes.h"
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "core/base/unavailable_here.h"
 #include "core/txn/session.h"
 
 namespace quadraft::node {
@@ -106,7 +107,8 @@ void Oracle::MoveTo(GroupId system, const txn::RecordTable& records, Timestamp f
 
 Status Oracle::CheckDeadline(MonotonicTime deadline, const Status& last_error) const {
   if (has_left_ != nullptr && has_left_())
-    return Unavailable("this node was decommissioned and has left the cluster; ask another node");
+    return UnavailableHere(
+        "this node was decommissioned and has left the cluster; ask another node");
   if (env_.clock().Now() < deadline) return OkStatus();
   return Unavailable("no timestamp could be had in time: ", last_error.message());
 }

@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "absl/strings/cord.h"
+#include "core/base/unavailable_here.h"
 #include "sparql/own_limit.h"
 #include "sparql/protocol/shape_refusal.h"
 #include "sparql/results/escape.h"
@@ -58,6 +59,13 @@ const Row* FindRow(const Status& status) {
     if (found == nullptr || StrCat(row.http_status) == own) found = &row;
   }
   return found;
+}
+
+// Returns the advice that replaces that of the status's code, or an empty text.
+std::string OwnAdviceOf(const Status& status) {
+  std::string advice = Payload(status, kAdvicePayload);
+  if (!advice.empty() || !IsUnavailableHere(status)) return advice;
+  return StrCat(Message(status).starts_with("nothing was done") ? "" : "Nothing was done. ", "Send the request to another node.");
 }
 
 }  // namespace
@@ -174,7 +182,7 @@ Body ErrorBody(const Status& status, std::string_view accept) {
     return {"text/plain; charset=utf-8", StrCat(label, ": ", status.message(), "\n")};
   const int http_status = HttpStatusFor(status);
   const Row* row = FindRow(status);
-  const std::string advice = Payload(status, kAdvicePayload);
+  const std::string advice = OwnAdviceOf(status);
   const std::string_view what_next = !advice.empty()  ? std::string_view(advice)
                                      : row == nullptr ? "This is a fault of the server; its log says more."
                                                       : row->what_next;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "core/base/unavailable_here.h"
 #include "gtest/gtest.h"
 #include "sparql/own_limit.h"
 #include "sparql/protocol/description.h"
@@ -436,6 +437,9 @@ TEST(ErrorsTest, StatusAndBody) {
   EXPECT_EQ(HttpStatusFor(OverOwnLimit("x")), 422);
   EXPECT_EQ(ErrorBody(OverOwnLimit("x"), "").text.find("again in a moment"), std::string::npos);
   EXPECT_EQ(ErrorBody(WithAdvice(DeadlineExceeded("x"), "Wait."), "").text, "504 Gateway Timeout\nx\nWait.\n");
+  EXPECT_EQ(ErrorBody(UnavailableHere("x"), "").text, "503 Service Unavailable\nx\nNothing was done. Send the request to another node.\n");
+  EXPECT_EQ(ErrorBody(UnavailableHere("nothing was done: x"), "").text,
+            "503 Service Unavailable\nnothing was done: x\nSend the request to another node.\n");
   EXPECT_EQ(HttpStatusFor(DeadlineExceeded("x")), 504);
   EXPECT_EQ(HttpStatusFor(DataLoss("x")), 500);
   EXPECT_EQ(HttpStatusFor(Internal("x")), 500);

@@ -60,6 +60,9 @@ IGNORED = [
     (DESCRIBED, r"_:(dataset|v\d+) <http://(rdfs.org/ns/void|ldf.fi/void-ext|www.w3.org/ns/shacl)#.*\n"),
     # With these it can be long, so the node compresses it on request and must tell caches.
     (DESCRIBED, r"(?s), \('vary', 'accept-encoding'\)(?=.*sparql-service-description#)"),
+    # A witness no longer advises sending the request to itself again.
+    (r"^\w+ /(sagas|triggers|ledgers|merges|expiry|feeds|indexes|events|queries|transactions|sessions)",
+     r"(Nothing was done\. )?Send the request (again in a moment, here or )?(?=to another node)"),
     # The help texts of settings follow the manual.
     (r" /settings", r'(?<="says": ").*(?="\})'),
     # The names of the console's files are hashes of their content.
