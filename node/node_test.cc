@@ -133,6 +133,10 @@ TEST(NodeTest, ReadsMayBeBehindByABoundAndNoFurther) {
   const auto metrics = cluster.Call(node, {.method = "GET", .path = "/metrics"});
   EXPECT_NE(metrics->body.find(StrCat("quadraft_raft_stale_reads_total ", stale_reads)), std::string::npos) << metrics->body;
   EXPECT_NE(metrics->body.find("quadraft_raft_lease_valid 0"), std::string::npos);
+  // The summary has no parameter `consistency`.
+  const auto summary = cluster.Call(node, {.method = "GET", .path = "/.well-known/void"}, seconds(200));
+  ASSERT_EQ(HttpStatus(summary), 503);
+  EXPECT_FALSE(summary->body.contains("consistency=local")) << summary->body;
 }
 
 // docs/scaling-out.md says what each kind of read means for remote shards.

@@ -18,7 +18,8 @@ namespace {
 // A read waits this long for one of several shards that cannot answer.
 constexpr Duration kShardsTimeout = seconds(5);
 
-Status NotFreshEnough(const Freshness& freshness, const Status& why) {
+// Only a query has the parameter `consistency`, which other readers must not be advised to use.
+Status NotFreshEnough(const Freshness& freshness, const Status& why, bool is_query) {
   // The moment that the request names has not come yet, or is gone.
   if (absl::IsInvalidArgument(why) || absl::IsFailedPrecondition(why)) return why;
   if (IsUnavailableHere(why)) return why;
@@ -27,8 +28,8 @@ Status NotFreshEnough(const Freshness& freshness, const Status& why) {
                        " ms behind: ", why.message(),
                        "; retry, allow a longer max-staleness, or ask with consistency=local");
   }
-  return Unavailable("a linearizable read is not possible now: ", why.message(),
-                     "; retry, or ask with consistency=local for what this node has");
+  return Unavailable("a linearizable read is not possible now: ", why.message(), "; retry",
+                     is_query ? ", or ask with consistency=local for what this node has" : "");
 }
 
 bool MayReachOtherDatasets(const sparql::Query& query) {
@@ -107,7 +108,7 @@ Task<StatusOr<DatasetView>> Queries::ReadFor(PrincipalPtr by, Freshness freshnes
     QR_CO_RETURN_IF_ERROR(snapshots_.ErrorInDataset(access.DatasetIdOf(by).value_or(""), freshness,
                                                     snapshot.status()));
   if (!snapshot.ok() && (local || !snapshots_.has_data())) co_return snapshot.status();
-  if (!snapshot.ok()) co_return NotFreshEnough(freshness, snapshot.status());
+  if (!snapshot.ok()) co_return NotFreshEnough(freshness, snapshot.status(), query != nullptr);
   if (!local && env_.clock().Now() >= limits.deadline)
     co_return DeadlineExceeded("the query's time was over before it could begin");
   // With one shard, the read barrier has brought the settings too.
