@@ -196,6 +196,22 @@ TEST_F(HealthTest, OnlyRelayOfABrokenLinkCannotStop) {
   EXPECT_EQ(CanStop(2).status, 200);
 }
 
+TEST_F(HealthTest, LearnerThatIsTheOnlyRelayOfAMajorityCannotStop) {
+  Found({.nodes = 3, .joiners = 1, .shards = 1, .replicas = 0});
+  ASSERT_EQ(cluster_->Ask(*cluster_->leader(), "POST", "/members", "add=4").status, 200);
+  AwaitReady(4);
+  cluster_->world().network().Cut(NodeId{1}, NodeId{2});
+  cluster_->world().network().Cut(NodeId{2}, NodeId{1});
+  Page("/cluster");
+  Pass(seconds(5));
+  EXPECT_EQ(CanStop(4).status, 200);
+  cluster_->process(NodeId{3}).Crash();
+  Pass(seconds(20));
+  const http::Response refusal = CanStop(4);
+  EXPECT_EQ(refusal.status, 503);
+  EXPECT_THAT(refusal.body, HasSubstr("the link between nodes 1 and 2 is broken"));
+}
+
 TEST_F(HealthTest, LearnerNoticesThatTheSystemGroupHasLostItsLeader) {
   Found({.nodes = 3, .joiners = 1, .shards = 1, .replicas = 0});
   ASSERT_EQ(cluster_->Ask(*cluster_->leader(), "POST", "/members", "add=4").status, 200);
@@ -345,6 +361,18 @@ TEST_F(GroupFactsTest, RelayCanStopIfAnotherNodeCanTakeItsPlace) {
   EXPECT_EQ(Why(1), "the link between nodes 2 and 3 is broken");
   facts_[NodeId{4}] = {};
   EXPECT_EQ(Why(1), "");
+}
+
+TEST_F(GroupFactsTest, NodeThatDoesNotVoteIsNeededOnlyAsTheLastRelayOfAMajority) {
+  facts_[NodeId{4}] = {};
+  facts_[NodeId{2}].detoured.Insert(NodeId{1});
+  EXPECT_EQ(Why(4), "");
+  facts_.erase(NodeId{3});
+  EXPECT_EQ(Why(4), "the link between nodes 1 and 2 is broken, and node 3 does not answer");
+  facts_[NodeId{5}] = {};
+  EXPECT_EQ(Why(4), "");
+  facts_.erase(NodeId{2});
+  EXPECT_EQ(Why(4), "") << "the group has no majority anyway";
 }
 
 TEST_F(GroupFactsTest, BothHalvesOfAJointConfigurationNeedTheirMajority) {

@@ -40,8 +40,17 @@ Task<void> StopCheck::RunBatches() {
     batch->groups = SystemGroups(parts_.shards, parts_.replicas);
     for (KnownGroup& group : ShardGroups(parts_.shards, parts_.replicas))
       batch->groups.push_back(std::move(group));
-    const raft::NodeSet nodes = NodesToAsk(*batch);
+    raft::NodeSet nodes = NodesToAsk(*batch);
     batch->facts = co_await survey_.Ask(nodes);
+    // Any member may be the relay of a broken link, or be able to take its place.
+    const auto has_detour = [](const auto& one) { return !one.second.detoured.empty(); };
+    if (std::ranges::any_of(batch->facts, has_detour)) {
+      raft::NodeSet others = parts_.replicas.raft(kSystemGroup).configuration().Members();
+      for (const NodeId asked : nodes) others.Erase(asked);
+      nodes = Union(nodes, others);
+      HealthFacts more = co_await survey_.Ask(std::move(others));
+      batch->facts.merge(more);
+    }
     std::vector<NodeId> running = batch->subjects.nodes();
     std::erase_if(running, [&batch](NodeId node) { return !batch->facts.contains(node); });
     if (keys_ != nullptr) batch->failing_keys = co_await keys_->FailingMasterKeys(running);

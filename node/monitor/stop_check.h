@@ -4,7 +4,8 @@
 //
 // Each answer rests on a survey that began after the question, so a node that stopped a moment ago
 // counts. The path needs no login, so its cost is bounded: one survey runs at a time and serves all
-// questions that waited for it, and it asks only the voters of the groups concerned.
+// questions that waited for it, and it asks only the voters of the groups concerned, unless one of
+// them knows of a broken link.
 #ifndef QUADRAFT_NODE_MONITOR_STOP_CHECK_H_
 #define QUADRAFT_NODE_MONITOR_STOP_CHECK_H_
 
@@ -36,8 +37,8 @@ class StopCheck {
   void Consult(Keys& keys) { keys_ = &keys; }
 
   // Returns OK if every group in which `node` votes has a majority of other voters that are live
-  // and have caught up. Returns FailedPrecondition, with a line for each obstacle, if not. Returns
-  // Unavailable if this node cannot tell.
+  // and have caught up, and no majority depends on it as a relay. Returns FailedPrecondition, with a
+  // line for each obstacle, if not. Returns Unavailable if this node cannot tell.
   Task<Status> Check(NodeId node);
 
  private:

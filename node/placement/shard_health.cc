@@ -236,8 +236,18 @@ std::optional<std::string> WhyGroupNeeds(NodeId node, const KnownGroup& group,
                                          const HealthFacts& facts) {
   const GroupFacts known(group, facts);
   const auto remains = [&](NodeId voter) { return voter != node && known.DefectOf(voter).empty(); };
-  if (!known.voters().Contains(node)) return std::nullopt;
   const raft::NodeSet voters = known.AllVoters();
+  const auto has_majority_without = [&](NodeId relay) {
+    return std::ranges::any_of(voters.nodes(), [&](NodeId leader) {
+      const auto could_follow = [&](NodeId other) {
+        return remains(other) && StayConnected(leader, other, relay, facts);
+      };
+      return remains(leader) && known.HasMajority(could_follow);
+    });
+  };
+  if (has_majority_without(node)) return std::nullopt;
+  // A node that does not vote matters only if it is the relay that holds a majority together.
+  if (!voters.Contains(node) && !has_majority_without(NodeId())) return std::nullopt;
   std::string why;
   const auto add = [&why](const auto&... words) {
     StrAppend(&why, why.empty() ? "" : ", and ", words...);
@@ -247,12 +257,8 @@ std::optional<std::string> WhyGroupNeeds(NodeId node, const KnownGroup& group,
       if (voter != node) add("node ", voter, " ", known.DefectOf(voter));
       continue;
     }
-    const auto could_follow = [&](NodeId other) {
-      return remains(other) && StayConnected(voter, other, node, facts);
-    };
-    if (known.HasMajority(could_follow)) return std::nullopt;
     for (const NodeId other : voters) {
-      if (voter < other && remains(other) && !could_follow(other))
+      if (voter < other && remains(other) && !StayConnected(voter, other, node, facts))
         add("the link between nodes ", voter, " and ", other, " is broken");
     }
   }
