@@ -28,7 +28,8 @@ constexpr Schema kSchemas[] = {
      "`retries`.",
      "operator:string details:string expected_rows:number rows:integer ms:number own_ms:number "
      "memory_bytes:integer spilled_bytes:integer shard?:integer node?:integer bytes?:integer "
-     "retries?:integer expected_seconds?:number replaced_plans?:integer children:Plan[]"},
+     "retries?:integer expected_seconds?:number replaced_plans?:integer "
+     "has_estimate?:boolean children:Plan[]"},
     {"EstimatedPlan",
      "An operator of a plan that was not run. `expected_cost` counts the rows that the operator "
      "and its children are expected to touch.",

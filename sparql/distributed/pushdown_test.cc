@@ -210,6 +210,9 @@ TEST_F(PushdownTest, ExplainNamesAndRunsTheMethodOfTheQuery) {
     const std::string plan = Ask(query, ExplainForm::kText);
     EXPECT_TRUE(plan.starts_with(StrCat("distributed ", method, "  rows ", rows, " "))) << plan;
     EXPECT_NE(plan.find(step), std::string::npos) << plan;
+    // A stream runs without a plan, so it has no expected rows.
+    EXPECT_EQ(plan.contains("(expected "), !std::string_view(method).starts_with("as a stream"))
+        << plan;
     EXPECT_EQ(moved_.quads, plain.quads);
     EXPECT_EQ(moved_.rows, plain.rows);
     EXPECT_EQ(moved_.units, plain.units);

@@ -29,9 +29,9 @@ class MergedAnswer : public RunningQuery {
     return "merge of sorted rows\n";
   }
   void Describe(ReportedOperator* parent) override {
-    parent->children.push_back(
-        {.name = "merge", .details = "of sorted rows", .expected_rows = rows_, .rows = rows_});
-    parent->expected_rows = parent->rows = rows_;
+    parent->children.push_back({.name = "merge", .details = "of sorted rows"});
+    parent->children.back().SetRowsWithoutEstimate(rows_);
+    parent->SetRowsWithoutEstimate(rows_);
   }
 
   StatusOr<std::string> NextPiece(size_t bytes_target) override {

@@ -36,7 +36,8 @@ ReportedOperator ReportOfUnit(const Exchange::Unit& unit) {
           .rows = unit.rows,
           .time = unit.time,
           .own_time = unit.time,
-          .shard = shard};
+          .shard = shard,
+          .has_estimate = false};
 }
 
 void StageTable::Column::Measure(size_t first) {

@@ -56,9 +56,9 @@ class StreamedFragment : public GatheredQuery,
       StrAppend(&fragment.details, i == 0 ? "?" : " ?", query_.variables[columns_[i].index]);
     StrAppend(&fragment.details, "] ", summary_);
     for (const ReportedOperator& unit : fragment.children) fragment.rows += unit.rows;
-    fragment.expected_rows = fragment.rows;
+    fragment.SetRowsWithoutEstimate(fragment.rows);
     parent->children.push_back(std::move(fragment));
-    parent->expected_rows = parent->rows = query_.pattern->limit.value_or(kAllRows) - to_take_;
+    parent->SetRowsWithoutEstimate(query_.pattern->limit.value_or(kAllRows) - to_take_);
   }
 
   Task<Status> Fill() override {

@@ -52,7 +52,7 @@ class StreamedQuery : public GatheredQuery {
     return text;
   }
   void Describe(ReportedOperator* parent) override {
-    parent->expected_rows = parent->rows = solutions_;
+    parent->SetRowsWithoutEstimate(solutions_);
     DescribeStream(patterns_, parent);
   }
 

@@ -52,8 +52,8 @@ void AppendPrediction(const ReportedOperator& op, std::string* out) {
 
 void AppendText(const ReportedOperator& op, size_t depth, std::string* out) {
   out->append(depth * 2, ' ');
-  StrAppend(out, op.name, " ", op.details, "  rows ", op.rows, " (expected ", op.expected_rows, "), ", Milliseconds(op.time),
-            " ms, itself ", Milliseconds(op.own_time), " ms");
+  StrAppend(out, op.name, " ", op.details, "  rows ", op.rows, op.has_estimate ? StrCat(" (expected ", op.expected_rows, "), ") : " (not estimated), ",
+            Milliseconds(op.time), " ms, itself ", Milliseconds(op.own_time), " ms");
   if (op.memory_bytes > 0) StrAppend(out, ", memory ", ShortBytes(op.memory_bytes));
   if (op.spilled_bytes > 0) StrAppend(out, ", to disk ", ShortBytes(op.spilled_bytes));
   AppendPrediction(op, out);
@@ -84,6 +84,7 @@ void AppendJson(const ReportedOperator& op, std::string* out) {
   } else {
     StrAppend(out, ", \"rows\": ", op.rows, ", \"ms\": ", Milliseconds(op.time), ", \"own_ms\": ", Milliseconds(op.own_time),
               ", \"memory_bytes\": ", op.memory_bytes, ", \"spilled_bytes\": ", op.spilled_bytes);
+    if (!op.has_estimate) *out += ", \"has_estimate\": false";
   }
   if (op.expected_time) StrAppend(out, ", \"expected_seconds\": ", SecondsText(*op.expected_time));
   if (op.replaced_plans > 0) StrAppend(out, ", \"replaced_plans\": ", op.replaced_plans);

@@ -85,6 +85,14 @@ struct ReportedOperator {
   // plans that were given up before this one.
   std::optional<Duration> expected_time;
   size_t replaced_plans = 0;
+  // If this is false, the planner has made no estimate for this line, and `expected_rows` repeats
+  // `rows` for the programs that read it.
+  bool has_estimate = true;
+
+  void SetRowsWithoutEstimate(uint64_t count) {
+    expected_rows = rows = count;
+    has_estimate = false;
+  }
 };
 
 // Returns the variables whose values the answer of a query reads from its solutions.

@@ -76,7 +76,7 @@ class Picture {
   void DrawMeasures(const ReportedOperator& op, size_t top) {
     const uint64_t less = std::min(op.rows, op.expected_rows), more = std::max(op.rows, op.expected_rows);
     Text(kRowsAt, top + 16, "r", StrCat(op.rows));
-    Text(kRowsAt, top + 32, more / kWrongBy > less ? "r e w" : "r e", StrCat("expected ", op.expected_rows));
+    Text(kRowsAt, top + 32, more / kWrongBy > less ? "r e w" : "r e", op.has_estimate ? StrCat("expected ", op.expected_rows) : "not estimated");
     Text(kTimeAt, top + 16, "r", Milliseconds(op.own_time));
     Text(kTimeAt, top + 32, "r e", StrCat("in all ", Milliseconds(op.time)));
     if (op.memory_bytes > 0) Text(kMemoryAt, top + 16, "r", ShortBytes(op.memory_bytes));

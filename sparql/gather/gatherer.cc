@@ -25,7 +25,8 @@ void Gatherer::DescribeFrontier(ReportedOperator* parent) const {
       {.name = "frontier",
        .details = StrCat("of closures, rounds ", data_->frontier_rounds, ", runs ", runs_),
        .expected_rows = data_->frontier_quads,
-       .rows = data_->frontier_quads});
+       .rows = data_->frontier_quads,
+       .has_estimate = false});
 }
 
 GatherRun Gatherer::BeginRun() {

@@ -11,7 +11,7 @@ const shardsOf = ({ children }: Operator) => children.filter(({ shard }) => shar
 
 function figuresOf(one: Operator): string {
   const shards = shardsOf(one);
-  const expected = one.expected_rows === undefined || one.shard !== undefined ? "" : count(Math.round(one.expected_rows));
+  const expected = one.expected_rows === undefined || one.shard !== undefined || one.has_estimate === false ? "" : count(Math.round(one.expected_rows));
   return [
     one.rows === undefined ? expected && `${expected} rows expected` : `${count(one.rows)} ${one.rows === 1 ? "row" : "rows"}${expected && ` (${expected} expected)`}`,
     // The shards work before the other operators do, and beside each other.
