@@ -55,7 +55,7 @@ std::string NameOfResource(const rdf::Term& term) {
 }
 
 // No query shows an internal quad, and its subject could be mistaken for one of the user's. The
-// feature is named instead, without the rest of its graph's name, which is of no use to an operator.
+// feature is named instead, without the rest of its graph's name, which no operator needs.
 std::string NameOfChanged(const rdf::Quad& quad) {
   if (!rdf::IsInternalGraph(quad.graph)) return NameOfResource(quad.subject);
   if (IsGraphOfKeyBuild(quad.graph)) return "KEY-INDEX";
