@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
+#include <functional>
 #include <utility>
 
 namespace quadraft::node {
@@ -18,7 +19,9 @@ Compliance::Compliance(const FeatureContext& context)
       ends_(context_),
       logouts_(context_),
       scans_(context_),
-      reports_(context_, scans_) {
+      reports_(context_, scans_),
+      token_ends_(context_.records(), auth::kTokenRecords,
+                  std::bind_front(&Compliance::DecodeTokenEnd, this)) {
   context.access.UseClock(&context.env.clock());
   context_.rpc.Handle(
       RpcMethod::kCompliance, [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
@@ -46,12 +49,18 @@ void Compliance::OnRecordsChanged() {
     accounts.Add(context_.records().SummaryOf(folder).digest);
   if (std::exchange(accounts_, accounts) == accounts) return;
   ends_.Review();
-  token_ends_.clear();
-  VisitAccounts(context_.records(), [this](const std::string& name, const std::string& text) {
-    if (name.starts_with(auth::kTokenRecords))
-      token_ends_.push_back(auth::Account::Decode(text).value_or(auth::Account()).ends);
-  });
   if (context_.follow_rights) context_.follow_rights();
+}
+
+// The cache decodes each record once, so the warning is not repeated.
+StatusOr<uint64_t> Compliance::DecodeTokenEnd(std::string_view name, std::string_view text) const {
+  const StatusOr<auth::Account> token = auth::Account::Decode(text);
+  if (token.ok()) return token->ends;
+  context_.env.Log(
+      LogLevel::kWarning,
+      StrCat("the token ", name, " no longer works, because its record cannot be read: ",
+             Message(token.status()), ". Create another for its clients."));
+  return token.status();
 }
 
 void Compliance::AddGauges(std::vector<Gauge>* out) const {
@@ -69,8 +78,10 @@ void Compliance::AddGauges(std::vector<Gauge>* out) const {
                          "a report.",
                          scans_.chain_is_broken() ? 1 : 0));
   const auto now_s = static_cast<uint64_t>(context_.WallNow().unix_us / 1'000'000);
-  const auto expiring = std::ranges::count_if(token_ends_, [now_s](uint64_t end) {
-    return now_s < end && end <= now_s + kTokenWarningSeconds;
+  const auto expiring = std::ranges::count_if(token_ends_.all(), [now_s](const auto& token) {
+    // A damaged token has already stopped working, like one that has expired.
+    const StatusOr<uint64_t>& end = token.second;
+    return end.ok() && now_s < *end && *end <= now_s + kTokenWarningSeconds;
   });
   out->push_back(GaugeOf("quadraft_tokens_expiring", "Tokens that expire within seven days.",
                          static_cast<double>(expiring)));

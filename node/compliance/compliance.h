@@ -5,10 +5,12 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/base/hash.h"
 #include "node/base/service.h"
+#include "node/cluster/record_cache.h"
 #include "node/compliance/context.h"
 #include "node/compliance/grant_ends.h"
 #include "node/compliance/local_scans.h"
@@ -33,6 +35,7 @@ class Compliance : public Service {
 
  private:
   Task<StatusOr<std::string>> Answer(std::string bytes);
+  StatusOr<uint64_t> DecodeTokenEnd(std::string_view name, std::string_view text) const;
 
   const ComplianceContext context_;
   GrantEnds ends_;
@@ -42,7 +45,7 @@ class Compliance : public Service {
   // The digest of the accounts when they were last reviewed.
   Hash128 accounts_;
   // When the tokens expire, in Unix seconds, or zero for one that never does.
-  std::vector<uint64_t> token_ends_;
+  const RecordCache<uint64_t> token_ends_;
 };
 
 }  // namespace quadraft::node

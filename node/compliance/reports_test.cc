@@ -9,6 +9,7 @@
 #include "node/testing/elastic_cluster.h"
 #include "node/testing/feed_clients.h"
 #include "node/testing/variants.h"
+#include "sim/world/observer.h"
 
 namespace quadraft::node {
 namespace {
@@ -214,6 +215,31 @@ TEST(AuditReportsTest, ALogThatVanishesWhileItsNodeRunsIsAGap) {
   ASSERT_TRUE(disk.LoseFile("audit/" + disk.List("audit")->front()).ok());
   const std::string gaps = ComplianceBed::GapsIn(bed.Report("urn:a"));
   EXPECT_TRUE(gaps.starts_with("1: its log cannot be read: the files")) << gaps;
+}
+
+TEST(AuditReportsTest, ExpiringTokensAreCountedAndADamagedOneIsReportedOnce) {
+  struct Warnings : sim::Observer {
+    void OnLog(NodeId node, LogLevel, std::string_view line) override {
+      count += node == NodeId{1} && line.contains("the token soon no longer works");
+    }
+    int count = 0;
+  } warnings;
+  ComplianceBed bed;
+  bed.cluster.world().set_observer(&warnings);
+  constexpr std::string_view kExpiring = "quadraft_tokens_expiring";
+  bed.Must("PUT", "/tokens/late", R"({"role": "reader", "days": 30})");
+  EXPECT_EQ(SeriesOf(bed, kExpiring), "0");
+  bed.Must("PUT", "/tokens/soon", R"({"role": "reader", "days": 3})");
+  EXPECT_EQ(SeriesOf(bed, kExpiring), "1");
+
+  const NodeId leader = *bed.cluster.node(bed.node)->shards().system().leader();
+  bed.cluster.node(leader)->shards().system().Propose(
+      txn::EncodeRecordChanges({{"token/soon", "damaged"}}), [](const auto&) {});
+  bed.cluster.world().RunFor(seconds(1));
+  EXPECT_EQ(SeriesOf(bed, kExpiring), "0");
+  bed.Must("PUT", "/tokens/next", R"({"role": "reader", "days": 3})");
+  EXPECT_EQ(SeriesOf(bed, kExpiring), "1");
+  EXPECT_EQ(warnings.count, 1);
 }
 
 TEST(AuditReportsTest, DenialsAndNewAdminsShowInTheMetrics) {
