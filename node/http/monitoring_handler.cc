@@ -60,6 +60,7 @@ std::string StatusText(const Front& node, const std::optional<DatasetTotals>& to
   const auto leader = node.replicas.leader(kSystemGroup);
   Json body = {{"node", node.self}, {"role", raft::RoleName(status.role)}};
   if (status.witness) body["witness"] = true;
+  if (status.removed || node.shards.has_left()) body["left"] = true;
   body["lease"] = status.lease ? "valid" : "none";
   if (leader) body["leader"] = *leader;
   body["term"] = status.term;

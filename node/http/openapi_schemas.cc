@@ -113,8 +113,10 @@ constexpr Schema kSchemas[] = {
     {"Status",
      "The state of one node. The Raft members at the top describe the system shard. Only a caller "
      "who may read all graphs sees `quads` and `digest`. They and `sessions` describe the whole "
-     "dataset; in an elastic cluster they are absent if some shard does not answer in two seconds.",
-     "node:integer role:string witness?:boolean lease:'valid'|'none' leader?:integer term:integer "
+     "dataset; in an elastic cluster they are absent if some shard does not answer in two seconds. "
+     "`left` means that the node has learned of its removal, so its Raft members are outdated.",
+     "node:integer role:string witness?:boolean left?:boolean lease:'valid'|'none' "
+     "leader?:integer term:integer "
      "commit_index:integer applied_index:integer last_index:integer shards:integer quads?:integer "
      "digest?:string groups:RaftGroup[] version:string commit?:string cluster?:string "
      "different_settings:DifferentSettings[] sessions?:SessionCounts local?:Holdings "

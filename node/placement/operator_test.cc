@@ -360,6 +360,8 @@ class DepartedNodeTest : public testing::Test {
     EXPECT_TRUE(Answers(cluster_.Ask(kLeaves, "POST", "/balance/pause"), 503, kLeft));
     EXPECT_TRUE(Answers(cluster_.Ask(kLeaves, "GET", "/backup"), 503, kLeft));
     EXPECT_TRUE(Answers(cluster_.Ask(kLeaves, "GET", "/readyz"), 503, "is decommissioned"));
+    EXPECT_TRUE(Answers(cluster_.Ask(kLeaves, "GET", "/status"), 200, R"("left": true)"));
+    EXPECT_FALSE(cluster_.Ask(kStays, "GET", "/status").body.contains(R"("left")"));
   }
 
   ElasticCluster cluster_{/*seed=*/5, {.empty_node = kLeaves}};

@@ -71,6 +71,7 @@ must_print 0 'balanced' balance resume
 # The node that is asked leaves, and the command follows the others.
 must_print 0 'Node 1 has left the cluster' node decommission 1
 eventually prints 1 'has left the cluster' query --timeout 1 --consistency local 'ASK { ?s ?p ?o }'
+eventually prints 0 '^1 +[^ ]+ +left' status -e "$(url 1)"
 QUADRAFT_ENDPOINT=$(url 5)
 must_print 1 'cannot be used again' member add 1 "$(peer 1)"
 must_print 0 'system group' member remove 2
