@@ -17,6 +17,7 @@
 #include "sparql/federation/federation.h"
 #include "sparql/planner/query_traits.h"
 #include "sparql/protocol/vendor_errors.h"
+#include "sparql/planner/query_traits.h"
 #include "store/read/dataset_view.h"
 
 namespace quadraft::node {
@@ -24,25 +25,21 @@ namespace {
 
 constexpr size_t kShortPieceBytes = 16;
 constexpr size_t kLookupBytes = 4u << 10;  // Of a lookup's answer are made on the loop.
-constexpr double kCheapCost =
-    20'000;  // Rows touched: such a query takes some milliseconds, and waits for nobody.
+constexpr double kCheapCost = 20'000;      // Rows touched: such a query takes some milliseconds, and waits for nobody.
 constexpr size_t kFreedOnLoopBytes = 1u << 20;
 
 }  // namespace
 
 std::string MoreTimeAdvice(sparql::Vendor vendor) {
-  return StrCat("Nothing was changed. Give the query more time (`timeout` in ",
-                vendor == sparql::Vendor::kRdf4j ? "seconds" : "milliseconds",
+  return StrCat("Nothing was changed. Give the query more time (`timeout` in ", vendor == sparql::Vendor::kRdf4j ? "seconds" : "milliseconds",
                 ", or the node's --query-timeout), or ask for less.");
 }
 
 bool Queries::Answering::MustParseAgain() const {
-  return transaction == nullptr && request.reading != nullptr && request.reading->IsOutdated() &&
-         !QR_MUTANT("query-keeps-stale-regime");
+  return transaction == nullptr && request.reading != nullptr && request.reading->IsOutdated() && !QR_MUTANT("query-keeps-stale-regime");
 }
 
-Queries::Queries(Env& env, ReadSnapshots& snapshots, Remote& remote, Metrics& metrics,
-                 QueryResources resources)
+Queries::Queries(Env& env, ReadSnapshots& snapshots, Remote& remote, Metrics& metrics, QueryResources resources)
     : env_(env),
       snapshots_(snapshots),
       remote_(remote),
@@ -58,14 +55,10 @@ Task<void> Queries::Serve(sparql::Query query, QueryRequest request, http::Respo
   Status status;
   bool begun = false;
   const bool lookup = !request.explain && sparql::IsLookup(query);
-  if (const uint64_t limit = resources_.rules->Number("max-queries");
-      running_.size() >= limit + (lookup ? kLookupsMax : 0)) {
-    status = ResourceExhausted("this node runs as many queries as max-queries allows (", limit,
-                               "); retry later or elsewhere");
-  } else if (const uint64_t most = resources_.access->LimitsOf(request.by).queries;
-             most != 0 && RunningOf(request.by->name) >= most) {
-    status = sparql::WithAdvice(ResourceExhausted("the roles of ", request.by->name, " allow ",
-                                                  most, " queries at once on a node"),
+  if (const uint64_t limit = resources_.rules->Number("max-queries"); running_.size() >= limit + (lookup ? kLookupsMax : 0)) {
+    status = ResourceExhausted("this node runs as many queries as max-queries allows (", limit, "); retry later or elsewhere");
+  } else if (const uint64_t most = resources_.access->LimitsOf(request.by).queries; most != 0 && RunningOf(request.by->name) >= most) {
+    status = sparql::WithAdvice(ResourceExhausted("the roles of ", request.by->name, " allow ", most, " queries at once on a node"),
                                 "Nothing was changed. Send it again when one of them has ended.");
   } else {
     const uint64_t id = ++last_id_;
@@ -82,8 +75,7 @@ Task<void> Queries::Serve(sparql::Query query, QueryRequest request, http::Respo
     sparql::ShapeTable::Ticket shape;
     if (!request.estimate) shape = shapes_.Begin(query);
     status = co_await Answer(query, lookup, answering);
-    if (running.by_operator && absl::IsCancelled(status))
-      status = Cancelled("the query was cancelled by an operator");
+    if (running.by_operator && absl::IsCancelled(status)) status = Cancelled("the query was cancelled by an operator");
     begun = answering.begun;
     const Duration took = env_.clock().Now() - start - running.waited;
     const bool left = status.ok() && !step->done && writer.client_gone();
@@ -106,10 +98,8 @@ Task<void> Queries::Serve(sparql::Query query, QueryRequest request, http::Respo
     const uint64_t allowed = resources_.access->LimitsOf(request.by).seconds;
     const bool by_role = allowed != 0 && env_.clock().Now() - start >= seconds(allowed);
     if (absl::IsDeadlineExceeded(status) && by_role) {
-      status = sparql::WithAdvice(
-          std::move(status),
-          StrCat("Nothing was changed. The roles of ", request.by->name, " allow ", allowed,
-                 " s for a query: ask for less, or an administrator for more."));
+      status = sparql::WithAdvice(std::move(status), StrCat("Nothing was changed. The roles of ", request.by->name, " allow ", allowed,
+                                                            " s for a query: ask for less, or an administrator for more."));
     } else if (absl::IsDeadlineExceeded(status)) {
       status = sparql::WithAdvice(std::move(status), MoreTimeAdvice(request.vendor));
     }
@@ -132,12 +122,10 @@ Task<Status> Queries::ListWhile(const QueryRequest& request, Forward forward) {
 }
 
 size_t Queries::RunningOf(const std::string& user) const {
-  return static_cast<size_t>(std::count_if(
-      running_.begin(), running_.end(), [&](const auto& one) { return one.second.user == user; }));
+  return static_cast<size_t>(std::count_if(running_.begin(), running_.end(), [&](const auto& one) { return one.second.user == user; }));
 }
 
-Task<void> Queries::NoteSlow(Duration took, const Running& running, std::string_view outcome,
-                             std::shared_ptr<Step> step) {
+Task<void> Queries::NoteSlow(Duration took, const Running& running, std::string_view outcome, std::shared_ptr<Step> step) {
   if (step->run != nullptr) {  // It was broken off between two pieces.
     Closure keep = [step] { step->KeepPlan(); };
     co_await RunOffloaded(env_.executor(), std::move(keep));
@@ -184,10 +172,8 @@ sparql::QueryLimits Queries::Limits(const QueryRequest& request, const Running& 
   return limits;
 }
 
-Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_bytes,
-                               Answering& a) {
-  const bool has_service =
-      !lookup && query.pattern != nullptr && sparql::HasService(*query.pattern);
+Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_bytes, Answering& a) {
+  const bool has_service = !lookup && query.pattern != nullptr && sparql::HasService(*query.pattern);
   const trace::Context traced = TraceOf(a.writer);
   const MonotonicTime began = env_.clock().Now();
   DatasetView content = a.request.gathered.value_or(DatasetView{.view = a.request.view});
@@ -210,8 +196,7 @@ Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_
   const MonotonicTime has_snapshot = env_.clock().Now();
   metrics_.SecondsOf(QueryPhase::kSnapshot).Observe(has_snapshot - began);
 
-  if (has_service && content.shards == nullptr)
-    QR_CO_RETURN_IF_ERROR(co_await AnswerServices(query, content.view, a));
+  if (has_service && content.shards == nullptr) QR_CO_RETURN_IF_ERROR(co_await AnswerServices(query, content.view, a));
   *piece_bytes = SIM_MAYBE("short-result-piece") ? kShortPieceBytes : Answering::kPieceBytes;
   trace::Span evaluating(resources_.tracer, traced, "evaluate");
   if (content.shards != nullptr) {
@@ -225,8 +210,8 @@ Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_
     const size_t bytes = std::min(*piece_bytes, kLookupBytes);
     auto* const spreading = dynamic_cast<SpreadingExecutor*>(&env_.executor());
     if (spreading != nullptr && spreading->loaded()) {
-      Closure look_up = [step = a.step, query = std::move(query), view = std::move(content.view),
-                         format = a.request.format, limits = a.limits, bytes]() mutable {
+      Closure look_up = [step = a.step, query = std::move(query), view = std::move(content.view), format = a.request.format, limits = a.limits,
+                         bytes]() mutable {
         step->Open(std::move(query), std::move(view), {.format = format}, limits);
         step->Append(bytes);
       };
@@ -235,8 +220,7 @@ Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_
       a.step->Open(std::move(query), std::move(content.view), a.request, a.limits);
       a.step->Append(bytes);
     }
-    const bool needs_worker =
-        a.step->piece.ok() && (!a.step->done || a.step->encoder.Compresses(a.step->piece->size()));
+    const bool needs_worker = a.step->piece.ok() && (!a.step->done || a.step->encoder.Compresses(a.step->piece->size()));
     if (needs_worker) co_await AppendOffLoop(*piece_bytes, a);
   } else {
     co_await Begin(query, std::move(content.view), *piece_bytes, a);
@@ -245,8 +229,7 @@ Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_
   evaluating.End(a.step->piece.status());
   // A query over remote shards plans in several rounds, which count as its evaluation.
   if (a.step->planning) metrics_.SecondsOf(QueryPhase::kPlan).Observe(*a.step->planning);
-  const Duration apart = std::exchange(a.step->planning, std::nullopt).value_or(Duration(0)) +
-                         std::exchange(a.queued, Duration(0));
+  const Duration apart = std::exchange(a.step->planning, std::nullopt).value_or(Duration(0)) + std::exchange(a.queued, Duration(0));
   metrics_.SecondsOf(QueryPhase::kEvaluate).Observe(env_.clock().Now() - has_snapshot - apart);
   co_return OkStatus();
 }
@@ -259,21 +242,16 @@ Task<Status> Queries::Answer(sparql::Query& query, bool lookup, Answering& a) {
   CountRead(a.request.freshness.consistency);
   a.limits = Limits(a.request, a.running);
   // The eager paths give rows another order, so a test takes them for all pages or for none.
-  if (resources_.eager_fast_paths && query.pattern != nullptr &&
-      query.pattern->kind == sparql::PatternKind::kSlice)
-    a.limits.fast_paths.eager =
-        (sparql::TraitsOfQuery(*query.pattern, query.dataset).paging_key & 2) != 0;
+  if (resources_.eager_fast_paths && query.pattern != nullptr && query.pattern->kind == sparql::PatternKind::kSlice)
+    a.limits.fast_paths.eager = (sparql::TraitsOfQuery(*query.pattern, query.dataset).paging_key & 2) != 0;
   a.step->progress = a.running.progress;
   a.step->cancelled = a.running.cancelled;
   size_t piece_bytes = Answering::kPieceBytes;
   for (int snapshots = 1;; ++snapshots) {
     a.step->piece = a.request.preamble;
-    QR_CO_RETURN_IF_ERROR(co_await Evaluate(
-        query, lookup && (snapshots == 1 || sparql::IsLookup(query)), &piece_bytes, a));
+    QR_CO_RETURN_IF_ERROR(co_await Evaluate(query, lookup && (snapshots == 1 || sparql::IsLookup(query)), &piece_bytes, a));
     // The answer must belong to the caller's dataset, if it gave one.
-    if (a.step->piece.ok() || a.request.gathered ||
-        !BeginsAnew(a.step->piece.status(), snapshots, a.limits.deadline))
-      break;
+    if (a.step->piece.ok() || a.request.gathered || !BeginsAnew(a.step->piece.status(), snapshots, a.limits.deadline)) break;
     a.turn.End();
     Closure close = [step = a.step] { step->Close(); };
     co_await RunOffloaded(env_.executor(), std::move(close));
@@ -292,19 +270,15 @@ Task<Status> Queries::Answer(sparql::Query& query, bool lookup, Answering& a) {
   AddMomentHeaders(a.at, a.moment.get(), &headers);
   a.step->encoder.AddHeaders(&headers);
   if (a.running.progress->skipped_geometry) {
-    headers.emplace_back(
-        "quadraft-warning",
-        "Some geometries were skipped, because they are malformed or cannot be converted to the "
-        "other reference "
-        "system. To find them, BIND the function's result and keep the rows where it is unbound.");
+    headers.emplace_back("quadraft-warning",
+                         "Some geometries were skipped, because they are malformed or cannot be converted to the other reference "
+                         "system. To find them, BIND the function's result and keep the rows where it is unbound.");
   }
   if (a.request.not_found_when_empty && a.step->done && a.running.progress->rows == 0) {
     co_return NotFound("the graph does not exist");
   }
   if (a.step->done) {
-    a.writer
-        .Respond({.status = 200, .headers = std::move(headers), .body = *std::move(a.step->piece)})
-        .IgnoreError();
+    a.writer.Respond({.status = 200, .headers = std::move(headers), .body = *std::move(a.step->piece)}).IgnoreError();
     co_return OkStatus();
   }
   a.begun = true;
@@ -319,12 +293,10 @@ Task<Status> Queries::Answer(sparql::Query& query, bool lookup, Answering& a) {
   co_return OkStatus();
 }
 
-Task<Status> Queries::AnswerServices(sparql::Query& query,
-                                     std::shared_ptr<const store::ReadView> view, Answering& a) {
+Task<Status> Queries::AnswerServices(sparql::Query& query, std::shared_ptr<const store::ReadView> view, Answering& a) {
   const auto shared = std::make_shared<sparql::Query>(std::move(query));
   const trace::Context traced = TraceOf(a.writer);
-  QR_CO_RETURN_IF_ERROR(co_await remote_.AnswerServices(shared, std::move(view), a.limits,
-                                                        a.running.cancelled, &traced));
+  QR_CO_RETURN_IF_ERROR(co_await remote_.AnswerServices(shared, std::move(view), a.limits, a.running.cancelled, &traced));
   query = std::move(*shared);
   co_return OkStatus();
 }
@@ -343,12 +315,11 @@ Task<void> Queries::AppendOffLoop(size_t bytes, Answering& a) {
 }
 
 // Makes the first piece on a worker.
-Task<void> Queries::Begin(sparql::Query& query, std::shared_ptr<const store::ReadView> view,
-                          size_t piece_bytes, Answering& a) {
+Task<void> Queries::Begin(sparql::Query& query, std::shared_ptr<const store::ReadView> view, size_t piece_bytes, Answering& a) {
   Step& step = *a.step;
   const bool at_once = a.turn.TryBegin();
-  Closure open = [step = a.step, query = std::move(query), view = std::move(view),
-                  request = a.request, limits = a.limits, at_once, piece_bytes]() mutable {
+  Closure open = [step = a.step, query = std::move(query), view = std::move(view), request = a.request, limits = a.limits, at_once,
+                  piece_bytes]() mutable {
     step->Open(std::move(query), std::move(view), request, limits);
     if (at_once) return step->AppendAndEncode(piece_bytes);
     if (step->run != nullptr) step->cost = step->run->cost();
@@ -360,15 +331,12 @@ Task<void> Queries::Begin(sparql::Query& query, std::shared_ptr<const store::Rea
 }
 
 // Makes the first piece of a query over remote shards.
-Task<Status> Queries::BeginGathered(sparql::Query query, const DatasetView& dataset,
-                                    size_t piece_bytes, Answering& a) {
+Task<Status> Queries::BeginGathered(sparql::Query query, const DatasetView& dataset, size_t piece_bytes, Answering& a) {
   sparql::GatherOptions options = GatherOptionsOf(env_, &metrics_, dataset, a.limits);
-  options.owner = std::make_shared<std::pair<std::shared_ptr<sparql::QueryProgress>, Remote::Flag>>(
-      a.running.progress, a.running.cancelled);
+  options.owner = std::make_shared<std::pair<std::shared_ptr<sparql::QueryProgress>, Remote::Flag>>(a.running.progress, a.running.cancelled);
   resources_.ConfigureFragments(&options);
   if (a.moved == nullptr) a.moved = std::make_shared<sparql::ShapeCounts>();
-  options.report = [to_metrics = std::move(options.report),
-                    moved = a.moved](const sparql::GatherCounts& counts) {
+  options.report = [to_metrics = std::move(options.report), moved = a.moved](const sparql::GatherCounts& counts) {
     to_metrics(counts);
     moved->moved_bytes += counts.bytes + counts.sent_bytes;
     moved->moved_rows += counts.rows + counts.quads;
@@ -376,10 +344,8 @@ Task<Status> Queries::BeginGathered(sparql::Query query, const DatasetView& data
   auto gatherer = std::make_shared<sparql::Gatherer>(std::move(options));
   const auto shared = std::make_shared<sparql::Query>(std::move(query));
   const trace::Context traced = TraceOf(a.writer);
-  QR_CO_RETURN_IF_ERROR(
-      co_await remote_.AnswerServices(shared, gatherer, a.running.cancelled, &traced));
-  QR_CO_ASSIGN_OR_RETURN(auto run, sparql::StartGathered(std::move(*shared), std::move(gatherer),
-                                                         a.request.format, a.request.explain));
+  QR_CO_RETURN_IF_ERROR(co_await remote_.AnswerServices(shared, gatherer, a.running.cancelled, &traced));
+  QR_CO_ASSIGN_OR_RETURN(auto run, sparql::StartGathered(std::move(*shared), std::move(gatherer), a.request.format, a.request.explain));
   a.step->gathered = run.get();
   a.step->run = std::move(run);
   if (!a.turn.TryBegin()) {

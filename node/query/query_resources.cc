@@ -33,8 +33,7 @@ sparql::QueryLimits QueryResources::Limits(Env& env, MonotonicTime deadline) con
 void QueryResources::ConfigureFragments(sparql::GatherOptions* options) const {
   options->plan_memory = std::exchange(options->limits.plan_memory, nullptr);
   options->pushes = options->pushes && rules->Switch("query-pushdown");
-  const auto* const joins =
-      std::ranges::find(sparql::kJoinStrategyNames, rules->Value("query-joins").front());
+  const auto* const joins = std::ranges::find(sparql::kJoinStrategyNames, rules->Value("query-joins").front());
   if (joins != std::end(sparql::kJoinStrategyNames))
     options->joins = static_cast<sparql::JoinStrategy>(joins - sparql::kJoinStrategyNames);
   options->estimates = estimates;
@@ -44,20 +43,15 @@ void QueryResources::ConfigureFragments(sparql::GatherOptions* options) const {
   if (cache_bytes > 0) options->cache = fragment_cache;
 }
 
-std::shared_ptr<sparql::PlanMemory> QueryResources::PlanMemoryFor(
-    const sparql::Query& query, const DatasetView& dataset) const {
-  if (plan_memories == nullptr || query.entailment != sparql::Entailment::kSimple ||
-      !rules->Switch("query-learning"))
-    return nullptr;
+std::shared_ptr<sparql::PlanMemory> QueryResources::PlanMemoryFor(const sparql::Query& query, const DatasetView& dataset) const {
+  if (plan_memories == nullptr || query.entailment != sparql::Entailment::kSimple || !rules->Switch("query-learning")) return nullptr;
   return plan_memories->For(dataset.rights == nullptr ? nullptr : &dataset.rights->graphs);
 }
 
 std::shared_ptr<const sparql::OperatorObserver> OperatorObserverOf(const Metrics& metrics) {
   static_assert(kOperatorClassNames.size() == sparql::kOperatorClasses);
   return std::make_shared<const sparql::OperatorObserver>(
-      [histograms = metrics.operator_seconds](sparql::OperatorClass of, Duration time) {
-        (*histograms)[static_cast<size_t>(of)].Observe(time);
-      });
+      [histograms = metrics.operator_seconds](sparql::OperatorClass of, Duration time) { (*histograms)[static_cast<size_t>(of)].Observe(time); });
 }
 
 void Narrow(const auth::Limits& by, const Clock& clock, sparql::QueryLimits* limits) {
@@ -65,8 +59,7 @@ void Narrow(const auth::Limits& by, const Clock& clock, sparql::QueryLimits* lim
     const size_t bytes = static_cast<size_t>(by.memory_mb) << 20;
     limits->LowerTo(bytes, bytes, sparql::LimitSource::kRoles);
   }
-  if (by.seconds != 0)
-    limits->deadline = std::min(limits->deadline, clock.Now() + seconds(by.seconds));
+  if (by.seconds != 0) limits->deadline = std::min(limits->deadline, clock.Now() + seconds(by.seconds));
 }
 
 }  // namespace quadraft::node

@@ -31,9 +31,7 @@ namespace {
 
 constexpr std::string_view kNoDirectory = "this node does not know yet where the shards lie";
 
-bool ChangesSession(const proto::MutationRequest& request) {
-  return request.has_session() && !InSession(request);
-}
+bool ChangesSession(const proto::MutationRequest& request) { return request.has_session() && !InSession(request); }
 
 bool IsPlainWriteSet(const proto::MutationRequest& request) {
   return request.update().empty() && request.optimistic().empty() && !request.has_condition();
@@ -45,15 +43,12 @@ StatusOr<proto::MutationResponse> Answer(StatusOr<proto::MutationResponse> respo
   Status now = response.status();
   if (response.ok()) {
     const auto verdict = static_cast<txn::SessionVerdict>(response->session_verdict());
-    const bool refused = verdict == txn::SessionVerdict::kUnknownSession ||
-                         verdict == txn::SessionVerdict::kSequenceTooOld ||
+    const bool refused = verdict == txn::SessionVerdict::kUnknownSession || verdict == txn::SessionVerdict::kSequenceTooOld ||
                          verdict == txn::SessionVerdict::kWindowFull;
     if (!refused) return response;
     now = SessionError(*response);
   }
-  return DeadlineExceeded(
-      "the outcome is unknown: an earlier try of this node may have been done; now: ",
-      now.message());
+  return DeadlineExceeded("the outcome is unknown: an earlier try of this node may have been done; now: ", now.message());
 }
 
 Task<StatusOr<proto::MutationResponse>> Refuse(Status status) { co_return status; }
@@ -76,29 +71,24 @@ std::string CauseOf(const Status& attempt) {
 
 // A witness cannot sign the name of a dataset. Another node can help then, but no further attempt.
 bool LacksSignatureOfWitness(const Status& attempt, const Shards& shards) {
-  return absl::IsPermissionDenied(attempt) && shards.system().is_witness() &&
-         absl::StrContains(attempt.message(), "has signed");
+  return absl::IsPermissionDenied(attempt) && shards.system().is_witness() && absl::StrContains(attempt.message(), "has signed");
 }
 
 // The last attempt of an update that keeps losing fails at whichever step the deadline finds it in,
 // and that step's error would name the wrong cause.
-std::optional<Status> LostToOthers(const PendingUpdate& update, const Status& attempt,
-                                   MonotonicTime now) {
+std::optional<Status> LostToOthers(const PendingUpdate& update, const Status& attempt, MonotonicTime now) {
   constexpr int kAbortsMin = 3;
   const bool did_nothing = absl::IsAborted(attempt) || absl::IsUnavailable(attempt);
   if (!did_nothing || update.aborts < kAbortsMin || now < update.deadline) return std::nullopt;
-  return Aborted(
-      "nothing was done: other updates kept changing what this one reads or writes, or a shard did "
-      "not answer, in ",
-      update.aborts, " attempts (the last: ", CauseOf(attempt), "); retry, or raise `timeout`");
+  return Aborted("nothing was done: other updates kept changing what this one reads or writes, or a shard did not answer, in ",
+                 update.aborts, " attempts (the last: ", CauseOf(attempt), "); retry, or raise `timeout`");
 }
 
 // Makes the update a transaction that also sees `more`. The first widening adds the subjects that
 // were missing, and any later one all shards.
 void Widen(PendingUpdate& update, std::vector<txn::ReadPattern> more, const Shards& shards) {
   if (update.route == UpdateRoute::kOneShard) {
-    update.read_set =
-        ReadSetOf(***update.change, shards.partitioner().has_families(), shards.size());
+    update.read_set = ReadSetOf(***update.change, shards.partitioner().has_families(), shards.size());
     update.route = UpdateRoute::kCrossShard;
   }
   if (more.empty()) return;
@@ -112,8 +102,7 @@ void Widen(PendingUpdate& update, std::vector<txn::ReadPattern> more, const Shar
     update.read_set.push_back({std::move(pattern.subject), std::move(pattern.predicate)});
 }
 
-Task<StatusOr<proto::MutationResponse>> FinishStages(StagedWrite& write,
-                                                     StatusOr<proto::MutationResponse> response) {
+Task<StatusOr<proto::MutationResponse>> FinishStages(StagedWrite& write, StatusOr<proto::MutationResponse> response) {
   for (WriteStage* const stage : write.unfinished) co_await stage->Finish(write, &response);
   co_return response;
 }
@@ -138,49 +127,34 @@ class Counted {
 Mutations::Mutations(Parts parts)
     : parts_(parts),
       shapes_(std::make_shared<ShapeChecks>(
-          SchemaCache::Parts{parts.env, parts.shards, parts.snapshots, parts.resources,
-                             parts.changes, parts.metadata},
-          parts.metrics)),
-      evaluation_(parts.env, parts.shards, parts.remote, parts.resources, parts.changes,
-                  shapes_.get()),
+          SchemaCache::Parts{parts.env, parts.shards, parts.snapshots, parts.resources, parts.changes, parts.metadata}, parts.metrics)),
+      evaluation_(parts.env, parts.shards, parts.remote, parts.resources, parts.changes, shapes_.get()),
       stages_(MakeWriteStages(parts_, evaluation_.dots(), shapes_)),
-      forwarding_(parts.env, parts.shards, parts.rpc, parts.tasks, parts.resources,
-                  parts.sessions_known, [this](PendingUpdate& update) { return Serve(update); }),
-      batcher_({parts.env, parts.tasks, parts.shards, parts.metrics, parts.resources.rules,
-                parts.batches},
-               [this](PendingUpdate update, Duration leader_timeout) {
-                 return RunAlone(std::move(update), leader_timeout);
-               }),
-      leader_batcher_(
-          {parts.env, parts.tasks, parts.shards, parts.metrics, parts.resources.rules,
-           parts.batches, /*is_counted=*/false},
-          [this](PendingUpdate update, Duration) { return RunJoined(std::move(update)); }),
+      forwarding_(parts.env, parts.shards, parts.rpc, parts.tasks, parts.resources, parts.sessions_known,
+                  [this](PendingUpdate& update) { return Serve(update); }),
+      batcher_({parts.env, parts.tasks, parts.shards, parts.metrics, parts.resources.rules, parts.batches},
+               [this](PendingUpdate update, Duration leader_timeout) { return RunAlone(std::move(update), leader_timeout); }),
+      leader_batcher_({parts.env, parts.tasks, parts.shards, parts.metrics, parts.resources.rules, parts.batches, /*is_counted=*/false},
+                      [this](PendingUpdate update, Duration) { return RunJoined(std::move(update)); }),
       enrolments_(parts.env, parts.tasks, parts.shards,
-                  [this](PendingUpdate update, Duration leader_timeout) {
-                    return RunAlone(std::move(update), leader_timeout);
-                  }),
+                  [this](PendingUpdate update, Duration leader_timeout) { return RunAlone(std::move(update), leader_timeout); }),
       pause_random_(parts.env.random("transaction/pause")) {}
 
 void Mutations::ForgetErased() { shapes_->ForgetSchema(); }
 
-Task<Mutations::Response> Mutations::Run(proto::MutationRequest request, MonotonicTime deadline,
-                                         Duration leader_timeout,
+Task<Mutations::Response> Mutations::Run(proto::MutationRequest request, MonotonicTime deadline, Duration leader_timeout,
                                          std::function<bool()> client_gone) {
   // The same request is another one in another dataset.
-  const bool forgets = QR_MUTANT("late-commit-forgets-dataset") &&
-                       OptimisticCommitOf(request).value_or(OptimisticCommit()).abandoned;
+  const bool forgets = QR_MUTANT("late-commit-forgets-dataset") && OptimisticCommitOf(request).value_or(OptimisticCommit()).abandoned;
   if (InSession(request) && !request.by().dataset().empty() && !forgets) {
     proto::SessionRequest& session = *request.mutable_session();
     session.set_fingerprint(Fingerprint64(request.by().dataset(), session.fingerprint()));
   }
-  PendingUpdate update{
-      .request = std::make_shared<const proto::MutationRequest>(std::move(request)),
-      .deadline = deadline,
-      .client_gone = std::move(client_gone)};
-  if (txn::IsEnrolled(IdOf(update.request->session()).index))
-    return enrolments_.Run(std::move(update), leader_timeout);
-  return batcher_.Takes(update) ? batcher_.Run(std::move(update), leader_timeout)
-                                : RunAlone(std::move(update), leader_timeout);
+  PendingUpdate update{.request = std::make_shared<const proto::MutationRequest>(std::move(request)),
+                       .deadline = deadline,
+                       .client_gone = std::move(client_gone)};
+  if (txn::IsEnrolled(IdOf(update.request->session()).index)) return enrolments_.Run(std::move(update), leader_timeout);
+  return batcher_.Takes(update) ? batcher_.Run(std::move(update), leader_timeout) : RunAlone(std::move(update), leader_timeout);
 }
 
 Task<Mutations::Response> Mutations::RunAlone(PendingUpdate update, Duration leader_timeout) {
@@ -192,8 +166,7 @@ Task<Mutations::Response> Mutations::RunAlone(PendingUpdate update, Duration lea
   for (; !update.IsGivenUp(start) && start < leader_deadline; start = Now()) {
     const uint64_t reroutes = parts_.shards.reroutes();
     Response response = co_await Dispatch(update);
-    if (auto lost = LostToOthers(update, response.status(), Now()))
-      co_return Answer(*std::move(lost), unknown);
+    if (auto lost = LostToOthers(update, response.status(), Now())) co_return Answer(*std::move(lost), unknown);
     if (!response.ok() && LacksSignatureOfWitness(response.status(), parts_.shards)) {
       co_return Answer(UnavailableHere("nothing was done: this node is a witness, and the leader "
                                        "requires a login or runs an older program; "
@@ -201,10 +174,8 @@ Task<Mutations::Response> Mutations::RunAlone(PendingUpdate update, Duration lea
                        unknown);
     }
     const bool open = IsRepeatable(*update.request) && absl::IsDeadlineExceeded(response.status());
-    const bool blindly =
-        !response.ok() && !parts_.shards.system().leads() && QR_MUTANT("forward-retried-blindly");
-    if (!open && !blindly && !absl::IsUnavailable(response.status()))
-      co_return Answer(std::move(response), unknown);
+    const bool blindly = !response.ok() && !parts_.shards.system().leads() && QR_MUTANT("forward-retried-blindly");
+    if (!open && !blindly && !absl::IsUnavailable(response.status())) co_return Answer(std::move(response), unknown);
     unknown |= open && !QR_MUTANT("session-retry-reported-as-failed");
     // An attempt that the deadline has cut short says less about the cause than the one before.
     if (last.ok() || open || Now() < update.deadline) last = response.status();
@@ -226,22 +197,18 @@ Task<Mutations::Response> Mutations::RunAlone(PendingUpdate update, Duration lea
 // sender of an update retries it.
 Task<Mutations::Response> Mutations::Serve(PendingUpdate& update) {
   if (parts_.shards.awaits_directory()) return Refuse(Unavailable(kNoDirectory));
-  if (update.route == UpdateRoute::kSystemShard && NeedsRouting(*update.request))
-    return Dispatch(update);
+  if (update.route == UpdateRoute::kSystemShard && NeedsRouting(*update.request)) return Dispatch(update);
   const StatusOr<Shard*> shard = ShardOf(update);
   return shard.ok() ? RunOrJoin(update, **shard) : Refuse(shard.status());
 }
 
 // In a classic cluster, the beginning and the end of a session concern the system shard alone.
 bool Mutations::NeedsRouting(const proto::MutationRequest& request) const {
-  return parts_.shards.elastic() ||
-         (parts_.shards.several() && !parts_.shards.system().is_witness() &&
-          !ChangesSession(request));
+  return parts_.shards.elastic() || (parts_.shards.several() && !parts_.shards.system().is_witness() && !ChangesSession(request));
 }
 
 Status Mutations::KeepPrepared(StatusOr<ChangePtr> change, PendingUpdate& update) {
-  if (!change.ok() && !(InSession(*update.request) && IsOutcome(change.status())))
-    return change.status();
+  if (!change.ok() && !(InSession(*update.request) && IsOutcome(change.status()))) return change.status();
   update.change = std::move(change);
   return OkStatus();
 }
@@ -264,33 +231,26 @@ Task<Status> Mutations::Route(PendingUpdate& update) {
   std::optional<ShardMap> map;
   if (IsPlainWriteSet(*update.request)) map = parts_.shards.map();
   const uint64_t generation = parts_.shards.partitioner().generation();
-  Closure find = [read_set, range, change, map = std::move(map),
-                  families = parts_.shards.partitioner().has_families(),
+  Closure find = [read_set, range, change, map = std::move(map), families = parts_.shards.partitioner().has_families(),
                   shards = parts_.shards.size()] {
     *read_set = ReadSetOf(*change, families, shards);
     if (!map || read_set->empty() || (read_set->front().subject && !families)) return;
-    if (const auto position = OnlyPositionOf(change->request->write_set(), *map))
-      *range = map->RangeAt(*position);
+    if (const auto position = OnlyPositionOf(change->request->write_set(), *map)) *range = map->RangeAt(*position);
   };
-  co_await RunOverWriteSets(
-      parts_.env.executor(),
-      update.request->write_set().size() + update.request->optimistic().size(), std::move(find));
+  co_await RunOverWriteSets(parts_.env.executor(), update.request->write_set().size() + update.request->optimistic().size(),
+                            std::move(find));
   update.read_set = std::move(*read_set);
   std::optional<ShardRef> only = OnlyShardOf(*change, update.read_set, parts_.shards);
-  if (const std::optional<BucketRange> found = *range;
-      found && generation == parts_.shards.partitioner().generation()) {
+  if (const std::optional<BucketRange> found = *range; found && generation == parts_.shards.partitioner().generation()) {
     // That shard may have been split during the wait.
     const std::span<const Shards::Part> present = parts_.shards.Overlapping(*found);
     if (present.size() == 1) only = present.front().ref();
   }
-  if (!only || (InSession(*update.request) &&
-                !KeepsOutcome(*only, update.request->session(), parts_.shards)))
-    co_return OkStatus();
+  if (!only || (InSession(*update.request) && !KeepsOutcome(*only, update.request->session(), parts_.shards))) co_return OkStatus();
   update.route = UpdateRoute::kOneShard;
   update.shard = *only;
   // What the leader would refuse need not travel there.
-  co_return CheckPartSize(update.request->write_set(),
-                          parts_.transactions.options().part_bytes_max);
+  co_return CheckPartSize(update.request->write_set(), parts_.transactions.options().part_bytes_max);
 }
 
 // New sessions spread over all shards.
@@ -298,9 +258,8 @@ void Mutations::RouteSessionChange(PendingUpdate& update) {
   const proto::SessionRequest& session = update.request->session();
   const Shards& shards = parts_.shards;
   update.route = UpdateRoute::kOneShard;
-  update.shard = session.kind() == proto::SessionRequest::REGISTER
-                     ? shards.part(pause_random_.Below(shards.size())).ref()
-                     : shards.OfBucket(PlaceOf(session, shards)).ref();
+  update.shard = session.kind() == proto::SessionRequest::REGISTER ? shards.part(pause_random_.Below(shards.size())).ref()
+                                                                   : shards.OfBucket(PlaceOf(session, shards)).ref();
 }
 
 StatusOr<Shard*> Mutations::ShardOf(const PendingUpdate& update) const {
@@ -309,15 +268,14 @@ StatusOr<Shard*> Mutations::ShardOf(const PendingUpdate& update) const {
 }
 
 Task<Mutations::Response> Mutations::Dispatch(PendingUpdate& update) {
-  parts_.shards.system().ExpectUpdateOf(update.request->write_set().size() +
-                                        update.request->update().size() +
+  parts_.shards.system().ExpectUpdateOf(update.request->write_set().size() + update.request->update().size() +
                                         update.request->optimistic().size());
   if (parts_.shards.awaits_directory()) co_return Unavailable(kNoDirectory);
   // An update that went to the system shard is routed once the cluster has become elastic. A new
   // session is routed again, so that it does not depend on the shard that it drew first. So is an
   // update whose shard was split or merged.
-  const bool routed = update.change && update.route != UpdateRoute::kSystemShard &&
-                      !ChangesSession(*update.request) && ShardOf(update).ok();
+  const bool routed =
+      update.change && update.route != UpdateRoute::kSystemShard && !ChangesSession(*update.request) && ShardOf(update).ok();
   if (!routed && NeedsRouting(*update.request)) QR_CO_RETURN_IF_ERROR(co_await Route(update));
   QR_CO_ASSIGN_OR_RETURN(Shard* const shard, ShardOf(update));
   const std::shared_ptr<const void> pin = shard->Pin();
@@ -329,17 +287,13 @@ Task<Mutations::Response> Mutations::Dispatch(PendingUpdate& update) {
   const std::optional<NodeId> executor = coordinates ? parts_.self : shard->leader();
   const bool here = executor == parts_.self;
   if (!executor || (here && shard->is_witness())) {
-    if (update.route == UpdateRoute::kOneShard)
-      co_return WithoutLeader(parts_.shards, update.shard.id);
+    if (update.route == UpdateRoute::kOneShard) co_return WithoutLeader(parts_.shards, update.shard.id);
     co_return Unavailable("no leader is known");
   }
-  trace::Tracer* const tracer =
-      update.route == UpdateRoute::kSystemShard ? nullptr : parts_.resources.tracer;
-  trace::Span span(tracer, TraceOf(*update.request),
-                   coordinates ? "transaction" : "update of one shard");
+  trace::Tracer* const tracer = update.route == UpdateRoute::kSystemShard ? nullptr : parts_.resources.tracer;
+  trace::Span span(tracer, TraceOf(*update.request), coordinates ? "transaction" : "update of one shard");
   if (!here) parts_.metrics.updates_forwarded_total.Add();
-  Task<Response> attempt =
-      here ? RunOrJoin(update, *shard) : forwarding_.Forward(update, *shard, *executor);
+  Task<Response> attempt = here ? RunOrJoin(update, *shard) : forwarding_.Forward(update, *shard, *executor);
   Response response = co_await std::move(attempt);
   span.End(response.status());
   if (!response.ok()) shard->DoubtLeader();
@@ -349,8 +303,7 @@ Task<Mutations::Response> Mutations::Dispatch(PendingUpdate& update) {
 std::unique_ptr<UpdateAttempt> Mutations::NewAttempt(PendingUpdate& update, Shard& shard) {
   Transactions& transactions = parts_.transactions;
   if (update.route == UpdateRoute::kSystemShard) {
-    return std::make_unique<LatchedUpdate>(parts_.env, shard, evaluation_, update,
-                                           &triple_terms_known_);
+    return std::make_unique<LatchedUpdate>(parts_.env, shard, evaluation_, update, &triple_terms_known_);
   }
   if (update.route == UpdateRoute::kOneShard && ChangesSession(*update.request)) {
     const SessionChange::Parts parts{.system = parts_.shards.system(),
@@ -374,27 +327,25 @@ std::unique_ptr<UpdateAttempt> Mutations::NewAttempt(PendingUpdate& update, Shar
                                    .enrolments = &enrolments_};
     return std::make_unique<ShardUpdate>(parts, update);
   }
-  const CrossShardUpdate::Parts parts{
-      .env = parts_.env,
-      .shards = parts_.shards,
-      .kinds = parts_.metadata->kinds(),
-      .snapshots = parts_.snapshots,
-      .transactions = transactions,
-      .remote_shards = parts_.remote_shards,
-      .random = pause_random_,
-      .hot_subjects = hot_subjects_,
-      .blind_writes = blind_writes_,
-      .evaluation = evaluation_,
-      .resources = parts_.resources,
-      .check_room = [this](const txn::WriteSet& writes) { return CheckRoomFor(writes, parts_); },
-      .batches = parts_.batches,
-      .enrolments = &enrolments_};
+  const CrossShardUpdate::Parts parts{.env = parts_.env,
+                                      .shards = parts_.shards,
+                                      .kinds = parts_.metadata->kinds(),
+                                      .snapshots = parts_.snapshots,
+                                      .transactions = transactions,
+                                      .remote_shards = parts_.remote_shards,
+                                      .random = pause_random_,
+                                      .hot_subjects = hot_subjects_,
+                                      .blind_writes = blind_writes_,
+                                      .evaluation = evaluation_,
+                                      .resources = parts_.resources,
+                                      .check_room = [this](const txn::WriteSet& writes) { return CheckRoomFor(writes, parts_); },
+                                      .batches = parts_.batches,
+                                      .enrolments = &enrolments_};
   return std::make_unique<CrossShardUpdate>(parts, update);
 }
 
 Task<Mutations::Response> Mutations::RunOrJoin(PendingUpdate& update, Shard& shard) {
-  const bool joins =
-      update.route == UpdateRoute::kOneShard && shard.leads() && leader_batcher_.Takes(update);
+  const bool joins = update.route == UpdateRoute::kOneShard && shard.leads() && leader_batcher_.Takes(update);
   return joins ? leader_batcher_.Run(update, Duration(0)) : RunHere(update, shard);
 }
 
@@ -432,10 +383,8 @@ Task<StatusOr<WriteStage::Next>> Mutations::Evaluate(StagedWrite& write, Dataset
   QR_CO_ASSIGN_OR_RETURN(write.scope, ScopeOf(*change));
   if (update.stages_read) write.store = dataset;
   if (write.scope.rights() != nullptr) dataset = write.scope.View(std::move(dataset));
-  if (change->optimistic != nullptr)
-    QR_CO_RETURN_IF_ERROR(co_await CheckEarlierReads(update, dataset));
-  const bool keeps_bytes =
-      update.route != UpdateRoute::kCrossShard && write.scope.dataset_id().empty();
+  if (change->optimistic != nullptr) QR_CO_RETURN_IF_ERROR(co_await CheckEarlierReads(update, dataset));
+  const bool keeps_bytes = update.route != UpdateRoute::kCrossShard && write.scope.dataset_id().empty();
   const QuadsNeeded needed = keeps_bytes ? QuadsNeeded::kRepresentatives : QuadsNeeded::kAll;
   write.result = co_await evaluation_.Evaluate(change, std::move(dataset), update.deadline, needed);
   if (!write.result.ok()) co_return write.result.status();
@@ -448,9 +397,7 @@ Task<StatusOr<WriteStage::Next>> Mutations::Evaluate(StagedWrite& write, Dataset
 }
 
 // If the update must start over as another request, this sets `restated` and returns Unavailable.
-Task<Mutations::Response> Mutations::Execute(PendingUpdate& update,
-                                             std::unique_ptr<UpdateAttempt>& attempt,
-                                             Shard& shard) {
+Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, std::unique_ptr<UpdateAttempt>& attempt, Shard& shard) {
   const bool takes_long = update.change->ok() && !IsShortData(***update.change);
   trace::Tracer* const tracer = parts_.resources.tracer;
   const trace::Context traced = TraceOf(*update.request);
@@ -462,8 +409,7 @@ Task<Mutations::Response> Mutations::Execute(PendingUpdate& update,
     for (const auto& stage : stages_) stage->BeforeAttempt(update);
     QR_CO_ASSIGN_OR_RETURN(DatasetView dataset, co_await attempt->Begin());
     if (auto known = attempt->KnownAnswer()) co_return *std::move(known);
-    update.restated =
-        WithPresentDefaults(*update.request, *parts_.resources.rules, *parts_.resources.access);
+    update.restated = WithPresentDefaults(*update.request, *parts_.resources.rules, *parts_.resources.access);
     if (update.restated != nullptr) co_return Unavailable("the settings have changed");
     StagedWrite write{update, *attempt, shard, dataset.at};
     const StatusOr<WriteStage::Next> next = co_await Evaluate(write, std::move(dataset));
@@ -476,11 +422,9 @@ Task<Mutations::Response> Mutations::Execute(PendingUpdate& update,
     if (next.ok() && *next != WriteStage::Next::kProceed) continue;
     if (!next.ok()) write.result = next.status();
     evaluation.End(next.status());
-    QR_CO_ASSIGN_OR_RETURN(const UpdateAttempt::Verdict verdict,
-                           co_await attempt->Validate(write.result));
+    QR_CO_ASSIGN_OR_RETURN(const UpdateAttempt::Verdict verdict, co_await attempt->Validate(write.result));
     if (verdict == UpdateAttempt::Verdict::kConflict) metrics.update_conflicts_total.Add();
-    const StatusOr<bool> admitted =
-        verdict == UpdateAttempt::Verdict::kValid ? Admit(write) : false;
+    const StatusOr<bool> admitted = verdict == UpdateAttempt::Verdict::kValid ? Admit(write) : false;
     if (!admitted.ok()) co_return co_await FinishStages(write, admitted.status());
     if (!*admitted) continue;
     evaluating.Set(false);
@@ -511,29 +455,23 @@ Task<Mutations::Response> Mutations::Execute(PendingUpdate& update,
 // serves as well, because the leader then also checks that nothing was written in between.
 Task<Status> Mutations::CheckEarlierReads(const PendingUpdate& update, const DatasetView& dataset) {
   const OptimisticCommit& commit = (**update.change)->optimistic->commit;
-  if (commit.abandoned)
-    co_return TransactionAborted("its node was lost, or has forgotten it, before it had committed");
+  if (commit.abandoned) co_return TransactionAborted("its node was lost, or has forgotten it, before it had committed");
   if (commit.reads.empty() || QR_MUTANT("old-reads-not-compared")) co_return OkStatus();
   Timestamp until = dataset.at;
   if (update.route == UpdateRoute::kOneShard) {
     QR_CO_ASSIGN_OR_RETURN(until, co_await parts_.changes->Now(update.deadline));
   }
-  co_return co_await CheckReadsUnchanged(*parts_.changes, parts_.env.clock(), commit, until,
-                                         dataset.rights, update.deadline);
+  co_return co_await CheckReadsUnchanged(*parts_.changes, parts_.env.clock(), commit, until, dataset.rights, update.deadline);
 }
 
 StatusOr<RequestScope> Mutations::ScopeOf(const Change& change) const {
   Access::RightsPtr rights;
-  if (change.request->has_by() || change.optimistic == nullptr ||
-      !change.optimistic->IsOnlyInternal()) {
+  if (change.request->has_by() || change.optimistic == nullptr || !change.optimistic->IsOnlyInternal()) {
     QR_ASSIGN_OR_RETURN(rights, parts_.resources.access->RightsFor(*change.request));
   }
-  if (change.clear && !(MayClear(rights) && StaysInDataset(rights, *change.clear)))
-    return Unavailable("the user's rights have changed since the update was prepared");
+  if (change.clear && !(MayClear(rights) && StaysInDataset(rights, *change.clear))) return Unavailable("the user's rights have changed since the update was prepared");
   RequestScope scope(std::move(rights));
-  if (change.optimistic != nullptr &&
-      HasLostItsDataset(change, scope, parts_.shards.system().state().records()))
-    return DatasetWasDropped();
+  if (change.optimistic != nullptr && HasLostItsDataset(change, scope, parts_.shards.system().state().records())) return DatasetWasDropped();
   return scope;
 }
 

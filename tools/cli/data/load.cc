@@ -4,11 +4,11 @@
 // them, so parsing, sending and the cluster's work overlap.
 #include "tools/cli/data/load.h"
 
+#include <cstdlib>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cstdio>
-#include <cstdlib>
 #include <iostream>
 #include <map>
 #include <memory>
@@ -50,12 +50,10 @@ constexpr size_t kNQuadsBatchBytes = 256u << 10;
 constexpr size_t kEncodedBatchBytes = 4u << 20;
 
 // `batch_bytes` bounds a batch as N-Quads, or is zero to leave the size to the loader.
-std::unique_ptr<LoadBatches> NewBatches(size_t batch_bytes, std::string blank_prefix,
-                                        const Partitioner& partitioner = {}) {
+std::unique_ptr<LoadBatches> NewBatches(size_t batch_bytes, std::string blank_prefix, const Partitioner& partitioner = {}) {
   // Short terms that never repeat take more bytes in a write set than as text.
   const size_t encoded_bytes = std::max(kEncodedBatchBytes, 2 * batch_bytes);
-  auto batches = std::make_unique<LoadBatches>(encoded_bytes, std::move(blank_prefix),
-                                               std::vector<uint32_t>{0}, partitioner);
+  auto batches = std::make_unique<LoadBatches>(encoded_bytes, std::move(blank_prefix), std::vector<uint32_t>{0}, partitioner);
   if (batch_bytes > 0) batches->LimitExpandedBytes(batch_bytes);
   return batches;
 }
@@ -197,22 +195,19 @@ class Loader {
   // Returns zero if that is not known, as for a pipe.
   uint64_t ExpectedQuads() const {
     if (!progress_.bytes_total || progress_.bytes_read == 0) return 0;
-    return static_cast<uint64_t>(static_cast<unsigned __int128>(*progress_.bytes_total) *
-                                 progress_.quads_read / progress_.bytes_read);
+    return static_cast<uint64_t>(static_cast<unsigned __int128>(*progress_.bytes_total) * progress_.quads_read / progress_.bytes_read);
   }
 
   Task<Status> CheckDisks() {
     if (options_.no_disk_check) co_return OkStatus();
-    const StatusOr<std::string> warning =
-        co_await ForecastClusterDisks(env_, endpoints_, ExpectedQuads());
+    const StatusOr<std::string> warning = co_await ForecastClusterDisks(env_, endpoints_, ExpectedQuads());
     if (!warning.ok()) co_return warning.status();
     if (!warning->empty()) Warn("load: " + *warning);
     co_return OkStatus();
   }
 
   Task<void> SpreadIfLarge() {
-    const uint64_t quads =
-        progress_.bytes_total ? ExpectedQuads() : progress_.quads_read * kPipeGrowth;
+    const uint64_t quads = progress_.bytes_total ? ExpectedQuads() : progress_.quads_read * kPipeGrowth;
     if (quads < kSpreadLoadQuadsMin || std::exchange(has_spread_, true)) co_return;
     const std::string news = co_await SpreadShards(env_, endpoints_, quads);
     if (!news.empty() && !options_.quiet) Warn("load: " + news);
@@ -324,17 +319,14 @@ class Loader {
       co_return OkStatus();
     }
     if (!batches_->samples_are_complete()) {
-      Warn(
-          "load: the earlier run had stored too many graphs to check them all; if any was dropped "
-          "since, repeat the load with --no-resume");
+      Warn("load: the earlier run had stored too many graphs to check them all; if any was dropped since, repeat the load with --no-resume");
     }
     co_return OkStatus();
   }
 
   Task<void> StorePrefixes() {
     if (options_.no_prefixes) co_return;
-    const std::vector<std::string> warnings =
-        co_await prefixes_.Store(env_, endpoints_, options_.quiet);
+    const std::vector<std::string> warnings = co_await prefixes_.Store(env_, endpoints_, options_.quiet);
     for (const std::string& warning : warnings) Warn(warning);
   }
 
@@ -461,8 +453,7 @@ StatusOr<std::unique_ptr<LoadPlan>> PlanLoad(const LoadOptions& options) {
   auto plan = std::make_unique<LoadPlan>();
   plan->options = options;
   QR_ASSIGN_OR_RETURN(plan->endpoints, ParseEndpoints(options.common.endpoint));
-  if (!options.graph.empty())
-    QR_RETURN_IF_ERROR(Annotate(rdf::CheckedIri(options.graph).status(), "--graph"));
+  if (!options.graph.empty()) QR_RETURN_IF_ERROR(Annotate(rdf::CheckedIri(options.graph).status(), "--graph"));
   QR_ASSIGN_OR_RETURN(plan->inputs, Inputs::Find(options.input));
   const Inputs& inputs = plan->inputs;
   std::cerr << NotesOnFolders(inputs, "load: ");
@@ -479,8 +470,7 @@ StatusOr<std::unique_ptr<LoadPlan>> PlanLoad(const LoadOptions& options) {
 }
 
 Task<int> CarryOutLoad(Env& env, const LoadPlan& plan) {
-  const int code =
-      co_await LoadInPasses(env, plan.options, plan.endpoints, plan.files, plan.reading);
+  const int code = co_await LoadInPasses(env, plan.options, plan.endpoints, plan.files, plan.reading);
   if (code != 0) co_return code;
   for (const LoadFile& file : plan.files) plan.reading.blank_nodes.Finish(file.path);
   co_return 0;
@@ -488,11 +478,8 @@ Task<int> CarryOutLoad(Env& env, const LoadPlan& plan) {
 
 int RunLoad(const LoadOptions& options) {
   if (std::getenv("QUADRAFT_TRANSACTION") != nullptr) {
-    return Complain(InvalidArgument(
-               "a load commits each batch by itself, and cannot be part of a transaction: unset "
-               "QUADRAFT_TRANSACTION, or send the file to /store with the header "
-               "Quadraft-Transaction")),
-           2;
+    return Complain(InvalidArgument("a load commits each batch by itself, and cannot be part of a transaction: unset "
+                                    "QUADRAFT_TRANSACTION, or send the file to /store with the header Quadraft-Transaction")), 2;
   }
   const auto planned = PlanLoad(options);
   if (!planned.ok()) return Complain(planned.status()), 2;
