@@ -52,9 +52,9 @@ struct MachineStats {
   // by commas. Each is empty where the node uses no TLS.
   std::string tls_groups = {}, peer_groups = {};
 
-  // Returns the processor time that the control group allows, in cores. It may be less than `cores`,
-  // which is rounded up. The call reads several files, so only a reader that needs the quota makes
-  // it. It may be null.
+  // Returns the processor time that the control group allows, in cores. It may be less than
+  // `cores`, which is rounded up. The call reads several files, so only a reader that needs the
+  // quota makes it. It may be null.
   std::function<std::optional<double>()> read_processor_quota = nullptr;
 };
 

@@ -37,8 +37,8 @@ class StopCheck {
   void Consult(Keys& keys) { keys_ = &keys; }
 
   // Returns OK if every group in which `node` votes has a majority of other voters that are live
-  // and have caught up, and no majority depends on it as a relay. Returns FailedPrecondition, with a
-  // line for each obstacle, if not. Returns Unavailable if this node cannot tell.
+  // and have caught up, and no majority depends on it as a relay. Returns FailedPrecondition, with
+  // a line for each obstacle, if not. Returns Unavailable if this node cannot tell.
   Task<Status> Check(NodeId node);
 
  private:

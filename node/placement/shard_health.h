@@ -108,9 +108,9 @@ struct ShardsHealth {
 ShardsHealth JudgeShards(const std::vector<KnownGroup>& groups, const HealthFacts& facts,
                          uint32_t wanted_replicas);
 
-// Returns nullopt if a majority of the voters is live, connected and caught up without `node`, or if
-// `node` does not vote and its relaying makes no difference. Otherwise it says why the group needs
-// it, as in "node 3 has not caught up".
+// Returns nullopt if a majority of the voters is live, connected and caught up without `node`, or
+// if `node` does not vote and its relaying makes no difference. Otherwise it says why the group
+// needs it, as in "node 3 has not caught up".
 std::optional<std::string> WhyGroupNeeds(NodeId node, const KnownGroup& group,
                                          const HealthFacts& facts);
 

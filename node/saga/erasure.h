@@ -42,8 +42,8 @@ class Erasure {
 
  private:
   // Lets the triggers of `datasets` start the sagas of all inserts so far. One that has not done so
-  // by `until` makes this return Aborted, or with `force` loses its history. `losses` counts those, and
-  // may be null.
+  // by `until` makes this return Aborted, or with `force` loses its history. `losses` counts those,
+  // and may be null.
   Task<Status> AdvanceTriggers(DatasetIds datasets, MonotonicTime until, bool force,
                                ErasureLosses* losses = nullptr);
   Task<Status> AdvanceTrigger(const TriggerRecord& listed, MonotonicTime until, bool force,
