@@ -15,7 +15,6 @@
 #include "sparql/distributed/gathered_query.h"
 #include "sparql/exec/context.h"
 #include "sparql/federation/federation.h"
-#include "sparql/planner/query_traits.h"
 #include "sparql/protocol/vendor_errors.h"
 #include "sparql/planner/query_traits.h"
 #include "store/read/dataset_view.h"
