@@ -24,29 +24,21 @@ constexpr size_t kShownBytesMax = 300;  // Of a server's complaint.
 // The same request is to be sent there (RFC 9110, section 15.4); "" when the answer is the answer. 303 means something else: a GET.
 std::string_view MovedTo(const StatusOr<http::Response>& answer) {
   if (!answer.ok()) return {};
-  const bool moved = answer->status == 301 || answer->status == 302 || answer->status == 307 ||
-                     answer->status == 308;
+  const bool moved = answer->status == 301 || answer->status == 302 || answer->status == 307 || answer->status == 308;
   return moved ? http::Find(answer->headers, "location") : std::string_view();
 }
 
 // What another server says of its own trouble, as far as it fits a line.
 std::string Complaint(const http::Response& response) {
   std::string text = response.body.substr(0, kShownBytesMax);
-  std::replace_if(
-      text.begin(), text.end(),
-      [](char c) {
-        return static_cast<unsigned char>(c) < 0x20 || static_cast<unsigned char>(c) > 0x7e;
-      },
-      ' ');
+  std::replace_if(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x20 || static_cast<unsigned char>(c) > 0x7e; }, ' ');
   return StrCat("it answered ", response.status, text.empty() ? "" : ": ", text);
 }
 
 // Its HTTP status and what it says to do next stay with it.
 Status AnnotateWhole(const Status& status, std::string_view context) {
   Status annotated = Annotate(status, context);
-  status.ForEachPayload([&annotated](absl::string_view type, const absl::Cord& payload) {
-    annotated.SetPayload(type, payload);
-  });
+  status.ForEachPayload([&annotated](absl::string_view type, const absl::Cord& payload) { annotated.SetPayload(type, payload); });
   return annotated;
 }
 
@@ -116,8 +108,7 @@ class Remote::Fan : public std::enable_shared_from_this<Fan> {
     request.query = url->query;
     http::SendOptions options;
     options.timeout = std::max(deadline_ - env_.clock().Now(), Duration(1));
-    clients_[i] = std::make_unique<http::HttpClient>(
-        env_, url->address, http::ClientOptions{.body_bytes_max = bytes_max_});
+    clients_[i] = std::make_unique<http::HttpClient>(env_, url->address, http::ClientOptions{.body_bytes_max = bytes_max_});
     clients_[i]->Send(std::move(request), std::move(options), finish);
   }
 
@@ -143,10 +134,9 @@ class Remote::Fan : public std::enable_shared_from_this<Fan> {
 
 // Everything that the steps off the loop touch.
 struct Remote::Asking {
-  Asking(std::shared_ptr<void> owner, sparql::Pattern* pattern,
-         const std::vector<std::string>& variables, const sparql::Dataset& dataset,
-         std::shared_ptr<const store::ReadView> view, const sparql::QueryLimits& limits,
-         Flag cancelled, size_t bytes_max)
+  Asking(std::shared_ptr<void> owner, sparql::Pattern* pattern, const std::vector<std::string>& variables,
+         const sparql::Dataset& dataset, std::shared_ptr<const store::ReadView> view, const sparql::QueryLimits& limits, Flag cancelled,
+         size_t bytes_max)
       : owner(std::move(owner)),
         bytes_max(bytes_max),
         limits(limits),
@@ -176,8 +166,7 @@ void Remote::Asking::TakeAnswers() {
     }
     const std::string service = StrCat("SERVICE <", (*calls)[i].endpoint, ">: ");
     if (absl::IsPermissionDenied(answer.status()) || absl::IsResourceExhausted(answer.status())) {
-      results.push_back(
-          AnnotateWhole(answer.status(), StrCat("SERVICE <", (*calls)[i].endpoint, ">")));
+      results.push_back(AnnotateWhole(answer.status(), StrCat("SERVICE <", (*calls)[i].endpoint, ">")));
     } else if (!answer.ok()) {
       results.push_back(sparql::BadGateway(StrCat(service, answer.status().message())));
     } else if (answer->status != 200) {
@@ -185,11 +174,8 @@ void Remote::Asking::TakeAnswers() {
     } else {
       const std::string_view text = rdf::WithoutByteOrderMark(answer->body);
       auto read = sparql::ReadResults(http::Find(answer->headers, "content-type"), text);
-      if (read.ok() && read->boolean)
-        read = InvalidArgument("a boolean where solutions were asked for");
-      if (!read.ok())
-        read = sparql::BadGateway(
-            StrCat(service, "its answer cannot be read: ", read.status().message()));
+      if (read.ok() && read->boolean) read = InvalidArgument("a boolean where solutions were asked for");
+      if (!read.ok()) read = sparql::BadGateway(StrCat(service, "its answer cannot be read: ", read.status().message()));
       results.push_back(std::move(read));
     }
   }
@@ -197,8 +183,7 @@ void Remote::Asking::TakeAnswers() {
   taken = federation.Take(std::move(results));
 }
 
-Task<Remote::Answers> Remote::Send(std::vector<Call> calls, MonotonicTime deadline,
-                                   size_t bytes_max, Flag cancelled) {
+Task<Remote::Answers> Remote::Send(std::vector<Call> calls, MonotonicTime deadline, size_t bytes_max, Flag cancelled) {
   // Here, by the address that is really asked: where a server sends a request on to another one, its secret stays behind.
   for (Call& call : calls) {
     std::string shown = options_.logins.HeaderFor(call.url);
@@ -206,13 +191,11 @@ Task<Remote::Answers> Remote::Send(std::vector<Call> calls, MonotonicTime deadli
   }
   const size_t count = calls.size();
   if (under_way_ + count > kUnderWayMax) {
-    const Status full = ResourceExhausted("this node has more than ", kUnderWayMax,
-                                          " requests to others under way; retry later");
+    const Status full = ResourceExhausted("this node has more than ", kUnderWayMax, " requests to others under way; retry later");
     co_return Answers(count, full);
   }
   const MonotonicTime end = std::min(deadline, env_.clock().Now() + options_.timeout);
-  const auto fan =
-      std::make_shared<Fan>(env_, std::move(calls), end, bytes_max, std::move(cancelled));
+  const auto fan = std::make_shared<Fan>(env_, std::move(calls), end, bytes_max, std::move(cancelled));
   under_way_ += count;
   co_await Callback<bool>([&](auto done) { fan->Start(std::move(done)); });
   under_way_ -= count;
@@ -220,8 +203,7 @@ Task<Remote::Answers> Remote::Send(std::vector<Call> calls, MonotonicTime deadli
 }
 
 // For services: an endpoint that has moved is asked where it is now.
-Task<Remote::Answers> Remote::SendWhereItWent(std::vector<Call> calls, MonotonicTime deadline,
-                                              Flag cancelled) {
+Task<Remote::Answers> Remote::SendWhereItWent(std::vector<Call> calls, MonotonicTime deadline, Flag cancelled) {
   Answers answers = co_await Send(calls, deadline, options_.answer_bytes_max, cancelled);
   for (int redirects = 0; redirects < kRedirectsMax; ++redirects) {
     std::vector<size_t> moved;
@@ -229,8 +211,7 @@ Task<Remote::Answers> Remote::SendWhereItWent(std::vector<Call> calls, Monotonic
     for (size_t i = 0; i < calls.size(); ++i) {
       const std::string_view location = MovedTo(answers[i]);
       if (location.empty()) continue;
-      const auto url =
-          settings_.services().UrlFor(rdf::ResolveIri(calls[i].url, location), "--service-allow");
+      const auto url = settings_.services().UrlFor(rdf::ResolveIri(calls[i].url, location), "--service-allow");
       calls[i].refused = url.status();
       if (url.ok()) calls[i].url = *url;
       moved.push_back(i);
@@ -260,26 +241,22 @@ Task<Status> Remote::Answer(std::shared_ptr<Asking> asking, const trace::Context
   while (true) {
     QR_CO_RETURN_IF_ERROR(co_await FindCalls(asking));
     if (asking->calls->empty()) co_return OkStatus();
-    trace::Span span(tracer_, parent != nullptr ? *parent : trace::Context(), "SERVICE",
-                     trace::SpanKind::kClient);
+    trace::Span span(tracer_, parent != nullptr ? *parent : trace::Context(), "SERVICE", trace::SpanKind::kClient);
     span.Set("quadraft.requests", asking->calls->size());
     std::vector<Call> calls;
     for (const sparql::ServiceCall& call : *asking->calls) {
       const auto url = settings_.services().UrlFor(call.endpoint, "--service-allow");
-      calls.push_back(
-          {url.status(), url.ok() ? *url : std::string(),
-           http::Request{.method = "POST",
-                         .headers = {{"content-type", "application/sparql-query"},
-                                     {"accept", std::string(sparql::kReadableResults)},
-                                     {"accept-encoding", std::string(http::kContentCodings)},
-                                     {"user-agent", "quadraft"}},
-                         .body = call.query}});
+      calls.push_back({url.status(), url.ok() ? *url : std::string(),
+                       http::Request{.method = "POST",
+                                     .headers = {{"content-type", "application/sparql-query"},
+                                                 {"accept", std::string(sparql::kReadableResults)},
+                                                 {"accept-encoding", std::string(http::kContentCodings)},
+                                                 {"user-agent", "quadraft"}},
+                                     .body = call.query}});
       PassOn(span.context(), &calls.back().request.headers);
     }
-    asking->answers =
-        co_await SendWhereItWent(std::move(calls), asking->limits.deadline, asking->cancelled);
-    if (asking->cancelled != nullptr && asking->cancelled->load())
-      co_return Cancelled("the query was cancelled");
+    asking->answers = co_await SendWhereItWent(std::move(calls), asking->limits.deadline, asking->cancelled);
+    if (asking->cancelled != nullptr && asking->cancelled->load()) co_return Cancelled("the query was cancelled");
     Closure take = [asking] { asking->TakeAnswers(); };
     co_await RunOffloaded(env_.executor(), std::move(take));
     span.End(asking->taken);
@@ -287,46 +264,37 @@ Task<Status> Remote::Answer(std::shared_ptr<Asking> asking, const trace::Context
   }
 }
 
-Task<Status> Remote::AnswerServices(std::shared_ptr<sparql::Query> query,
-                                    std::shared_ptr<const store::ReadView> view,
-                                    sparql::QueryLimits limits, Flag cancelled,
-                                    const trace::Context* parent) {
+Task<Status> Remote::AnswerServices(std::shared_ptr<sparql::Query> query, std::shared_ptr<const store::ReadView> view,
+                                    sparql::QueryLimits limits, Flag cancelled, const trace::Context* parent) {
   if (query->pattern == nullptr || !sparql::HasService(*query->pattern)) co_return OkStatus();
-  auto asking = std::make_shared<Asking>(query, query->pattern.get(), query->variables,
-                                         query->dataset, std::move(view), limits,
+  auto asking = std::make_shared<Asking>(query, query->pattern.get(), query->variables, query->dataset, std::move(view), limits,
                                          std::move(cancelled), options_.answer_bytes_max);
   asking->federation.set_entailment(query->entailment);
   co_return co_await Answer(std::move(asking), parent);
 }
 
-Task<Status> Remote::AnswerServices(std::shared_ptr<sparql::Query> query,
-                                    std::shared_ptr<sparql::Gatherer> gatherer, Flag cancelled,
+Task<Status> Remote::AnswerServices(std::shared_ptr<sparql::Query> query, std::shared_ptr<sparql::Gatherer> gatherer, Flag cancelled,
                                     const trace::Context* parent) {
   if (query->pattern == nullptr || !sparql::HasService(*query->pattern)) co_return OkStatus();
-  auto asking = std::make_shared<Asking>(query, query->pattern.get(), query->variables,
-                                         query->dataset, nullptr, gatherer->options().limits,
-                                         std::move(cancelled), options_.answer_bytes_max);
+  auto asking = std::make_shared<Asking>(query, query->pattern.get(), query->variables, query->dataset, nullptr,
+                                         gatherer->options().limits, std::move(cancelled), options_.answer_bytes_max);
   asking->gatherer = std::move(gatherer);
   asking->federation.set_entailment(query->entailment);
   co_return co_await Answer(std::move(asking), parent);
 }
 
-Task<Status> Remote::Prepare(std::shared_ptr<sparql::Update> update, sparql::QueryLimits limits,
-                             const trace::Context* parent) {
+Task<Status> Remote::Prepare(std::shared_ptr<sparql::Update> update, sparql::QueryLimits limits, const trace::Context* parent) {
   size_t loads = 0, bytes_left = options_.answer_bytes_max;
   for (size_t i = 0; i < update->operations.size(); ++i) {
     sparql::UpdateOperation& operation = update->operations[i];
     if (operation.kind == sparql::UpdateKind::kLoad) {
-      if (++loads > kLoadsMax)
-        co_return sparql::OverOwnLimit("an update loads at most ", kLoadsMax,
-                                       " documents; send it in parts");
+      if (++loads > kLoadsMax) co_return sparql::OverOwnLimit("an update loads at most ", kLoadsMax, " documents; send it in parts");
       const Status loaded = co_await Load(update, i, limits.deadline, &bytes_left, parent);
       if (!loaded.ok() && !operation.silent) co_return loaded;
       if (!loaded.ok()) sparql::TakeNothing(&operation);
     } else if (operation.where != nullptr && sparql::HasService(*operation.where)) {
-      auto asking = std::make_shared<Asking>(update, operation.where.get(), operation.variables,
-                                             operation.dataset, nullptr, limits, nullptr,
-                                             options_.answer_bytes_max);
+      auto asking = std::make_shared<Asking>(update, operation.where.get(), operation.variables, operation.dataset, nullptr, limits,
+                                             nullptr, options_.answer_bytes_max);
       QR_CO_RETURN_IF_ERROR(co_await Answer(std::move(asking), parent));
       ++limits.random_seed;
     }
@@ -336,33 +304,27 @@ Task<Status> Remote::Prepare(std::shared_ptr<sparql::Update> update, sparql::Que
 
 // The document's type and bytes, from a file or a server. `iri` becomes the place where it was: the base of what it says (RFC 3986,
 // section 5.1.3).
-Task<StatusOr<http::Response>> Remote::Fetch(std::string* iri, MonotonicTime deadline,
-                                             size_t bytes_max, const trace::Context& context) {
+Task<StatusOr<http::Response>> Remote::Fetch(std::string* iri, MonotonicTime deadline, size_t bytes_max, const trace::Context& context) {
   if (iri->starts_with("file:")) {
     QR_CO_ASSIGN_OR_RETURN(const std::string path, sparql::PathOfFileIri(*iri));
     if (options_.read_file == nullptr) {
-      co_return sparql::NotAllowedBySettings(
-          "this node may read no files; a start with --load-folder allows it");
+      co_return sparql::NotAllowedBySettings("this node may read no files; a start with --load-folder allows it");
     }
     const auto text = std::make_shared<StatusOr<std::string>>(std::string());
-    Closure read = [text, path, bytes_max, read_file = options_.read_file] {
-      *text = read_file(path, bytes_max);
-    };
+    Closure read = [text, path, bytes_max, read_file = options_.read_file] { *text = read_file(path, bytes_max); };
     co_await RunOffloaded(env_.executor(), std::move(read));
-    if (absl::IsPermissionDenied(text->status()))
-      co_return sparql::NotAllowedBySettings(Message(text->status()));
+    if (absl::IsPermissionDenied(text->status())) co_return sparql::NotAllowedBySettings(Message(text->status()));
     QR_CO_RETURN_IF_ERROR(text->status());
     co_return http::Response{.body = *std::move(*text)};
   }
   for (int redirects = 0; redirects <= kRedirectsMax; ++redirects) {
     QR_CO_ASSIGN_OR_RETURN(std::string url, settings_.documents().UrlFor(*iri, "--load-allow"));
     std::vector<Call> calls;
-    calls.push_back(
-        {OkStatus(), std::move(url),
-         http::Request{.method = "GET",
-                       .headers = {{"accept", std::string(sparql::kReadableDocuments)},
-                                   {"accept-encoding", std::string(http::kContentCodings)},
-                                   {"user-agent", "quadraft"}}}});
+    calls.push_back({OkStatus(), std::move(url),
+                     http::Request{.method = "GET",
+                                   .headers = {{"accept", std::string(sparql::kReadableDocuments)},
+                                               {"accept-encoding", std::string(http::kContentCodings)},
+                                               {"user-agent", "quadraft"}}}});
     PassOn(context, &calls.back().request.headers);
     Answers answers = co_await Send(std::move(calls), deadline, bytes_max, nullptr);
     StatusOr<http::Response>& answer = answers[0];
@@ -370,21 +332,17 @@ Task<StatusOr<http::Response>> Remote::Fetch(std::string* iri, MonotonicTime dea
     if (!answer.ok()) co_return sparql::BadGateway(Message(answer.status()));
     if (answer->status == 200) co_return std::move(answer);
     const std::string_view location = http::Find(answer->headers, "location");
-    if (answer->status / 100 != 3 || location.empty())
-      co_return sparql::BadGateway(Complaint(*answer));
+    if (answer->status / 100 != 3 || location.empty()) co_return sparql::BadGateway(Complaint(*answer));
     *iri = rdf::ResolveIri(*iri, location);
   }
-  co_return sparql::BadGateway(
-      StrCat("it was sent on more than ", kRedirectsMax, " times, at last to <", *iri, ">"));
+  co_return sparql::BadGateway(StrCat("it was sent on more than ", kRedirectsMax, " times, at last to <", *iri, ">"));
 }
 
-Task<Status> Remote::Load(std::shared_ptr<sparql::Update> update, size_t number,
-                          MonotonicTime deadline, size_t* bytes_left,
+Task<Status> Remote::Load(std::shared_ptr<sparql::Update> update, size_t number, MonotonicTime deadline, size_t* bytes_left,
                           const trace::Context* parent) {
   std::string& iri = update->operations[number].source.value;
   const std::string what = StrCat("LOAD <", iri, ">");
-  trace::Span span(tracer_, parent != nullptr ? *parent : trace::Context(), "LOAD",
-                   trace::SpanKind::kClient);
+  trace::Span span(tracer_, parent != nullptr ? *parent : trace::Context(), "LOAD", trace::SpanKind::kClient);
   auto document = co_await Fetch(&iri, deadline, *bytes_left, span.context());
   span.End(document.status());
   if (!document.ok()) co_return AnnotateWhole(document.status(), what);
@@ -397,18 +355,16 @@ Task<Status> Remote::Load(std::shared_ptr<sparql::Update> update, size_t number,
   auto work = std::make_shared<Work>();
   work->document = *std::move(document);
   Closure parse = [work, update, number, bytes_max = *bytes_left] {
-    work->status =
-        UnpackDocument(update->operations[number].source.value, &work->document, bytes_max);
+    work->status = UnpackDocument(update->operations[number].source.value, &work->document, bytes_max);
     work->bytes = work->document.body.size();
     work->too_large = work->bytes > bytes_max || absl::IsResourceExhausted(work->status);
     if (!work->status.ok() || work->too_large) return;
-    work->status = sparql::TakeDocument(http::Find(work->document.headers, "content-type"),
-                                        work->document.body, number, &update->operations[number]);
+    work->status = sparql::TakeDocument(http::Find(work->document.headers, "content-type"), work->document.body, number,
+                                        &update->operations[number]);
   };
   co_await RunOffloaded(env_.executor(), std::move(parse));
   if (work->too_large) {
-    co_return sparql::OverOwnLimit(what, ": the documents of an update may have ",
-                                   options_.answer_bytes_max, " bytes; use `quadraft load`");
+    co_return sparql::OverOwnLimit(what, ": the documents of an update may have ", options_.answer_bytes_max, " bytes; use `quadraft load`");
   }
   *bytes_left -= work->bytes;
   co_return sparql::AsOwnLimit(Annotate(work->status, what));

@@ -35,9 +35,7 @@ Task<StatusOr<json>> AskForStatusPage(ClusterClient& client, std::string path, D
 // In an elastic cluster QUADS and DIGEST describe the whole dataset, and two more columns describe
 // the node's own part.
 void AddHoldings(const json& nodes, std::vector<std::vector<std::string>>* rows) {
-  if (std::none_of(nodes.begin(), nodes.end(),
-                   [](const json& node) { return node.contains("local"); }))
-    return;
+  if (std::none_of(nodes.begin(), nodes.end(), [](const json& node) { return node.contains("local"); })) return;
   auto row = rows->begin();
   row->insert(row->end(), {"REPLICAS", "HELD QUADS"});
   for (const json& node : nodes) {
@@ -48,26 +46,19 @@ void AddHoldings(const json& nodes, std::vector<std::vector<std::string>>* rows)
 }
 
 void AddEncryption(const json& nodes, std::vector<std::vector<std::string>>* rows) {
-  if (std::none_of(nodes.begin(), nodes.end(),
-                   [](const json& node) { return node.contains("encryption_state"); }))
-    return;
+  if (std::none_of(nodes.begin(), nodes.end(), [](const json& node) { return node.contains("encryption_state"); })) return;
   auto row = rows->begin();
   row->emplace_back("FOLDER");
   for (const json& node : nodes) {
     // The rows of AddOtherMembers, which have "answers", do not tell.
-    const bool plain =
-        !node.contains("encryption_state") && !node.contains("error") && !node.contains("answers");
-    (++row)->push_back(StrCat(plain ? "plain" : Cell(node, "encryption_state"),
-                              node.contains("encryption_stalled") ? ", stalled" : ""));
+    const bool plain = !node.contains("encryption_state") && !node.contains("error") && !node.contains("answers");
+    (++row)->push_back(StrCat(plain ? "plain" : Cell(node, "encryption_state"), node.contains("encryption_stalled") ? ", stalled" : ""));
   }
 }
 
 void AddTlsGroups(const json& nodes, std::vector<std::vector<std::string>>* rows) {
-  for (const auto& [key, heading] :
-       {std::pair("tls_groups", "TLS GROUPS"), std::pair("peer_groups", "PEER GROUPS")}) {
-    if (std::none_of(nodes.begin(), nodes.end(),
-                     [key = key](const json& node) { return node.contains(key); }))
-      continue;
+  for (const auto& [key, heading] : {std::pair("tls_groups", "TLS GROUPS"), std::pair("peer_groups", "PEER GROUPS")}) {
+    if (std::none_of(nodes.begin(), nodes.end(), [key = key](const json& node) { return node.contains(key); })) continue;
     auto row = rows->begin();
     row->emplace_back(heading);
     for (const json& node : nodes) (++row)->push_back(Cell(node, key));
@@ -76,8 +67,7 @@ void AddTlsGroups(const json& nodes, std::vector<std::vector<std::string>>* rows
 
 // Returns /cluster of the first of `nodes` that has the cluster's verdict, preferably one that knows a leader. Returns null if none has
 // it, as with older programs.
-Task<json> AskForClusterPage(Env& env, const json& nodes, const std::vector<std::string>& endpoints,
-                             Duration timeout) {
+Task<json> AskForClusterPage(Env& env, const json& nodes, const std::vector<std::string>& endpoints, Duration timeout) {
   for (const bool knows_leader : {true, false}) {
     for (size_t i = 0; i < endpoints.size(); ++i) {
       if (nodes[i].contains("error") || nodes[i].contains("leader") != knows_leader) continue;
@@ -92,10 +82,7 @@ Task<json> AskForClusterPage(Env& env, const json& nodes, const std::vector<std:
 // Adds the members that have not answered for themselves, as the page /cluster describes them.
 void AddOtherMembers(const json& cluster, json* nodes) {
   for (json member : ArrayAt(cluster, "nodes")) {
-    if (std::any_of(nodes->begin(), nodes->end(), [&member](const json& node) {
-          return Cell(node, "node") == Cell(member, "node");
-        }))
-      continue;
+    if (std::any_of(nodes->begin(), nodes->end(), [&member](const json& node) { return Cell(node, "node") == Cell(member, "node"); })) continue;
     member["endpoint"] = Cell(member, "http");
     if (Cell(member, "answers") != "true") member["role"] = "silent";
     if (Cell(member, "witness") != "true") member.erase("witness");
@@ -109,8 +96,7 @@ void AddOtherMembers(const json& cluster, json* nodes) {
 void PrintSilentMembers(const json& cluster) {
   for (const json& member : ArrayAt(cluster, "nodes")) {
     if (Cell(member, "answers") == "false")
-      std::cerr << "quadraft: node " << Cell(member, "node") << " (" << Cell(member, "address")
-                << ") is silent.\n";
+      std::cerr << "quadraft: node " << Cell(member, "node") << " (" << Cell(member, "address") << ") is silent.\n";
   }
 }
 
@@ -118,21 +104,15 @@ void PrintSilentMembers(const json& cluster) {
 void PrintProblems(const json& health) {
   const json& problems = ArrayAt(health, "problems");
   if (problems.empty()) return;
-  std::cerr << "quadraft: the cluster is " << Printable(Cell(health, "state"), TextLayout::kLines)
-            << "\n";
+  std::cerr << "quadraft: the cluster is " << Printable(Cell(health, "state"), TextLayout::kLines) << "\n";
   for (const json& problem : problems)
-    std::cerr << "quadraft: "
-              << Printable(StrCat(Cell(problem, "what"), " ", Cell(problem, "next")),
-                           TextLayout::kLines)
-              << "\n";
+    std::cerr << "quadraft: " << Printable(StrCat(Cell(problem, "what"), " ", Cell(problem, "next")), TextLayout::kLines) << "\n";
 }
 
 void PrintFailingMasterKeys(const json& nodes) {
   for (const json& node : nodes) {
     if (!node.contains("master_key_failing")) continue;
-    std::cerr
-        << "quadraft: node " << Cell(node, "node")
-        << " could not start again, because its master key fails. See `quadraft keys status`.\n";
+    std::cerr << "quadraft: node " << Cell(node, "node") << " could not start again, because its master key fails. See `quadraft keys status`.\n";
   }
 }
 
@@ -148,14 +128,9 @@ void PrintSagaProblems(const json& nodes) {
     paused = paused || Cell(*sagas, "paused") == "true";
     stopped_triggers = stopped_triggers || sagas->value("stopped_triggers", json(0)) != 0;
   }
-  if (paused)
-    std::cerr << "quadraft: sagas and triggers are paused after a restore or a recovery. `quadraft "
-                 "saga resume` lets them go on.\n";
-  if (stopped_triggers)
-    std::cerr << "quadraft: some triggers cannot start sagas. See `quadraft trigger list`.\n";
-  if (stuck > 0)
-    std::cerr << "quadraft: " << stuck << (stuck == 1 ? " saga is" : " sagas are")
-              << " stuck. See `quadraft saga list --state stuck`.\n";
+  if (paused) std::cerr << "quadraft: sagas and triggers are paused after a restore or a recovery. `quadraft saga resume` lets them go on.\n";
+  if (stopped_triggers) std::cerr << "quadraft: some triggers cannot start sagas. See `quadraft trigger list`.\n";
+  if (stuck > 0) std::cerr << "quadraft: " << stuck << (stuck == 1 ? " saga is" : " sagas are") << " stuck. See `quadraft saga list --state stuck`.\n";
 }
 
 // Only the leader writes the ledgers.
@@ -163,8 +138,7 @@ void PrintStalledLedgers(const json& nodes) {
   for (const json& node : nodes) {
     if (!node.contains("ledgers")) continue;
     for (const json& ledger : ArrayAt(node["ledgers"], "stalled"))
-      std::cerr << "quadraft: the ledger " << Cell(ledger, "name")
-                << " is stalled: " << Cell(ledger, "problem") << "\n";
+      std::cerr << "quadraft: the ledger " << Cell(ledger, "name") << " is stalled: " << Cell(ledger, "problem") << "\n";
   }
 }
 
@@ -172,8 +146,7 @@ void PrintStalledLedgers(const json& nodes) {
 void PrintStoppedMerges(const json& nodes) {
   for (const json& node : nodes) {
     if (!node.contains("merges") || Cell(node["merges"], "stopped") == "0") continue;
-    std::cerr << "quadraft: this site has stopped merging " << Cell(node["merges"], "stopped")
-              << " of its graphs. See `quadraft merge status`.\n";
+    std::cerr << "quadraft: this site has stopped merging " << Cell(node["merges"], "stopped") << " of its graphs. See `quadraft merge status`.\n";
     return;
   }
 }
@@ -184,26 +157,21 @@ void PrintIndexesInProgress(const json& nodes) {
     for (const json& index : ArrayAt(node, "indexes_building")) {
       const auto progress = index.find("progress");
       if (progress == index.end() || !progress->is_number()) continue;
-      std::cerr << "quadraft: node " << Cell(node, "node") << " is building the index "
-                << Cell(index, "name") << ", "
-                << static_cast<int>(std::clamp(progress->get<double>(), 0.0, 1.0) * 100)
-                << " % done. See `quadraft index list`.\n";
+      std::cerr << "quadraft: node " << Cell(node, "node") << " is building the index " << Cell(index, "name") << ", "
+                << static_cast<int>(std::clamp(progress->get<double>(), 0.0, 1.0) * 100) << " % done. See `quadraft index list`.\n";
     }
   }
 }
 
 void PrintPartitionerChange(const json& nodes) {
-  const auto knows_change = [](const json& node) {
-    return node.contains("local") && node["local"].contains("partitioner_change");
-  };
+  const auto knows_change = [](const json& node) { return node.contains("local") && node["local"].contains("partitioner_change"); };
   if (std::any_of(nodes.begin(), nodes.end(), knows_change))
     std::cerr << "quadraft: the partitioner is being changed. See `quadraft partition status`.\n";
 }
 
 // Only an admin may read the erasure list. Another user does not ask for it, because the refusal
 // would be audited and count toward an alert.
-Task<void> PrintPrivacyProblems(Env& env, const json& nodes,
-                                const std::vector<std::string>& endpoints, const json& health,
+Task<void> PrintPrivacyProblems(Env& env, const json& nodes, const std::vector<std::string>& endpoints, const json& health,
                                 Duration timeout) {
   std::vector<std::string> asked;
   uint64_t overdue = 0;
@@ -214,8 +182,7 @@ Task<void> PrintPrivacyProblems(Env& env, const json& nodes,
     overdue += NumberAt(*privacy, "overdue_graphs");
   }
   if (overdue > 0) {
-    std::cerr << "quadraft: " << overdue
-              << (overdue == 1 ? " expired graph has" : " expired graphs have")
+    std::cerr << "quadraft: " << overdue << (overdue == 1 ? " expired graph has" : " expired graphs have")
               << " not been dropped or erased. The leader's log says why.\n";
   }
   if (asked.empty() || !health.is_object() || Cell(health, "state") == "unavailable") co_return;
@@ -255,8 +222,7 @@ Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusO
       const bool refused = absl::IsUnauthenticated(page.status());
       wants_login = wants_login || refused;
       node["role"] = refused ? "needs a login" : "unreachable";
-      node["error"] =
-          Printable(Message(page.status()), TextLayout::kLines);  // JSON has to be UTF-8.
+      node["error"] = Printable(Message(page.status()), TextLayout::kLines);  // JSON has to be UTF-8.
     }
     node["endpoint"] = http::UrlOf(endpoint);
     nodes.push_back(std::move(node));
@@ -273,20 +239,17 @@ Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusO
     std::vector<std::vector<std::string>> rows = {
         {"NODE", "ENDPOINT", "ROLE", "LEADER", "TERM", "COMMIT", "APPLIED", "QUADS", "DIGEST"}};
     for (const json& node : nodes) {
-      const std::string role = StrCat(node.contains("left") ? "left" : Cell(node, "role"),
-                                      node.contains("witness") ? ", witness" : "",
+      const std::string role = StrCat(node.contains("left") ? "left" : Cell(node, "role"), node.contains("witness") ? ", witness" : "",
                                       node.contains("draining") ? ", drained" : "");
-      rows.push_back({Cell(node, "node"), Cell(node, "endpoint"), role, Cell(node, "leader"),
-                      Cell(node, "term"), Cell(node, "commit_index"), Cell(node, "applied_index"),
-                      Cell(node, "quads"), Cell(node, "digest").substr(0, 12)});
+      rows.push_back({Cell(node, "node"), Cell(node, "endpoint"), role, Cell(node, "leader"), Cell(node, "term"),
+                      Cell(node, "commit_index"), Cell(node, "applied_index"), Cell(node, "quads"), Cell(node, "digest").substr(0, 12)});
     }
     AddHoldings(nodes, &rows);
     AddEncryption(nodes, &rows);
     AddTlsGroups(nodes, &rows);
     PrintTable(std::cout, rows);
     for (const json& node : nodes) {
-      if (node.contains("error"))
-        std::cerr << "quadraft: " << Cell(node, "endpoint") << ": " << Cell(node, "error") << "\n";
+      if (node.contains("error")) std::cerr << "quadraft: " << Cell(node, "endpoint") << ": " << Cell(node, "error") << "\n";
     }
     if (health.is_object()) PrintProblems(health);
     PrintSilentMembers(cluster);

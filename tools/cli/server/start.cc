@@ -47,29 +47,24 @@ namespace {
 constexpr uint64_t kStartLoadTimeoutSeconds = 600;
 
 // Returns null if the setting is empty.
-StatusOr<std::shared_ptr<keys::KeyProvider>> ProviderOf(const SettingInForce& setting,
-                                                        const std::string& data) {
+StatusOr<std::shared_ptr<keys::KeyProvider>> ProviderOf(const SettingInForce& setting, const std::string& data) {
   if (setting.value.front().empty()) return nullptr;
   auto provider = MakeKeyProvider(setting.value.front(), data);
   if (!provider.ok()) return Annotate(provider.status(), setting.origin);
   return *std::move(provider);
 }
 
-Status SetMasterKeys(const SettingsInForce& settings, const std::string& data,
-                     node::NodeOptions* options) {
+Status SetMasterKeys(const SettingsInForce& settings, const std::string& data, node::NodeOptions* options) {
   node::MasterKeys keys;
   QR_ASSIGN_OR_RETURN(keys.master, ProviderOf(settings.at("master-key"), data));
   QR_ASSIGN_OR_RETURN(keys.old_master, ProviderOf(settings.at("old-master-key"), data));
   if (keys.master != nullptr) options->master_keys = std::make_shared<const node::MasterKeys>(keys);
   if (keys.master != nullptr || keys.old_master == nullptr) return OkStatus();
-  return InvalidArgument(settings.at("old-master-key").origin,
-                         ": the new key is missing; give it with --master-key");
+  return InvalidArgument(settings.at("old-master-key").origin, ": the new key is missing; give it with --master-key");
 }
 
 int ExitCodeOf(const Status& failure, const SettingsInForce& settings) {
-  return IsWrongPin(failure)
-             ? static_cast<int>(node::NumberOf(settings.at("wrong-pin-exit-code").value))
-             : 1;
+  return IsWrongPin(failure) ? static_cast<int>(node::NumberOf(settings.at("wrong-pin-exit-code").value)) : 1;
 }
 
 http::Response ResponseWhileLoading(const http::Request& request) {
@@ -104,8 +99,7 @@ std::map<std::string, std::string> StampsOfTlsSettings(const SettingsInForce& se
 // The node of this process, and what it goes by.
 class Running {
  public:
-  Running(const SettingSources& sources, SettingsInForce settings)
-      : sources_(sources), settings_(std::move(settings)) {}
+  Running(const SettingSources& sources, SettingsInForce settings) : sources_(sources), settings_(std::move(settings)) {}
 
   // Finds the files of --load, before Run.
   Status PlanLoading(const std::vector<std::string>& paths);
@@ -171,12 +165,10 @@ StatusOr<std::string> Running::Reload() {
   QR_ASSIGN_OR_RETURN(auto alerts, AlertsOf(OptionsOf(next)));
   QR_RETURN_IF_ERROR(env_->SetLog(log));
   QR_RETURN_IF_ERROR(node_->Follow(std::move(rules), next));
-  for (const auto& [name, same_content] :
-       {std::pair("alert-rules", alerts->rules_summary == alerts_->rules_summary),
-        std::pair("alert-receivers", alerts->receivers_file == alerts_->receivers_file),
-        std::pair("health-checks", alerts->checks_file == alerts_->checks_file)}) {
-    if (!same_content && next.at(name).value == settings_.at(name).value)
-      changed.emplace_back(name);
+  for (const auto& [name, same_content] : {std::pair("alert-rules", alerts->rules_summary == alerts_->rules_summary),
+                                           std::pair("alert-receivers", alerts->receivers_file == alerts_->receivers_file),
+                                           std::pair("health-checks", alerts->checks_file == alerts_->checks_file)}) {
+    if (!same_content && next.at(name).value == settings_.at(name).value) changed.emplace_back(name);
   }
   alerts_ = std::move(alerts);
   node_->FollowAlerts(alerts_);
@@ -190,8 +182,7 @@ StatusOr<std::string> Running::Reload() {
     tls_stamps_ = std::move(stamps);
   }
   const nlohmann::ordered_json report = {{"changed", changed}, {"need_restart", at_start}};
-  const std::string_view what =
-      env_->certificates().last_read().ok() ? "settings and certificates" : "settings";
+  const std::string_view what = env_->certificates().last_read().ok() ? "settings and certificates" : "settings";
   env_->Log(LogLevel::kInfo, StrCat(what, " were reloaded: ", report.dump()));
   return report.dump();
 }
@@ -217,8 +208,7 @@ node::MachineStats Running::Machine() const {
       stats.disk[std::string(area.name)] = {.read = area.read_bytes, .written = area.written_bytes};
   }
   for (const auto& [node, traffic] : env_->mesh_stats().traffic)
-    stats.peers[node] = {.sent_bytes = traffic.sent_bytes,
-                         .received_bytes = traffic.received_bytes};
+    stats.peers[node] = {.sent_bytes = traffic.sent_bytes, .received_bytes = traffic.received_bytes};
   const net::TlsHandshakes tls = env_->tls_handshakes();
   stats.tls_handshakes = tls.done;
   stats.tls_handshakes_failed = tls.failed;
@@ -231,17 +221,14 @@ void Running::OnSignal(uint32_t signal) {
   if (signal == 0) return;
   if (signal == SIGHUP) {  // `systemctl reload`, logrotate, or a terminal that was closed.
     if (const auto report = Reload(); !report.ok()) {
-      env_->Log(LogLevel::kError,
-                StrCat("SIGHUP: all settings stay as they were: ", Message(report.status())));
+      env_->Log(LogLevel::kError, StrCat("SIGHUP: all settings stay as they were: ", Message(report.status())));
       env_->ReadCertificates();
     }
     return;
   }
   if (stopping_) return env_->Stop();  // Told twice: now.
   env_->Log(LogLevel::kInfo, "told to stop; finishing what is under way");
-  if (load_is_running_)
-    env_->Log(LogLevel::kWarning,
-              "--load has not finished, so the folder has only a part of the data");
+  if (load_is_running_) env_->Log(LogLevel::kWarning, "--load has not finished, so the folder has only a part of the data");
   loading_.DestroyAll();
   BeginToStop();
 }
@@ -254,15 +241,11 @@ void Running::BeginToStop() {
 
 Status Running::PlanLoading(const std::vector<std::string>& paths) {
   if (paths.empty()) return OkStatus();
-  if (OptionsOf(settings_).join)
-    return InvalidArgument("--load and --join: add the node first, and then run `quadraft load`");
+  if (OptionsOf(settings_).join) return InvalidArgument("--load and --join: add the node first, and then run `quadraft load`");
   QR_ASSIGN_OR_RETURN(const http::Headers login, LoginHeaders());
-  if (settings_.at("auth").value.front() == "required" &&
-      http::Find(login, "authorization").empty()) {
-    return InvalidArgument(
-        "--load and --auth required: set QUADRAFT_TOKEN for an existing account, or start without "
-        "--load, "
-        "create the first admin, and then run `quadraft load`");
+  if (settings_.at("auth").value.front() == "required" && http::Find(login, "authorization").empty()) {
+    return InvalidArgument("--load and --auth required: set QUADRAFT_TOKEN for an existing account, or start without --load, "
+                           "create the first admin, and then run `quadraft load`");
   }
   LoadOptions options;
   options.common = {.endpoint = kInnerEndpoint, .timeout_s = kStartLoadTimeoutSeconds};
@@ -271,9 +254,7 @@ Status Running::PlanLoading(const std::vector<std::string>& paths) {
   options.quiet = OptionsOf(settings_).log_format == "json";
   auto plan = PlanLoad(options);
   if (!plan.ok()) {
-    return InvalidArgument(absl::StrReplaceAll(
-        plan.status().message(),
-        {{"name it, as in --syntax ttl", "rename it, or use `quadraft load --syntax`"}}));
+    return InvalidArgument(absl::StrReplaceAll(plan.status().message(), {{"name it, as in --syntax ttl", "rename it, or use `quadraft load --syntax`"}}));
   }
   load_ = *std::move(plan);
   return OkStatus();
@@ -287,9 +268,7 @@ Task<void> Running::LoadFiles() {
   load_is_running_ = false;
   if (code != 0) {
     exit_code_ = code;
-    env_->Log(LogLevel::kError,
-              "--load has failed, so the node stops; the batches that were stored stay in its "
-              "folder, and a start without --load serves them");
+    env_->Log(LogLevel::kError, "--load has failed, so the node stops; the batches that were stored stay in its folder, and a start without --load serves them");
     co_return BeginToStop();
   }
   link_->Admit();
@@ -343,18 +322,11 @@ void Running::ConnectToProcess(const FirstAdmin& first_admin, node::NodeOptions*
   if (options->auth_required) options->logins.first_admin_token = first_admin.token();
   options->logins.on_first_admin = [this, &first_admin](bool good) {
     const Status shown = first_admin.Show(good);
-    if (!shown.ok())
-      return env_->Log(LogLevel::kError, StrCat("the first admin's token: ", Message(shown)));
-    if (good)
-      env_->Log(
-          LogLevel::kWarning,
-          StrCat("no user can log in yet: use the token in ", first_admin.path(),
-                 " to create an admin (`quadraft user add NAME --role admin`, docs/security.md)"));
+    if (!shown.ok()) return env_->Log(LogLevel::kError, StrCat("the first admin's token: ", Message(shown)));
+    if (good) env_->Log(LogLevel::kWarning, StrCat("no user can log in yet: use the token in ", first_admin.path(), " to create an admin (`quadraft user add NAME --role admin`, docs/security.md)"));
   };
   // A unit with a start timeout gets another minute with each report.
-  options->conversion.on_progress = [](const std::string& text) {
-    TellServiceManager(StrCat("EXTEND_TIMEOUT_USEC=60000000\nSTATUS=", text));
-  };
+  options->conversion.on_progress = [](const std::string& text) { TellServiceManager(StrCat("EXTEND_TIMEOUT_USEC=60000000\nSTATUS=", text)); };
   options->conversion.on_serving = [] { TellServiceManager("READY=1\nSTATUS="); };
 }
 
@@ -362,63 +334,48 @@ int Running::Run(SignalWatch& signals) {
   const std::vector<std::string> unknown = FindUnknownVariables(environ);
   auto plan = PlanStart(settings_);
   if (!plan.ok()) {
-    for (const std::string& warning : unknown)
-      Complain(InvalidArgument(warning));  // It may be the cause.
+    for (const std::string& warning : unknown) Complain(InvalidArgument(warning));  // It may be the cause.
     return Complain(plan.status()), 2;
   }
   plan->warnings.insert(plan->warnings.end(), unknown.begin(), unknown.end());
-  if (const Status pinned = plan->pinning.Apply(); !pinned.ok())
-    return Complain(WithOrigin(pinned, settings_));
+  if (const Status pinned = plan->pinning.Apply(); !pinned.ok()) return Complain(WithOrigin(pinned, settings_));
   cores_ = plan->cores;
   const net::TlsOptions& tls = plan->env.tls;
-  if (!tls.server.certificate.empty())
-    tls_groups_ = absl::StrJoin(net::TlsGroupsInUse(tls.policy, net::TlsParty::kOthers), ",");
-  if (tls.peers != net::TlsFiles())
-    peer_groups_ = absl::StrJoin(net::TlsGroupsInUse(tls.policy, net::TlsParty::kNodes), ",");
+  if (!tls.server.certificate.empty()) tls_groups_ = absl::StrJoin(net::TlsGroupsInUse(tls.policy, net::TlsParty::kOthers), ",");
+  if (tls.peers != net::TlsFiles()) peer_groups_ = absl::StrJoin(net::TlsGroupsInUse(tls.policy, net::TlsParty::kNodes), ",");
   const std::string data = plan->env.data_dir;
-  if (const Status keys = SetMasterKeys(settings_, data, &plan->node); !keys.ok())
-    return Complain(keys), 2;
+  if (const Status keys = SetMasterKeys(settings_, data, &plan->node); !keys.ok()) return Complain(keys), 2;
   auto env = net::EpollEnv::Create(std::move(plan->env));
   if (!env.ok()) return Complain(env.status()), absl::IsInvalidArgument(env.status()) ? 2 : 1;
   env_ = *std::move(env);
   began_ = env_->clock().WallNow();
   auto* const disk = dynamic_cast<net::FileDisk*>(&env_->disk());
-  if (disk != nullptr && settings_.at("preallocate-log").value.front() == "true")
-    disk->PreallocateLog();
+  if (disk != nullptr && settings_.at("preallocate-log").value.front() == "true") disk->PreallocateLog();
   if (SettingInForce& name = settings_.at("cluster-name"); name.value.front() != env_->cluster()) {
     name = {{env_->cluster()}, StrCat(data, "/", net::kClusterNameFile)};
     plan->node.settings = settings_;
   }
   for (const std::string& warning : plan->warnings) env_->Log(LogLevel::kWarning, warning);
-  if (const std::string pins = plan->pinning.Describe(); !pins.empty())
-    env_->Log(LogLevel::kInfo, pins);
-  if (settings_.at("data").origin == "default")
-    env_->Log(LogLevel::kInfo, StrCat("a single node, with its data in ./", data));
+  if (const std::string pins = plan->pinning.Describe(); !pins.empty()) env_->Log(LogLevel::kInfo, pins);
+  if (settings_.at("data").origin == "default") env_->Log(LogLevel::kInfo, StrCat("a single node, with its data in ./", data));
   const FirstAdmin first_admin(data);
   ConnectToProcess(first_admin, &plan->node);
   const NodeId id = plan->node.id;
-  DiscoverySelf self{id, plan->node.peer_address, env_->cluster(), "", [this] {
-                       return load_is_running_ ? ResponseWhileLoading({.path = "/readyz"})
-                                               : node_->ReadyResponse();
-                     }};
+  const auto readiness = [this] { return load_is_running_ ? ResponseWhileLoading({.path = "/readyz"}) : node_->ReadyResponse(); };
+  DiscoverySelf self{id, plan->node.peer_address, env_->cluster(), "", readiness};
   if (load_ != nullptr) {
     load_->reading.blank_nodes = BlankNodeNotes(FolderOfLoadNotes(data), /*graph=*/"");
     link_ = std::make_unique<InnerLink>(*env_, /*disk=*/nullptr);
-    if (const Status opened = link_->OpenPort(AnswerWhileLoading); !opened.ok())
-      return Complain(opened);
+    if (const Status opened = link_->OpenPort(AnswerWhileLoading); !opened.ok()) return Complain(opened);
   }
-  node_ = std::make_unique<node::Node>(link_ != nullptr ? link_->node_env() : *env_,
-                                       std::move(plan->node));
+  node_ = std::make_unique<node::Node>(link_ != nullptr ? link_->node_env() : *env_, std::move(plan->node));
   if (const Status started = node_->Start(); !started.ok()) {
-    return Complain(Annotate(started, StrCat("node ", id, " cannot start (data: ", data, ")"))),
-           ExitCodeOf(started, settings_);
+    return Complain(Annotate(started, StrCat("node ", id, " cannot start (data: ", data, ")"))), ExitCodeOf(started, settings_);
   }
   self.http_address = node_->http_address();
   const StartOptions options = OptionsOf(settings_);
-  discovery_ = std::make_unique<Discovery>(*env_, options.discover, std::move(self),
-                                           DiscoveryServersOf(options));
-  const auto watch =
-      env_->loop().WatchFd(signals.fd(), EPOLLIN, [&](uint32_t) { OnSignal(signals.Next()); });
+  discovery_ = std::make_unique<Discovery>(*env_, options.discover, std::move(self), DiscoveryServersOf(options));
+  const auto watch = env_->loop().WatchFd(signals.fd(), EPOLLIN, [&](uint32_t) { OnSignal(signals.Next()); });
   load_is_running_ = load_ != nullptr;
   tasks_.Spawn(discovery_->Run());
   tasks_.Spawn(RelieveMemory());
