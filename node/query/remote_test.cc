@@ -7,6 +7,7 @@
 #include "net/http/server.h"
 #include "node/http/cors.h"
 #include "node/testing/sim_cluster.h"
+#include "node/testing/test_shards.h"
 
 namespace quadraft::node {
 namespace {
@@ -160,9 +161,7 @@ TEST_F(RemoteTest, PlansWithTrueRows) {
   const auto text = cluster_.Call(NodeId{1}, SimCluster::QueryRequest("SELECT * { ?s <urn:p> ?o }", "explain=text", "*/*"));
   ASSERT_EQ(HttpStatus(text), 200);
   // A node that lacks the shards streams these quads without an estimate.
-  EXPECT_TRUE(text->body.contains("rows 2 (expected") ||
-              text->body.contains("rows 2 (not estimated)"))
-      << text->body;
+  EXPECT_NE(text->body.find(TestIsElastic() ? "rows 2 (not estimated)" : "rows 2 (expected"), std::string::npos) << text->body;
   EXPECT_NE(text->body.find("<urn:p>"), std::string::npos) << text->body;
   const auto json = cluster_.Call(NodeId{1}, SimCluster::QueryRequest("SELECT * { ?s <urn:p> ?o }", "explain=json", "*/*"));
   EXPECT_NE(json->body.find("\"rows\": 2"), std::string::npos) << json->body;
