@@ -271,6 +271,18 @@ TEST(RestoredFormatsTest, FolderIsGuardedWithoutAPreview) {
   }
 }
 
+TEST(RestoredFormatsTest, PreviewReportsAGuardThatCannotBeWritten) {
+  const std::string backup = BackupWithFormats(replica::kWireVersion);
+  sim::ScratchEnv folder(2);
+  const auto restore = BeginRestore(folder);
+  folder.sim_disk().FailNth(sim::kDiskName, 1);
+  Status previewed;
+  std::string_view in = backup;
+  for (store::BackupRecord record; *store::GetBackupRecord(&in, &record);)
+    previewed.Update(restore->Preview(record));
+  EXPECT_TRUE(Message(previewed).contains("cannot be guarded")) << ToString(previewed);
+}
+
 TEST(RestoredFormatsTest, BackupOfALaterProgramIsRefused) {
   const std::string backup = BackupWithFormats(replica::kWireVersion + 1);
   sim::ScratchEnv folder(2);
