@@ -60,14 +60,13 @@ IGNORED = [
     (DESCRIBED, r"_:(dataset|v\d+) <http://(rdfs.org/ns/void|ldf.fi/void-ext|www.w3.org/ns/shacl)#.*\n"),
     # With these it can be long, so the node compresses it on request and must tell caches.
     (DESCRIBED, r"(?s), \('vary', 'accept-encoding'\)(?=.*sparql-service-description#)"),
-    # A witness no longer advises sending the request to itself again.
-    (r"^\w+ /(sagas|triggers|ledgers|merges|expiry|feeds|indexes|events|queries|transactions|sessions)",
-     r"(Nothing was done\. )?Send the request (again in a moment, here or )?(?=to another node)"),
     # The help texts of settings follow the manual.
     (r" /settings", r'(?<="says": ").*(?="\})'),
     # The names of the console's files are hashes of their content.
     (r"^GET /console/", r"-\w{8}(?=\.(css|js))"),
 ]
+# A witness no longer advises sending the request to itself again.
+RETRY_ADVICE = r"(Nothing was done\. )?Send the request (again in a moment, here or )?(?=to another node)"
 # The bodies of these successful answers depend on timing.
 TIMED = r"^GET /((nodes/.*/)?log|events|audit/(report|heads)|(cluster/)?(queries/(shapes|slow)|metrics/history))\b"
 # These lists grow. Each released element, which the second pattern finds, must still be there.
@@ -180,6 +179,8 @@ def comparable(request: str, answer: str) -> str:
     for pattern, ignored in IGNORED:
         if re.search(pattern, request):
             answer = re.sub(ignored, "", answer)
+    if answer.startswith("503") and " is a witness" in answer:
+        answer = re.sub(RETRY_ADVICE, "", answer)
     if answer < "400" and re.search(TIMED, request):
         answer = answer.partition("\n")[0]
     return answer[:3] + re.sub(f"{IDS}|{NUMBERS}" if answer < "400" else IDS, "#", answer[3:])
