@@ -145,6 +145,14 @@ uint64_t TermAt(const raft::Log& log, uint64_t index) {
   return log.term_at(LogIndex{index}).value_or(RaftTerm{}).value();
 }
 
+uint64_t CommitAllowedBy(const RaftTraceMessage& message) {
+  if (message.type == RaftMessageType::kHeartbeat) return message.commit;
+  if (message.type != RaftMessageType::kApp) return 0;
+  uint64_t last = message.index;
+  for (const auto& [term, count] : message.entries) last += count;
+  return std::min(message.commit, last);
+}
+
 }  // namespace
 
 void RaftTrace::Begin(World* world, RaftOf raft_of) {
@@ -162,6 +170,7 @@ void RaftTrace::BeforeEvent(const EventRecord& event, uint64_t id) {
   current_ = event.node;
   just_sent_ = 0;
   snapshot_came_ = false;
+  commit_came_ = 0;
   if (event.node != NodeId{}) Look(event.node, world_->events() - 1);
 }
 
@@ -214,6 +223,8 @@ void RaftTrace::OnArrival(uint64_t message, bool delivered) {
     mirror.state.event = world_->events();
     for (const RaftTraceMessage& received : arrived.messages) {
       snapshot_came_ |= received.type == RaftMessageType::kSnap;
+      if (received.term >= mirror.state.term)
+        commit_came_ = std::max(commit_came_, CommitAllowedBy(received));
       Tell(&mirror, RaftEventName::kReceive, {.message = received});
     }
   }
@@ -357,7 +368,8 @@ void RaftTrace::TellSnapshot(const raft::Raft& raft, Mirror* mirror) {
   const uint64_t term = raft.log().snapshot_term().value();
   if (index <= mirror->log.base()) return;
   const bool had = mirror->log.TermAt(index) == term;
-  if (had && (!snapshot_came_ || index <= mirror->state.commit)) return;
+  // A node may also commit entries and compact them in the event in which a part comes.
+  if (had && (!snapshot_came_ || index <= std::max(mirror->state.commit, commit_came_))) return;
   if (had) {
     mirror->log.CompactTo(index);
   } else {

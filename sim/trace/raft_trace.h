@@ -78,6 +78,8 @@ class RaftTrace : public RunObserver {
   RaftOf raft_of_;
   NodeId current_;              // Whose event it is.
   bool snapshot_came_ = false;  // A part, in this event.
+  // The leader's appends and heartbeats of this event let the node commit up to here.
+  uint64_t commit_came_ = 0;
   std::map<NodeId, Mirror> mirrors_;
   std::map<uint64_t, UnderWay> under_way_;  // By number of the message.
   uint64_t just_sent_ = 0;                  // Its copies are scheduled next.

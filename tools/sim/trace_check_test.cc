@@ -52,6 +52,11 @@ TEST(TraceCrashTest, AcceptsADeathAtTheEndOfAnEvent) {
   }
 }
 
+// One event brings node 1 a commit index and an order to send a snapshot at that index.
+TEST(TraceSnapshotTest, DoesNotTakeACompactionForAnInstalledSnapshot) {
+  EXPECT_EQ(RunAndCheckTrace(Seed("log", 3'198'613'727)).trace, OkStatus());
+}
+
 TEST(BothChecksTest, RunBeyondTheSpecificationIsNotChangedToFit) {
   for (const int64_t first_index : {0, 1 << 20}) {
     RunOptions run = Seed("register", 1);
