@@ -8,6 +8,7 @@
 #define QUADRAFT_NODE_BASE_SERVICE_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -40,6 +41,10 @@ inline Status CheckApplicationFormats(uint32_t formats, std::string_view feature
                             "finalize` once every node runs this program");
 }
 
+// Tells the client of a forced erasure what it has destroyed besides the erased data. The argument
+// is a noun phrase, such as "the history of the trigger 't'", and names no term.
+using ReportLoss = std::function<void(std::string)>;
+
 struct ErasureRequest {
   // The service's own steps must end by then.
   MonotonicTime deadline;
@@ -47,6 +52,7 @@ struct ErasureRequest {
   Duration blocked_timeout{0};
   // If this is true, the erasure goes ahead without such clients.
   bool force = false;
+  ReportLoss report_loss = [](const std::string&) {};
 };
 
 class Service {

@@ -24,6 +24,16 @@ bool EraseFromBatch(privacy::NodePredicate is_erased, txn::WriteSet* batch) {
          0;
 }
 
+std::string BatchedTitleOf(const FeatureContext& context, const batched::Head& head) {
+  const std::string dataset = FurtherDatasetName(context.access, head.dataset);
+  return StrCat("the batched update ", head.name, dataset.empty() ? "" : " in the dataset ",
+                dataset);
+}
+
+std::string BatchedLossOf(const FeatureContext& context, const batched::Head& head) {
+  return StrCat(BatchedTitleOf(context, head), ", with its staged insertions");
+}
+
 }  // namespace
 
 Task<StatusOr<bool>> BatchedUpdates::IsInTheWay(const Head& head, const privacy::TermSet* terms) {
@@ -78,10 +88,8 @@ Task<StatusOr<bool>> BatchedUpdates::AwaitUnfinished(Wait wait) {
       continue;
     }
     if (!std::exchange(wait.force, false)) {
-      const std::string dataset = FurtherDatasetName(context_.access, heads.front().dataset);
       co_return Aborted(
-          "the batched update ", heads.front().name, dataset.empty() ? "" : " in the dataset ",
-          dataset,
+          BatchedTitleOf(context_, heads.front()),
           " is unfinished, and may have copies of the data; finish it (`quadraft batched resume`), "
           "or run `quadraft batched drop` if it has changed nothing. "
           "--force would discard its staged insertions, which LOSES the data that it is rewriting, "
@@ -92,7 +100,7 @@ Task<StatusOr<bool>> BatchedUpdates::AwaitUnfinished(Wait wait) {
           LogLevel::kWarning,
           StrCat("a forced erasure removes the unfinished batched update ", head.name));
       QR_CO_RETURN_IF_ERROR(co_await Abandon(head));
-      if (wait.losses != nullptr) ++wait.losses->removed_batched_updates;
+      wait.report_loss(BatchedLossOf(context_, head));
     }
     wait.until = context_.Now() + kBatchedRemovalTime;
   }
@@ -100,15 +108,19 @@ Task<StatusOr<bool>> BatchedUpdates::AwaitUnfinished(Wait wait) {
 
 // The commit reads all progress, so it begins again if an update has gone on or started meanwhile.
 Task<Status> BatchedUpdates::AddToErasure(ErasureAttempt& attempt) {
-  if (context_.system.formats() < batched::kFormats || (attempt.dry_run && attempt.force) ||
-      QR_MUTANT("batch-revives-erased"))
+  if (context_.system.formats() < batched::kFormats || QR_MUTANT("batch-revives-erased"))
     co_return OkStatus();
   for (const std::string& dataset : attempt.datasets)
     attempt.commit.reads.push_back(batched::PatternOfAllProgress(dataset));
   // Only an operator may decide to lose an update's insertions, and the cluster repeats by itself.
   const Wait wait{attempt.datasets, &attempt.selected.terms,
                   attempt.dry_run ? context_.Now() : attempt.until,
-                  attempt.force && !attempt.repeats, &attempt.losses};
+                  attempt.force && !attempt.repeats, attempt.report_loss};
+  if (attempt.dry_run && attempt.force) {
+    QR_CO_ASSIGN_OR_RETURN(const std::vector<Head> heads, co_await FindInTheWay(wait));
+    for (const Head& head : heads) attempt.report_loss(BatchedLossOf(context_, head));
+    co_return OkStatus();
+  }
   const StatusOr<bool> waited = co_await AwaitUnfinished(wait);
   co_return absl::IsAborted(waited.status()) ? Annotate(waited.status(), "nothing was erased")
                                              : waited.status();
@@ -118,7 +130,9 @@ Task<Status> BatchedUpdates::AddToErasure(ErasureAttempt& attempt) {
 Task<StatusOr<bool>> BatchedUpdates::BeforeCompaction(ErasureRequest request) {
   if (context_.system.formats() < batched::kFormats || request.blocked_timeout == Duration(0))
     co_return false;
-  Wait wait{.until = context_.Now() + request.blocked_timeout, .force = request.force};
+  Wait wait{.until = context_.Now() + request.blocked_timeout,
+            .force = request.force,
+            .report_loss = request.report_loss};
   for (const auto& dataset : DatasetNamesIn(context_.records()))
     wait.datasets.push_back(dataset.first);
   co_return co_await AwaitUnfinished(std::move(wait));

@@ -57,8 +57,7 @@ class BatchedUpdates : public TermHolder {
     const privacy::TermSet* terms = nullptr;
     MonotonicTime until;
     bool force = false;
-    // If this is not null, it counts the updates that `force` removes.
-    ErasureLosses* losses = nullptr;
+    ReportLoss report_loss;
   };
   Task<StatusOr<bool>> IsInTheWay(const Head& head, const privacy::TermSet* terms);
   Task<StatusOr<std::vector<Head>>> FindInTheWay(const Wait& wait);

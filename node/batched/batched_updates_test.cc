@@ -252,6 +252,17 @@ TEST(BatchedUpdatesTest, AnErasureRemovesAStoppedUpdateThatHasChangedNothing) {
   EXPECT_TRUE(Says(test.Ask("GET"), 404));
 }
 
+constexpr std::string_view kLossOfUpdate =
+    R"("losses": ["the batched update u, with its staged insertions"])";
+
+TEST(BatchedUpdatesTest, AForcedCompactionNamesTheUpdateThatItDiscards) {
+  BatchedBed test;
+  test.StopHalfway();
+  EXPECT_EQ(test.bed.Compact("force=true"), "done");
+  EXPECT_TRUE(Says(test.bed.Ask("GET", "/compact"), 200, kLossOfUpdate));
+  EXPECT_TRUE(Says(test.Ask("GET"), 404));
+}
+
 TEST(BatchedUpdatesTest, AnErasureReachesStagedBatchesAndTheirBackups) {
   BatchedBed test;
   test.StopHalfway();
@@ -260,7 +271,9 @@ TEST(BatchedUpdatesTest, AnErasureReachesStagedBatchesAndTheirBackups) {
   EXPECT_TRUE(Says(test.bed.Erase("subject=urn:other"), 200));
   EXPECT_NE(test.bed.Compact().find("batched update u"), std::string::npos);
   EXPECT_TRUE(Says(test.bed.Erase("subject=urn:a"), 409, "batched update u"));
-  EXPECT_TRUE(Says(test.bed.Erase("subject=urn:a", "force=true"), 200));
+  EXPECT_TRUE(Says(test.bed.Erase("subject=urn:a", "force=true&dry-run=true"), 200, kLossOfUpdate));
+  EXPECT_TRUE(Says(test.Ask("GET"), 200));
+  EXPECT_TRUE(Says(test.bed.Erase("subject=urn:a", "force=true"), 200, kLossOfUpdate));
   EXPECT_TRUE(Says(test.Ask("GET"), 404));
   EXPECT_EQ(test.bed.Compact(), "done");
 

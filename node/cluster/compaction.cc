@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "node/cluster/node_calls.h"
 
 namespace quadraft::node {
@@ -25,15 +26,18 @@ Task<StatusOr<std::string>> CallMember(RpcEndpoint& rpc, NodeId node, std::strin
   return CallNode(rpc, node, RpcMethod::kCompaction, std::move(request), timeout);
 }
 
-ErasureRequest ErasureOf(const CompactionOptions& options, const Clock& clock) {
+ErasureRequest ErasureOf(const CompactionOptions& options, const Clock& clock,
+                         ReportLoss report_loss) {
   return {.deadline = clock.Now() + Compaction::kSilenceMax,
           .blocked_timeout = options.blocked_timeout,
-          .force = options.force};
+          .force = options.force,
+          .report_loss = std::move(report_loss)};
 }
 
-ErasureRequest ErasureWithoutWait(CompactionOptions options, const Clock& clock) {
+ErasureRequest ErasureWithoutWait(CompactionOptions options, const Clock& clock,
+                                  ReportLoss report_loss) {
   options.blocked_timeout = Duration(0);
-  return ErasureOf(options, clock);
+  return ErasureOf(options, clock, std::move(report_loss));
 }
 
 }  // namespace
@@ -140,9 +144,10 @@ Task<StatusOr<bool>> Compaction::Attempt(const CompactionOptions& options) {
   request.set_blocked_timeout_ms(static_cast<uint64_t>(options.blocked_timeout / milliseconds(1)));
   request.set_kind(proto::CompactionRequest::BEGIN);
   QR_CO_RETURN_IF_ERROR(co_await AskAll(request));
+  const ReportLoss report_loss = [this](std::string loss) { report_.add_losses(std::move(loss)); };
   if (options.erase) {
     report_.set_step("waits for named feeds and sagas");
-    QR_CO_ASSIGN_OR_RETURN(const Timestamp through, co_await PrepareErasure(options));
+    QR_CO_ASSIGN_OR_RETURN(const Timestamp through, co_await PrepareErasure(options, report_loss));
     request.set_erased_through(through.value());
     report_.clear_step();
   }
@@ -165,18 +170,19 @@ Task<StatusOr<bool>> Compaction::Attempt(const CompactionOptions& options) {
   }
   if (!options.erase) co_return true;
   // This node may have lagged when the attempt began, and then missed terms in the metadata.
-  const ErasureRequest after = ErasureWithoutWait(options, parts_.env.clock());
+  const ErasureRequest after = ErasureWithoutWait(options, parts_.env.clock(), report_loss);
   QR_CO_ASSIGN_OR_RETURN(const bool missed, co_await redact_(after));
   co_return !missed && !received && Members() == members;
 }
 
 // The first redaction may delete quads, so the timestamp is taken after it. The second lets readers
 // inside the cluster, such as triggers, pass that timestamp.
-Task<StatusOr<Timestamp>> Compaction::PrepareErasure(const CompactionOptions& options) {
-  if (parts_.storage.is_witness()) co_return co_await PrepareErasureElsewhere(options);
-  ErasureRequest request = ErasureOf(options, parts_.env.clock());
+Task<StatusOr<Timestamp>> Compaction::PrepareErasure(const CompactionOptions& options,
+                                                     ReportLoss report_loss) {
+  if (parts_.storage.is_witness()) co_return co_await PrepareErasureElsewhere(options, report_loss);
+  ErasureRequest request = ErasureOf(options, parts_.env.clock(), report_loss);
   const Status redacted = (co_await redact_(request)).status();
-  request = ErasureOf(options, parts_.env.clock());
+  request = ErasureOf(options, parts_.env.clock(), report_loss);
   if (absl::IsAborted(redacted) && await_feeds_ && !options.force) {
     // An operator who adds --force for the first obstacle must know of the feeds too.
     request.blocked_timeout = std::min(request.blocked_timeout, kFeedsAfterRefusal);
@@ -186,13 +192,14 @@ Task<StatusOr<Timestamp>> Compaction::PrepareErasure(const CompactionOptions& op
   QR_CO_RETURN_IF_ERROR(redacted);
   if (!await_feeds_) co_return Timestamp();
   QR_CO_ASSIGN_OR_RETURN(const Timestamp through, co_await await_feeds_(request));
-  request = ErasureWithoutWait(options, parts_.env.clock());
+  request = ErasureWithoutWait(options, parts_.env.clock(), report_loss);
   QR_CO_RETURN_IF_ERROR((co_await redact_(request)).status());
   co_return through;
 }
 
 // A witness has no cluster metadata, so it asks the first member that has.
-Task<StatusOr<Timestamp>> Compaction::PrepareErasureElsewhere(const CompactionOptions& options) {
+Task<StatusOr<Timestamp>> Compaction::PrepareErasureElsewhere(const CompactionOptions& options,
+                                                              ReportLoss report_loss) {
   proto::CompactionRequest request;
   request.set_kind(proto::CompactionRequest::PREPARE_ERASURE);
   request.set_blocked_timeout_ms(static_cast<uint64_t>(options.blocked_timeout / milliseconds(1)));
@@ -205,16 +212,25 @@ Task<StatusOr<Timestamp>> Compaction::PrepareErasureElsewhere(const CompactionOp
     QR_CO_RETURN_IF_ERROR(Annotate(bytes.status(), StrCat("node ", member)));
     // An older program answers with an error in the message, and its cluster has no feeds.
     proto::NodeCompaction answer;
-    if (answer.ParseFromString(*bytes)) co_return Timestamp(answer.erased_through());
+    if (!answer.ParseFromString(*bytes)) continue;
+    for (const std::string& loss : answer.losses()) report_loss(loss);
+    co_return Timestamp(answer.erased_through());
   }
   co_return Unavailable("no member with data has answered");
 }
 
 Task<void> Compaction::PrepareForWitness(CompactionOptions options, RpcEndpoint::Reply reply) {
   if (parts_.storage.is_witness()) co_return reply(NotFound("this node is a witness too"));
-  const StatusOr<Timestamp> through = co_await PrepareErasure(options);
-  if (!through.ok()) co_return reply(through.status());
   proto::NodeCompaction answer;
+  const ReportLoss report_loss = [&answer](std::string loss) {
+    answer.add_losses(std::move(loss));
+  };
+  const StatusOr<Timestamp> through = co_await PrepareErasure(options, report_loss);
+  if (!through.ok() && answer.losses().empty()) co_return reply(through.status());
+  if (!through.ok()) {
+    co_return reply(Annotate(through.status(), StrCat("after the erasure had destroyed ",
+                                                      absl::StrJoin(answer.losses(), " and "))));
+  }
   answer.set_erased_through(through->value());
   reply(answer.SerializeAsString());
 }

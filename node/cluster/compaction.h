@@ -75,8 +75,10 @@ class Compaction {
   Task<Status> AttemptUntilOneCounts(const CompactionOptions& options);
   // Returns false if the attempt does not count.
   Task<StatusOr<bool>> Attempt(const CompactionOptions& options);
-  Task<StatusOr<Timestamp>> PrepareErasure(const CompactionOptions& options);
-  Task<StatusOr<Timestamp>> PrepareErasureElsewhere(const CompactionOptions& options);
+  Task<StatusOr<Timestamp>> PrepareErasure(const CompactionOptions& options,
+                                           ReportLoss report_loss);
+  Task<StatusOr<Timestamp>> PrepareErasureElsewhere(const CompactionOptions& options,
+                                                    ReportLoss report_loss);
   Task<void> PrepareForWitness(CompactionOptions options, RpcEndpoint::Reply reply);
   Task<Status> CollectFences(proto::CompactionRequest* request, Duration timeout);
   // Puts the answers into the report. Returns the first error of a member.

@@ -32,14 +32,6 @@ namespace quadraft::node {
 
 struct FeatureContext;
 
-// What the attempts of an erasure have destroyed outside its transaction. A failure of the erasure
-// does not bring it back, so its error must tell the client.
-struct ErasureLosses {
-  uint64_t cancelled_sagas = 0, triggers_without_history = 0, removed_batched_updates = 0;
-  // A graph that is too large for one transaction is deleted in parts beforehand.
-  uint64_t graph_quads = 0;
-};
-
 // One attempt at the transaction of an erasure.
 struct ErasureAttempt {
   const FeatureContext& context;
@@ -60,8 +52,8 @@ struct ErasureAttempt {
 
   // The holders add their reads and internal writes. The snapshot is already chosen.
   OptimisticCommit& commit;
-  // The holders count here the work that they end because of `force`.
-  ErasureLosses& losses;
+  // The holders name the work that they end because of `force`, or would end after a dry run.
+  const ReportLoss& report_loss;
   // The client learns how many sagas the commit deletes.
   uint64_t sagas = 0;
 };

@@ -39,6 +39,7 @@ Json CompactionJson(const proto::CompactionReport& report) {
   out["attempt"] = report.attempt();
   if (!report.step().empty()) out["step"] = report.step();
   out["nodes"] = JsonList(report.nodes(), NodeCompactionJson);
+  for (const std::string& loss : report.losses()) out["losses"].push_back(loss);
   return out;
 }
 

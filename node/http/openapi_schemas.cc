@@ -316,10 +316,10 @@ constexpr Schema kSchemas[] = {
      "draining:boolean leads:integer waits_for?:string"},
     {"Compaction",
      "A compaction of all nodes. `started` is in Unix seconds. If there was none, only `state` is "
-     "present.",
+     "present. `losses` names the sagas, triggers and batched updates that `force` has harmed.",
      "state:'none'|'running'|'done'|'failed' error?:string id?:integer erase?:boolean "
      "coordinator?:integer started?:integer attempt?:integer step?:string "
-     "nodes?:NodeCompaction[]"},
+     "nodes?:NodeCompaction[] losses?:string[]"},
     {"NodeCompaction",
      "One node's part of a compaction. `done` and `total` describe the step and count in `unit`.",
      "node:integer state:'none'|'running'|'done'|'failed' error?:string step?:string "

@@ -103,20 +103,13 @@ std::vector<std::string> PrefixesThatShow(const EraseRequest& request,
 }
 
 // Adds the losses to the error, and replaces the general advice, which says that nothing changed.
-Status WithErasureLosses(const Status& error, const ErasureLosses& losses) {
-  std::vector<std::string> deeds;
-  const auto add = [&deeds](uint64_t count, std::string_view deed, std::string_view hint = "") {
-    if (count > 0) deeds.push_back(StrCat(deed, " (", count, hint, ")"));
-  };
-  add(losses.removed_batched_updates, "removed unfinished batched updates");
-  add(losses.triggers_without_history, "taken the history of triggers");
-  add(losses.cancelled_sagas, "cancelled unfinished sagas",
-      "; `quadraft saga list --state stuck` shows those whose steps must be undone by hand");
-  add(losses.graph_quads, "deleted quads of the graph");
-  if (deeds.empty()) return error;
+Status WithErasureLosses(const Status& error, std::vector<std::string> losses,
+                         uint64_t graph_quads) {
+  if (graph_quads > 0) losses.push_back(StrCat("quads of the graph (", graph_quads, ")"));
+  if (losses.empty()) return error;
   Status told = sparql::WithAdvice(
-      Status(error.code(), StrCat(error.message(), ". However, the erasure had already ",
-                                  absl::StrJoin(deeds, " and "))),
+      Status(error.code(), StrCat(error.message(), ". However, the erasure had already destroyed ",
+                                  absl::StrJoin(losses, " and "))),
       "That cannot be undone. Repeat the erasure to finish it.");
   error.ForEachPayload([&told](auto type, const auto& value) { told.SetPayload(type, value); });
   return told;
@@ -136,8 +129,10 @@ Status CheckNotMergeable(std::string_view iri) {
 // One transaction of an erasure, with its attempts.
 struct Eraser::Round {
   privacy::TermSet roots;
-  // All rounds of an erasure add to these.
-  ErasureLosses& losses;
+  const ReportLoss& report_loss;
+  // A graph that is too large for one transaction is deleted in parts beforehand. All rounds of an
+  // erasure count those quads here.
+  uint64_t& graph_quads;
   privacy::Selected selected = {};
   privacy::Erasure entry = {};
   uint64_t sagas = 0;
@@ -182,11 +177,17 @@ Task<StatusOr<EraseOutcome>> Eraser::Erase(EraseRequest request) {
   source.Skip(DroppedGraphOf(request));
   privacy::TermSet roots = std::move(request.found);
   if (!request.iri.empty()) roots.insert(rdf::Term::Iri(request.iri));
-  ErasureLosses losses;
+  const ReportLoss report_loss = [&](std::string loss) {
+    // Each attempt of a dry run finds the same work again.
+    if (!request.dry_run || !std::ranges::contains(outcome.losses, loss))
+      outcome.losses.push_back(std::move(loss));
+  };
+  uint64_t graph_quads = 0;
   for (int rounds = 0; rounds < kAttemptsMax; ++rounds) {
-    Round round{.roots = std::move(roots), .losses = losses};
+    Round round{.roots = std::move(roots), .report_loss = report_loss, .graph_quads = graph_quads};
     const Status ran = co_await RunRound(request, source, &round);
-    if (!ran.ok() && rounds == 0) co_return WithErasureLosses(ran, losses);
+    if (!ran.ok() && request.dry_run) co_return ran;
+    if (!ran.ok() && rounds == 0) co_return WithErasureLosses(ran, outcome.losses, graph_quads);
     if (!ran.ok()) break;
     if (rounds == 0) outcome.entry = round.entry;
     outcome.committed = round.committed;
@@ -223,7 +224,7 @@ Task<StatusOr<EraseOutcome>> Eraser::Erase(EraseRequest request) {
       "the quads were deleted, but updates in the meantime may have put the IRI into triple terms; "
       "erase it again");
   co_return WithErasureLosses(sparql::WithAdvice(unfinished, "A repetition deletes what is left."),
-                              losses);
+                              outcome.losses, graph_quads);
 }
 
 Task<Status> Eraser::RunRound(const EraseRequest& request, ClusterQuads& source, Round* round) {
@@ -274,7 +275,7 @@ Task<Status> Eraser::Attempt(const EraseRequest& request, ClusterQuads& source, 
                          .force = request.force,
                          .dry_run = request.dry_run,
                          .commit = commit,
-                         .losses = round->losses};
+                         .report_loss = round->report_loss};
   for (TermHolder* const holder : TermHoldersIn(context.services.hooks()))
     QR_CO_RETURN_IF_ERROR(co_await holder->AddToErasure(attempt));
   round->sagas = attempt.sagas;
@@ -286,10 +287,9 @@ Task<Status> Eraser::Attempt(const EraseRequest& request, ClusterQuads& source, 
     commit.reads.push_back(std::move(pattern));
   commit.writes.deletes = round->selected.quads;
   const std::string limited_to = round->entry.dataset.value_or(privacy::ErasedDataset()).id;
-  Task<StatusOr<Timestamp>> run =
-      dropped ? store_.CommitWithDrop(std::move(commit), limited_to, request.iri,
-                                      &round->losses.graph_quads)
-              : store_.Commit(std::move(commit));
+  Task<StatusOr<Timestamp>> run = dropped ? store_.CommitWithDrop(std::move(commit), limited_to,
+                                                                  request.iri, &round->graph_quads)
+                                          : store_.Commit(std::move(commit));
   QR_CO_ASSIGN_OR_RETURN(round->committed, co_await std::move(run));
   co_return OkStatus();
 }

@@ -75,6 +75,8 @@ struct EraseOutcome {
   // The paths of the stored prefixes whose namespaces show the IRI. An erasure leaves them, because
   // queries depend on them.
   std::vector<std::string> prefixes = {};
+  // The work that `force` has destroyed, or would destroy after a dry run (see ReportLoss).
+  std::vector<std::string> losses = {};
 };
 
 // Returns InvalidArgument for the name of a mergeable graph.

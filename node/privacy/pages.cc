@@ -106,6 +106,7 @@ std::string EraseOutcomeJson(const EraseOutcome& outcome) {
   out["blank_nodes"] = outcome.blank_nodes;
   out["sagas"] = outcome.sagas;
   if (!outcome.prefixes.empty()) out["prefixes"] = outcome.prefixes;
+  if (!outcome.losses.empty()) out["losses"] = outcome.losses;
   for (const auto& [dataset, refusal] : outcome.violations) {
     out["violations"].push_back(
         {{"dataset", dataset},

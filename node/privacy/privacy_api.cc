@@ -356,9 +356,11 @@ constexpr openapi::Schema kPrivacySchemas[] = {
      "What an erasure has deleted. The quads of a dropped graph are not counted. A graph's erasure "
      "in all datasets drops only the graph of `ds`, and `in_graph` says how many of `quads` lay in "
      "that graph in the others. `prefixes` has the paths of the stored prefixes that still show "
-     "the IRI.",
+     "the IRI. `losses` names the work that `force` has destroyed, or would destroy after a dry "
+     "run.",
      "number?:integer hash?:string log_index?:integer quads:integer in_graph?:integer "
-     "blank_nodes:integer sagas:integer prefixes?:string[] violations?:ViolatedShapes[]"},
+     "blank_nodes:integer sagas:integer prefixes?:string[] losses?:string[] "
+     "violations?:ViolatedShapes[]"},
     {"ViolatedShapes", "The shapes of one dataset that an erasure violates. The report is N-Quads.",
      "dataset:string message:string report:string"},
     {"PrivacyStatus",

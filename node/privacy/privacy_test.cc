@@ -160,7 +160,7 @@ TEST_F(PrivacyTest, AForcedErasureThatFailsSaysWhatItHasCancelled) {
   EXPECT_TRUE(harmless.body.contains("Nothing was changed")) << harmless.body;
   const http::Response failed = bed_->Erase("subject=urn:alice", "force=true");
   EXPECT_EQ(failed.status, 409);
-  EXPECT_TRUE(failed.body.contains("had already cancelled unfinished sagas (1;")) << failed.body;
+  EXPECT_TRUE(failed.body.contains("had already destroyed unfinished sagas (1;")) << failed.body;
   EXPECT_FALSE(failed.body.contains("Nothing was changed")) << failed.body;
 }
 

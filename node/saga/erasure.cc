@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <utility>
+#include <vector>
 
 #include "node/saga/owners.h"
 #include "node/saga/transitions.h"
@@ -33,10 +34,10 @@ Task<Status> Erasure::BeforeCompaction(ErasureRequest request) {
   if (!catalog_.used()) co_return OkStatus();
   QR_CO_RETURN_IF_ERROR(co_await AdvanceTriggers(
       catalog_.Datasets(), context_.Now() + std::max(request.blocked_timeout, kRequestTimeout),
-      request.force));
+      request.force, request.report_loss));
   if (request.blocked_timeout == Duration(0)) co_return OkStatus();
-  QR_CO_RETURN_IF_ERROR(
-      co_await AwaitUnfinished(context_.Now() + request.blocked_timeout, request.force));
+  QR_CO_RETURN_IF_ERROR(co_await AwaitUnfinished(context_.Now() + request.blocked_timeout,
+                                                 request.force, request.report_loss));
   Status stripped = co_await StripEnded();
   for (int attempt = 1; attempt < kAttemptsMax && IsChangedRead(stripped); ++attempt)
     stripped = co_await StripEnded();
@@ -44,18 +45,18 @@ Task<Status> Erasure::BeforeCompaction(ErasureRequest request) {
 }
 
 Task<Status> Erasure::AdvanceTriggers(DatasetIds datasets, MonotonicTime until, bool force,
-                                      ErasureLosses* losses) {
+                                      ReportLoss report_loss) {
   const std::vector<TriggerRecord> triggers = catalog_.Triggers();
   for (const TriggerRecord& trigger : triggers) {
     if (std::ranges::count(datasets, trigger.dataset) > 0)
-      QR_CO_RETURN_IF_ERROR(co_await AdvanceTrigger(trigger, until, force, losses));
+      QR_CO_RETURN_IF_ERROR(co_await AdvanceTrigger(trigger, until, force, report_loss));
   }
   co_return OkStatus();
 }
 
 // This node runs the trigger beside the node that usually does.
 Task<Status> Erasure::AdvanceTrigger(const TriggerRecord& listed, MonotonicTime until, bool force,
-                                     ErasureLosses* losses) {
+                                     ReportLoss report_loss) {
   Trigger trigger(context_, catalog_, store_, listed.key());
   while (true) {
     const Status status = co_await trigger.CatchUp(/*renew=*/true);
@@ -73,12 +74,12 @@ Task<Status> Erasure::AdvanceTrigger(const TriggerRecord& listed, MonotonicTime 
                      StrCat("a forced erasure takes the history of ", trigger.Title()));
     record->lost = true;
     QR_CO_RETURN_IF_ERROR(co_await catalog_.WriteTrigger(*record));
-    if (losses != nullptr) ++losses->triggers_without_history;
+    report_loss(StrCat("the history of ", trigger.Title()));
     co_return OkStatus();
   }
 }
 
-Task<Status> Erasure::AwaitUnfinished(MonotonicTime until, bool force) {
+Task<Status> Erasure::AwaitUnfinished(MonotonicTime until, bool force, ReportLoss report_loss) {
   AwaitedSagas awaited, left;
   for (bool first = true;; first = false) {
     SagaStore::StateVisitor collect = [&](const SagaState& state) {
@@ -107,13 +108,27 @@ Task<Status> Erasure::AwaitUnfinished(MonotonicTime until, bool force) {
         "let them end, or use --force, which cancels them and leaves their steps to "
         "be undone by hand");
   }
-  context_.env.Log(LogLevel::kWarning,
-                   StrCat("a forced erasure cancels unfinished sagas (", counted,
-                          "); `quadraft saga list --state stuck` shows those whose steps must be "
-                          "undone by hand"));
-  for (const auto& one : awaited)
-    QR_CO_RETURN_IF_ERROR(co_await commands_.Strip(one.second.second));
-  co_return OkStatus();
+  std::vector<SagaRef> sagas;
+  for (const auto& one : awaited) sagas.push_back(one.second.second);
+  co_return co_await Cancel(std::move(sagas), /*dry_run=*/false, std::move(report_loss));
+}
+
+Task<Status> Erasure::Cancel(std::vector<SagaRef> sagas, bool dry_run, ReportLoss report_loss) {
+  Status status;
+  size_t cancelled = 0;
+  for (const SagaRef& saga : sagas) {
+    if (!dry_run) status = co_await commands_.Strip(saga);
+    if (!status.ok()) break;
+    ++cancelled;
+  }
+  if (cancelled == 0) co_return status;
+  std::string loss = StrCat(
+      "unfinished sagas (", cancelled,
+      "; `quadraft saga list --state stuck` then shows those whose steps must be undone by hand)");
+  if (!dry_run)
+    context_.env.Log(LogLevel::kWarning, StrCat("a forced erasure has cancelled ", loss));
+  report_loss(std::move(loss));
+  co_return status;
 }
 
 Task<Status> Erasure::StripEnded() {

@@ -42,13 +42,14 @@ class Erasure {
 
  private:
   // Lets the triggers of `datasets` start the sagas of all inserts so far. One that has not done so
-  // by `until` makes this return Aborted, or with `force` loses its history. `losses` counts those,
-  // and may be null.
+  // by `until` makes this return Aborted, or with `force` loses its history.
   Task<Status> AdvanceTriggers(DatasetIds datasets, MonotonicTime until, bool force,
-                               ErasureLosses* losses = nullptr);
+                               ReportLoss report_loss);
   Task<Status> AdvanceTrigger(const TriggerRecord& listed, MonotonicTime until, bool force,
-                              ErasureLosses* losses);
-  Task<Status> AwaitUnfinished(MonotonicTime until, bool force);
+                              ReportLoss report_loss);
+  Task<Status> AwaitUnfinished(MonotonicTime until, bool force, ReportLoss report_loss);
+  // Even if this fails, it reports the sagas that it has cancelled. A dry run only reports them.
+  Task<Status> Cancel(std::vector<SagaRef> sagas, bool dry_run, ReportLoss report_loss);
   Task<Status> StripEnded();
 
   const FeatureContext& context_;

@@ -90,7 +90,7 @@ Task<Status> Erasure::AddTo(ErasureAttempt& attempt) {
     std::erase_if(datasets, [&covered](const std::string& id) { return !covered.contains(id); });
     if (!attempt.dry_run && !QR_MUTANT("trigger-revives-erased")) {
       const Status caught_up =
-          co_await AdvanceTriggers(datasets, attempt.until, attempt.force, &attempt.losses);
+          co_await AdvanceTriggers(datasets, attempt.until, attempt.force, attempt.report_loss);
       QR_CO_RETURN_IF_ERROR(Annotate(caught_up, "nothing was erased"));
     }
     QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
@@ -109,16 +109,9 @@ Task<Status> Erasure::AddTo(ErasureAttempt& attempt) {
     ended.clear();
     co_await Sleep(context_.env.executor(), kPollInterval);
   }
-  if (!attempt.dry_run && !unfinished.empty() && !QR_MUTANT("forced-erasure-spares-saga")) {
-    for (const SagaRef& one : unfinished) {
-      QR_CO_RETURN_IF_ERROR(co_await commands_.Strip(one));
-      ++attempt.losses.cancelled_sagas;
-    }
-    context_.env.Log(LogLevel::kWarning,
-                     StrCat("a forced erasure has cancelled unfinished sagas (", unfinished.size(),
-                            "); `quadraft saga list --state stuck` shows those whose steps must be "
-                            "undone by hand"));
-  }
+  if (!unfinished.empty() && !QR_MUTANT("forced-erasure-spares-saga"))
+    QR_CO_RETURN_IF_ERROR(
+        co_await Cancel(std::move(unfinished), attempt.dry_run, attempt.report_loss));
   for (rdf::Quad& quad : ended) {
     attempt.commit.reads.push_back(SagaRef::Of(quad).pattern());
     attempt.commit.internal_writes.deletes.push_back(std::move(quad));

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/rdf/text.h"
 #include "tools/cli/admin/placement_client.h"
 #include "tools/cli/admin/plan_check.h"
 #include "tools/cli/common/json_request.h"
@@ -123,6 +124,7 @@ Task<void> FindForcedLosses(PlacementClient& client, std::set<std::string> befor
 }
 
 void PrintForcedLosses(const json& report) {
+  PrintDestroyedWork(report, /*dry_run=*/false);
   const json& feeds = ArrayAt(report, "reset_feeds");
   if (!feeds.empty())
     std::cout << "--force has reset these feeds, whose consumers must discard their copies and "
@@ -202,6 +204,14 @@ Task<int> Compact(Env& env, std::vector<std::string> endpoints, const CompactOpt
 }
 
 }  // namespace
+
+void PrintDestroyedWork(const json& answer, bool dry_run) {
+  for (const json& loss : ArrayAt(answer, "losses")) {
+    if (!loss.is_string()) continue;
+    std::cout << (dry_run ? "--force would destroy " : "--force has destroyed ")
+              << rdf::Visible(loss.get<std::string>()) << ".\n";
+  }
+}
 
 void AddCompact(CLI::App* app, const AddCommonOptions& common, CompactOptions* options) {
   CLI::App* const command = app->add_subcommand(

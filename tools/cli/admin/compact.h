@@ -4,6 +4,7 @@
 
 #include <CLI/CLI.hpp>
 #include <cstdint>
+#include <nlohmann/json.hpp>
 #include <string>
 
 #include "tools/cli/common/commands.h"
@@ -20,6 +21,8 @@ struct CompactOptions {
 };
 void AddCompact(CLI::App* app, const AddCommonOptions& common, CompactOptions* options);
 int RunCompact(const CompactOptions& options);
+// Prints the `losses` in the answer to an erasure or a compaction.
+void PrintDestroyedWork(const nlohmann::json& answer, bool dry_run);
 
 }  // namespace quadraft::cli
 

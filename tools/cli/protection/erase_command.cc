@@ -260,7 +260,9 @@ Task<int> SendErasures(Env& env, const EraseOptions& options,
     const auto answer =
         co_await SendErasure(env, options, targets[done], options.dry_run, endpoints);
     if (answer.ok()) {
-      std::cout << ErasedText(targets[done], *answer, options.dry_run) << std::endl;
+      std::cout << ErasedText(targets[done], *answer, options.dry_run) << "\n";
+      PrintDestroyedWork(*answer, options.dry_run);
+      std::cout.flush();
       if (targets[done].kind == "subject" && ValueAt(*answer, "quads") == "0") {
         std::cerr << "quadraft: no quad names IRI " << done + 1 << " of " << targets.size()
                   << "; check its spelling, and that it is written without a prefix\n";
