@@ -433,7 +433,8 @@ Status Node::MakeAccounts() {
                                      },
                                  .check = [this](std::string_view text, std::string_view signature) {
                                    return !access_->required() || signer_->IsSignedRead(text, signature);
-                                 }});
+                                 },
+                                 .required = [this] { return access_->required(); }});
   if (options_.audit.of != AuditTrailOptions::Of::kNothing && !storage_->is_witness()) {
     audit_ = std::make_unique<AuditTrail>(env_, options_.id, options_.audit, shards_->system(), *metadata_, *logins_);
     QR_RETURN_IF_ERROR(audit_->Start());

@@ -226,6 +226,32 @@ TEST_F(ClusterRestoreTest, RestoredLoginsAreAcknowledgedOnlyAfterEveryLeaseOfOpe
     EXPECT_EQ(fresh.Update(id, "INSERT DATA { <urn:a> <urn:p> 1 }")->status, 401);
 }
 
+TEST_F(ClusterRestoreTest, ANodeThatMissedTheRestoreShowsNoQuadsToLocalReadsWithoutLogin) {
+  for (const bool finishes : {false, true}) {
+    ElasticCluster fresh(2, {.nodes = 4, .shards = 2, .empty_node = kEmptyNode});
+    ASSERT_TRUE(fresh.WaitUntilSettled());
+    fresh.process(kEmptyNode).Crash(sim::CrashKind::kKill);
+    const std::vector<RestoreBatches::Batch> batches = BatchesFor(fresh);
+    ASSERT_EQ(Step(fresh, "begin"), 200);
+    for (const RestoreBatches::Batch& batch : batches)
+      ASSERT_EQ(Step(fresh, "quads", batch.writes), 204);
+    if (finishes) {
+      ASSERT_EQ(Step(fresh, "verify"), 204);
+      const std::string records =
+          txn::EncodeRecordChanges({{"user/root", R"({"role": "admin"})"},
+                                    {"setting/auth", EncodeSettingValue({"required"})}});
+      ASSERT_EQ(Step(fresh, "finish", records), 204);
+    }
+    fresh.process(kEmptyNode).Start();
+    for (int attempt = 0; attempt < 20; ++attempt) {
+      const std::string rows =
+          fresh.Select(kEmptyNode, "SELECT ?s { ?s <urn:p> 1 }", "consistency=local");
+      EXPECT_FALSE(rows.contains("urn:s")) << "attempt " << attempt << ", finishes " << finishes;
+      fresh.world().RunFor(milliseconds(5));
+    }
+  }
+}
+
 TEST_F(ClusterRestoreTest, RefusesDataAndAnotherBackupUntilCancelled) {
   ElasticCluster fresh(3, {.nodes = 3, .shards = 2});
   ASSERT_TRUE(fresh.WaitUntilSettled());

@@ -19,6 +19,8 @@ struct RemoteShards::RemoteRead {
   // The replicas keep nothing for a reading whose number is zero.
   uint64_t number = 0;
   Timestamp at;
+  // The node required no logins when the reading began.
+  bool under_open_access = false;
   // The encoded subjects that the reader looks at, by shard. A shard without any is read whole.
   std::map<ShardId, std::vector<std::string>> subjects;
   // The node that has answered last for each shard.
@@ -46,10 +48,6 @@ struct RemoteShards::RemoteRead {
       if (const auto found = nodes->find(shard); found != nodes->end()) return found->second;
     }
     return std::nullopt;
-  }
-  void NoteWritten(const proto::ShardReadAnswer& answer) const {
-    if (options.moment != nullptr)
-      options.moment->highest = std::max(options.moment->highest, Timestamp(answer.written()));
   }
   bool abandoned() const { return source && source->expired(); }
 };

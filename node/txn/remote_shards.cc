@@ -105,8 +105,12 @@ void RemoteShards::Address(const Addressee& to, Timestamp at, proto::ShardRead* 
 RemoteShards::RemoteReadPtr RemoteShards::Begin(Timestamp at,
                                                 const std::vector<txn::ReadPattern>& read_set,
                                                 const std::vector<size_t>& positions) {
-  auto reading = std::make_shared<RemoteRead>(RemoteRead{
-      .number = random_.Next() | 1, .at = at, .map = shards_.map(), .positions = positions});
+  auto reading =
+      std::make_shared<RemoteRead>(RemoteRead{.number = random_.Next() | 1,
+                                              .at = at,
+                                              .under_open_access = !signatures_.required(),
+                                              .map = shards_.map(),
+                                              .positions = positions});
   reading->refs.reserve(positions.size());
   for (const size_t position : positions) reading->refs.push_back(shards_.part(position).ref());
   for (const txn::ReadPattern& pattern : read_set) {
@@ -288,8 +292,7 @@ Task<RemoteShards::Answer> RemoteShards::Ask(RemoteReadPtr reading, Addressee to
       if (reading->abandoned()) co_return Cancelled("the reader has gone");
       if (answer.ok()) {
         reading->served_by[ref.id] = node;
-        reading->NoteWritten(*answer);
-        co_return answer;
+        co_return Accept(*reading, std::move(answer));
       }
       SIM_SOMETIMES(true, "remote-read-retried");
       ++reading->retries[ref.id];
@@ -312,6 +315,17 @@ Task<RemoteShards::Answer> RemoteShards::Ask(RemoteReadPtr reading, Addressee to
     QR_CO_RETURN_IF_ERROR(CheckMayRetry(*reading, ref.id, failed, last, begun));
     co_await shards_.AwaitReroute(reroutes, kRetryDelay);
   }
+}
+
+RemoteShards::Answer RemoteShards::Accept(const RemoteRead& reading, Answer answer) const {
+  if (!answer.ok()) return answer;
+  // Replicas that require logins refuse a node that does not, but that node may catch up and sign
+  // its retry. A reading without a timestamp would then show what was written since.
+  if (reading.at == Timestamp{} && reading.under_open_access && signatures_.required())
+    return Unavailable("this node has just learned that the cluster requires logins");
+  if (const std::shared_ptr<ReadMoment>& moment = reading.options.moment; moment != nullptr)
+    moment->highest = std::max(moment->highest, Timestamp(answer->written()));
+  return answer;
 }
 
 Status RemoteShards::CheckMayRetry(const RemoteRead& reading, ShardId shard,

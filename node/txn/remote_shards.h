@@ -156,6 +156,8 @@ class RemoteShards {
   Status CheckMayRetry(const RemoteRead& reading, ShardId shard, const ReplicaFailures& failed,
                        const Status& last, MonotonicTime begun);
   Task<Answer> AskNode(NodeId node, proto::ShardRead read, Duration timeout);
+  // Returns the answer of a replica, or an error if the reader must not see it.
+  Answer Accept(const RemoteRead& reading, Answer answer) const;
   std::vector<NodeId> ReplicasToAsk(const RemoteRead& reading, const Addressee& to) const;
   // Returns those of them that are not known to fail, or none if the shard has no majority.
   std::vector<NodeId> HealthyReplicas(const RemoteRead& reading, const Addressee& to);

@@ -179,7 +179,7 @@ Task<void> RemoteShards::DeliverToSite(RemoteReadPtr reading, NodeId node, proto
   if (absl::IsDeadlineExceeded(answer.status()))
     avoided_until_[node] = env_.clock().Now() + kAvoidedFor;
   co_await Sleep(env_.executor(), Duration(0));
-  if (answer.ok()) reading->NoteWritten(*answer);
+  answer = Accept(*reading, std::move(answer));
   if (answer.ok()) co_return done(std::move(*answer->mutable_body()));
   reading->failed_sites.insert(node);
   std::erase_if(reading->cover, [node](const auto& chosen) { return chosen.second == node; });

@@ -205,6 +205,11 @@ Task<void> ShardReadService::Reply(NodeId from, proto::ShardRead read, RpcEndpoi
       !shards_.directory().nodes.contains(from)) {
     co_return reply(Unavailable("node ", self_, " does not know node ", from, " as a member"));
   }
+  // Its sender may also have missed that a restore has closed the cluster.
+  if (read.timestamp() == 0 && (read.kind() == proto::ShardRead::QUESTION ||
+                                read.kind() == proto::ShardRead::SITE_QUESTION)) {
+    if (const Status open = shards_.CheckServesData(); !open.ok()) co_return reply(open);
+  }
   const StatusOr<proto::ShardReadAnswer> answer = co_await Answer(from, std::move(read));
   if (!answer.ok()) co_return reply(answer.status());
   reply(answer->SerializeAsString());

@@ -37,6 +37,8 @@ struct ReadSignatures {
   // Returns the signature of `text`, or "" if the cluster needs none.
   std::function<Task<StatusOr<std::string>>(std::string text, MonotonicTime deadline)> sign;
   std::function<bool(std::string_view text, std::string_view signature)> check;
+  // Returns true if this node knows that clients must log in.
+  std::function<bool()> required = [] { return false; };
 };
 
 // Returns the text that the signature of `read` covers.
