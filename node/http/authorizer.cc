@@ -35,6 +35,10 @@ bool ActsThroughOtherNodes(const http::Request& request) {
       kPrefixes, [&](std::string_view prefix) { return request.path.starts_with(prefix); });
 }
 
+Status RightsUnknown(const Status& why) {
+  return IsUnavailableHere(why) ? why : Annotate(why, "access rights cannot be checked now");
+}
+
 }  // namespace
 
 // Other requests, such as those for metrics, must not wait while the node has no quorum.
@@ -62,7 +66,7 @@ Task<Status> Authorizer::Authorize(auth::Right needed, http::Request* request,
     const Status fresh = co_await parts_.system.Freshen(deadline);
     if (!parts_.access.required()) co_return OkStatus();
     if (!fresh.ok() && (needed == auth::kAdmin || ActsThroughOtherNodes(*request)))
-      co_return Annotate(fresh, "access rights cannot be checked now");
+      co_return RightsUnknown(fresh);
   }
   const txn::RecordSummary known = parts_.system.state().records().summary();
   Status judged = co_await AuthorizeByLocalAccounts(needed, request, answer);
@@ -76,7 +80,7 @@ Task<Status> Authorizer::Authorize(auth::Right needed, http::Request* request,
   if (QR_MUTANT("refused-by-a-node-that-is-behind")) co_return judged;
   // This node may be behind: nobody is refused for what has changed since.
   const Status fresh = co_await parts_.system.Freshen(parts_.env.clock().Now() + kAccountsTimeout);
-  if (!fresh.ok()) co_return Annotate(fresh, "access rights cannot be checked now");
+  if (!fresh.ok()) co_return RightsUnknown(fresh);
   if (parts_.system.state().records().summary() == known) co_return judged;
   // A ticket cannot be shown twice.
   if (request->by != nullptr && request->by->proof == "kerberos")
@@ -124,7 +128,7 @@ Task<Status> Authorizer::MayDo(auth::Right needed, PrincipalPtr by) {
   const Status allowed = parts_.access.Check(by, needed);
   if (allowed.ok()) co_return allowed;
   const Status fresh = co_await parts_.system.Freshen(parts_.env.clock().Now() + kAccountsTimeout);
-  if (!fresh.ok()) co_return Annotate(fresh, "access rights cannot be checked now");
+  if (!fresh.ok()) co_return RightsUnknown(fresh);
   co_return parts_.access.Check(by, needed);
 }
 

@@ -144,10 +144,7 @@ void Routes::HandleIn(std::optional<DatasetInPath> named, http::Request&& reques
   }
   if (parts_.shards != nullptr && parts_.shards->has_left() &&
       NeedsMembership(*found.path, right, request.method)) {
-    return RespondError(
-        writer,
-        UnavailableHere("nothing was done: this node was decommissioned and has left the cluster"),
-        accept);
+    return RespondError(writer, parts_.shards->system().CheckIsMember(), accept);
   }
   if (parts_.disk_guard != nullptr && IsOnData(right) && parts_.disk_guard->DefersToOthers()) {
     return RespondError(writer, Unavailable("nothing was done: the disk of this node is full; make room on it, or ask another node"), accept);

@@ -95,6 +95,8 @@ Task<StatusOr<std::string>> Doctor::Page() {
 }
 
 Task<StatusOr<std::string>> Doctor::Examine() {
+  // A former member would report its own isolation as faults of the cluster.
+  QR_CO_RETURN_IF_ERROR(context_.shards.system().CheckIsMember());
   // An ordinary election is over within this time.
   constexpr Duration kElectionTime = seconds(1);
   const bool had_leader = context_.replicas.leader(kSystemGroup).has_value();

@@ -341,8 +341,10 @@ class DepartedNodeTest : public testing::Test {
   static constexpr NodeId kStays{1}, kLeaves{4};
 
   void SetUp() override { ASSERT_TRUE(cluster_.WaitUntilSettled()); }
-  void Decommission() {
-    ASSERT_EQ(cluster_.Ask(kStays, "POST", "/nodes/4/decommission").status, 200);
+  void Decommission(http::Headers login = {}) {
+    const http::Request request{
+        .method = "POST", .path = "/nodes/4/decommission", .headers = std::move(login)};
+    ASSERT_TRUE(Answers(cluster_.Call(kStays, request), 200, ""));
     const auto has_left = [this] {
       const placement::Directory directory = cluster_.directory();
       return !directory.nodes.empty() && !directory.nodes.contains(kLeaves);
@@ -359,6 +361,7 @@ class DepartedNodeTest : public testing::Test {
     EXPECT_TRUE(Answers(cluster_.Update(kLeaves, "INSERT DATA { <urn:a> <urn:b> 1 }"), 503, kLeft));
     EXPECT_TRUE(Answers(cluster_.Ask(kLeaves, "POST", "/balance/pause"), 503, kLeft));
     EXPECT_TRUE(Answers(cluster_.Ask(kLeaves, "GET", "/backup"), 503, kLeft));
+    EXPECT_TRUE(Answers(cluster_.Ask(kLeaves, "GET", "/doctor"), 503, kLeft));
     EXPECT_TRUE(Answers(cluster_.Ask(kLeaves, "GET", "/readyz"), 503, "is decommissioned"));
     EXPECT_TRUE(Answers(cluster_.Ask(kLeaves, "GET", "/status"), 200, R"("left": true)"));
     EXPECT_FALSE(cluster_.Ask(kStays, "GET", "/status").body.contains(R"("left")"));
@@ -391,6 +394,22 @@ TEST_F(DepartedNodeTest, EndsRequestsThatCameBeforeItHadHeardSo) {
   ASSERT_FALSE(cluster_.node(kLeaves)->shards().has_left());
   const http::Request query = SimCluster::QueryRequest("ASK { ?s ?p ?o }", "", "text/csv");
   const auto refused = cluster_.Call(kLeaves, query);
+  EXPECT_TRUE(Answers(refused, 503, "has left the cluster"));
+  EXPECT_TRUE(Answers(refused, 503, "Send the request to another node."));
+}
+
+TEST_F(DepartedNodeTest, AdvisesAnotherNodeWhenItCannotCheckRights) {
+  const std::string root = R"({"role": "admin", "password": "test-only-root"})";
+  ASSERT_TRUE(Answers(cluster_.Call(kStays, {.method = "PUT", .path = "/users/root", .body = root}),
+                      201, ""));
+  const http::Request setting{.method = "PUT", .path = "/settings/auth", .body = "required"};
+  ASSERT_TRUE(Answers(cluster_.Call(kStays, setting), 200, ""));
+  const http::Headers login = {
+      {"authorization", "Basic " + absl::Base64Escape("root:test-only-root")}};
+  Decommission(login);
+  cluster_.world().RunFor(seconds(1));
+  const auto refused =
+      cluster_.Call(kLeaves, {.method = "GET", .path = "/users", .headers = login});
   EXPECT_TRUE(Answers(refused, 503, "has left the cluster"));
   EXPECT_TRUE(Answers(refused, 503, "Send the request to another node."));
 }

@@ -4,6 +4,8 @@
 
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "core/base/unavailable_here.h"
+#include "node/shard/shards.h"
 
 namespace quadraft::node {
 namespace {
@@ -142,8 +144,20 @@ void Shard::ReadStale(Duration bound, replica::ReadCallback done, MonotonicTime 
   replicas_.ReadStale(group_, bound, std::move(done), deadline);
 }
 
+Status Shard::CheckIsMember() const {
+  if (has_left_)
+    return UnavailableHere(
+        "nothing was done: this node was decommissioned and has left the cluster");
+  if (group_ == kSystemGroup && is_local() && replicas_.status(group_).removed)
+    return UnavailableHere("nothing was done: this node was removed from the cluster");
+  return OkStatus();
+}
+
 Task<Status> Shard::Freshen(MonotonicTime deadline) {
-  co_return co_await Callback<Status>([&](auto done) { ReadBarrier(std::move(done), deadline); });
+  const Status fresh =
+      co_await Callback<Status>([&](auto done) { ReadBarrier(std::move(done), deadline); });
+  if (absl::IsUnavailable(fresh)) QR_CO_RETURN_IF_ERROR(CheckIsMember());
+  co_return fresh;
 }
 
 Task<Status> Shard::FreshenAccounts(bool has_login, MonotonicTime deadline, Duration staleness) {

@@ -178,7 +178,12 @@ class Shard {
   // before the call. ReadStale does so once the state is at most `bound` behind.
   void ReadBarrier(replica::ReadCallback done, MonotonicTime deadline);
   void ReadStale(Duration bound, replica::ReadCallback done, MonotonicTime deadline);
-  // The coroutine form of ReadBarrier.
+  // These three concern the system shard. CheckIsMember returns an UnavailableHere if this node was
+  // decommissioned or removed.
+  void SetLeft(bool left) { has_left_ = left; }
+  bool has_left() const { return has_left_; }
+  Status CheckIsMember() const;
+  // The coroutine form of ReadBarrier. It also says if it fails because this node is no member.
   Task<Status> Freshen(MonotonicTime deadline);
   // A request on other shards calls this on the system shard before it is authorized. With a login
   // it is Freshen. Without one, only the setting `auth` matters, and the state may be behind by
@@ -265,6 +270,7 @@ class Shard {
   LogIndex filled_at_;
   bool gathers_unless_leading_ = false;
   bool refuses_proposals_ = false;
+  bool has_left_ = false;
   BucketRange buckets_{0, kShardBucketCount};
   std::optional<MonotonicTime> retired_at_;
   const std::shared_ptr<const bool> pins_ = std::make_shared<const bool>(true);

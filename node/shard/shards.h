@@ -159,8 +159,8 @@ class Shards {
   void SetWithoutMajority(std::set<ShardId> shards) { without_majority_ = std::move(shards); }
   Status CheckMajority(ShardId shard) const;
   // A node that has left gets no further changes of the accounts, so it must serve no client.
-  void SetLeft(bool left) { has_left_ = left; }
-  bool has_left() const { return has_left_; }
+  void SetLeft(bool left) { system_->SetLeft(left); }
+  bool has_left() const { return system_->has_left(); }
 
   // Returns true if timestamps come from the oracle, and false if they are log indexes.
   bool stamped() const { return several() || elastic(); }
@@ -268,7 +268,6 @@ class Shards {
   std::unique_ptr<Shard> system_without_quads_;
   bool awaits_directory_ = false;
   std::set<ShardId> without_majority_;
-  bool has_left_ = false;
   JoinCounts joins_;
 };
 

@@ -186,9 +186,7 @@ Task<Mutations::Response> Mutations::RunAlone(PendingUpdate update, Duration lea
   if (unknown)
     co_return DeadlineExceeded("the outcome is unknown: ", why,
                                "; send it again with the same sequence");
-  if (parts_.shards.has_left())
-    co_return UnavailableHere(
-        "nothing was done: this node was decommissioned and has left the cluster");
+  QR_CO_RETURN_IF_ERROR(parts_.shards.system().CheckIsMember());
   co_return Unavailable("nothing was done: ", why,
                         "; retry, and check that a majority of the nodes runs");
 }
