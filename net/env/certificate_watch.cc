@@ -26,7 +26,8 @@ void CertificateWatch::Read() {
 void CertificateWatch::Reload(const Watched& watched) {
   TlsContext& context = *watched.context;
   if (const Status status = context.Reload(); !status.ok()) {
-    ReportFailure("TLS keeps using the previous certificates", status);
+    const std::string use = watched.use.empty() ? "to other servers" : "with " + watched.use;
+    ReportFailure(StrCat("connections ", use, " keep using the previous certificates"), status);
   }
   const TlsFiles& files = context.files();
   WarnOfEnd(files.certificate, context.own_end(),

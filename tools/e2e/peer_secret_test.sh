@@ -59,7 +59,7 @@ ask 1 'SELECT (COUNT(*) AS ?n) { ?s ?p ?o }' | grep "^$(tail -n 1 "$folder/writt
 
 # A damaged file changes nothing.
 hold 1 "${third:0:40}"
-refused 'secret1, line 1' "$quadraft" config reload -e "$(url 1)"
+refused 'with nodes keep using the previous certificates: .*secret1, line 1' "$quadraft" config reload -e "$(url 1)"
 ask 1 'ASK {}' >/dev/null || fail "a damaged file has cut node 1 off"
 
 # Node 3 misses the next change. Its open connections end, and it returns once it has the secret.
