@@ -50,6 +50,8 @@ HttpAnswer CheckRightsOfText(const Call& call) {
 }
 
 HttpAnswer ShowAuditHeads(const Call& call) {
+  if (call.Get<Front>().storage.is_witness())
+    co_return UnavailableHere("this node is a witness, which keeps no heads of audit logs");
   co_return TextResponse(200, AuditTrail::HeadsIn(call.Get<Front>().records()),
                          "application/x-ndjson");
 }

@@ -170,6 +170,7 @@ TEST(ShardsWithAWitnessTest, UpdatesMayBeSentToIt) {
   EXPECT_EQ(cluster.Select(kOne, "SELECT (SUM(?o) AS ?sum) { ?s ?p ?o }"), "24\n");
   const std::string refused = cluster.Select(kThree, "SELECT ?o { ?s ?p ?o }");
   EXPECT_NE(refused.find("node 3 is a witness and holds no data"), refused.npos) << refused;
+  EXPECT_EQ(cluster.Call(kThree, {.method = "GET", .path = "/audit/heads"})->status, 503);
 }
 
 }  // namespace
