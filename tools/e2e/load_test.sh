@@ -113,11 +113,13 @@ class Node(http.server.BaseHTTPRequestHandler):
             load.terminate()
         self.send_error(504)
 started = threading.Event()
-node = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Node)
+node = http.server.HTTPServer(("127.0.0.1", 0), Node)
 threading.Thread(target=node.serve_forever, daemon=True).start()
 load = subprocess.Popen([*sys.argv[2:], "-e", f"127.0.0.1:{node.server_port}"])
 started.set()
 load.wait()
+# Python aborts if it exits while the handler is writing its log.
+node.shutdown()
 PY
   said 'unacknowledged batches may be'
 done
